@@ -166,6 +166,8 @@ export interface StorageMemory {
 /** The applied rows of a group, as an evaluator reads them. */
 export interface RowStorage {
   readApplied(group: number): AppliedRecord;
+  /** A client waits until entries are applied. Absent if the storage never delays them. */
+  hurryApply?(): void;
 
   // Reads see at least all entries that were reported as applied. A key has at most MAX_ROW_KEY_BYTES, and a bound
   // one byte more. A range must stay within one column family.

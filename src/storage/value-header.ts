@@ -18,6 +18,7 @@ import {
   putU48,
   putU64,
   putVarint,
+  textOf,
   varintLength,
 } from "../base/index";
 import type { ByteString } from "../base/index";
@@ -72,6 +73,9 @@ export function changedHeader(header: ValueHeader, changes: Partial<ValueHeader>
   const { type, encoding, expiryMs, versionMs, versionCounter, length, rest } = header;
   return { type, encoding, expiryMs, versionMs, versionCounter, length, rest, ...changes };
 }
+
+/** Room for encoding one header at a time. */
+const head = Buffer.alloc(VALUE_HEADER_MAX_BYTES);
 
 function u48At(text: ByteString, at: number): number {
   return (
@@ -211,10 +215,9 @@ export function putValueHeader(
 
 /** Encodes a header, including `rest`, as the value of its row. */
 export function encodeValueHeader(header: ValueHeader): ByteString {
-  const head = Buffer.allocUnsafe(VALUE_HEADER_MAX_BYTES);
   const { type, encoding, expiryMs, versionMs, versionCounter, length } = header;
   const end = putValueHeader(head, 0, type, encoding, expiryMs, versionMs, versionCounter, length);
-  return head.toString("latin1", 0, end) + header.rest;
+  return textOf(head, 0, end) + header.rest;
 }
 
 /** Encodes a version in 8 bytes, as element keys contain it. */

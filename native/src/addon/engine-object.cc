@@ -47,6 +47,7 @@ Napi::Function EngineObject::Define(Napi::Env env) {
           InstanceMethod<&EngineObject::SubmitLog>("submitLog"),
           InstanceMethod<&EngineObject::SubmitLogInPlace>("submitLogInPlace"),
           InstanceMethod<&EngineObject::SubmitApply>("submitApply"),
+          InstanceMethod<&EngineObject::HurryApply>("hurryApply"),
           InstanceMethod<&EngineObject::Groups>("groups"),
           InstanceMethod<&EngineObject::ReadLogState>("readLogState"),
           InstanceMethod<&EngineObject::ReadEntries>("readEntries"),
@@ -184,6 +185,11 @@ Napi::Value EngineObject::SubmitLogInPlace(const Info& info) {
 /** submitApply(group, lastIndex) */
 Napi::Value EngineObject::SubmitApply(const Info& info) {
   engine_->SubmitApply(ToU32(info.Env(), info[0]), ToU64(info.Env(), info[1]));
+  return info.Env().Undefined();
+}
+
+Napi::Value EngineObject::HurryApply(const Info& info) {
+  engine_->HurryApply();
   return info.Env().Undefined();
 }
 

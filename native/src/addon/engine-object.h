@@ -40,6 +40,7 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Value SubmitLog(const Info& info);
   Value SubmitLogInPlace(const Info& info);
   Value SubmitApply(const Info& info);
+  Value HurryApply(const Info& info);
   Value Groups(const Info& info);
   Value ReadLogState(const Info& info);
   Value ReadEntries(const Info& info);

@@ -23,6 +23,14 @@ constexpr size_t kMaxKeptBytes = 4 * kMaxBatchBytes;
 
 constexpr auto kLookInterval = std::chrono::milliseconds(1);
 constexpr int kLooksBeforeSleep = 20;
+/**
+ * Under load, the thread pauses after its work, so that more entries share the next write and its report
+ * (perf-reports/2026-12-25-cluster-cpu.md). There is no pause after only a few operations, or after large writes.
+ */
+constexpr auto kPause = std::chrono::milliseconds(8);
+constexpr auto kHurry = std::chrono::milliseconds(100);
+constexpr size_t kMinOperationsBeforePause = 8;
+constexpr size_t kMaxBytesBeforePause = size_t{1} << 20;
 
 }  // namespace
 
@@ -58,6 +66,14 @@ void ApplyThread::Submit(uint32_t group, uint64_t last_index) {
   if (asleep) wake_.notify_one();
 }
 
+void ApplyThread::Hurry() {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    hurries_until_ = std::chrono::steady_clock::now() + kHurry;
+  }
+  wake_.notify_one();
+}
+
 bool ApplyThread::Release(uint32_t group) {
   std::unique_lock<std::mutex> lock(mutex_);
   releases_.insert(group);
@@ -91,6 +107,10 @@ void ApplyThread::Stop(bool drain) {
 
 void ApplyThread::WaitForWork(std::unique_lock<std::mutex>* lock) {
   const auto has_work = [this] { return stopping_ || !targets_.empty() || !releases_.empty(); };
+  if (recent_operations_ >= kMinOperationsBeforePause && recent_bytes_ < kMaxBytesBeforePause) {
+    wake_.wait_for(*lock, kPause, [this] { return stopping_ || std::chrono::steady_clock::now() < hurries_until_; });
+  }
+  recent_operations_ = recent_bytes_ = 0;
   for (int look = 0; look < kLooksBeforeSleep && !has_work(); look++) {
     wake_.wait_for(*lock, kLookInterval, [this] { return stopping_; });
   }
@@ -184,6 +204,8 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
   Add(statistics_->apply_operations, applier->collected_operations());
   Add(statistics_->apply_written_operations, written);
   Add(statistics_->apply_bytes, applier->collected_bytes());
+  recent_operations_ += applier->collected_operations();
+  recent_bytes_ += applier->collected_bytes();
   groups_->Applied(group, applier->record());
   std::vector<DeletedRange> ranges = applier->TakeDeletedRanges();
   if (!ranges.empty()) deleted_ranges_->Add(std::move(ranges));

@@ -6,11 +6,13 @@
 //
 // While there is work, the thread looks for more once a millisecond instead of being woken for each entry. A wake-up
 // costs the JavaScript thread about 10 µs, and entries are cheaper to apply together. The thread sleeps only after it
-// has found nothing for a while. The delay hurts no client, because replies do not wait for applying.
+// has found nothing for a while. Under load it also pauses between its writes. Replies to writes do not wait for
+// applying. Long reads do, so they call Hurry.
 //
-// Submit may be called from any thread. Start and Stop belong to the engine's owner.
+// Submit and Hurry may be called from any thread. Start and Stop belong to the engine's owner.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -41,6 +43,8 @@ class ApplyThread {
   void Start();
   /** Requests that the group's entries up to `last_index` are applied. Its log must have synced them. */
   void Submit(uint32_t group, uint64_t last_index);
+  /** A client waits until entries are applied. The thread makes no pauses for a while. */
+  void Hurry();
   /**
    * Waits until everything requested for the group is applied, then forgets the group, because its rows are about to be
    * replaced. Returns false if the thread has ended.
@@ -80,9 +84,13 @@ class ApplyThread {
   bool drain_ = false;
   /** The thread sleeps and must be woken for new work. */
   bool asleep_ = false;
+  std::chrono::steady_clock::time_point hurries_until_;
 
   std::map<uint32_t, std::unique_ptr<GroupApplier>> appliers_;
   rocksdb::WriteBatch batch_;
+  /** Applied since the thread last waited for work. */
+  size_t recent_operations_ = 0;
+  size_t recent_bytes_ = 0;
   std::thread thread_;
 };
 

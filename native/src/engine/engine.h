@@ -56,6 +56,7 @@ class Engine {
   uint64_t SubmitLog(LogWork work) { return log_thread_.Submit(std::move(work)); }
   bool SubmitLogInPlace(LogWork work) { return log_thread_.SubmitInPlace(std::move(work)); }
   void SubmitApply(uint32_t group, uint64_t last_index) { apply_thread_.Submit(group, last_index); }
+  void HurryApply() { apply_thread_.Hurry(); }
   /** Runs `job` on a loader thread. Drops it if the engine closes first. */
   void SubmitLoad(std::function<void()> job);
   /** The same for a read that may take minutes. `load` identifies it for CancelWalk. */

@@ -11,6 +11,8 @@ namespace basalt {
 namespace {
 
 constexpr size_t kFirstTableSize = 1024;
+/** While the table grows, rows are fetched into the cache this far ahead. */
+constexpr size_t kSlotsAhead = 32;
 /** About the square root of the most versions that one memtable holds of a single row. */
 constexpr uint32_t kMilestoneVersions = 512;
 /** A slot holds the row's address in its lower 48 bits and 16 bits of the hash above them. */
@@ -42,7 +44,7 @@ Slice InternalKey(const char* entry) {
 
 struct MemtableIndex::Row {
   Row(const Head& key_head, Version* version, uint32_t key_hash, int links)
-      : head(key_head), oldest(version), newest(version), milestone(version), hash(key_hash) {
+      : newest(version), milestone(version), hash(key_hash), oldest(version), head(key_head) {
     for (int level = 0; level < links; level++) new (&next_[level]) std::atomic<Row*>(nullptr);
   }
 
@@ -51,9 +53,6 @@ struct MemtableIndex::Row {
   Slice key() const { return oldest->key(); }
   static size_t Bytes(int links) { return sizeof(Row) + static_cast<size_t>(links - 1) * sizeof(std::atomic<Row*>); }
 
-  const Head head;
-  /** The row's first version, which holds its key. It is allocated just before the row, so both are close in memory. */
-  const Version* const oldest;
   std::atomic<const Version*> newest;
   /**
    * The last milestone, the tag and the depth of `newest`. Only the inserting thread uses these copies, which save it
@@ -63,6 +62,10 @@ struct MemtableIndex::Row {
   uint64_t newest_tag = 0;
   uint32_t depth = 0;
   const uint32_t hash;
+  /** The row's first version, which holds its key. It is allocated just before the row, so both are close in memory. */
+  const Version* const oldest;
+  /** A search reads this and a link, so they are neighbours. */
+  const Head head;
 
  private:
   /** One link for each level of the row's height. The array extends past the end of the struct. */
@@ -139,10 +142,17 @@ void MemtableIndex::AddToTable(Row* row) {
 
 void MemtableIndex::Grow() {
   const size_t size = 2 * (tables_.back()->mask + 1);
+  const Table* const old = tables_.back().get();
   tables_.push_back(std::make_unique<Table>(size));
   // Relaxed stores suffice: no reader sees this table before the release store below.
   Table* const grown = tables_.back().get();
-  for (const Row* row = first_->Next(0); row != nullptr; row = row->Next(0)) {
+  const auto row_at = [old](size_t slot) {
+    return reinterpret_cast<const Row*>(old->slots[slot & old->mask].load(std::memory_order_relaxed) & kAddressMask);
+  };
+  for (size_t at = 0; at <= old->mask; at++) {
+    if (const Row* later = row_at(at + kSlotsAhead)) __builtin_prefetch(&later->hash);
+    const Row* const row = row_at(at);
+    if (row == nullptr) continue;
     size_t slot = row->hash & grown->mask;
     while (grown->slots[slot].load(std::memory_order_relaxed) != 0) slot = (slot + 1) & grown->mask;
     grown->slots[slot].store(uint64_t{row->hash >> 16} << kAddressBits | reinterpret_cast<uintptr_t>(row),
@@ -183,11 +193,8 @@ MemtableIndex::Row* MemtableIndex::AddRow(Slice key, uint32_t hash, Version* ver
   Row* const row = new (Make<Row>(Row::Bytes(height))) Row(Head(key), version, hash, height);
   AddToList(row, height, key);
   rows_++;
-  if (rows_ * 2 > tables_.back()->mask) {
-    Grow();
-  } else {
-    AddToTable(row);
-  }
+  if (rows_ * 2 > tables_.back()->mask) Grow();
+  AddToTable(row);
   return row;
 }
 
@@ -224,7 +231,10 @@ void MemtableIndex::AddToList(Row* row, int links, Slice key) {
   for (; level >= 0; level--) {
     // Until the search moves forward, each level's finger is the best starting point for that level.
     Row* place = at != nullptr ? at : finger_[level];
-    for (Row* next = place->Next(level); next != nullptr && Compare(next, row->head, key) < 0; next = place->Next(level)) {
+    for (Row* next = place->Next(level); next != nullptr; next = place->Next(level)) {
+      // If the search descends here, it needs the next row of the level below. Both cache misses then overlap.
+      if (level > 0) __builtin_prefetch(&place->Next(level - 1)->head);
+      if (Compare(next, row->head, key) >= 0) break;
       at = place = next;
     }
     finger_[level] = place;

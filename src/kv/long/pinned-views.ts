@@ -75,8 +75,9 @@ export class PinnedViews {
       if (locks.agreesWithView(view.nowMs, scope.overlay.appliedSequence, again)) ready(view);
       else view.release();
     };
-    if (sequence <= appliedSequence) run(scope.available);
-    else this.waiting.push({ sequence, run });
+    if (sequence <= appliedSequence) return run(scope.available);
+    scope.storage.hurryApply?.();
+    this.waiting.push({ sequence, run });
   }
 
   /** A view of the data that this node has applied, whether or not it leads. The receiver must release it. */
@@ -91,7 +92,10 @@ export class PinnedViews {
   whenApplied(index: number, run: () => void): () => void {
     const { appliedIndex, group, storage } = this.scope;
     const isApplied = index <= appliedIndex || index <= storage.readApplied(group).index;
-    if (!isApplied) return this.appliedWaits.add(index, run);
+    if (!isApplied) {
+      storage.hurryApply?.();
+      return this.appliedWaits.add(index, run);
+    }
     run();
     return () => undefined;
   }

@@ -72,6 +72,7 @@ export interface NativeEngine {
   submitLog(control: Uint8Array, length: number, payloads: readonly Uint8Array[]): number;
   submitLogInPlace(control: Uint8Array, length: number, payloads: readonly Uint8Array[]): boolean;
   submitApply(group: number, lastIndex: number): void;
+  hurryApply(): void;
   groups(): number[];
   readLogState(group: number): GroupLogState;
   readEntries(group: number, low: number, high: number, maxBytes: number): Buffer;

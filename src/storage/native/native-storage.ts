@@ -166,6 +166,11 @@ export class NativeStorage implements Storage {
     this.engine.submitApply(group, lastIndex);
   }
 
+  hurryApply(): void {
+    this.checkUsable();
+    this.engine.hurryApply();
+  }
+
   flush(): void {
     this.checkUsable();
     this.engine.flush();
