@@ -21,7 +21,8 @@ import type { MeasuredServer } from "./running-cluster";
 const ATTEMPTS = 5;
 const QUIET_WINDOW_MS = 200;
 const QUIET_LIMIT_MS = 1000;
-const WARM_UP_SECONDS = 1;
+/** On two cores, three nodes need this long to compile their hot code. */
+const WARM_UP_SECONDS = 6;
 
 export interface LoadRun extends LoadResult {
   /** CPU time of the server that the clients used, and of the other members together. */
@@ -73,7 +74,7 @@ export class Session {
   /** Runs each load for `seconds`, `repetitions` times. After `lastMs`, no second or later repetition begins. */
   async measure(repetitions: number, seconds: number, lastMs: number): Promise<Results> {
     const { names } = this;
-    for (const name of names) await this.run(name, Math.min(seconds, WARM_UP_SECONDS), 0);
+    for (const name of names) await this.run(name, Math.min(3 * seconds, WARM_UP_SECONDS), 0);
     const results = new Map(names.map((name) => [name, new Map<number, LoadRun>()]));
     for (let repetition = 1; repetition <= repetitions; repetition++) {
       // Every second time in the opposite order, so that no load is always the one after a certain other one.

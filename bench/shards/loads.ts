@@ -16,6 +16,7 @@ export interface ShardLoad {
 export const loads = {
   set: { title: "SET", workload: "set", pipeline: 1, figure: "cpu", limit: 1.15 },
   get: { title: "GET", workload: "get", pipeline: 1, figure: "cpu", limit: 1.15 },
+  setP16: { title: "SET, pipeline 16", workload: "set", pipeline: 16, figure: "speed" },
   mset: { title: "MSET of 10 keys", workload: "mset", pipeline: 1, figure: "speed", limit: 0.4 },
   mget: { title: "MGET of 10 keys", workload: "mget", pipeline: 1, figure: "speed", limit: 0.5 },
   msetP16: { title: "MSET of 10 keys, pipeline 16", workload: "mset", pipeline: 16, figure: "speed" },

@@ -21,12 +21,13 @@ import type { LoadRun } from "./sharded-cluster";
 /** This file is compiled to build/bench/shards/main.js. */
 const ROOT = join(__dirname, "../../..");
 const QUEUE = "queue";
-const WARM_UP_SECONDS = 1;
+/** On two cores, three nodes need this long to compile their hot code. */
+const WARM_UP_SECONDS = 8;
 
 const help = {
   command: "npm run bench:shards",
   summary:
-    "Compares three nodes with three shards with three nodes with one shard. Takes about four minutes. Writes a report.",
+    "Compares three nodes with three shards with three nodes with one shard. Takes about six minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "3" },
@@ -58,7 +59,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const clusters: Sides<ShardedCluster> = { one: await start(1), three: await start(3) };
     for (const cluster of [clusters.one, clusters.three]) {
       await cluster.preload();
-      for (const name of names) await cluster.run(loads[name], WARM_UP_SECONDS);
+      for (const name of names) await cluster.run(loads[name], Math.min(4 * seconds, WARM_UP_SECONDS));
     }
     const results: Repetition[] = [];
     for (let repetition = 1; repetition <= repetitions; repetition++) {
