@@ -21,6 +21,15 @@ export function runOnStream(draft: Draft, words: readonly string[]): string | un
 export function readAfterWait(draft: Draft, words: readonly string[], reply: string | undefined): string {
   const { sources, start } = readingOf(words);
   if (reply === "-UNBLOCKED" && sources.some(({ key }) => draft.get(key)?.type !== "stream")) return reply;
+  if (reply === NIL && words[0] === "XREAD") {
+    // A key that got a value of another type during the wait does not end it.
+    const streams = sources.filter(({ key }) => streamAt(draft, key) !== WRONG_TYPE);
+    return read(draft, [
+      ...words.slice(0, start),
+      ...streams.map(({ key }) => key),
+      ...streams.map(({ after }) => after),
+    ]);
+  }
   const served = sources.filter(({ key }) => reply?.includes(`[${key} [`) === true);
   const [only] = served;
   const run =
