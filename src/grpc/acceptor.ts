@@ -1,6 +1,6 @@
 // The gRPC server of a node. It accepts streams from other nodes, checks their hellos and connects them to the lanes.
-import { Server, status as Status } from "@grpc/grpc-js";
-import type { ServerDuplexStream } from "@grpc/grpc-js";
+import type { ServerHttp2Stream } from "node:http2";
+import { Server } from "@grpc/grpc-js";
 import { BasaltError, errorText } from "../base/index";
 import type { LaneName } from "../proto/index";
 import type { PortService } from "./admin/unary-service";
@@ -10,12 +10,10 @@ import { introductionHandler } from "./introductions";
 import type { Introduced } from "./introductions";
 import type { Lane } from "./lane";
 import type { LinkLog } from "./link-log";
-import { CONNECTION_OPTIONS, PEER_SERVICE, RECEIVE_WINDOW_BYTES } from "./peer-service";
-import { widenReceiveWindow } from "./receive-window";
+import { CONNECTION_OPTIONS, PEER_SERVICE } from "./peer-service";
+import { acceptCall, divertLaneCalls } from "./lane-calls";
 import { serverCredentials } from "./tls";
 import type { TlsFiles } from "../config/index";
-
-type Stream = ServerDuplexStream<Buffer, Buffer>;
 
 export interface AcceptorOptions {
   readonly identity: Identity;
@@ -36,7 +34,6 @@ export class Acceptor {
   constructor(private readonly options: AcceptorOptions) {
     const { identity, introduced } = options;
     this.server.addService(PEER_SERVICE, {
-      connect: (stream: Stream) => this.accept(stream),
       meet: introductionHandler("meet", identity, introduced),
       join: introductionHandler("join", identity, introduced),
     });
@@ -51,7 +48,7 @@ export class Acceptor {
     return new Promise((resolve, reject) => {
       this.server.bindAsync(address, serverCredentials(this.options.tls), (error, bound) => {
         if (error === null) {
-          widenReceiveWindow(this.server, RECEIVE_WINDOW_BYTES);
+          divertLaneCalls(this.server, (stream) => this.accept(stream));
           return resolve(bound);
         }
         const message = `Other nodes cannot connect, because ${address} cannot be opened: ${errorText(error)}.`;
@@ -69,31 +66,27 @@ export class Acceptor {
     });
   }
 
-  private accept(stream: Stream): void {
+  private accept(stream: ServerHttp2Stream): void {
     const { identity, laneTo, strangers } = this.options;
-    let why = "The connection has ended.";
-    const end = (reason: string): void => {
-      why = reason;
-      // The other side gets the reason as the status of its call.
-      stream.emit("error", { code: Status.FAILED_PRECONDITION, details: reason });
-    };
-    const limit = setTimeout(() => end("There was no hello in time."), HANDSHAKE_TIMEOUT_MS);
-    limit.unref();
+    const socket = stream.session?.socket;
+    const address =
+      socket?.remoteAddress === undefined ? "unknown" : `${socket.remoteAddress}:${socket.remotePort ?? 0}`;
+    const limit = setTimeout(() => call.end("There was no hello in time."), HANDSHAKE_TIMEOUT_MS).unref();
     let log = strangers;
-    stream.once("close", () => {
-      clearTimeout(limit);
-      if (!this.isClosed) log.failed(stream.getPeer(), why);
-    });
-    stream.once("data", (first: Buffer) => {
+    const received = (first: Buffer): void => {
       clearTimeout(limit);
       const greeting = greetingOf(first, identity);
-      if (typeof greeting === "string") return end(greeting);
+      if (typeof greeting === "string") return call.end(greeting);
       const { from, lane: name } = greeting;
       const to = laneTo(from, name);
       log = to.log;
-      stream.write(helloTo(from, name, identity));
-      to.lane.connect({ stream, end });
+      call.write(helloTo(from, name, identity));
+      to.lane.connect(call);
       log.connected();
+    };
+    const call = acceptCall(stream, { received }, (reason) => {
+      clearTimeout(limit);
+      if (!this.isClosed) log.failed(address, reason);
     });
   }
 }

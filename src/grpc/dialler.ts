@@ -1,13 +1,11 @@
 // Keeps a lane connected from the side that opens its streams. After a failure it tries again, at first soon, later twice
 // a second.
-import { Client } from "@grpc/grpc-js";
-import type { StatusObject } from "@grpc/grpc-js";
 import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
 import type { Identity } from "./handshake";
 import type { Lane } from "./lane";
 import type { LinkLog } from "./link-log";
-import { CLIENT_OPTIONS, CONNECT_PATH, passBytes } from "./peer-service";
-import { channelCredentials } from "./tls";
+import { openCall } from "./lane-calls";
+import type { MessageStream } from "./message-stream";
 import type { TlsFiles } from "../config/index";
 
 const FIRST_DELAY_MS = 25;
@@ -17,7 +15,7 @@ const LONGEST_DELAY_MS = 500;
 export class Dialler {
   private delayMs = FIRST_DELAY_MS;
   private timer: NodeJS.Timeout | undefined;
-  private cancel: (() => void) | undefined;
+  private call: MessageStream | undefined;
   private isStopped = false;
 
   constructor(
@@ -39,43 +37,28 @@ export class Dialler {
   stop(): void {
     this.isStopped = true;
     clearTimeout(this.timer);
-    this.cancel?.();
+    this.call?.end("The lane is closed.");
   }
 
   private dial(): void {
     const { lane, identity, address } = this;
-    // gRPC would wait before it uses a failed connection again, so each attempt gets a new client.
-    const client = new Client(address, channelCredentials(this.tls), CLIENT_OPTIONS);
-    const stream = client.makeBidiStreamRequest(CONNECT_PATH, passBytes, passBytes);
-    /** Why this side has ended the stream. */
-    let ownReason: string | undefined;
-    const end = (reason: string): void => {
-      ownReason = reason;
-      stream.cancel();
-    };
-    const limit = setTimeout(() => end("It did not answer in time."), HANDSHAKE_TIMEOUT_MS);
-    limit.unref();
-    this.cancel = () => {
-      stream.cancel();
-      client.close();
-    };
-    stream.once("data", (first: Buffer) => {
+    // Another node has told the address.
+    if (!URL.canParse(`http://${address}`)) return this.failed("This is not a valid address.");
+    const limit = setTimeout(() => call.end("It did not answer in time."), HANDSHAKE_TIMEOUT_MS).unref();
+    const received = (first: Buffer): void => {
       clearTimeout(limit);
       const greeting = greetingOf(first, identity);
-      if (typeof greeting === "string") return end(greeting);
+      if (typeof greeting === "string") return call.end(greeting);
       this.delayMs = FIRST_DELAY_MS;
-      lane.connect({ stream, end });
+      lane.connect(call);
       this.log.connected();
-    });
-    stream.on("error", () => {
-      // `status` follows and says the same.
-    });
-    stream.on("status", (status: StatusObject) => {
+    };
+    const call = openCall(address, this.tls, { received }, (reason) => {
       clearTimeout(limit);
-      client.close();
-      if (!this.isStopped) this.failed(ownReason ?? status.details);
+      if (!this.isStopped) this.failed(reason);
     });
-    stream.write(helloTo(lane.node, lane.name, identity));
+    this.call = call;
+    call.write(helloTo(lane.node, lane.name, identity));
   }
 
   private failed(reason: string): void {

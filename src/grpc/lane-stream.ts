@@ -1,13 +1,13 @@
 // One open stream, after both sides have said hello. It takes frames from its lane only as fast as the network accepts
 // them. So everything else still waits in the lane, which knows that those frames have certainly not left.
-import type { EventEmitter } from "node:events";
 import { errorText } from "../base/index";
 import { decodeFrame, encodePart } from "../proto/index";
 import type { Frame } from "../proto/index";
 import { Message, MessageType } from "../raft/core/index";
+import type { MessageStream } from "./message-stream";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
 
-/** At most this much, plus one frame, waits inside gRPC. */
+/** At most this much, plus one frame, waits inside HTTP/2. */
 const WINDOW_BYTES = 1024 * 1024;
 /** Long frames are cut into parts of this length. */
 const PART_BYTES = 4 * 1024 * 1024;
@@ -25,13 +25,6 @@ export interface StreamUser {
   ended(stream: LaneStream): void;
 }
 
-/** A gRPC stream, and the way to end it, which differs between its two sides. */
-export interface Call {
-  readonly stream: EventEmitter & { write(message: Buffer, written: () => void): boolean };
-  /** Ends the stream at once. `reason` is for the other side and may not reach it. */
-  readonly end: (reason: string) => void;
-}
-
 export class LaneStream {
   private unwrittenBytes = 0;
   /** The rest of a long frame that is being sent in parts. */
@@ -41,12 +34,10 @@ export class LaneStream {
   private hasEnded = false;
 
   constructor(
-    private readonly call: Call,
+    private readonly call: MessageStream,
     private readonly user: StreamUser,
   ) {
-    call.stream.on("data", (bytes: Buffer) => this.take(bytes));
-    // gRPC reports the end of a stream by different events on its two sides. Each of them is enough.
-    for (const event of ["end", "close", "error", "status"]) call.stream.on(event, () => this.ended());
+    call.listener = { received: (bytes) => this.take(bytes), ended: () => this.ended() };
   }
 
   /** Sends frames until the lane has none or the network is busy. */
@@ -55,7 +46,7 @@ export class LaneStream {
       const message = this.nextMessage();
       if (message === undefined) return;
       this.unwrittenBytes += message.length;
-      this.call.stream.write(message, () => {
+      this.call.write(message, () => {
         this.unwrittenBytes -= message.length;
         this.pump();
       });
@@ -64,9 +55,7 @@ export class LaneStream {
 
   /** Ends the stream from this side. The lane hears `ended` during this call. */
   end(reason: string): void {
-    if (this.hasEnded) return;
     this.call.end(reason);
-    this.ended();
   }
 
   private nextMessage(): Buffer | undefined {
@@ -79,7 +68,6 @@ export class LaneStream {
   }
 
   private take(bytes: Buffer): void {
-    if (this.hasEnded) return;
     let frame: PeerFrame | undefined;
     try {
       frame = this.joined(decodeFrame(bytes, emptyMessage));
@@ -106,7 +94,6 @@ export class LaneStream {
   }
 
   private ended(): void {
-    if (this.hasEnded) return;
     this.hasEnded = true;
     this.rest = undefined;
     this.received = [];

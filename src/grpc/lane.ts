@@ -1,7 +1,8 @@
 // A lane to one other node. It outlives the streams that serve it, one at a time.
 import type { LaneName } from "../proto/index";
 import { LaneStream } from "./lane-stream";
-import type { Call, PeerFrame, StreamUser } from "./lane-stream";
+import type { PeerFrame, StreamUser } from "./lane-stream";
+import type { MessageStream } from "./message-stream";
 
 /** Plain counters. A Raft batch, a request, an answer and a release each count as one item. */
 export class LaneStatistics {
@@ -31,7 +32,7 @@ export abstract class Lane implements StreamUser {
   abstract get queueLength(): number;
 
   /** Uses a new stream. An earlier one is ended: the other node would not have opened a second one if it still had it. */
-  connect(call: Call): void {
+  connect(call: MessageStream): void {
     this.disconnect("The node has connected again.");
     this.statistics.connections++;
     this.stream = new LaneStream(call, this);

@@ -1,6 +1,7 @@
 // The gRPC service between nodes, and the settings of its connections. Frames are encoded and decoded by proto/, so gRPC
 // only sees bytes.
 import type { ChannelOptions, ServiceDefinition } from "@grpc/grpc-js";
+import { SERVER_NAME } from "./tls";
 
 const MIB = 1024 * 1024;
 
@@ -15,6 +16,9 @@ export const RAFT_FRAME_BYTES = MIB;
 /** How many bytes another node may send on a stream before this node has read them. */
 export const RECEIVE_WINDOW_BYTES = 4 * MIB;
 
+/** Pings find a machine that has disappeared without closing its connections. */
+export const PING_EVERY_MS = 5000;
+
 export const CONNECT_PATH = "/basalt.peer.v1.Peer/Connect";
 
 export const passBytes = (bytes: Buffer): Buffer => bytes;
@@ -26,8 +30,8 @@ const bytesOnly = {
   responseDeserialize: passBytes,
 };
 
+/** Without `Connect`, which lane-calls.ts serves. */
 export const PEER_SERVICE = {
-  connect: { path: CONNECT_PATH, requestStream: true, responseStream: true, ...bytesOnly },
   meet: { path: "/basalt.peer.v1.Peer/Meet", requestStream: false, responseStream: false, ...bytesOnly },
   join: { path: "/basalt.peer.v1.Peer/Join", requestStream: false, responseStream: false, ...bytesOnly },
 } as const satisfies ServiceDefinition;
@@ -36,23 +40,19 @@ export const PEER_SERVICE = {
 export const CONNECTION_OPTIONS: ChannelOptions = {
   "grpc.max_send_message_length": MAX_MESSAGE_BYTES,
   "grpc.max_receive_message_length": MAX_MESSAGE_BYTES,
-  // Finds a machine that has disappeared without closing its connections.
-  "grpc.keepalive_time_ms": 5000,
-  "grpc.keepalive_timeout_ms": 5000,
-  // gRPC ignores this on the accepting side (receive-window.ts).
-  "grpc-node.flow_control_window": RECEIVE_WINDOW_BYTES,
+  "grpc.keepalive_time_ms": PING_EVERY_MS,
+  "grpc.keepalive_timeout_ms": PING_EVERY_MS,
   "grpc.enable_channelz": 0,
 };
 
 /** For the side that opens the connection. */
 export const CLIENT_OPTIONS: ChannelOptions = {
   ...CONNECTION_OPTIONS,
-  // Each lane has a TCP connection of its own. Otherwise a heartbeat would wait behind log entries in the socket.
+  // gRPC would wait before it uses a failed connection again, so each client gets a new one.
   "grpc.use_local_subchannel_pool": 1,
-  // gRPC must never send a command a second time.
+  // gRPC must never send a request a second time.
   "grpc.enable_retries": 0,
   "grpc.enable_http_proxy": 0,
-  // The name that TLS announces to the server. Names are not checked (tls.ts), and IP addresses are not allowed here.
-  "grpc.ssl_target_name_override": "basalt",
+  "grpc.ssl_target_name_override": SERVER_NAME,
   "grpc.service_config_disable_resolution": 1,
 };

@@ -64,7 +64,7 @@ export class RaftLane extends Lane {
       return stream.pump();
     }
     for (const messages of split(batch.messages)) {
-      const frame = encodeRaftBatch({ ...batch, messages });
+      const frame = encodeRaftBatch(batch, messages);
       this.queue.push(frame);
       this.queuedBytes += frame.length;
     }
@@ -86,10 +86,9 @@ export class RaftLane extends Lane {
 
   received({ sentMs, echoMs, wallMs, messages, snapshot, pulse, pulseAnswer }: PeerFrame): void {
     this.statistics.received++;
-    const { name, node, options } = this;
-    const route = { from: node, to: options.nodeId, lane: name };
-    const batch = { ...route, sentMs, echoMs, wallMs, messages, pulse, pulseAnswer };
-    options.received(snapshot === undefined ? batch : { ...batch, snapshot });
+    const { name: lane, node: from, options } = this;
+    const to = options.nodeId;
+    options.received({ from, to, lane, sentMs, echoMs, wallMs, messages, snapshot, pulse, pulseAnswer });
   }
 
   protected lost(): void {

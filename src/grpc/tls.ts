@@ -5,8 +5,11 @@
 // nothing, and would break nodes that are reached by several names. So the authority must not issue certificates for
 // anything else.
 import { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
-import type { SecureContextOptions } from "node:tls";
+import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import type { TlsFiles } from "../config/index";
+
+/** The name that TLS announces to the server. It is not checked, and IP addresses are not allowed here. */
+export const SERVER_NAME = "basalt";
 
 export function serverCredentials(files: TlsFiles | undefined): ServerCredentials {
   return files === undefined ? ServerCredentials.createInsecure() : new RenewableCredentials(files);
@@ -32,4 +35,9 @@ export function channelCredentials(files: TlsFiles | undefined): ChannelCredenti
   if (files === undefined) return ChannelCredentials.createInsecure();
   const { certificate, key, authority } = files;
   return ChannelCredentials.createSsl(authority, key, certificate, { checkServerIdentity: () => undefined });
+}
+
+/** The same for a connection of a lane. */
+export function connectionOptions(files: TlsFiles): ConnectionOptions {
+  return { servername: SERVER_NAME, checkServerIdentity: () => undefined, ...secureContext(files) };
 }

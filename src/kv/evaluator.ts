@@ -31,6 +31,7 @@ import type { CommittedEntry, KeyChangeListener } from "./key-events/key-changes
 import { KeyWaits } from "./key-events/key-waits";
 import type { KeyWaiter } from "./key-events/key-waits";
 import { presentValue } from "./key-events/present-value";
+import { RecentChanges } from "./key-events/recent-changes";
 import { Watches } from "./key-events/watches";
 import { LongReads } from "./long/long-reads";
 import type { LongReadScope } from "./long/long-reads";
@@ -70,6 +71,10 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   transactions: GroupTransactions | undefined;
   /** The clients that wait for data. After each command, an adapter calls `serve` if a key is ready. */
   readonly keyWaits: KeyWaits = new KeyWaits((physical, userKey) => presentValue(this, physical, userKey));
+  readonly recentChanges: RecentChanges = new RecentChanges(() => {
+    const { isEmpty, sequence } = this.overlay.open;
+    return isEmpty ? sequence - 1 : sequence;
+  });
   private readonly evaluatedChanges: EvaluatedChanges;
   private readonly keyChanges = new KeyChanges();
   readonly longWrites: LongWrites;
@@ -116,7 +121,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.statistics = options.statistics ?? new EvaluatorStatistics();
     this.hlc = new HybridClock(clock);
     this.locks = new KeyLocks(scheduler);
-    this.evaluatedChanges = new EvaluatedChanges(this.watches, this.keyWaits, this.locks);
+    this.evaluatedChanges = new EvaluatedChanges(this.watches, this.keyWaits, this.locks, this.recentChanges);
     this.cache = new RowCache(() => memory.allowanceUsed());
     this.cache.headers.admitsAll = !memory.hasHotRows;
     memory.join(this, this.cache);
@@ -183,6 +188,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
       hold: (isHeld) => {
         this.busy = isHeld;
         this.cache.headers.reuses = !isHeld;
+        // The stages of a long write may have deleted expired keys.
+        if (!isHeld) this.recentChanges.touchAll();
       },
       confirm: (resume) => this.confirm(resume),
       finish: (session) => this.finishOf(session),

@@ -55,6 +55,8 @@ export interface ForwardedRequest {
   readonly user?: ByteString | undefined;
   /** Marks the client's writes in the log (`Session.sign`). Absent if it needs no mark. */
   readonly author?: ByteString | undefined;
+  /** The command has waited, and runs again because of this key. */
+  readonly readyKey?: ByteString | undefined;
   readonly watched: WatchedState;
   /** MULTI and the queued commands, encoded as clients send them. Their replies are dropped. */
   readonly prelude: Buffer;

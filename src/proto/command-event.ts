@@ -1,7 +1,16 @@
 // Forwarded commands and their answers as protobuf. The interfaces have the fields of those in kv/forwarding.ts, which
 // this room may not import.
 import type { Reader, Writer } from "protobufjs/minimal";
-import { bytes, putInteger, readBytes, readInteger, readNested, varint } from "./fields";
+import {
+  bytes,
+  putInteger,
+  readBytes,
+  readInteger,
+  readNested,
+  readText,
+  varint,
+  writeTextField,
+} from "./fields";
 
 export interface Client {
   readonly node: number;
@@ -16,6 +25,7 @@ export interface Request {
   /** Each character stands for a byte. */
   readonly user?: string | undefined;
   readonly author?: string | undefined;
+  readonly readyKey?: string | undefined;
   readonly watched: "any" | "kept" | "dropped";
   readonly prelude: Buffer;
   readonly preludeCommands: number;
@@ -61,6 +71,7 @@ const REQUEST = {
   isFirst: varint(10),
   user: bytes(11),
   author: bytes(12),
+  readyKey: bytes(13),
 } as const;
 const ANSWER = { outcome: varint(1), reply: bytes(2), database: varint(3), replies: varint(4) } as const;
 
@@ -123,10 +134,9 @@ function writeRequest(writer: Writer, request: Request): void {
   putInteger(writer, REQUEST.count, request.count);
   putInteger(writer, REQUEST.number, request.number);
   putInteger(writer, REQUEST.isFirst, request.isFirst ? 1 : 0);
-  if (request.user !== undefined) writer.uint32(REQUEST.user).bytes(Buffer.from(request.user, "latin1"));
-  if (request.author !== undefined) {
-    writer.uint32(REQUEST.author).bytes(Buffer.from(request.author, "latin1"));
-  }
+  if (request.user !== undefined) writeTextField(writer, REQUEST.user, request.user);
+  if (request.author !== undefined) writeTextField(writer, REQUEST.author, request.author);
+  if (request.readyKey !== undefined) writeTextField(writer, REQUEST.readyKey, request.readyKey);
 }
 
 function writeAnswer(writer: Writer, answer: Answer): void {
@@ -202,6 +212,7 @@ function readRequest(reader: Reader): Request {
   let number = 0;
   let isFirst = false;
   let user: string | undefined;
+  let readyKey: string | undefined;
   let author: string | undefined;
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
@@ -237,10 +248,13 @@ function readRequest(reader: Reader): Request {
         isFirst = readInteger(reader) !== 0;
         break;
       case REQUEST.user:
-        user = readBytes(reader).toString("latin1");
+        user = readText(reader);
         break;
       case REQUEST.author:
-        author = readBytes(reader).toString("latin1");
+        author = readText(reader);
+        break;
+      case REQUEST.readyKey:
+        readyKey = readText(reader);
         break;
       default:
         reader.skipType(tag & 7);
@@ -258,8 +272,9 @@ function readRequest(reader: Reader): Request {
     count,
     number,
     isFirst,
-    ...(user !== undefined && { user }),
-    ...(author !== undefined && { author }),
+    user,
+    author,
+    readyKey,
   };
 }
 

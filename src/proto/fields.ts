@@ -1,6 +1,8 @@
 // Fields of protobuf messages. A field begins with its tag: its number and its wire type. Readers compare whole tags, so
 // a known number with an unexpected type is skipped like an unknown field.
 import type { Reader, Writer } from "protobufjs/minimal";
+import { textOf, writeText } from "../base/index";
+import type { ByteString } from "../base/index";
 
 /** Tags of the wire types in use. Integers, booleans and enums are `varint`; text and messages are `bytes`, too. */
 export const varint = (field: number): number => field << 3;
@@ -8,10 +10,17 @@ export const double = (field: number): number => (field << 3) | 1;
 export const bytes = (field: number): number => (field << 3) | 2;
 
 const LONGEST_VARINT = 10;
+const MAX_UINT32 = 0xffff_ffff;
 
 /** Proto3 does not write fields that are zero. */
 export function putInteger(writer: Writer, tag: number, value: number): void {
-  if (value !== 0) writer.uint32(tag).uint64(value);
+  if (value !== 0) writeInteger(writer.uint32(tag), value);
+}
+
+/** `Writer.uint64` allocates an object, which small values do not need. */
+export function writeInteger(writer: Writer, value: number): void {
+  if (value <= MAX_UINT32) writer.uint32(value);
+  else writer.uint64(value);
 }
 
 export function putDouble(writer: Writer, tag: number, value: number): void {
@@ -41,6 +50,25 @@ export function readInteger(reader: Reader): number {
 export function readBytes(reader: Reader): Buffer {
   // A reader of a Buffer returns Buffers.
   return reader.bytes() as Buffer;
+}
+
+/** Reads bytes as a string, without a view in between. */
+export function readText(reader: Reader): ByteString {
+  const length = reader.uint32();
+  const { pos } = reader.skip(length);
+  return textOf(reader.buf as Buffer, pos - length, pos);
+}
+
+/** Writes a string in which each character stands for one byte. */
+export function writeTextField(writer: Writer, tag: number, text: ByteString): void {
+  const { buf, pos } = writer.uint32(tag).uint32(text.length);
+  if (Buffer.isBuffer(buf) && pos + text.length <= buf.length) {
+    writeText(text, buf, pos);
+    writer.pos += text.length;
+  } else {
+    // The writer has to grow.
+    writer.raw(Buffer.from(text, "latin1"));
+  }
 }
 
 /** Reads a nested message. `read` must read until `reader.len`. */

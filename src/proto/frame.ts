@@ -61,8 +61,9 @@ export function encodeHello(hello: Hello): Buffer {
   return finished(writer.ldelim());
 }
 
-export function encodeRaftBatch(batch: RaftBatch<RaftMessage>): Buffer {
-  const { sentMs, echoMs, wallMs, messages, snapshot, pulse, pulseAnswer } = batch;
+/** `messages`: those of the batch that this frame carries. */
+export function encodeRaftBatch(batch: RaftBatch<RaftMessage>, messages = batch.messages): Buffer {
+  const { sentMs, echoMs, wallMs, snapshot, pulse, pulseAnswer } = batch;
   let payloadBytes =
     snapshot === undefined ? 0 : MESSAGE_BYTES + snapshot.configuration.length + snapshot.bytes.length;
   for (const { message } of messages) {
@@ -195,6 +196,18 @@ export function decodeFrame<M extends RaftMessage>(encoded: Buffer, create: () =
         reader.skipType(tag & 7);
     }
   }
-  const batch = { sentMs, echoMs, wallMs, messages, snapshot, pulse, pulseAnswer };
-  return { ...batch, hello, events, transactions, part, lastPart };
+  return {
+    sentMs,
+    echoMs,
+    wallMs,
+    messages,
+    snapshot,
+    pulse,
+    pulseAnswer,
+    hello,
+    events,
+    transactions,
+    part,
+    lastPart,
+  };
 }

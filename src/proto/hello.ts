@@ -3,7 +3,7 @@ import type { Reader, Writer } from "protobufjs/minimal";
 import { bytes, putFields, readFields, readNested, varint } from "./fields";
 
 /** Increase it when nodes with the previous version would misunderstand this one. */
-export const FORMAT_VERSION = 2;
+export const FORMAT_VERSION = 3;
 
 export type LaneName = "urgent" | "bulk" | "commands" | "transactions";
 

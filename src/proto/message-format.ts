@@ -4,7 +4,17 @@
 //   const KEY = new MessageFormat<Key>({ database: integer(1), userKey: text(2) });
 import { Reader } from "protobufjs/minimal";
 import type { Writer } from "protobufjs/minimal";
-import { bytes, double, readBytes, readInteger, readNested, varint } from "./fields";
+import {
+  bytes,
+  double,
+  readBytes,
+  readInteger,
+  readNested,
+  readText,
+  varint,
+  writeInteger,
+  writeTextField,
+} from "./fields";
 
 export interface Field<T> {
   readonly tag: number;
@@ -60,7 +70,7 @@ export function integer(number: number): Field<number> {
     tag,
     absent: 0,
     isAbsent: (value) => value === 0,
-    write: (writer, value) => void writer.uint32(tag).uint64(value),
+    write: (writer, value) => writeInteger(writer.uint32(tag), value),
     read: readInteger,
   };
 }
@@ -120,13 +130,13 @@ export function binary(number: number): Field<Buffer> {
 
 /** Bytes as a string, in which each character stands for one byte. */
 export function text(number: number): Field<string> {
-  const { tag, write } = binary(number);
+  const tag = bytes(number);
   return {
     tag,
     absent: "",
     isAbsent: (value) => value === "",
-    write: (writer, value) => write(writer, Buffer.from(value, "latin1")),
-    read: (reader) => readBytes(reader).toString("latin1"),
+    write: (writer, value) => writeTextField(writer, tag, value),
+    read: readText,
   };
 }
 

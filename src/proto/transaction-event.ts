@@ -29,6 +29,11 @@ interface Attempt {
   readonly age: Moment;
 }
 
+interface CommitMark {
+  readonly term: number;
+  readonly sequence: number;
+}
+
 interface Key {
   readonly database: number;
   readonly userKey: ByteString;
@@ -60,8 +65,9 @@ const REQUESTS = [
   "finish",
   "state",
   "await",
+  "glance",
 ] as const;
-const ANSWERS = ["unanswered", "rows", "done", "refused", "outcome", "notLeader"] as const;
+const ANSWERS = ["unanswered", "rows", "done", "refused", "outcome", "notLeader", "glanced"] as const;
 const OUTCOMES = ["unknown", "committed", "aborted", "undecided"] as const;
 
 export interface TransactionRequestFields {
@@ -81,6 +87,7 @@ export interface TransactionRequestFields {
   readonly isTentative: boolean;
   readonly valueType: number;
   readonly consumerGroup: ByteString | null;
+  readonly since: CommitMark;
 }
 
 export interface TransactionAnswerFields {
@@ -92,6 +99,7 @@ export interface TransactionAnswerFields {
   readonly ranges: readonly Page[];
   readonly outcome: (typeof OUTCOMES)[number];
   readonly readyKey: ByteString | null;
+  readonly mark: CommitMark;
 }
 
 /** A request to the leader of `group`, or the answer to the request with this id. */
@@ -122,6 +130,7 @@ const ATTEMPT = new MessageFormat<Attempt>({
   number: integer(4),
   age: nested(5, MOMENT),
 });
+const MARK = new MessageFormat<CommitMark>({ term: integer(1), sequence: integer(2) });
 const KEY = new MessageFormat<Key>({ database: integer(1), userKey: text(2) });
 const RANGE = new MessageFormat<RowRange>({
   lower: text(1),
@@ -148,6 +157,7 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   locksAll: flag(14),
   valueType: integer(15),
   consumerGroup: optional(text(16)),
+  since: nested(17, MARK),
 });
 const ROW = new MessageFormat<{ value: ByteString | null }>({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });
@@ -160,6 +170,7 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
   ranges: repeated(nested(6, PAGE)),
   outcome: choice(7, OUTCOMES),
   readyKey: optional(text(8)),
+  mark: nested(9, MARK),
 });
 
 /** A row that may be missing. */

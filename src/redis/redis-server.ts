@@ -1,7 +1,7 @@
 // The Redis server of a node. It accepts connections and keeps the list of clients. Commands find everything here that
 // they need besides their data: settings, statistics, subscriptions, monitors.
 import { randomBytes } from "node:crypto";
-import type { ByteString, Clock, Scheduler, SeededRandom } from "../base/index";
+import type { Clock, Scheduler, SeededRandom } from "../base/index";
 import { Coordinator, SinglePlacement } from "../kv/index";
 import type { ClientName, Evaluator, Placement } from "../kv/index";
 import type { OutputBlockPool, ParserLimits } from "../resp/index";
@@ -338,12 +338,10 @@ export class RedisServer implements ConnectionServer {
   }
 
   /** Creates a stand-in for a client whose command runs on this evaluator, whatever its keys. */
-  standInOn(evaluator: Evaluator, connection: number, readyKey: ByteString | undefined): StandIn {
+  standInOn(evaluator: Evaluator, connection: number): StandIn {
     const { nodeId: node } = this;
     const client = { node, process: 0, connection };
-    const standIn = this.standIn(client, new SinglePlacement({ group: 0, leader: node, evaluator }));
-    standIn.readyKey = readyKey;
-    return standIn;
+    return this.standIn(client, new SinglePlacement({ group: 0, leader: node, evaluator }));
   }
 
   /**

@@ -2,6 +2,7 @@
 //
 // A turn ends in Node's check phase (`setImmediate`): by then, the input of all sockets that were ready in one poll has
 // been handled. All phases of a turn's end run there, without another pass through the event loop.
+import { performance } from "node:perf_hooks";
 import { TurnEndTasks } from "../base/index";
 import type { Clock, Scheduler, TurnPhase } from "../base/index";
 

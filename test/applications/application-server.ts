@@ -3,9 +3,8 @@
 // To see whether the expectations hold for Redis, too, run the tests against redis-server:
 //
 //   BASALT_TEST_APPLICATIONS=redis npm test -- test/applications
-import { ProcessCluster } from "../cluster/process-cluster";
+import { TestedServer } from "../cluster/tested-server";
 import { ReferenceServer } from "../compat/reference-server";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
 
 export interface ApplicationServer {
   readonly port: number;
@@ -19,17 +18,11 @@ export async function startApplicationServer(): Promise<ApplicationServer> {
     if (reference === undefined) throw new Error("redis-server is not installed");
     return served(reference.port, () => reference.stop());
   }
-  const size = Number(process.env["BASALT_TEST_NODES"] ?? 1);
-  if (size > 1) {
-    const cluster = await ProcessCluster.found({ size });
-    return served(cluster.endpoint(1)!.port, () => cluster.close());
-  }
-  const directory = temporaryDirectory("applications");
-  const server = await BasaltProcess.start({ directory: directory.path });
+  const server = await TestedServer.start();
   return served(server.redisPort, async () => {
-    const { code } = await server.stop();
-    directory.remove();
-    if (code !== 0) throw new Error(`the server did not stop cleanly:\n${server.output}`);
+    const { code } = await server.node.stop();
+    await server.close();
+    if (code !== 0) throw new Error(`the server did not stop cleanly:\n${server.node.output}`);
   });
 }
 

@@ -88,8 +88,7 @@ export class ProcessCluster {
     const addresses = new Map<number, string>();
     for (const id of ids) addresses.set(id, await cluster.newAddress(id));
     const list = [...addresses].map(([id, address]) => `${id}=${address}`).join(",");
-    const { shards = Number(process.env["BASALT_TEST_SHARDS"] ?? 1) } = options;
-    const origin = ["--cluster", list, "--shards", String(shards)];
+    const origin = ["--cluster", list, "--shards", String(cluster.shards)];
     for (const [id, address] of addresses) cluster.addMember(id, address, origin);
     try {
       await Promise.all(ids.map((id) => cluster.start(id)));
@@ -100,6 +99,10 @@ export class ProcessCluster {
       await cluster.close();
       throw new Error(`the cluster was not founded\n${logs}`, { cause: error });
     }
+  }
+
+  private get shards(): number {
+    return this.options.shards ?? Number(process.env["BASALT_TEST_SHARDS"] ?? 1);
   }
 
   /** The nodes whose processes run. A paused process counts as running. */
@@ -117,6 +120,12 @@ export class ProcessCluster {
   /** Undefined while the node is down. */
   processIdOf(node: number): number | undefined {
     return this.members.get(node)?.process?.pid;
+  }
+
+  processOf(node: number): BasaltProcess {
+    const { process } = this.member(node);
+    if (process === undefined) throw new Error(`node ${node} is down`);
+    return process;
   }
 
   async connect(node: number): Promise<RedisClient> {
@@ -279,6 +288,16 @@ export class ProcessCluster {
     });
   }
 
+  /** Waits until the leaders are spread over the nodes, so that none will move. */
+  async balanced(): Promise<void> {
+    await this.serves();
+    await eventually(START_MS, "the leaders are not spread", async () => {
+      const nodes = await this.ask(this.running[0]!, (client) => client.send("CLUSTER", "NODES"));
+      const withSlots = String(nodes).match(/connected \d/g)?.length;
+      return withSlots === Math.min(this.shards, this.running.length) ? true : undefined;
+    });
+  }
+
   /** Waits until one of the nodes says that it leads. With several shards, this is the leader of group 1. */
   leader(among: readonly number[] = this.running, limitMs = LEADER_MS): Promise<number> {
     return eventually(limitMs, `none of the nodes ${among.join(", ")} leads`, async () => {
@@ -364,8 +383,7 @@ export class ProcessCluster {
 
   private async ended(node: number, end: (process: BasaltProcess) => Promise<Exit>): Promise<Exit> {
     const member = this.member(node);
-    const { process } = member;
-    if (process === undefined) throw new Error(`node ${node} is down already`);
+    const process = this.processOf(node);
     member.endsSoon = true;
     const exit = await within(STOP_MS, `node ${node} has not ended`, end(process));
     member.logs.push(process.output);

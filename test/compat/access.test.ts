@@ -2,7 +2,7 @@
 // BASALT_TEST_SEED sets the seed, BASALT_COMPAT_STEPS the number of commands.
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { TestedServer } from "../cluster/tested-server";
 import { TypedClient, render } from "./typed-client";
 import { ReferenceServer } from "./reference-server";
 
@@ -152,8 +152,7 @@ class Pair {
 test(`users have the same rights as in redis-server (seed ${SEED})`, async () => {
   const reference = await ReferenceServer.start();
   if (reference === undefined) return;
-  const directory = temporaryDirectory("compat-access");
-  const basalt = await BasaltProcess.start({ directory: directory.path });
+  const basalt = await TestedServer.start();
   const ports = [reference.port, basalt.redisPort] as const;
   const pairs: Pair[] = [];
   const replies = new Set<string>();
@@ -176,8 +175,7 @@ test(`users have the same rights as in redis-server (seed ${SEED})`, async () =>
   } finally {
     for (const pair of pairs) await pair.close();
     await reference.stop();
-    await basalt.kill();
-    directory.remove();
+    await basalt.close();
   }
   // The run must have met every kind of denial, and commands that were allowed.
   const all = [...replies].join("\n");

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { IS_CLUSTER, IS_SHARDED, TestedServer } from "../cluster/tested-server";
 import { ReferenceServer } from "./reference-server";
 import { streamAction, streamRead } from "./stream-waits";
 import { TypedClient, render } from "./typed-client";
@@ -17,8 +17,6 @@ const KEYS = ["k1", "k2", "k3"];
 const SORTED_SETS = ["k3", "z1", "z2"];
 const ENDS = ["LEFT", "RIGHT"];
 const PATIENCE_MS = 10_000;
-/** The keys of a command can lie in several shards. Then a waiting client needs some messages to take its data. */
-const IS_SHARDED = Number(process.env["BASALT_SHARDS"] ?? 1) > 1;
 
 type Words = readonly ByteString[];
 
@@ -45,6 +43,7 @@ class Side {
 
   async act(commands: readonly Words[]): Promise<string[]> {
     const replies: string[] = [];
+    // With shards, a waiting client needs some messages to take its data.
     for (const part of IS_SHARDED ? commands.map((words) => [words]) : [commands]) {
       if (replies.length > 0) await this.served();
       replies.push(...(await this.actor.pipeline(part)).map(render));
@@ -72,11 +71,14 @@ class Side {
 
   private async served(): Promise<void> {
     const endMs = Date.now() + PATIENCE_MS;
-    for (;;) {
+    // In a cluster, a client counts as blocked until its invitation has arrived. So the count must hold several times.
+    const times = IS_CLUSTER ? 3 : 1;
+    for (let held = 0; ;) {
       // With several shards, clients can have a reply to EXEC before all waiting clients are served. DBSIZE counts all effects of EXEC, so it
       // waits for that.
       const info = (await this.actor.pipeline([["DBSIZE"], ["INFO", "clients"]])).map(render)[1];
-      if (Number(/blocked_clients:(\d+)/.exec(info!)?.[1]) === this.waiting.size) break;
+      held = Number(/blocked_clients:(\d+)/.exec(info!)?.[1]) === this.waiting.size ? held + 1 : 0;
+      if (held === times) break;
       if (Date.now() > endMs) throw new Error(`still waiting: ${[...this.waiting].join()}, and ${info}`);
       await sleep(1);
     }
@@ -164,8 +166,7 @@ test("clients that wait for lists, sorted sets and streams get the same replies 
     return;
   }
   process.stdout.write(`blocking: seed ${SEED} (BASALT_TEST_SEED), ${STEPS} steps\n`);
-  const directory = temporaryDirectory("blocking");
-  const basalt = await BasaltProcess.start({ directory: directory.path });
+  const basalt = await TestedServer.start();
   try {
     const random = new SeededRandom(SEED);
     const sides = [await Side.connect(reference.port), await Side.connect(basalt.redisPort)] as const;
@@ -201,8 +202,7 @@ test("clients that wait for lists, sorted sets and streams get the same replies 
     expect(served).toBeGreaterThan(STEPS / 5);
     for (const side of sides) await side.close();
   } finally {
-    await basalt.kill();
+    await basalt.close();
     await reference.stop();
-    directory.remove();
   }
-}, 120_000);
+}, 300_000);

@@ -3,6 +3,7 @@
 // difference that allows it.
 import type { ByteString } from "../../src/base/index";
 import type { TypedReply } from "../../src/resp/index";
+import { IS_CLUSTER } from "../cluster/tested-server";
 import { withoutTimes } from "./stream-replies";
 import { isError, itemsOf, render } from "./typed-client";
 
@@ -104,6 +105,7 @@ export const RULES: readonly Rule[] = [
     applies: named("SLOWLOG", "LATENCY", "MEMORY", "TIME", "LASTSAVE"),
     same: sameType,
   },
+  ...(IS_CLUSTER ? [{ difference: "observations", applies: named("WAIT", "ROLE"), same: sameType }] : []),
   { difference: "observations", applies: named("ROLE"), same: (a, b) => roleOf(a) === roleOf(b) },
   { difference: "lolwut", applies: named("LOLWUT"), same: sameType },
   { difference: "fewer-commands", applies: subcommand("COMMAND", "LIST"), same: isSubset },

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
 import type { TypedReply } from "../../src/resp/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { TestedServer } from "../cluster/tested-server";
 import { CommandMaker } from "./command-maker";
 import type { RandomCommand } from "./command-maker";
 import { isSame, isSameTransaction } from "./comparison";
@@ -72,8 +72,7 @@ export class CompatRun {
   private readonly random: SeededRandom;
   private readonly maker: CommandMaker;
   private readonly reference: ReferenceServer;
-  private readonly directory = temporaryDirectory("compat");
-  private basalt: BasaltProcess | undefined;
+  private basalt: TestedServer | undefined;
   private starts = 0;
   private pairs: Pair[] = [];
   private states: PairState[] = [
@@ -102,15 +101,13 @@ export class CompatRun {
       await this.compareEverything();
     } finally {
       await this.disconnect();
-      await this.basalt?.kill();
-      this.directory.remove();
+      await this.basalt?.close();
     }
   }
 
   /** Every second start has no hot rows, so that reads go to storage. */
   private async start(): Promise<void> {
-    const flags = this.starts++ % 2 === 0 ? [] : ["--hot-rows-bytes", "0"];
-    this.basalt = await BasaltProcess.start({ directory: this.directory.path, flags });
+    this.basalt = await TestedServer.start(() => (this.starts++ % 2 === 0 ? [] : ["--hot-rows-bytes", "0"]));
   }
 
   private async cleanReference(): Promise<void> {
@@ -149,12 +146,12 @@ export class CompatRun {
     if (ending === "SHUTDOWN")
       await this.pairs[0]!.basalt.pipeline([["SHUTDOWN", this.random.pick(["NOSAVE", "SAVE"])]]);
     await this.disconnect();
-    if (ending === "SIGKILL") await this.basalt?.kill();
-    else if (ending === "SIGTERM") await this.basalt?.stop();
-    const exit = await this.basalt?.exited;
+    if (ending === "SIGKILL") await this.basalt?.node.kill();
+    else if (ending === "SIGTERM") await this.basalt?.node.stop();
+    const exit = await this.basalt?.node.exited;
     if (ending !== "SIGKILL" && exit?.code !== 0)
       throw new Error(`Basalt exited with ${exit?.code} after ${ending}`);
-    await this.start();
+    await this.basalt?.restart();
     await this.connect();
   }
 
@@ -215,7 +212,7 @@ export class CompatRun {
       `basalt   ${basalt === undefined ? "none" : cut(render(basalt))}`,
       "the commands before it:",
       ...this.history.slice(-25, -1),
-      this.basalt?.output.split("\n").slice(-5).join("\n") ?? "",
+      this.basalt?.node.output.split("\n").slice(-5).join("\n") ?? "",
     ].join("\n");
   }
 

@@ -7,7 +7,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ALL_COMMANDS, CommandTable } from "../../src/redis/index";
-import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 import { ACCESS_ERRORS } from "./error-texts/access";
 import { CONNECTION_ERRORS } from "./error-texts/connections";
 import { ErrorClient, errorIn } from "./error-texts/error-client";
@@ -23,6 +22,8 @@ import { SERVER_ERRORS } from "./error-texts/server";
 import { SORTED_SET_ERRORS } from "./error-texts/sorted-sets";
 import { STREAM_ERRORS } from "./error-texts/streams";
 import { VALUE_ERRORS } from "./error-texts/strings";
+import { IS_CLUSTER, TestedServer } from "../cluster/tested-server";
+import { REPOSITORY } from "../integration/support/basalt-process";
 import { ReferenceServer } from "./reference-server";
 import { itemsOf } from "./typed-client";
 
@@ -128,28 +129,32 @@ function shown({ request, before = [], setting }: ErrorText): string {
   return [...before, words, ...(setting ?? [])].join("; ");
 }
 
-const directory = temporaryDirectory("error-texts");
-let basalt: BasaltProcess | undefined;
+/** In a cluster, FAILOVER finds replicas, and the limit of the key's leader counts. */
+function needsNodeAlone({ text, setting }: ErrorText): boolean {
+  return text.includes("requires connected replicas") || setting?.[0] === "proto-max-bulk-len";
+}
+
+let basalt: TestedServer | undefined;
 let reference: ReferenceServer | undefined;
 
 beforeAll(async () => {
-  basalt = await BasaltProcess.start({ directory: directory.path });
+  basalt = await TestedServer.start();
   reference = await ReferenceServer.start(["--enable-debug-command", "yes"]);
   if (reference === undefined) console.log("redis-server is not installed: nothing is compared with it");
 });
 
 afterAll(async () => {
-  await basalt?.kill();
+  await basalt?.close();
   await reference?.stop();
-  directory.remove();
 });
 
 test("Basalt answers every wrong request with exactly the expected error, and changes nothing", async () => {
   const server = await populate(basalt!.redisPort, true);
   const answers: Record<string, string | undefined> = {};
-  for (const each of ALL) answers[shown(each)] = await provoke(server, each);
+  const cases = ALL.filter((each) => !IS_CLUSTER || !needsNodeAlone(each));
+  for (const each of cases) answers[shown(each)] = await provoke(server, each);
   server.admin.close();
-  expect(answers).toEqual(Object.fromEntries(ALL.map((each) => [shown(each), each.text])));
+  expect(answers).toEqual(Object.fromEntries(cases.map((each) => [shown(each), each.text])));
 }, 120_000);
 
 test("redis-server gives the same errors, except for the differences that differences.json explains", async () => {

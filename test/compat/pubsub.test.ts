@@ -2,7 +2,7 @@
 // have received the same from both servers. BASALT_TEST_SEED sets the seed, BASALT_COMPAT_STEPS the number of commands.
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { TestedServer } from "../cluster/tested-server";
 import { FrameClient } from "./frame-client";
 import { ReferenceServer } from "./reference-server";
 
@@ -10,6 +10,8 @@ const CHANNELS = ["news", "news:1", "news:2", "a", "b\r\n\x00", "n*"];
 const PATTERNS = ["*", "news*", "news:?", "news:[12]", "n\\*", "?", "x*", "[ab]*"];
 /** Clients that never subscribe. Without them, soon no client could publish. */
 const PUBLISHERS: ReadonlySet<number> = new Set([2, 4]);
+/** With three shards, it is in group 1. Within EXEC, PUBLISH counts the subscribers of the node that leads the key. */
+const KEY = "s0";
 const SEED = Number(process.env["BASALT_TEST_SEED"] ?? 7);
 const STEPS = Number(process.env["BASALT_COMPAT_STEPS"] ?? 600);
 
@@ -53,8 +55,8 @@ function asking(random: SeededRandom, step: number): ByteString[] {
     () => ["PUBSUB", "CHANNELS"],
     () => ["PUBSUB", random.pick(["CHANNELS", "SHARDCHANNELS"]), random.pick(PATTERNS)],
     () => ["PUBSUB", random.pick(["NUMSUB", "NUMPAT", "CHANNELS"]), "a", "b"],
-    () => ["SET", "k", String(step)],
-    () => ["GET", "k"],
+    () => ["SET", KEY, String(step)],
+    () => ["GET", KEY],
     () => ["PUBLISH", "news"],
   ];
   return random.pick(choices)();
@@ -116,8 +118,7 @@ test("several clients receive the same replies and messages as from redis-server
     return;
   }
   process.stdout.write(`pub/sub: seed ${SEED} (BASALT_TEST_SEED), ${STEPS} commands\n`);
-  const directory = temporaryDirectory("compat-pubsub");
-  const basalt = await BasaltProcess.start({ directory: directory.path });
+  const basalt = await TestedServer.start();
   const ports = [reference.port, basalt.redisPort];
   const random = new SeededRandom(SEED);
   const history: string[] = [];
@@ -156,7 +157,7 @@ test("several clients receive the same replies and messages as from redis-server
       } else {
         words = asking(random, step);
         // For the same reason, a subscribed client does not publish.
-        if (client.isThree && client.subscribes && words[0] === "PUBLISH") words = ["GET", "k"];
+        if (client.isThree && client.subscribes && words[0] === "PUBLISH") words = ["GET", KEY];
         if (client.isThree && client.subscribes && words[0] === "SPUBLISH") words = ["PUBSUB", "NUMPAT"];
       }
       history.push(`${at} ${words.map((word) => JSON.stringify(word)).join(" ")}`);
@@ -172,8 +173,7 @@ test("several clients receive the same replies and messages as from redis-server
     for (const { ends } of clients) for (const end of ends) end.close();
   } finally {
     await reference.stop();
-    await basalt.kill();
-    directory.remove();
+    await basalt.close();
   }
 }, 120_000);
 
@@ -250,8 +250,7 @@ const CONVERSATIONS: readonly (readonly string[])[] = [
 test("a client that changes its state or sends wrong commands gets the same replies as from redis-server", async () => {
   const reference = await ReferenceServer.start();
   if (reference === undefined) return;
-  const directory = temporaryDirectory("compat-conversations");
-  const basalt = await BasaltProcess.start({ directory: directory.path });
+  const basalt = await TestedServer.start();
   try {
     for (const conversation of CONVERSATIONS) {
       const answers: string[][] = [];
@@ -275,7 +274,6 @@ test("a client that changes its state or sends wrong commands gets the same repl
     }
   } finally {
     await reference.stop();
-    await basalt.kill();
-    directory.remove();
+    await basalt.close();
   }
 }, 60_000);

@@ -3,7 +3,8 @@
 // number of commands.
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
+import { IS_CLUSTER, IS_SHARDED, TestedServer } from "../cluster/tested-server";
+import { TypedClient } from "./typed-client";
 import { FrameClient } from "./frame-client";
 import { ReferenceServer } from "./reference-server";
 
@@ -88,14 +89,24 @@ function comparable(frames: readonly string[], ids: readonly string[][], server:
     }),
   );
   const isMessage = (frame: string): boolean => frame.includes("invalidate");
-  return [...named.filter((frame) => !isMessage(frame)), ...named.filter(isMessage).sort()];
+  return [...named.filter((frame) => !isMessage(frame)), ...byKey(named.filter(isMessage)).sort()];
+}
+
+/** Each shard sends a message of its own. So with shards, only the set of invalidated keys is compared. */
+function byKey(messages: string[]): string[] {
+  if (!IS_SHARDED) return messages;
+  const single = messages.flatMap((message) => {
+    const [, head, keys] = /^(.*invalidate" )\*\[(.*)\]\]$/.exec(message) ?? [];
+    return keys?.split(" ").map((key) => `${head}${key}`) ?? [message];
+  });
+  return [...new Set(single)];
 }
 
 test(`clients with caches hear of the same changes as with redis-server (seed ${SEED})`, async () => {
   const reference = await ReferenceServer.start();
   if (reference === undefined) return;
-  const directory = temporaryDirectory("compat-tracking");
-  const basalt = await BasaltProcess.start({ directory: directory.path });
+  const basalt = await TestedServer.start();
+  const observer = await TypedClient.connect(basalt.redisPort);
   const random = new SeededRandom(SEED);
   const ports = [reference.port, basalt.redisPort];
   const clients: Client[] = [];
@@ -120,6 +131,8 @@ test(`clients with caches hear of the same changes as with redis-server (seed ${
       });
       // In a pipeline, Basalt sends the message behind the replies to commands that it has run before the commit.
       await Promise.all(clients[at]!.ends.map((end) => end.arrival()));
+      // A node tells its clients of a change when it has applied it. DBSIZE waits for that.
+      if (IS_CLUSTER || IS_SHARDED) await observer.call("DBSIZE");
       // The sender first: when it has its reply, the messages to the others have left.
       for (const client of [clients[at]!, ...clients.filter((each) => each !== clients[at])]) {
         const [expected, received] = await Promise.all(
@@ -132,9 +145,9 @@ test(`clients with caches hear of the same changes as with redis-server (seed ${
     }
   } finally {
     for (const client of clients) for (const end of client.ends) end.close();
+    await observer.close();
     await reference.stop();
-    await basalt.kill();
-    directory.remove();
+    await basalt.close();
   }
   expect(seen.size).toBeGreaterThan(5);
 }, 120_000);

@@ -1,4 +1,4 @@
-// Runs the tests that start servers again, on servers with three shards. Clients notice no difference, so no expectation changes.
+// Runs the tests that start servers again, on servers with three shards. The differential tests and the applications also run on three nodes.
 import { execFile } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -16,20 +16,22 @@ const HAVE_THEIR_OWN: readonly string[] = [
   "integration/cluster/sharded-cluster.test.js",
   "integration/disks/earlier-directory.test.js",
 ];
-/** If a command changes keys of several shards, clients in broadcasting mode get a message for each shard. */
-const DIFFER: readonly string[] = ["compat/tracking.test.js"];
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
 const files = FOLDERS.flatMap((folder) =>
   readdirSync(join(TESTS, folder), { recursive: true, encoding: "utf8" }).map((file) => join(folder, file)),
-).filter((file) => file.endsWith(".test.js") && ![...HAVE_THEIR_OWN, ...DIFFER].includes(file));
+).filter((file) => file.endsWith(".test.js") && !HAVE_THEIR_OWN.includes(file));
 
-test.each(files.sort())("%s", async (file) => {
+const runs = files
+  .sort()
+  .flatMap((file) => (file.startsWith("integration") ? [1] : [1, 3]).map((nodes) => ({ file, nodes })));
+
+test.each(runs)("$file, nodes: $nodes", async ({ file, nodes }) => {
   const jest = join(REPOSITORY, "node_modules", "jest", "bin", "jest.js");
   // A failure rejects with the output.
   await promisify(execFile)(process.execPath, [jest, "--ci", "--runTestsByPath", join(TESTS, file)], {
     cwd: REPOSITORY,
-    env: { ...process.env, BASALT_SHARDS: "3", BASALT_TEST_LONG: "" },
+    env: { ...process.env, BASALT_SHARDS: "3", BASALT_TEST_NODES: String(nodes), BASALT_TEST_LONG: "" },
     maxBuffer: MAX_OUTPUT_BYTES,
   });
 });

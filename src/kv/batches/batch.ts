@@ -4,7 +4,7 @@
 // A batch is open while the evaluator appends to it. Then it is sealed, proposed, committed and applied. After sealing
 // its buffer is never written again, because the Raft log, the log thread and the overlay's index read it until the
 // entry is applied.
-import { putVarint, writeText } from "../../base/index";
+import { putVarint, textOf, writeText } from "../../base/index";
 import type { ByteString, ViewedBytes } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -216,12 +216,12 @@ export class Batch implements ViewedBytes {
       const space = buffer[keyStart];
       const isWatched = !this.unwatched.some(({ from, to }) => from <= operation && operation < to);
       if (space === Space.header) {
-        const userKey = buffer.toString("latin1", keyStart + HEADER_KEY_PREFIX_BYTES, keyEnd);
+        const userKey = textOf(buffer, keyStart + HEADER_KEY_PREFIX_BYTES, keyEnd);
         listener.keyChanged(buffer.readUInt32BE(keyStart + 1), userKey, true, isWatched);
       } else if (space === Space.element) {
         const length = buffer.readUInt32BE(keyStart + HEADER_KEY_PREFIX_BYTES);
         const start = keyStart + ELEMENT_KEY_PREFIX_BYTES;
-        const userKey = buffer.toString("latin1", start, start + length);
+        const userKey = textOf(buffer, start, start + length);
         listener.keyChanged(buffer.readUInt32BE(keyStart + 1), userKey, false, isWatched);
       } else if (space === Space.meta && buffer[keyStart + 1] === MetaField.databases) {
         listener.databasesChanged(buffer.toString("latin1", reader.valueStart, reader.valueEnd));

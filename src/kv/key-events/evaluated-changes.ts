@@ -1,10 +1,11 @@
 // Tells those who watch, await or have locked keys what an evaluation has changed. If there are none of them, an evaluation
-// pays for three comparisons.
+// pays for four comparisons.
 import type { ByteString } from "../../base/index";
 import type { ChangeListener } from "../batches/batch";
 import { physicalDatabases } from "../databases";
 import type { KeyLocks } from "../transactions/group/key-locks";
 import type { KeyWaits } from "./key-waits";
+import type { RecentChanges } from "./recent-changes";
 import type { Watches } from "./watches";
 
 export class EvaluatedChanges implements ChangeListener {
@@ -12,15 +13,17 @@ export class EvaluatedChanges implements ChangeListener {
     private readonly watches: Watches,
     private readonly keyWaits: KeyWaits,
     private readonly locks: KeyLocks,
+    private readonly recent: RecentChanges,
   ) {}
 
   get isNeeded(): boolean {
-    return !this.watches.isEmpty || !this.keyWaits.isEmpty || this.locks.count !== 0;
+    return !this.watches.isEmpty || !this.keyWaits.isEmpty || this.locks.count !== 0 || this.recent.isNeeded;
   }
 
   keyChanged(database: number, userKey: ByteString, isHeader: boolean, isWatched: boolean): void {
     this.locks.checkChange(database, userKey);
     this.watches.touch(database, userKey, isWatched);
+    this.recent.touch(userKey);
     // New data always changes the header. XREADGROUP only changes elements, and must not wake the others.
     if (isHeader) this.keyWaits.touch(database, userKey);
   }
@@ -28,6 +31,7 @@ export class EvaluatedChanges implements ChangeListener {
   /** One evaluation may change the map several times, and write keys in between. */
   databasesChanged(map: ByteString): void {
     const physical = physicalDatabases(map);
+    this.recent.touchAll();
     this.watches.databasesChanged((logical) => physical[logical]!);
     this.keyWaits.databasesChanged((logical) => physical[logical]!);
   }

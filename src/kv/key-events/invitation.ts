@@ -5,7 +5,7 @@
 //   BLPOP k 0                            →   finds nothing, and registers the client
 //   blocks the client                    ←   NOTHING 0
 //   AWAIT                                →   answers when k has data: the client is invited
-//   BLPOP k 0                            ←   OK
+//   BLPOP k 0                            ←   k
 //                                        →   replies with the element
 //
 // AWAIT has no effects. So if the leader dies during the wait, the client's node knows that its client has taken nothing, and
@@ -13,6 +13,7 @@
 //
 // Commands over several groups wait in the same way, with other messages (transactions/group/data-waits.ts).
 import type { ByteString, Scheduler } from "../../base/index";
+import { ValueType } from "../../storage/index";
 import type { Evaluator } from "../evaluator";
 import type { KeyWaiter } from "./key-waits";
 
@@ -30,6 +31,8 @@ export class Invitation implements KeyWaiter {
   readonly consumerGroup: ByteString | undefined;
   readonly sinceMs: number;
   isInvited = false;
+  /** The key for which the client is invited. Undefined if its command must look at all of its keys. */
+  readyKey: ByteString | undefined;
   private answer: ((readyKey: ByteString | undefined) => void) | undefined;
   private cancelTimer: (() => void) | undefined;
 
@@ -66,6 +69,7 @@ export class Invitation implements KeyWaiter {
   /** The client has come, and found nothing. It keeps its place. */
   renew(): void {
     this.isInvited = false;
+    this.readyKey = undefined;
     this.cancelTimer?.();
   }
 
@@ -82,6 +86,8 @@ export class Invitation implements KeyWaiter {
   keyIsReady(userKey: ByteString): void {
     this.isInvited = true;
     this.startTimer(LAPSES_AFTER_MS, () => this.end());
+    // Only the command can tell whether its other streams have got new entries meanwhile.
+    this.readyKey = this.type === ValueType.stream && this.keys.length > 1 ? undefined : userKey;
     this.tell(userKey);
   }
 

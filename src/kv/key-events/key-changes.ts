@@ -153,6 +153,11 @@ export function authorRow(author: ByteString, operations: number): [key: ByteStr
   return [AUTHOR, u32String(operations) + author];
 }
 
+/** The mark in such a row, which is the present operation. */
+export function authorOf(payload: Buffer, { valueStart, valueEnd }: OperationReader): ByteString {
+  return payload.toString("latin1", valueStart + 4, valueEnd);
+}
+
 /** The present operation says who has made those before it. */
 function signed(
   changes: readonly Change[],
@@ -161,6 +166,6 @@ function signed(
   reader: OperationReader,
 ): void {
   const first = operation - payload.readUInt32BE(reader.valueStart);
-  const author = payload.toString("latin1", reader.valueStart + 4, reader.valueEnd);
+  const author = authorOf(payload, reader);
   for (let i = changes.length - 1; i >= 0 && changes[i]!.operation >= first; i--) changes[i]!.author = author;
 }

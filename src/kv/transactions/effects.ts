@@ -9,7 +9,7 @@
 //   00 0e 1000000003 2f96 510e80b3 666f6f …    put, 14 bytes: header key of "foo" in database 3 …
 //
 // README.md, "Formats", describes the bytes.
-import { BasaltError, ByteReader, byteString, putVarint, varintLength, writeText } from "../../base/index";
+import { BasaltError, ByteReader, putVarint, textOf, varintLength, writeText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -44,7 +44,7 @@ export function encodeEffects(effects: readonly Effect[]): Buffer {
     length++;
     for (const field of fields) length += varintLength(field.length) + field.length;
   }
-  const bytes = Buffer.allocUnsafeSlow(length);
+  const bytes = Buffer.allocUnsafe(length);
   let at = putVarint(bytes, 0, FORMAT);
   for (const { tag, fields } of encoded) {
     at = putVarint(bytes, at, tag);
@@ -87,7 +87,7 @@ function decodeEffect(bytes: Buffer, reader: ByteReader): Effect {
     const length = reader.varint();
     const start = reader.skip(length);
     if (reader.failed) throw corrupt();
-    return byteString(bytes, start, start + length);
+    return textOf(bytes, start, start + length);
   };
   const tag = reader.varint();
   const first = field();
@@ -138,7 +138,8 @@ export function databaseOfRow(key: ByteString): number | undefined {
 /** The key of the same row in another database. Converts between logical and physical databases. */
 export function rowInDatabase(key: ByteString, database: number): ByteString {
   const at = databaseOffset(key);
-  return at === undefined ? key : key.slice(0, at) + u32String(database) + key.slice(at + 4);
+  if (at === undefined || getU32String(key, at) === database) return key;
+  return key.slice(0, at) + u32String(database) + key.slice(at + 4);
 }
 
 /** The user key to which a header or an element belongs. undefined for other rows. */

@@ -49,6 +49,19 @@ export interface ReadRequest {
   readonly isTentative: boolean;
 }
 
+/** A leader's last committed batch. */
+export interface CommitMark {
+  readonly term: number;
+  readonly sequence: number;
+}
+
+/** Asks for committed headers, if they have not changed since a mark. The leader keeps nothing (coordinator/glances.ts). */
+export interface GlanceRequest {
+  readonly kind: "glance";
+  readonly keys: readonly TransactionKey[];
+  readonly since: CommitMark;
+}
+
 export interface RowRange {
   readonly lower: ByteString;
   readonly upper: ByteString;
@@ -127,6 +140,7 @@ export interface OutcomeRequest {
 }
 
 export type TransactionRequest =
+  | GlanceRequest
   | ReadRequest
   | AwaitRequest
   | ConfirmRequest
@@ -150,6 +164,13 @@ export type TransactionAnswer =
         readonly values: readonly ByteString[];
         readonly isDone: boolean;
       }[];
+    }
+  /** To `glance`. There are no headers if one of the keys may have changed. */
+  | {
+      readonly kind: "glanced";
+      readonly clock: Moment;
+      readonly mark: CommitMark;
+      readonly headers: readonly (ByteString | null)[];
     }
   /** Yes. To `confirm`: untouched. To `prepare` and `state`: the record is committed. To the others: it is logged. */
   | {

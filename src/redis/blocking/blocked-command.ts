@@ -18,7 +18,7 @@ import type { KeyWait } from "./key-wait";
 const LONGEST_DELAY_MS = 2 ** 30;
 
 /** Asks others for data. `answered` is called on a later turn. The result ends the question. */
-export type Ask = (answered: () => void) => () => void;
+export type Ask = (answered: (readyKey?: ByteString) => void) => () => void;
 
 export class BlockedCommand implements KeyWaiter {
   readonly database: number;
@@ -81,7 +81,7 @@ export class BlockedCommand implements KeyWaiter {
 
   /** Calls `resume` when a key has data, or when `over` is set. Keeps its place if it was waiting before. */
   waitHere({ keys, type, consumerGroup }: KeyWait, resume: () => void): void {
-    const { evaluator } = this.client;
+    const { evaluator, readyKey } = this.client;
     this.resume = resume;
     this.client.runsAgain = false;
     this.client.readyKey = undefined;
@@ -94,15 +94,19 @@ export class BlockedCommand implements KeyWaiter {
     this.waitsAt?.keyWaits.delete(this);
     this.waitsAt = evaluator;
     evaluator.awaitKeys(this);
+    // An earlier leader has invited the client, so the command has looked at only one key.
+    if (readyKey !== undefined && keys.length > 1) evaluator.keyWaits.lookAgain(this);
   }
 
   /** Calls `resume` when `ask` has its answer, or when `over` is set. */
   waitElsewhere(ask: Ask, resume: () => void): void {
     this.resume = resume;
     this.client.runsAgain = false;
-    this.stopAsking = ask(() => {
+    this.stopAsking = ask((readyKey) => {
       this.stopAsking = undefined;
-      if (this.resume === resume) this.wake();
+      if (this.resume !== resume) return;
+      this.client.readyKey = readyKey;
+      this.wake();
     });
   }
 

@@ -26,6 +26,7 @@ import type { ExecutingClient } from "./executing-client";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
 import { SpanningExecution } from "./spanning/spanning-execution";
+import { SpreadCommands } from "./spread-commands";
 
 /**
  * After its first pause, a command may go on for this long in the same turn. Then it starts again as a long read or a
@@ -64,6 +65,8 @@ export class CommandExecution {
   private readonly forwarding: CommandForwarding;
   /** Created for the first command whose keys lie in several groups. */
   private spanning: SpanningExecution | undefined;
+  /** Created for the first command if there are several groups. */
+  private spread: SpreadCommands | undefined;
 
   constructor(connection: ExecutingClient) {
     this.connection = connection;
@@ -83,6 +86,13 @@ export class CommandExecution {
   get random(): SeededRandom {
     this.seed ??= this.connection.server.random.next32();
     return (this.draws ??= new SeededRandom(this.seed));
+  }
+
+  /** Runs the present command together with those behind it, on several nodes. Returns false if it has to run alone. */
+  runSpread(command: Command): boolean {
+    this.current = command;
+    this.spread ??= new SpreadCommands(this.connection, this);
+    return this.spread.run(command);
   }
 
   run(command: Command): void {

@@ -60,8 +60,8 @@ export class CommandIntake {
       if (redirection !== undefined) return this.redirect(command, redirection);
     }
     const error = this.place(command);
-    if (error === undefined) this.admit(command);
-    else this.refuse(command, error, server.rejectedCommands);
+    if (error !== undefined) this.refuse(command, error, server.rejectedCommands);
+    else if (client.placement.only !== undefined || !execution.runSpread(command)) this.admit(command);
   }
 
   /** Chooses the group that runs the command. Returns an error if there is none. */

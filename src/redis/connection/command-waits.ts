@@ -94,7 +94,9 @@ export class CommandWaits {
   awaitData(command: Command): void {
     const { connection, execution, invitation } = this;
     const answer = (): void => {
-      connection.reply.ok();
+      const readyKey = invitation?.readyKey;
+      if (readyKey === undefined) connection.reply.ok();
+      else connection.reply.bulk(readyKey);
       connection.replies.answered(command, 0, execution.startedMs);
     };
     if (invitation === undefined || invitation.isInvited) answer();
@@ -116,6 +118,8 @@ export class CommandWaits {
       invitation?.end();
       this.invitation = new Invitation(evaluator, server.scheduler, awaited);
     }
+    // The command has come for one key, while another one may have got data.
+    if (connection.readyKey !== undefined && keys.length > 1) evaluator.keyWaits.lookAgain(this.invitation);
   }
 
   private blockedBy(command: Command, { timeoutMs, lastWords = [] }: RemoteWait): BlockedCommand {

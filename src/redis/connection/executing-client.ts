@@ -1,5 +1,4 @@
 // A connection and its server, as the execution of commands sees them.
-import type { ByteString } from "../../base/index";
 import type { CommandParser, ParserLimits } from "../../resp/index";
 import type { Evaluator, Reader, Session } from "../../kv/index";
 import type { KeyWait } from "../blocking/key-wait";
@@ -17,7 +16,7 @@ export interface ConnectionServer extends ServerContext {
   readonly forwarder: Forwarder | undefined;
   readonly leaderWaits: LeaderWaits;
   /** Creates a stand-in whose commands run on this evaluator, whatever their keys. */
-  standInOn(evaluator: Evaluator, connection: number, readyKey: ByteString | undefined): RequestRunner;
+  standInOn(evaluator: Evaluator, connection: number): RequestRunner;
   /** Placeholders that count unknown commands, refused commands and protocol errors. */
   readonly unknownCommands: Command;
   readonly rejectedCommands: Command;

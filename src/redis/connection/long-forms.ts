@@ -1,8 +1,9 @@
 // The forms of a command that takes several turns: a long read, a long write, or steps that touch no data. `done` receives the
 // sequence that the reply waits for, as `Evaluator.finish` would return it.
 import { assert } from "../../base/index";
-import { StepRunner, effectsNotProposed, notReady } from "../../kv/index";
+import { Overtaking, StepRunner, effectsNotProposed, notReady } from "../../kv/index";
 import type { Evaluator, NotReady, Reader, StepScope, Steps } from "../../kv/index";
+import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import type { ExecutingClient } from "./executing-client";
 
@@ -16,18 +17,41 @@ export function readLong(
   isStale: boolean,
   done: Done,
 ): void {
+  const overtaking = isStale ? undefined : watchForOvertaking(client, command, evaluator);
   const start = (reader: Reader): Steps => {
+    overtaking?.end();
+    if (overtaking?.hasHappened === true) return noSteps();
     client.reader = reader;
     return stepsOf(client, command);
   };
   const ended = (sequence: number): void => {
+    overtaking?.end();
     client.reader = evaluator.session;
-    done(sequence);
+    if (overtaking?.hasHappened !== true || sequence < 0 || client.hasLeft) return done(sequence);
+    // A long write holds the group, so nothing overtakes it. It must not begin within the evaluator's call.
+    client.server.scheduler.atTurnEnd("evaluate", () => writeLong(client, command, evaluator, done));
   };
   const read = isStale
     ? evaluator.longReads.runStale(client, start, ended)
     : evaluator.longReads.run(client, start, ended);
   client.callOff = () => read.callOff();
+}
+
+/** Undefined if no transaction over several groups can make the read inconsistent. */
+function watchForOvertaking(
+  { args, placement }: ExecutingClient,
+  { spec }: Command,
+  { locks }: Evaluator,
+): Overtaking | undefined {
+  if (placement.only !== undefined) return undefined;
+  const readsUnnamedKeys = spec.group === "scripting" || spec.name === "sort_ro";
+  if (readsUnnamedKeys) return new Overtaking(locks, () => true);
+  const keys = new Set(keyPositions(spec, args).map((at) => args.string(at)));
+  return keys.size > 1 ? new Overtaking(locks, (key) => keys.has(key)) : undefined;
+}
+
+function* noSteps(): Steps {
+  // The view is released unread.
 }
 
 /** For commands over all keys, if these belong to several groups. */

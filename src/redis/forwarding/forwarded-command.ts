@@ -68,6 +68,7 @@ export class ForwardedCommand {
       protocol: connection.protocol,
       user: connection.user,
       author: connection.author,
+      readyKey: connection.readyKey,
       watched: this.watchedState,
       queued: this.isExec ? transaction.queued.map(({ args }) => args) : undefined,
       command: encodeArguments(connection.args),

@@ -35,6 +35,7 @@ export interface OutgoingCommands {
   readonly protocol: 2 | 3;
   readonly user: User;
   readonly author: ByteString | undefined;
+  readonly readyKey?: ByteString | undefined;
   readonly watched: WatchedState;
   /** The commands between MULTI and EXEC. Undefined if `command` is not an EXEC. */
   readonly queued: readonly Arguments[] | undefined;
@@ -65,6 +66,7 @@ export interface AskingClient {
 }
 
 const AWAIT = encodeCommand(["AWAIT"]);
+const DOLLAR = 0x24;
 const MULTI = Buffer.from("*1\r\n$5\r\nMULTI\r\n", "latin1");
 const NOTHING = Buffer.alloc(0);
 
@@ -134,9 +136,9 @@ export class Forwarder {
     represented.nodes = [];
   }
 
-  /** Asks node `to` when a blocked client's command may find data. `answered` is called in any case. */
-  awaitData(to: number, client: AskingClient, answered: () => void): void {
-    this.ask(to, client, AWAIT, answered);
+  /** Asks node `to` when a blocked client's command may find data. `answered` is called in any case, with the key if that is certain. */
+  awaitData(to: number, client: AskingClient, answered: (readyKey: ByteString | undefined) => void): void {
+    this.ask(to, client, AWAIT, (reply) => answered(reply?.[0] === DOLLAR ? bulkOf(reply) : undefined));
   }
 
   /** Sends one command for a client that has no others under way. Without a reply, `answered` gets undefined. */
@@ -156,7 +158,7 @@ export class Forwarder {
       watched: "any",
       queued: undefined,
     } as const;
-    this.send(to, { ...state, command, count: 1 }, (outcome) => {
+    this.send(to, { command, count: 1, ...state }, (outcome) => {
       answered(outcome.kind === "answered" && outcome.replies === 1 ? outcome.reply : undefined);
     });
   }
@@ -178,9 +180,13 @@ export class Forwarder {
   }
 }
 
+function bulkOf(reply: Buffer): ByteString {
+  return reply.toString("latin1", reply.indexOf("\n") + 1, reply.length - "\r\n".length);
+}
+
 /** The request as the stand-in of `client` receives it. */
 export function requestOf(outgoing: OutgoingCommands, client: ClientName, number: number): ForwardedRequest {
-  const { isFirst, database, protocol, user, author, watched, queued, command, count } = outgoing;
+  const { isFirst, database, protocol, user, author, readyKey, watched, queued, command, count } = outgoing;
   return {
     client,
     number,
@@ -189,6 +195,7 @@ export function requestOf(outgoing: OutgoingCommands, client: ClientName, number
     protocol,
     user: user.allowsAll ? undefined : user.name,
     author,
+    readyKey,
     watched,
     prelude: queued === undefined ? NOTHING : Buffer.concat([MULTI, ...queued.map(encodeArguments)]),
     preludeCommands: queued === undefined ? 0 : queued.length + 1,

@@ -34,6 +34,8 @@ const FORMS: ReadonlyMap<string, Maker> = new Map<string, Maker>([
 export function shortFormOf(client: ClientContext, command: Command): ShortCommand | undefined {
   const { monitors, settings } = client.server;
   if (!monitors.isEmpty || settings.keyspaceEvents !== 0) return undefined;
+  // Only a session marks the changes of a client.
+  if (client.author !== undefined && !command.isRead) return undefined;
   return FORMS.get(command.name)?.(client);
 }
 

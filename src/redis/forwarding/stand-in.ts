@@ -11,7 +11,6 @@
 // A stand-in that has refused a command ends, and refuses everything behind it. The client's node then begins again with a
 // new one. This also limits memory: when the replies to one request become too long, its remaining commands are refused.
 import { RingQueue, assert } from "../../base/index";
-import type { ByteString } from "../../base/index";
 import { ReplyCounter } from "../../resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../resp/index";
 import type { Connection } from "../connection/connection";
@@ -53,7 +52,10 @@ class Running {
   /** Adds a copy of reply bytes. Those of the prelude are dropped. */
   add(bytes: Buffer, start: number, end: number): void {
     if (end === start || this.replies < this.request.preludeCommands) return;
-    this.parts.push(Buffer.from(bytes.subarray(start, end)));
+    const part = Buffer.allocUnsafe(end - start);
+    // Usually the bytes are one whole reply, which needs no view.
+    part.set(part.length === bytes.length ? bytes : bytes.subarray(start, end));
+    this.parts.push(part);
     this.bytes += end - start;
   }
 
@@ -97,11 +99,6 @@ export class StandIn implements ClientSocket {
     return this.connection.transaction.watcher !== undefined;
   }
 
-  /** The key that has data for a command that has waited. */
-  set readyKey(key: ByteString | undefined) {
-    this.connection.readyKey = key;
-  }
-
   /** Whether this request is the next one of its client. Others are late, or one before them is missing. */
   expects({ isFirst, number }: ForwardedRequest): boolean {
     return isFirst ? number > this.lastNumber : number === this.lastNumber + 1;
@@ -118,6 +115,7 @@ export class StandIn implements ClientSocket {
       connection.database = request.database;
       connection.reply.protocol = request.protocol;
       connection.author = request.author;
+      connection.readyKey = request.readyKey;
       connection.user = connection.server.access.userOfOtherNode(request.user);
     }
     const running = new Running(request, done);

@@ -3,7 +3,14 @@ import { BasaltError } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { AdministeredNode, Introduction } from "../../grpc/index";
-import type { NodeDirectory, NodeRow, TransactionRouter } from "../../kv/index";
+import type {
+  ForwardOutcome,
+  ForwardedRequest,
+  ForwardingTransport,
+  NodeDirectory,
+  NodeRow,
+  TransactionRouter,
+} from "../../kv/index";
 import type { Logger } from "../../observability/index";
 import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
 import { Forwarder, StandIns } from "../../redis/index";
@@ -80,10 +87,7 @@ export class ClusterNetwork {
       logger,
       received: (batch) => host.receive(batch),
       unreachable: (node) => host.reportUnreachable(node),
-      forwarded: (request, done) => {
-        if (this.standIns === undefined) done({ kind: "notSent" });
-        else this.standIns.run(request, done);
-      },
+      forwarded: (request, done) => this.serve(request, done),
       transactionRequested: (to, request, done) => options.transactions.serve(to, request, done),
       released: (client) => this.standIns?.release(client),
       heard: (message) => {
@@ -120,11 +124,28 @@ export class ClusterNetwork {
     this.options.directory.tell(this.row);
   }
 
-  /** Sends the commands of this node's clients to the leader. */
+  /** Sends the commands of this node's clients to the leaders of their groups. */
   forwarder(leader: () => number, hasSeveralGroups: () => boolean): Forwarder {
-    const { config, processNumber } = this.options;
+    const { config, processNumber, scheduler } = this.options;
     const { nodeId } = config;
-    return new Forwarder({ nodeId, process: processNumber, transport: this.links, leader, hasSeveralGroups });
+    const { links } = this;
+    // Some commands of a pipeline may belong to groups that this node leads.
+    const transport: ForwardingTransport = {
+      request: (node, request, done) => {
+        if (node !== nodeId) return links.request(node, request, done);
+        this.serve(request, (outcome) => scheduler.atTurnEnd("evaluate", () => done(outcome)));
+      },
+      release: (node, client) => {
+        if (node === nodeId) this.standIns?.release(client);
+        else links.release(node, client);
+      },
+    };
+    return new Forwarder({ nodeId, process: processNumber, transport, leader, hasSeveralGroups });
+  }
+
+  private serve(request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+    if (this.standIns === undefined) done({ kind: "notSent" });
+    else this.standIns.run(request, done);
   }
 
   /** The row of a node has changed: connects to its present address, or ends the connection if it has left. */

@@ -58,7 +58,8 @@ export class ShardGroups {
     this.idle = idlePause(options.scheduler);
     this.replicas = [options.first];
     const removed = options.storage.readMetadata(REMOVED);
-    this.removed = new Set(removed === undefined ? [] : unpackStrings(removed).map(Number));
+    this.removed = options.transactions.removed;
+    for (const id of unpackStrings(removed ?? "")) this.removed.add(Number(id));
   }
 
   /** All groups. Group 1 comes first. This is always the same array. */

@@ -23,17 +23,18 @@ export class SlotGuard implements TransactionParticipant {
 
   serve(request: TransactionRequest, done: (answer: TransactionAnswer) => void): void {
     const { participant, evaluator } = this;
-    if (request.kind !== "read" && request.kind !== "prepare") return participant.serve(request, done);
+    if (request.kind !== "glance" && request.kind !== "read" && request.kind !== "prepare")
+      return participant.serve(request, done);
     // The long write that releases slots may be under way.
     if (evaluator.available && evaluator.busy) return evaluator.whenIdle(() => this.serve(request, done));
     if (!this.ownsAll(request)) return done(REFUSAL);
     // Reading may take several turns. An answer from a slot that was released meanwhile would be old.
-    const isRead = request.kind === "read";
+    const isRead = request.kind !== "prepare";
     participant.serve(request, (answer) => done(isRead && !this.ownsAll(request) ? REFUSAL : answer));
   }
 
-  private ownsAll(request: TransactionRequest & { kind: "read" | "prepare" }): boolean {
-    const keys = request.kind === "read" ? request.keys : changesOf(request.effects).keys;
+  private ownsAll(request: TransactionRequest & { kind: "glance" | "read" | "prepare" }): boolean {
+    const keys = request.kind === "prepare" ? changesOf(request.effects).keys : request.keys;
     return keys.every(({ userKey }) => this.owns(slotOfString(userKey)));
   }
 }

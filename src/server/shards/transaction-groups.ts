@@ -20,6 +20,8 @@ export interface TransactionGroupsOptions {
 export class TransactionGroups {
   readonly router: TransactionRouter;
   private readonly groups = new Map<number, RaftGroup>();
+  /** The groups that the catalog has removed. */
+  readonly removed = new Set<number>();
   private readonly participants: Participant[] = [];
 
   constructor(private readonly options: TransactionGroupsOptions) {
@@ -37,6 +39,7 @@ export class TransactionGroups {
       scheduler,
       transport: this.router,
       leaderOf: (group) => this.groups.get(group)?.leader ?? 0,
+      isRemoved: (group) => this.removed.has(group),
     });
     const owns = (slot: number): boolean => this.options.owns(raft.id, slot);
     this.participants.push(participant);

@@ -4,7 +4,7 @@
 // The class wraps methods of the evaluator and the functions of the command table. Commands behave as they do in
 // production, with one exception: some short EXECs run as long writes.
 import type { SeededRandom } from "../../../src/base/index";
-import { notReady } from "../../../src/kv/index";
+import { Overtaking, notReady } from "../../../src/kv/index";
 import type { Evaluator, Steps } from "../../../src/kv/index";
 import type { CommandSpec } from "../../../src/redis/index";
 import type { CommandContext, EvaluatedFunction } from "../../../src/redis/table/context";
@@ -68,10 +68,16 @@ export class EvaluationNotes {
     const pin = views.pin.bind(views);
     views.pin = (ready): void => {
       const operation = this.pinning;
+      const requested = this.order(0, false);
+      const overtaking = new Overtaking(evaluator.locks, (key) => operation?.words.includes(key) === true);
       pin((view) => {
+        overtaking.end();
         if (view !== undefined && operation !== undefined) {
           operation.nowMs = view.nowMs;
-          operation.order = this.order(this.process.appliedSequence, true);
+          // The view may lack a transaction that was decided meanwhile. Then the search tries each place from the request on.
+          operation.order = overtaking.hasHappened
+            ? requested
+            : this.order(this.process.appliedSequence, true);
         }
         ready(view);
       });

@@ -120,7 +120,7 @@ export class ClusterEnding {
     for (const { links, standIns, pool, storage, evaluator } of this.world.processes) {
       for (const link of links) if (!link.isClosed) link.disconnect();
       // Some clients disappeared together with their nodes, which therefore never released these stand-ins.
-      for (const standIn of standIns["byClient"].values()) standIn.close();
+      for (const { standIn } of standIns["all"]) standIn.close();
       const { watches } = evaluator;
       assert(
         watches.isEmpty && watches.watcherCount === 0,

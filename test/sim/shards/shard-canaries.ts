@@ -77,6 +77,13 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     },
   },
   {
+    name: "a glance does not notice that a key has changed",
+    isRare: true,
+    sabotage: ({ replicas }) => {
+      for (const { evaluator } of replicas) evaluator.recentChanges.lastChangeOf = (): number => 0;
+    },
+  },
+  {
     name: "versions are used twice, because coordinators ignore the counters of clocks",
     isRare: true,
     sabotage: ({ transactions: { router } }) => {

@@ -100,3 +100,5 @@ export const SHARD_WORKLOAD: Workload = {
   key: (random) => random.pick(SHARD_KEYS),
   counter,
 };
+
+export const commandOnOneKey: Generator = (random, value) => pick(random, ON_ONE_KEY)(random, value);

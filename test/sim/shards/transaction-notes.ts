@@ -21,6 +21,12 @@ import type { GlobalOrder } from "./global-order";
 
 const READ_HERE: ReadonlySet<string> = new Set(["MGET", "EXISTS"]);
 
+interface Glance {
+  readonly place: number;
+  /** The latest time that a group has told. */
+  nowMs: number;
+}
+
 export class TransactionNotes {
   /** The number of transactions that were decided. */
   decided = 0;
@@ -28,6 +34,8 @@ export class TransactionNotes {
   private readonly operations = new Map<string, Operation>();
   /** The latest time that a group has told the transaction. */
   private readonly clocks = new Map<Operation, number>();
+  /** The glance that is being answered. */
+  private glanced: Glance | undefined;
 
   constructor(
     private readonly order: GlobalOrder,
@@ -44,9 +52,11 @@ export class TransactionNotes {
   /** Follows the transactions of a process's clients, and those that end in its groups. */
   watch(process: ClusterProcess): void {
     this.watchCoordinator(process);
+    this.watchGlances(process);
     const { router } = process.transactions;
     const request = router.request.bind(router);
     router.request = (node, group, message, done): void => {
+      if (message.kind === "glance") return request(node, group, message, done);
       if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
       const operation = this.operations.get(nameOf(message.attempt));
       request(node, group, message, (outcome) => {
@@ -62,6 +72,30 @@ export class TransactionNotes {
         return commit(transaction);
       };
     }
+  }
+
+  /** A glance takes its place where its last round began. */
+  private watchGlances({ server, transactions: { router } }: ClusterProcess): void {
+    const { glances } = server.coordinator!;
+    let beginning: Glance;
+    const request = router.request.bind(router);
+    router.request = (node, group, message, done): void => {
+      const glance = beginning;
+      request(node, group, message, (outcome) => {
+        if (outcome.kind === "glanced") glance.nowMs = Math.max(glance.nowMs, outcome.clock.ms);
+        done(outcome);
+      });
+    };
+    const read = glances.read.bind(glances);
+    glances.read = (keys, done, round): void => {
+      const glance = (beginning = { place: this.order.next(), nowMs: 0 });
+      const ended: typeof done = (headers) => {
+        if (headers !== undefined) this.glanced ??= glance;
+        done(headers);
+        this.glanced = undefined;
+      };
+      read(keys, ended, round);
+    };
   }
 
   private watchCoordinator(process: ClusterProcess): void {
@@ -110,9 +144,15 @@ export class TransactionNotes {
     };
   }
 
-  /** A node that leads all groups of a reading command has read them itself, without a transaction. */
+  /** Notes a read without a transaction: a glance, or the read of a node that leads all of its groups. */
   replying(process: ClusterProcess, operation: Operation): void {
     if (operation.nowMs !== undefined || !READ_HERE.has(operation.words[0]!)) return;
+    if (this.glanced !== undefined) {
+      operation.nowMs = this.glanced.nowMs;
+      operation.order = this.newOrder(this.glanced.place);
+      this.glanced = undefined;
+      return;
+    }
     const times = new Map(
       process.replicas.map(({ group, evaluator }) => [group.id, evaluator.session.nowMs]),
     );

@@ -1,6 +1,7 @@
 // Forwarded commands between two nodes over real sockets: each request ends in exactly one outcome, which is never too
 // good.
-import { EventEmitter } from "node:events";
+import { PassThrough } from "node:stream";
+import { MessageStream } from "../../../src/grpc/message-stream";
 import { CommandLane } from "../../../src/grpc/command-lane";
 import { LaneStatistics } from "../../../src/grpc/lane";
 import { decodeFrame, encodeEvents } from "../../../src/proto/index";
@@ -12,13 +13,12 @@ import { StallingProxy } from "./stalling-proxy";
 const MIB = 1024 * 1024;
 
 /** A stream without a network. It notes how many requests each frame has. */
-class FrameRecorder extends EventEmitter {
+class FrameRecorder extends MessageStream {
   readonly frames: number[] = [];
 
-  write(frame: Buffer, written: () => void): boolean {
+  override write(frame: Buffer, written: () => void): void {
     this.frames.push(decodeFrame(frame, () => new Message(MessageType.hup, 0)).events.length);
     setImmediate(written);
-    return true;
   }
 }
 
@@ -51,8 +51,8 @@ test("each outcome of a stand-in is passed on, and answers may come in another o
 test("while many requests wait for an answer, further ones share a frame, which leaves when the last frame is answered, or soon", async () => {
   const never = (): void => undefined;
   const lane = new CommandLane(1, new LaneStatistics(), { forwarded: never, released: never, heard: never });
-  const stream = new FrameRecorder();
-  lane.connect({ stream, end: never });
+  const stream = new FrameRecorder(new PassThrough(), { received: never }, never);
+  lane.connect(stream);
   const send = async (): Promise<void> => {
     lane.request(requestOf("GET k"), never);
     await new Promise<void>((resolve) => process.nextTick(resolve));
@@ -61,7 +61,7 @@ test("while many requests wait for an answer, further ones share a frame, which 
   // Eight frames with one request each. The ninth request waits.
   expect(stream.frames).toEqual([1, 1, 1, 1, 1, 1, 1, 1]);
   await send();
-  stream.emit("data", encodeEvents([{ kind: "answer", id: 8, answer: { kind: "unknown" } }]));
+  stream.listener.received(encodeEvents([{ kind: "answer", id: 8, answer: { kind: "unknown" } }]));
   expect(stream.frames.slice(8)).toEqual([2]);
   await send();
   await send();

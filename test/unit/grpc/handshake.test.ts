@@ -45,7 +45,7 @@ test.each([
     /^The cluster secrets differ\. Give all nodes the same one\.$/,
   ],
   ["no secret", { secret: "" }, /secrets differ/],
-  ["another version", { formatVersion: 1 }, /different versions: 1 and 2/],
+  ["another version", { formatVersion: 1 }, /different versions: 1 and 3/],
   ["a wrong address", { to: 3 }, /Node 3 was expected, but this is node 1/],
   ["a second node 1", { from: 1 }, /Two nodes have the id 1/],
   ["an unknown lane", { lane: undefined }, /lane is unknown/],
@@ -96,7 +96,7 @@ test("bytes that are not gRPC, and streams that begin with something else than a
   const client = new Client(one.address, credentials.createInsecure());
   for (const [first, reason] of [
     [Buffer.from("PING"), "not a hello"],
-    [Buffer.alloc(9 * 1024 * 1024), "larger than max"],
+    [Buffer.alloc(9 * 1024 * 1024), "longer than 8388608 bytes"],
   ] as const) {
     const stream = client.makeBidiStreamRequest(CONNECT_PATH, passBytes, passBytes);
     stream.on("error", () => undefined).write(first);

@@ -19,14 +19,14 @@ const INTRODUCTION = {
 
 test("golden bytes", () => {
   const text =
-    "0802 120173 1802 20ac02 2a026331 3001 3a0408011007 3a05080210ac02 420e08011007 1a03613a31 2203613a32";
+    "0803 120173 1802 20ac02 2a026331 3001 3a0408011007 3a05080210ac02 420e08011007 1a03613a31 2203613a32";
   const bytes = Buffer.from(text.replaceAll(" ", ""), "hex");
   expect(encodeIntroduction(INTRODUCTION).toString("hex")).toBe(bytes.toString("hex"));
-  expect(decodeIntroduction(bytes)).toEqual({ ...INTRODUCTION, formatVersion: 2 });
+  expect(decodeIntroduction(bytes)).toEqual({ ...INTRODUCTION, formatVersion: 3 });
 
   const sharded = { ...INTRODUCTION, shards: 3, members: [], nodes: [] };
-  expect(encodeIntroduction(sharded).toString("hex")).toBe("08021201731802" + "20ac022a02633130014803");
-  expect(decodeIntroduction(encodeIntroduction(sharded))).toEqual({ ...sharded, formatVersion: 2 });
+  expect(encodeIntroduction(sharded).toString("hex")).toBe("08031201731802" + "20ac022a02633130014803");
+  expect(decodeIntroduction(encodeIntroduction(sharded))).toEqual({ ...sharded, formatVersion: 3 });
 });
 
 test("the schema describes what is written", () => {
@@ -38,7 +38,7 @@ test("the schema describes what is written", () => {
   expect(decoded).toEqual({
     ...INTRODUCTION,
     shards: 3,
-    formatVersion: 2,
+    formatVersion: 3,
     members: [
       { node: 1, incarnation: 7 },
       { node: 2, incarnation: 300 },

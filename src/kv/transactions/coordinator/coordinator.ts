@@ -9,6 +9,7 @@ import type { Placement } from "../../placement";
 import type { KeyEvents } from "../../session";
 import { FIRST_MOMENT, isLater, laterMoment } from "../moments";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
+import { Glances } from "./glances";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
 import type { TransactionCommand } from "./transaction-command";
@@ -39,12 +40,14 @@ const MAX_DELAY_MS = 10;
 
 export class Coordinator {
   readonly statistics = { committed: 0, unknown: 0, leaderless: 0, tooLarge: 0, waiting: 0, refused: 0 };
+  readonly glances: Glances;
   private readonly attemptScope: AttemptScope;
   private lastNumber = 0;
   private lastStart = FIRST_MOMENT;
 
   constructor(private readonly options: CoordinatorOptions) {
     const { clock, scheduler, statistics, events, placement, transport } = options;
+    this.glances = new Glances(placement, transport);
     this.attemptScope = {
       clock,
       scheduler,

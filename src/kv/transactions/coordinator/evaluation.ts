@@ -45,9 +45,12 @@ export class Evaluation {
     private readonly command: TransactionCommand,
     private readonly outcome: EvaluationOutcome,
   ) {
-    const { scheduler } = surroundings;
+    const { clock, scheduler, statistics, events } = surroundings;
     this.scratch = new Scratch({
-      ...surroundings,
+      clock,
+      scheduler,
+      statistics,
+      events,
       rows,
       proposed: (payload) => {
         assert(!this.hasProposed, "a transaction proposes its effects once");

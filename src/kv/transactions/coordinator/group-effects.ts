@@ -23,6 +23,7 @@ import {
   readPayloadHeader,
 } from "../../../storage/index";
 import { LOGICAL_DATABASES, physicalDatabases } from "../../databases";
+import { authorOf, authorRow } from "../../key-events/key-changes";
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { Moment } from "../protocol";
@@ -66,6 +67,7 @@ export function divideEffects(
   let changesShared = false;
   for (const reader = operations(); reader.next();) {
     const key = textOf(payload, reader.keyStart, reader.keyEnd);
+    if (key === AUTHOR) sign(byGroup, authorOf(payload, reader));
     const target = targetOf(key, physical);
     if (target === undefined) continue;
     const value = textOf(payload, reader.valueStart, reader.valueEnd);
@@ -80,6 +82,15 @@ export function divideEffects(
     else if (space === Space.element) headers.add(headerKeyOfElement(key));
   }
   return { clock: { ms: hlcMs, counter: hlcCounter }, byGroup, headers };
+}
+
+/** The client has marked its changes (`Session.sign`). The part of each group gets a mark of its own. */
+function sign(byGroup: ReadonlyMap<number, Effect[]>, author: ByteString): void {
+  for (const effects of byGroup.values()) {
+    const operations = effects.filter(({ kind }) => kind !== "flush" && kind !== "swap");
+    const [key, value] = authorRow(author, operations.length);
+    effects.push({ kind: "put", key, value });
+  }
 }
 
 /** Divides puts and deletes of headers among the groups of their keys. */

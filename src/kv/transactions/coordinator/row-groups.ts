@@ -1,4 +1,5 @@
 // Which group a row belongs to, by the slot in its key (storage/keys.ts).
+import { SLOT_COUNT } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { FIRST_GROUP } from "../../../sharding/routing/index";
 import { Space } from "../../../storage/index";
@@ -13,4 +14,9 @@ export function groupOfRow(key: ByteString, groupOfSlot: SlotGroups): number {
   // A tombstone has one more byte before its database.
   const at = space === Space.tombstone ? 6 : 5;
   return groupOfSlot((key.charCodeAt(at) << 8) | key.charCodeAt(at + 1));
+}
+
+export function ownsSlots(group: number, groupOfSlot: SlotGroups): boolean {
+  for (let slot = 0; slot < SLOT_COUNT; slot++) if (groupOfSlot(slot) === group) return true;
+  return false;
 }

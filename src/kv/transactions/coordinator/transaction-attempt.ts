@@ -28,7 +28,7 @@ import type {
 } from "../protocol";
 import { ReadSet, headerOfKey, sizeOf } from "./read-set";
 import type { WantedRows } from "./read-set";
-import { groupOfRow } from "./row-groups";
+import { groupOfRow, ownsSlots } from "./row-groups";
 import type { ShortForm, TransactionCommand } from "./transaction-command";
 
 export type AttemptEnd =
@@ -288,7 +288,11 @@ export class TransactionAttempt {
   private prepareAnswered(group: number, home: number, outcome: TransactionOutcome): void {
     if (this.hasEnded || this.isPrepared) return;
     if (outcome.kind === "unanswered") return this.askHome(home);
-    if (outcome.kind !== "done") return this.refused(outcome, group);
+    if (outcome.kind !== "done") {
+      // If the group is removed, the home commits without it. So its "no" is not definite.
+      const mayBeRemoved = group !== home && !ownsSlots(group, this.scope.groupOfSlot);
+      return mayBeRemoved ? this.askHome(home) : this.refused(outcome, group);
+    }
     if (--this.unanswered > 0) return;
     this.committed();
     // If this message is lost, the home asks the others.

@@ -72,6 +72,8 @@ export class KeyLocks {
   private ended: { readonly sequence: number; readonly expiresMs: number }[] = [];
   /** They need a moment without locks. No transaction may lock keys while somebody waits here. */
   private readonly awaitNone: (() => void)[] = [];
+  /** They hear of every new lock. */
+  readonly listeners = new Set<(lock: KeyLock) => void>();
 
   constructor(private readonly scheduler: Scheduler) {}
 
@@ -87,6 +89,7 @@ export class KeyLocks {
       return entry;
     });
     this.entriesOf.set(lock, entries);
+    for (const listener of this.listeners) listener(lock);
   }
 
   /** The transaction's end is evaluated. If it is lost before its commit, everything that was evaluated later is lost, too. */

@@ -1,6 +1,7 @@
 // One group's side of transactions over several groups: it serves the messages of coordinators and of other groups, on the group's
 // leader. protocol.ts describes the messages, and README.md the rules.
 //
+//   glance                    glance.ts: headers that have not changed lately
 //   read, confirm             reads.ts: rows that are watched until the transaction has prepared
 //   prepare                   locks the keys and logs a record
 //   commit, abort, finish     end a transaction in this group
@@ -11,6 +12,7 @@ import type { Clock, Scheduler } from "../../../base/index";
 import type { Storage } from "../../../storage/index";
 import type { Evaluator } from "../../evaluator";
 import type { GroupTransactions } from "../../evaluator-options";
+import { serveGlance } from "./glance";
 import { GroupRecords } from "./group-records";
 import { GroupWrites } from "./group-writes";
 import type { Answer } from "./group-writes";
@@ -40,6 +42,8 @@ export interface ParticipantOptions {
   readonly transport: TransactionTransport;
   /** The node that leads a group, as far as this node knows. 0 if it knows none. */
   leaderOf(group: number): number;
+  /** Whether the catalog has removed a group. */
+  isRemoved?(group: number): boolean;
 }
 
 export class Participant implements TransactionParticipant, GroupTransactions {
@@ -91,8 +95,9 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   serve(request: TransactionRequest, done: Answer): void {
     const { writes } = this;
     const notLeader = (): void => done({ kind: "notLeader" });
-    const { attempt } = request;
     this.recovery.watch();
+    if (request.kind === "glance") return serveGlance(writes, request, done);
+    const { attempt } = request;
     switch (request.kind) {
       case "read":
         return this.reads.read(request, done);
@@ -202,6 +207,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   private touch({ keys, changesDatabases }: Changes): void {
     const { databases, watches } = this.evaluator;
     if (changesDatabases) this.reads.touchAll();
+    if (watches.isEmpty) return;
     const physical = databases.all();
     for (const { database, userKey } of keys) watches.touch(physical[database]!, userKey);
   }

@@ -68,13 +68,14 @@ export interface Changes {
   readonly changesDatabases: boolean;
 }
 
-/** The same effects are examined several times: who owns the keys, and who has locked them. */
-const decoded = new WeakMap<Buffer, Changes>();
+/** The same effects are examined twice in a row: who owns the keys, and who has locked them. Long effects are not kept for that. */
+let lastDecoded: { readonly encoded: Buffer; readonly changes: Changes } | undefined;
+const MAX_KEPT_BYTES = 1024 * 1024;
 
 export function changesOf(encoded: Buffer): Changes {
-  let changes = decoded.get(encoded);
-  if (changes === undefined) decoded.set(encoded, (changes = decodeChanges(encoded)));
-  return changes;
+  if (encoded.length > MAX_KEPT_BYTES) return decodeChanges(encoded);
+  if (lastDecoded?.encoded !== encoded) lastDecoded = { encoded, changes: decodeChanges(encoded) };
+  return lastDecoded.changes;
 }
 
 function decodeChanges(encoded: Buffer): Changes {

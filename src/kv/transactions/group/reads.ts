@@ -100,7 +100,7 @@ export class TransactionReads {
       const again = { ...request, locks: false, locksAll: false };
       return evaluator.loadThen(() => this.read(again, done, tries + 1));
     }
-    const answer = (): TransactionAnswer => ({ ...rows, clock: evaluator.hlc.read() });
+    const answer = (): TransactionAnswer => ({ clock: evaluator.hlc.read(), ...rows });
     if (!request.isTentative || sequence < 0) return scope.writes.answerAfter(sequence, answer, done);
     const reads = this.of(attempt);
     reads.sequence = Math.max(reads.sequence, sequence);

@@ -3,7 +3,17 @@
 //   prepared record   the group has promised to take part. It is deleted when the transaction ends in this group.
 //   outcome           only in the home: the transaction is committed, and these groups have not answered yet
 //   floor             the group refuses every attempt that started at or before it
-import { BasaltError, ByteReader, assert, byteString, bytesOf } from "../../../base/index";
+import {
+  BasaltError,
+  ByteReader,
+  assert,
+  byteString,
+  bytesOf,
+  putU16,
+  putU48,
+  putU64,
+  textOf,
+} from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { Space, notInMemory, packString, u16String, u32String, versionBytes } from "../../../storage/index";
 import type { Storage } from "../../../storage/index";
@@ -42,20 +52,23 @@ export const RECORD_RANGE = {
   upper: String.fromCharCode(Space.transaction + 1),
 } as const;
 
-/** Every message of an attempt asks for its name several times. */
-const names = new WeakMap<Attempt, ByteString>();
+const nameBytes = Buffer.alloc(32);
+/** Every message of an attempt asks for its name several times in a row. */
+let lastNamed: { readonly attempt: Attempt; readonly name: ByteString } | undefined;
 
 /** Names an attempt among all of the cluster. Names sort by the time when the attempts started. */
 export function nameOf(attempt: Attempt): ByteString {
-  let name = names.get(attempt);
-  if (name === undefined) names.set(attempt, (name = newNameOf(attempt)));
-  return name;
+  if (lastNamed?.attempt !== attempt) lastNamed = { attempt, name: newNameOf(attempt) };
+  return lastNamed.name;
 }
 
-function newNameOf(attempt: Attempt): ByteString {
-  const { ms, counter } = attempt.started;
-  const numbers = [attempt.node, attempt.process, attempt.number];
-  return versionBytes(ms, counter) + numbers.map(u64String).join("");
+function newNameOf({ started, node, process, number }: Attempt): ByteString {
+  putU48(nameBytes, 0, started.ms);
+  putU16(nameBytes, 6, started.counter);
+  putU64(nameBytes, 8, node);
+  putU64(nameBytes, 16, process);
+  putU64(nameBytes, 24, number);
+  return textOf(nameBytes, 0, nameBytes.length);
 }
 
 function u64String(value: number): ByteString {

@@ -11,6 +11,7 @@
 import type { Clock, Scheduler } from "../../../base/index";
 import type { CommittedTransaction, GroupRecords, PreparedTransaction } from "./group-records";
 import type { GroupWrites } from "./group-writes";
+import { FIRST_MOMENT } from "../moments";
 import type { TransactionOutcome, TransactionRequest, TransactionTransport } from "../protocol";
 import type { TransactionReads } from "./reads";
 import { nameOf } from "./records";
@@ -21,6 +22,7 @@ export interface RecoveryOptions {
   readonly scheduler: Scheduler;
   readonly transport: TransactionTransport;
   leaderOf(group: number): number;
+  isRemoved?(group: number): boolean;
 }
 
 /** Groups ask one another after this time, or after ten times the time in which the group commits a record. */
@@ -69,12 +71,14 @@ export class Recovery {
   private look(): void {
     this.cancelLook = undefined;
     const { records, reads } = this;
+    const { recentChanges } = this.writes.evaluator;
     reads.forgetSilent();
+    recentChanges.dropIfUnused();
     for (const transaction of records.prepared.values())
       if (transaction.end === undefined && this.isSilent(transaction)) this.ask(transaction);
     for (const transaction of records.committed.values())
       if (this.isSilent(transaction)) this.tellOthers(transaction);
-    if (!records.isEmpty || !reads.isEmpty) this.watch();
+    if (!records.isEmpty || !reads.isEmpty || recentChanges.isNeeded) this.watch();
   }
 
   private isSilent(transaction: { heardMs: number }): boolean {
@@ -123,6 +127,8 @@ export class Recovery {
       if (ready.size === participants.length) this.decide(transaction, () => this.commit(transaction));
     };
     for (const group of participants) {
+      // A removed group had no keys, so commands for all groups go on without it (README.md, "Removing a group").
+      if (transaction.changes.changesDatabases && this.options.isRemoved?.(group) === true) ready.add(group);
       if (ready.has(group)) continue;
       this.request(group, { kind: "state", attempt }, ({ kind }) => {
         if (kind === "refused") this.decide(transaction, () => this.records.end(transaction, false));
@@ -158,6 +164,8 @@ export class Recovery {
     done: (outcome: TransactionOutcome) => void,
   ): void {
     const { options } = this;
+    if (request.kind === "finish" && options.isRemoved?.(group) === true)
+      return done({ kind: "done", clock: FIRST_MOMENT });
     const node = options.leaderOf(group);
     if (node !== 0) options.transport.request(node, group, request, done);
   }

@@ -72,16 +72,16 @@ export class Outbox {
 
   /** Sends a pulse at once, because it says what this node leads at this moment. */
   sendPulse(to: NodeId, pulse: Pulse): void {
-    this.transport.send({ ...this.batchOf(to, "urgent", this.clocks.latestFrom(to), []), pulse });
+    this.transport.send({ pulse, ...this.batchOf(to, "urgent", this.clocks.latestFrom(to), []) });
   }
 
   answerPulse(to: NodeId, pulseAnswer: PulseAnswer): void {
-    this.transport.send({ ...this.batchOf(to, "urgent", this.clocks.latestFrom(to), []), pulseAnswer });
+    this.transport.send({ pulseAnswer, ...this.batchOf(to, "urgent", this.clocks.latestFrom(to), []) });
   }
 
   /** Sends a part of a snapshot at once. */
   sendSnapshot(to: NodeId, snapshot: SnapshotMessage): void {
-    this.transport.send({ ...this.batchOf(to, "bulk", this.clocks.latestFrom(to), []), snapshot });
+    this.transport.send({ snapshot, ...this.batchOf(to, "bulk", this.clocks.latestFrom(to), []) });
   }
 
   flush(): void {

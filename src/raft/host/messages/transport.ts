@@ -38,7 +38,7 @@ export interface PeerBatch {
    * Part of the transfer of a snapshot, in the lane `bulk`. There are no `messages` then. It should not delay them, so
    * the transport sends waiting log entries first.
    */
-  readonly snapshot?: SnapshotMessage;
+  readonly snapshot?: SnapshotMessage | undefined;
   /** Stands for the heartbeats of idle groups. */
   readonly pulse?: Pulse | undefined;
   readonly pulseAnswer?: PulseAnswer | undefined;

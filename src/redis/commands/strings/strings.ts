@@ -77,16 +77,27 @@ function* mget(context: CommandContext): Steps {
 
 // ── SET and its variants ────────────────────────────────────────────────────────────────────────────────────────────
 
-/** SET of a value up to 1 MiB that does not depend on the old one. */
-function setShort(context: CommandContext): void | UseSteps {
+/** SET of a value up to 1 MiB that does not depend on the old one, and SET NX, with which locks and rate limiters begin. */
+function setShort(context: CommandContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   if (args.length(2) > STEP_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
   let expiryMs: number | string = 0;
   if (args.count > 3) {
     const options = stringOptionsOf(args, 3, true);
-    if (options === undefined || readsOld(options)) return useSteps;
+    if (options === undefined || options.wantsOld || options.keepsExpiry || options.onlyIfPresent)
+      return useSteps;
     expiryMs = expiryOf(context, options, "set");
     if (typeof expiryMs === "string") return reply.error(expiryMs);
+    if (options.onlyIfAbsent) {
+      const header = session.headerOf(
+        session.database(connection.database),
+        args.buffer,
+        args.start(1),
+        args.end(1),
+      );
+      if (header === notReady) return notReady;
+      if (header !== null) return reply.null();
+    }
   }
   putShortArgument(session, session.database(connection.database), args, 1, 2, expiryMs);
   reply.ok();

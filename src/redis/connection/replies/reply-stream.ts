@@ -103,6 +103,11 @@ export class ReplyStream implements ReleaseWaiter {
     return this.writer.length + this.deferredBytes + this.scope.socket.bufferedBytes;
   }
 
+  /** The first batch that a reply waits for; undefined if none does. */
+  get firstAwaited(): AwaitedBatch | undefined {
+    return this.gates.peek();
+  }
+
   /** The last batch that a reply waits for; undefined if none does. */
   get lastAwaited(): AwaitedBatch | undefined {
     for (let i = this.gates.length - 1; i >= 0; i--) {

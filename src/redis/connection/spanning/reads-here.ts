@@ -2,9 +2,8 @@
 // the same moment.
 //
 // Committed data may lack the effects of a transaction whose client has its reply. Its keys are still locked, so such a read is not ready.
-import { slotOfString } from "../../../base/index";
-import { notReady } from "../../../kv/index";
-import type { Evaluator, ShortForm, TransactionKey } from "../../../kv/index";
+import { notReady, positionsBySite } from "../../../kv/index";
+import type { ShortForm, TransactionKey } from "../../../kv/index";
 import type { ValueHeader } from "../../../storage/index";
 import type { ExecutingClient } from "../executing-client";
 
@@ -16,16 +15,12 @@ export function readHere(
 ): boolean {
   // The client must see its own writes, which may not be committed yet.
   if (!replies.isUngated) return false;
-  const places = new Map<Evaluator, number[]>();
-  for (let at = 0; at < keys.length; at++) {
-    const { evaluator } = placement.siteOf(slotOfString(keys[at]!.userKey));
+  const places = positionsBySite(placement, keys);
+  for (const { evaluator } of places.keys())
     if (evaluator?.available !== true || !evaluator.isCurrent) return false;
-    const others = places.get(evaluator);
-    if (others === undefined) places.set(evaluator, [at]);
-    else others.push(at);
-  }
   const headers = new Array<ValueHeader | null>(keys.length).fill(null);
-  for (const [evaluator, positions] of places) {
+  for (const [site, positions] of places) {
+    const evaluator = site.evaluator!;
     const session = evaluator.beginCommitted();
     for (const at of positions) {
       const { database, userKey } = keys[at]!;

@@ -1,6 +1,7 @@
 // Runs a connection's command that concerns several groups. Earlier commands of the client have run by then, and later ones wait until
 // the transaction has ended, or run in the same one (spanning-pipeline.ts).
 import { assert } from "../../../base/index";
+import { MAX_GLANCED_KEYS } from "../../../kv/index";
 import type { AttemptEnd, Evaluator, ForwardOutcome, Transaction } from "../../../kv/index";
 import { answersAlone } from "../../commands/transactions/transactions";
 import {
@@ -75,6 +76,26 @@ export class SpanningExecution {
     }
     const together = this.mustRunAlone() ? [] : takePipelined(connection, command);
     if (together.length > 0) return this.transactTogether(together);
+    const { keys, short } = spanning;
+    if (command.isRead && short !== undefined && keys.length <= MAX_GLANCED_KEYS)
+      this.glance(command, spanning, short);
+    else this.transactAlone(command, spanning);
+  }
+
+  private glance(command: Command, spanning: SpanningCommand, short: ShortCommand): void {
+    let isRead = false;
+    this.execution.suspend(
+      (resume) =>
+        this.connection.server.coordinator!.glances.read(spanning.keys, (headers) => {
+          isRead = headers !== undefined && short.effectsOf(headers) !== undefined;
+          resume();
+        }),
+      () => (isRead ? this.reply(command, short) : this.transactAlone(command, spanning)),
+    );
+  }
+
+  private transactAlone(command: Command, spanning: SpanningCommand): void {
+    const { execution } = this;
     const earlier = execution.waits.blocked === undefined ? undefined : this.waiting;
     let running: Transaction;
     const start = (ended: Ended): void => void (running = this.start(spanning, ended, earlier));
@@ -84,10 +105,7 @@ export class SpanningExecution {
       spanning.drop();
       this.waiting = running;
       execution.waits.beginElsewhere(command, wait!, (answered) => {
-        running.awaitData((readyKey) => {
-          connection.readyKey = readyKey;
-          answered();
-        });
+        running.awaitData(answered);
         return () => running.close();
       });
       // The time of the command is over.
@@ -143,7 +161,7 @@ export class SpanningExecution {
   private newSpanning(command: Command, together?: readonly PipelinedCommand[]): SpanningCommand {
     const { connection } = this;
     const newStandIn = (evaluator: Evaluator): RequestRunner =>
-      connection.server.standInOn(evaluator, connection.id, connection.readyKey);
+      connection.server.standInOn(evaluator, connection.id);
     return new SpanningCommand(connection, command, newStandIn, together);
   }
 

@@ -16,6 +16,7 @@ import type { ClusterNode } from "../nodes/cluster-node";
 
 const MAX_OUTSTANDING = 12;
 const TRANSACTIONS = 0.2;
+const PIPELINES = 0.1;
 /** A client in a hurry waits for only this share of its usual time. */
 const HURRY = 0.12;
 /** How long a client waits after it could not connect, or was refused. */
@@ -45,6 +46,8 @@ export interface ClientsSurroundings {
   readonly workload?: Workload;
   /** Clients wait for the reply before they send the next command or transaction. */
   readonly oneByOne?: boolean;
+  /** Sometimes they send a pipeline of such commands instead. Each names one key, and only those of one key keep their order. */
+  readonly pipelined?: Workload["command"];
   readonly mixBytes: (bytes: Buffer) => void;
   readonly note: (text: string) => void;
 }
@@ -118,7 +121,7 @@ export class ClusterClients {
   }
 
   private send(client: Client, link: ClusterLink): void {
-    const { random, workload = ORDINARY_WORKLOAD, oneByOne = false } = this.surroundings;
+    const { random, workload = ORDINARY_WORKLOAD, oneByOne = false, pipelined } = this.surroundings;
     const { transactions } = client;
     if (transactions === undefined || link.isClosed || link.ended) return;
     // A client that watches keys takes its time, so that much can happen meanwhile.
@@ -135,6 +138,10 @@ export class ClusterClients {
       return;
     }
     if (random.chance(TRANSACTIONS)) return transactions.sendSome();
+    if (pipelined !== undefined && random.chance(PIPELINES)) {
+      const commands = Array.from({ length: random.between(2, 8) }, () => pipelined(random, this.newValue));
+      return this.sendInOrderOfKeys(link, commands);
+    }
     for (let count = oneByOne ? 1 : random.pick([1, 1, 1, 1, 2, 4]); count > 0; count--) {
       this.sendOn(link, { words: workload.command(random, this.newValue) });
     }
@@ -220,6 +227,13 @@ export class ClusterClients {
     return operation;
   }
 
+  /** In the history, the commands of each key are a process of their own. */
+  private sendInOrderOfKeys(link: ClusterLink, commands: readonly (readonly string[])[]): void {
+    const processes = new Map(commands.map(([, key]) => [key, ++this.lastProcess]));
+    for (const words of commands)
+      link.send(this.surroundings.history.operation(processes.get(words[1])!, link.database, { words }));
+  }
+
   /** One of the clients disconnects. */
   disconnectOne(): void {
     const client = this.surroundings.random.pick(this.all);
@@ -238,7 +252,8 @@ export class ClusterClients {
       again: [],
     };
     const link = this.open(client, node, database);
-    for (const words of commands) this.sendOn(link, { words });
+    if (this.surroundings.pipelined !== undefined) this.sendInOrderOfKeys(link, commands);
+    else for (const words of commands) this.sendOn(link, { words });
     return link;
   }
 }

@@ -25,12 +25,12 @@ export class ForwardedOperations {
   private readonly lostOnes = new WeakSet<Operation>();
 
   /** A process forwards commands of one of its clients to another node. */
-  sent(process: ClusterProcess, request: ForwardedRequest): readonly Operation[] {
+  sent(process: ClusterProcess, node: number, request: ForwardedRequest): readonly Operation[] {
     const { client, isFirst, count } = request;
     const link = findLink(process, client);
     assert(link !== undefined, "a command is forwarded for a client of the node");
     const start = isFirst ? link.runningAt : this.sentUpTo.get(link)!;
-    const operations = link.operations.slice(start, start + count);
+    const operations = spreadTo(node, link) ?? link.operations.slice(start, start + count);
     assert(operations.length === count, "only commands of the client are forwarded");
     this.sentUpTo.set(link, start + count);
     this.operations.set(request, operations);
@@ -48,6 +48,9 @@ export class ForwardedOperations {
       this.given.set(standIn, { operations, replied: new ReplyCount(standIn["connection"]) });
       const run = standIn.run.bind(standIn);
       standIn.run = (request, done): void => {
+        // A part of a pipeline that stays on the client's node has not passed the network.
+        const isLocal = request.client.node === process.node.nodeId && client[1] === undefined;
+        if (isLocal) this.ran(this.sent(process, process.node.nodeId, request), process);
         const own = this.operations.get(request) ?? [this.runningFor(process, request)];
         // MULTI and the queued commands belong to the EXEC.
         for (let i = 0; i < request.preludeCommands; i++) operations.push(own[0]!);
@@ -86,6 +89,15 @@ export class ForwardedOperations {
     if (this.lostOnes.has(operation)) return true;
     return (this.ranAt.get(operation)?.lastLossStep ?? -1) >= operation.invoked;
   }
+}
+
+/** The commands that go to a node, if the client's pipeline is spread over several. */
+function spreadTo(node: number, link: ClusterLink): Operation[] | undefined {
+  const commands = link.connection.execution["spread"]?.["commands"] ?? [];
+  if (commands.length === 0) return undefined;
+  return commands.flatMap(({ reply, site }, at) =>
+    reply === undefined && site.leader === node ? [link.operations[link.runningAt + at]!] : [],
+  );
 }
 
 /** The connection of a client of this node. */

@@ -31,7 +31,7 @@ export class ForwardingPath implements ForwardingTransport {
     const { random, network, nodeOf, forwarded } = this.surroundings;
     const sender = this.sender();
     const from = sender.node.nodeId;
-    const operations = forwarded.sent(sender, request);
+    const operations = forwarded.sent(sender, node, request);
     let isDone = false;
     const end = (outcome: ForwardOutcome): void => {
       if (isDone) return;

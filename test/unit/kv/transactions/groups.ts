@@ -34,6 +34,7 @@ export interface Asked {
 export class Groups {
   readonly nodes = new Map<number, KvNode>();
   readonly participants = new Map<number, Participant>();
+  readonly removed = new Set<number>();
   /** Messages between the groups that are under way. */
   messages: Message[] = [];
 
@@ -60,6 +61,7 @@ export class Groups {
           request: (_node, to, request, done) => void this.messages.push({ group: to, request, done }),
         },
         leaderOf: (other) => (this.node(other).evaluator.available ? 1 : 0),
+        isRemoved: (other) => this.removed.has(other),
       });
       this.nodes.set(group, node);
       this.participants.set(group, participant);

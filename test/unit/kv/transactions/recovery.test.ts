@@ -152,10 +152,24 @@ test("a group that commits slowly waits longer before it asks others", () => {
     groups.settle();
   }
   groups.ask(HOME, preparing(attemptOf(99), BOTH, [putting("a", "1")]));
-  const hasAsked = (): boolean => groups.messages.some(({ request }) => request.attempt.number === 99);
+  const hasAsked = (): boolean =>
+    groups.messages.some(({ request }) => request.kind !== "glance" && request.attempt.number === 99);
   groups.pass(SILENCE_MS);
   groups.pass(SILENCE_MS);
   expect(hasAsked()).toBe(false);
   for (let passed = 0; passed < 3; passed++) groups.pass(SILENCE_MS);
   expect(hasAsked()).toBe(true);
+});
+
+test("a FLUSHALL that began while a group was being removed ends without that group", () => {
+  const groups = new Groups(2);
+  groups.set(HOME, "a", "1");
+  groups.answerTo(HOME, preparing(attempt, BOTH, [{ kind: "flush", databases: [0] }]));
+  groups.node(OTHER).evaluator.close();
+  talk(groups);
+  expect(groups.read(HOME, "a")).toBe("waits");
+  groups.removed.add(OTHER);
+  talk(groups);
+  expect(groups.read(HOME, "a")).toBe(null);
+  expect(groups.participants.get(HOME)!["records"].isEmpty).toBe(true);
 });
