@@ -182,7 +182,9 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   /** Handles the stamp of a heartbeat, or of an answer to one, in the current term. */
   private stepStamp(type: MessageType, from: NodeId, stamp: number): void {
     if (type === MessageType.heartbeat) {
-      if (this.node.leader === from) this.candidacy.heardLeader();
+      if (this.node.leader !== from) return;
+      this.candidacy.heardLeader();
+      this.rest.heardHeartbeat();
     } else if (
       type === MessageType.heartbeatResp &&
       this.leadership.term === this.node.term &&

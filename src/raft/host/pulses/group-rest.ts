@@ -26,6 +26,8 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
   /** While this node follows: the pulses that stand for the leader's heartbeats, and its term. */
   private pulses: IncomingPulses | undefined;
   private pulsesTerm: Term = 0;
+  /** The first of their ticks after the leader's last heartbeat. */
+  private tickAfterHeartbeat = 0;
   /** While this node leads: when each member's newest answered heartbeat was sent. */
   private readonly answeredMs = new Map<NodeId, number>();
   /** The last entry, and the first tick at which it was committed and all members had it. undefined if one still lacks something. */
@@ -58,18 +60,27 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
   }
 
   rest(pulses: IncomingPulses, term: Term): void {
-    if (this.pulses !== pulses) this.pulses?.left(this);
+    if (this.pulses !== pulses) {
+      this.pulses?.left(this);
+      this.tickAfterHeartbeat = 0;
+    }
     this.pulses = pulses;
     this.pulsesTerm = term;
     this.scope.candidacy.hearPulses();
   }
 
-  resume(ticks: number): void {
+  /** A busy group sends heartbeats, too. They extend the leader's lease, so the promise must count from the last one. */
+  heardHeartbeat(): void {
+    if (this.pulses !== undefined) this.tickAfterHeartbeat = this.pulses.ticks + 1;
+  }
+
+  resume(ticksSincePulse: number): void {
     const { pulses, scope } = this;
     if (pulses === undefined) return;
     this.pulses = undefined;
     scope.candidacy.heardLastPulse(pulses.heardMs);
     scope.node.heardLeader();
+    const ticks = Math.min(ticksSincePulse, pulses.ticks - this.tickAfterHeartbeat);
     for (let tick = 0; tick < ticks; tick++) scope.tick();
     scope.wake();
   }

@@ -20,6 +20,8 @@ export class IncomingPulses {
   private readonly followed = new Set<FollowingGroup>();
   private readonly exceptions = new Set<number>();
   private ticksSincePulse = 0;
+  /** All ticks so far. Resting groups have none of their own. */
+  ticks = 0;
   /** The last pulse with the present list. */
   heardMs = 0;
   /** A pulse to answer at the end of this turn. */
@@ -79,6 +81,7 @@ export class IncomingPulses {
 
   /** After an election timeout without a pulse, the groups may elect other leaders. */
   tick(): void {
+    this.ticks++;
     if (this.list === 0 || ++this.ticksSincePulse < this.electionTicks) return;
     const groups = [...this.followed];
     this.list = 0;

@@ -1,5 +1,5 @@
 // Tests that idle groups rest: pulses stand for their heartbeats, and everything that heartbeats are good for still works.
-import { MessageType } from "../../../../src/raft/core/index";
+import { Message, MessageType } from "../../../../src/raft/core/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { ELECTION_MS, HostCluster, TICK_MS } from "./host-cluster";
 import type { HostNode } from "./host-node";
@@ -198,4 +198,18 @@ test("the leader of an idle group hands over when its clock becomes wrong", () =
   cluster.pass(2 * ELECTION_MS);
   expect(ledBy(cluster, 1)).toBe(0);
   expect(ledBy(cluster, 2) + ledBy(cluster, 3)).toBe(1);
+});
+
+test("a heartbeat after the last pulse binds its follower for a whole election timeout", () => {
+  const cluster = resting([1]);
+  for (const id of [2, 3]) withoutPulses(cluster, id);
+  // The leader misses the answers and sends heartbeats, which renew its lease.
+  cluster.pass(ELECTION_MS - 2 * TICK_MS);
+  cluster.isolate(1);
+  const request = new Message(MessageType.preVote, 2);
+  expect(cluster.node(1).group.hasLease).toBe(true);
+  while (cluster.node(1).group.hasLease) {
+    expect(cluster.node(2).group["work"].candidacy.forbids(request)).toBe(true);
+    cluster.pass(TICK_MS);
+  }
 });
