@@ -100,6 +100,7 @@ export interface TransactionAnswerFields {
   readonly outcome: (typeof OUTCOMES)[number];
   readonly readyKey: ByteString | null;
   readonly mark: CommitMark;
+  readonly isTentative: boolean;
 }
 
 /** A request to the leader of `group`, or the answer to the request with this id. */
@@ -171,6 +172,7 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
   outcome: choice(7, OUTCOMES),
   readyKey: optional(text(8)),
   mark: nested(9, MARK),
+  isTentative: flag(10),
 });
 
 /** A row that may be missing. */

@@ -43,7 +43,7 @@ export interface ReadRequest {
   /** The command reads all keys. Lock all keys of the group in the same way. */
   readonly locksAll: boolean;
   /**
-   * The answer need not wait until everything on which it rests is committed. The answers to `confirm` and `prepare` of the same attempt
+   * The answer need not wait until everything on which it rests is committed. All other answers to the same attempt
    * do. Only for groups whose keys the attempt watches.
    */
   readonly isTentative: boolean;
@@ -159,6 +159,8 @@ export type TransactionAnswer =
       readonly clock: Moment;
       readonly headers: readonly (ByteString | null)[];
       readonly rows: readonly (ByteString | null)[];
+      /** The answer rests on effects that are not committed yet. */
+      readonly isTentative?: boolean;
       readonly ranges: readonly {
         readonly keys: readonly ByteString[];
         readonly values: readonly ByteString[];

@@ -68,7 +68,9 @@ export class TransactionAttempt {
   private evaluation: Evaluation | undefined;
   /** The groups that watch keys for this attempt. */
   private readonly watching = new Set<number>();
-  /** These groups, and those that may have prepared. */
+  /** Those of them that have shown effects which were not committed yet. */
+  private readonly tentative = new Set<number>();
+  /** The watching groups, and those that may have prepared. */
   private readonly groups = new Set<number>();
   /** The client watches the keys that were read before the command began. */
   private isWatched = false;
@@ -195,6 +197,7 @@ export class TransactionAttempt {
     this.scope.send(group, request, (outcome) => {
       if (this.hasEnded) return;
       if (outcome.kind !== "rows") return this.refused(outcome, group);
+      if (outcome.isTentative === true) this.tentative.add(group);
       if (locksAll) this.rows.clock = laterMoment(this.rows.clock, outcome.clock);
       if (this.mayKeep(sizeOf(outcome))) arrived(outcome);
       else this.fail({ kind: "tooLarge" });
@@ -243,6 +246,27 @@ export class TransactionAttempt {
       return this.ended({ kind: "waiting" });
     }
     if (this.rows.hidesExpired) return this.prepare(this.rows.clock, new Map());
+    this.afterCommits(() => this.confirm());
+  }
+
+  /**
+   * Waits until everything that was read is committed. Until then others read the old values, so there may be no moment at which all
+   * values were current.
+   */
+  private afterCommits(next: () => void): void {
+    this.unanswered = this.tentative.size;
+    if (this.unanswered === 0) return next();
+    const flags = { hasRead: true, locks: false, locksAll: false, isTentative: false };
+    for (const group of this.tentative) {
+      this.scope.send(group, { kind: "read", attempt: this.attempt, ...NO_ROWS, ...flags }, (outcome) => {
+        if (this.hasEnded) return;
+        if (outcome.kind !== "rows") this.refused(outcome, group);
+        else if (--this.unanswered === 0) next();
+      });
+    }
+  }
+
+  private confirm(): void {
     const { attempt } = this;
     this.unanswered = this.groups.size;
     if (this.unanswered === 0) return this.end({ kind: "committed" });

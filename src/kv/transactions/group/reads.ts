@@ -100,11 +100,12 @@ export class TransactionReads {
       const again = { ...request, locks: false, locksAll: false };
       return evaluator.loadThen(() => this.read(again, done, tries + 1));
     }
-    const answer = (): TransactionAnswer => ({ clock: evaluator.hlc.read(), ...rows });
-    if (!request.isTentative || sequence < 0) return scope.writes.answerAfter(sequence, answer, done);
-    const reads = this.of(attempt);
-    reads.sequence = Math.max(reads.sequence, sequence);
-    done(answer());
+    const answer = (): RowsAnswer => ({ clock: evaluator.hlc.read(), ...rows });
+    if (sequence < 0) return scope.writes.answerAfter(sequence, answer, done);
+    const restsOn = Math.max(sequence, this.sequenceOf(attempt));
+    if (!request.isTentative) return scope.writes.answerAfter(restsOn, answer, done);
+    this.of(attempt).sequence = restsOn;
+    done(restsOn > evaluator.releasedSequence ? { isTentative: true, ...answer() } : answer());
   }
 
   /** The batch on which the answers to the attempt rest. */

@@ -171,3 +171,22 @@ test("a long read does not show a write without a transaction that was acknowled
   const [values] = reader.taken() as string[][];
   expect(values?.slice(1)).toEqual(["new", "new"]);
 });
+
+test("a transaction that has read an uncommitted write confirms its other keys only after that commit", () => {
+  const cluster = newShardedCluster();
+  const [reader, first, second] = [cluster.connect(2), cluster.connect(1), cluster.connect(1)];
+  second.call("MSET", "b", "old", "foo", "old");
+  cluster.pass(ELECTION_MS);
+  // The entries of group 1, which has "b", are lost for a while.
+  cluster.hosts.arrives = ({ messages }) =>
+    !messages.some(({ group, message }) => group === 1 && message.entries.length > 0);
+  first.send("SET", "b", "new");
+  reader.sendAll(["MULTI"], ["GET", "b"], ["GET", "foo"], ["EXEC"]);
+  cluster.pass(2 * TICK_MS);
+  // This client sees that "foo" has changed before "b".
+  expect(second.call("SET", "foo", "new")).toBe("OK");
+  expect(second.call("GET", "b")).toBe("old");
+  cluster.hosts.arrives = () => true;
+  cluster.pass(2 * ELECTION_MS);
+  expect(reader.taken().at(-1)).toEqual(["new", "new"]);
+});
