@@ -63,6 +63,8 @@ export class MemoryStorage extends MemoryReads implements Storage {
 
   private readonly log: MemoryLog;
   private readonly rows: AppliedRows;
+  /** The last log batch whose sync was reported, or is about to be. */
+  private syncedTicket = 0;
   private flushIsWanted = false;
   private closing: Promise<void> | undefined;
   /** A failure that the listener has not been told of yet. */
@@ -145,6 +147,7 @@ export class MemoryStorage extends MemoryReads implements Storage {
       this.disk.syncLog();
       this.totals.logSyncs++;
     }
+    this.syncedTicket = ticket;
     this.log.reported(ticket);
     return true;
   }
@@ -243,7 +246,8 @@ export class MemoryStorage extends MemoryReads implements Storage {
    * system might do.
    */
   get pendingSync(): boolean {
-    return this.isWorking && this.disk.unsyncedBatches > 0;
+    // A restore syncs the log, too, but only a step of the log thread reports that.
+    return this.isWorking && (this.disk.unsyncedBatches > 0 || this.syncedTicket < this.log.writtenTicket);
   }
 
   get pendingApply(): boolean {
@@ -407,7 +411,7 @@ export class MemoryStorage extends MemoryReads implements Storage {
   }
 
   private reportSynced(): void {
-    const ticket = this.log.writtenTicket;
+    const ticket = (this.syncedTicket = this.log.writtenTicket);
     this.report(() => {
       this.log.reported(ticket);
       this.listener?.logSynced(ticket);

@@ -8,6 +8,7 @@ import type { Attempt } from "../../../src/kv/transactions/protocol";
 import { nameOf } from "../../../src/kv/transactions/group/records";
 import type { TransactionCommand } from "../../../src/kv/transactions/coordinator/transaction-command";
 import type { WatchedKeys } from "../../../src/kv/transactions/coordinator/watched-keys";
+import { headerKey } from "../../../src/storage/index";
 import type { Connection } from "../../../src/redis/connection/connection";
 import { SpanningCommand } from "../../../src/redis/forwarding/spanning-command";
 import type { CommandSpec } from "../../../src/redis/index";
@@ -34,6 +35,8 @@ export class TransactionNotes {
   private readonly operations = new Map<string, Operation>();
   /** The latest time that a group has told the transaction. */
   private readonly clocks = new Map<Operation, number>();
+  /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
+  private readonly decidedEarly = new Set<string>();
   /** The glance that is being answered. */
   private glanced: Glance | undefined;
 
@@ -42,10 +45,12 @@ export class TransactionNotes {
     private readonly processes: () => readonly ClusterProcess[],
   ) {}
 
-  /** No group has a record of a transaction any more. */
+  /** No group has a record or a lock of a transaction any more. */
   get haveEnded(): boolean {
-    return this.processes().every((process) =>
-      participantsOf(process).every(({ records }) => records.isEmpty),
+    return this.processes().every(
+      (process) =>
+        participantsOf(process).every(({ records }) => records.isEmpty) &&
+        process.replicas.every(({ evaluator }) => evaluator.locks.count === 0),
     );
   }
 
@@ -65,11 +70,19 @@ export class TransactionNotes {
         done(outcome);
       });
     };
-    for (const { recovery } of participantsOf(process)) {
+    for (const { records, recovery } of participantsOf(process)) {
       const commit = recovery.commit.bind(recovery);
       recovery.commit = (transaction): number => {
-        this.decide(transaction.record.attempt);
+        const { attempt } = transaction.record;
+        if (transaction.preparedIn > records["evaluator"].releasedSequence)
+          this.decidedEarly.add(nameOf(attempt));
+        this.decide(attempt);
         return commit(transaction);
+      };
+      const end = records.end.bind(records);
+      records.end = (transaction, isCommitted, unfinished): number => {
+        if (!isCommitted) this.aborted(transaction.record.attempt);
+        return end(transaction, isCommitted, unfinished);
       };
     }
   }
@@ -171,7 +184,11 @@ export class TransactionNotes {
       add(keys, () => {
         const link = process.links.find(({ connection }) => connection.transaction.spanningWatch === watched);
         if (link?.running.words[0] === "WATCH" && !watched.hasChanged) {
-          link.running.nowMs = attempt["rows"].clock.ms;
+          const rows = attempt["rows"];
+          const nowMs = (link.running.nowMs = rows.clock.ms);
+          // WATCH deletes only keys that have expired by the clock of their own group.
+          link.running.nowMsOf = (key) =>
+            rows["rows"].get(headerKey(link.database, key))?.value === null ? nowMs : 0;
           link.running.order = this.newOrder(this.order.next());
         }
         done();
@@ -186,6 +203,16 @@ export class TransactionNotes {
         ended(end);
       });
     };
+  }
+
+  private aborted(attempt: Attempt): void {
+    const operation = this.operations.get(nameOf(attempt));
+    if (
+      this.decidedEarly.delete(nameOf(attempt)) &&
+      operation?.order !== undefined &&
+      operation.reply === undefined
+    )
+      operation.order = { ...operation.order, sequence: 0 };
   }
 
   private decide(attempt: Attempt): void {
