@@ -14,6 +14,7 @@ import { Departures } from "./departures";
 import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream, PeerFrame } from "./lane-stream";
+import { Unanswered } from "./unanswered";
 
 const MIB = 1024 * 1024;
 /** Longest command, with its transaction. Replies have the same limit (redis/forwarding/stand-in.ts). */
@@ -31,12 +32,6 @@ const EVENT_BYTES = 200;
 
 type Done = (outcome: ForwardOutcome) => void;
 
-interface Unanswered {
-  readonly done: Done;
-  readonly bytes: number;
-  hasLeft: boolean;
-}
-
 export interface CommandLaneOptions {
   readonly forwarded: (request: ForwardedRequest, done: Done) => void;
   readonly released: (client: ClientName) => void;
@@ -47,7 +42,7 @@ export interface CommandLaneOptions {
 
 export class CommandLane extends Lane {
   private readonly queue = new RingQueue<CommandEvent>();
-  private readonly unanswered = new Map<number, Unanswered>();
+  private readonly unanswered = new Map<number, Unanswered<ForwardOutcome>>();
   private unansweredBytes = 0;
   private waitingReplyBytes = 0;
   private waitingBroadcastBytes = 0;
@@ -75,7 +70,7 @@ export class CommandLane extends Lane {
       return;
     }
     const id = ++this.lastId;
-    this.unanswered.set(id, { done, bytes, hasLeft: false });
+    this.unanswered.set(id, new Unanswered(done, bytes));
     this.unansweredBytes += bytes;
     this.push({ kind: "request", id, request });
   }
@@ -165,7 +160,7 @@ export class CommandLane extends Lane {
     if (request === undefined) return;
     this.unanswered.delete(id);
     this.unansweredBytes -= request.bytes;
-    request.done(outcome);
+    request.end(outcome);
   }
 
   protected lost(): void {
@@ -175,8 +170,8 @@ export class CommandLane extends Lane {
     this.waitingReplyBytes = 0;
     this.waitingBroadcastBytes = 0;
     this.unansweredBytes = 0;
-    for (const { done, hasLeft } of this.unanswered.values()) {
-      setImmediate(done, { kind: hasLeft ? "unknown" : "notSent" });
+    for (const request of this.unanswered.values()) {
+      setImmediate(() => request.end({ kind: request.hasLeft ? "unknown" : "notSent" }));
     }
     this.unanswered.clear();
   }

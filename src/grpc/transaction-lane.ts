@@ -10,6 +10,7 @@ import { Departures } from "./departures";
 import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream, PeerFrame } from "./lane-stream";
+import { Unanswered } from "./unanswered";
 
 /** A frame takes waiting events until their rows and effects have this length. */
 const FRAME_BYTES = 1024 * 1024;
@@ -21,14 +22,9 @@ export type ServeTransaction = (
   done: (answer: TransactionAnswer) => void,
 ) => void;
 
-interface Unanswered {
-  readonly done: (outcome: TransactionOutcome) => void;
-  hasLeft: boolean;
-}
-
 export class TransactionLane extends Lane {
   private readonly queue = new RingQueue<SentTransactionEvent>();
-  private readonly unanswered = new Map<number, Unanswered>();
+  private readonly unanswered = new Map<number, Unanswered<TransactionOutcome>>();
   private lastId = 0;
   private readonly departures = new Departures(() => this.stream?.pump());
 
@@ -51,7 +47,7 @@ export class TransactionLane extends Lane {
       return;
     }
     const id = ++this.lastId;
-    this.unanswered.set(id, { done, hasLeft: false });
+    this.unanswered.set(id, new Unanswered(done));
     this.push({ kind: "request", id, group, request });
   }
 
@@ -86,7 +82,7 @@ export class TransactionLane extends Lane {
         const request = this.unanswered.get(event.id);
         this.unanswered.delete(event.id);
         this.departures.answered(event.id);
-        request?.done(event.answer);
+        request?.end(event.answer);
         continue;
       }
       this.serve(event.group, event.request, (answer) => {
@@ -104,8 +100,8 @@ export class TransactionLane extends Lane {
     while (this.queue.shift() !== undefined);
     const unanswered = [...this.unanswered.values()];
     this.unanswered.clear();
-    for (const { done, hasLeft } of unanswered) {
-      setImmediate(done, { kind: hasLeft ? "unanswered" : "notSent" });
+    for (const request of unanswered) {
+      setImmediate(() => request.end({ kind: request.hasLeft ? "unanswered" : "notSent" }));
     }
   }
 }

@@ -67,7 +67,7 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     this.judgeCluster();
     this.judgeSelf();
     const { isShort, refusesData } = this;
-    const addsData = this.led.length > 0 && !refusesData;
+    const addsData = !refusesData && this.options.groups().some(({ status }) => status.leading);
     tell(encodeDiskReport({ node: self, isShort, addsData, refusesData }));
   }
 
@@ -93,7 +93,9 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
   private judgeCluster(): void {
     const { logger } = this.options;
     const refusedBefore = this.refusesData;
-    const { led } = this;
+    // Usually all disks have space. Then no group needs a look.
+    const isAnyShort = this.isShort || [...this.reports.values()].some(({ isShort }) => isShort);
+    const led = isAnyShort || refusedBefore ? this.led : [];
     const voters = led.flatMap(({ configuration }) => [
       ...configuration.voters,
       ...configuration.votersOutgoing,

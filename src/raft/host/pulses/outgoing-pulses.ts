@@ -129,7 +129,9 @@ export class OutgoingPulses {
       this.list = 1 + this.random.below(2 ** 32);
       this.listMs = this.clock.monotonicMs();
     }
-    const groups = Array.from(this.listed.values(), ({ group, term }) => ({ group: group.id, term }));
-    this.sender.sendPulse(this.to, { list: this.list, groups: this.isKnown ? undefined : groups });
+    const groups = this.isKnown
+      ? undefined
+      : Array.from(this.listed.values(), ({ group, term }) => ({ group: group.id, term }));
+    this.sender.sendPulse(this.to, { list: this.list, groups });
   }
 }

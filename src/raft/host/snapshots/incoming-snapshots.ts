@@ -19,6 +19,8 @@ import type { SnapshotMessage } from "./snapshot-message";
 const SILENT_TICKS = 100;
 /** Ticks after which the parts of an interrupted transfer are deleted: one minute. */
 const KEPT_PARTS_TICKS = 1200;
+/** After a start, every group may have parts. So they are not looked at in each tick. */
+const LOOK_AT_PARTS_TICKS = 100;
 
 const NOT_NEEDED = "the log has passed it, or another node leads by now";
 
@@ -46,6 +48,7 @@ export class IncomingSnapshots {
   private transfer: IncomingTransfer | undefined;
   /** Groups that may have parts of a snapshot on disk, and for how many ticks nobody has continued it. */
   private readonly parts = new Map<number, number>();
+  private ticks = 0;
   private readonly scope: IncomingScope;
 
   constructor(private readonly options: IncomingSnapshotsOptions) {
@@ -172,8 +175,9 @@ export class IncomingSnapshots {
     if (transfer?.phase === "opening" || transfer?.phase === "receiving") {
       if (++transfer.silentTicks >= KEPT_PARTS_TICKS) this.stop(transfer, "the leader does not continue it");
     }
+    if (++this.ticks % LOOK_AT_PARTS_TICKS !== 0) return;
     for (const [group, ticks] of this.parts) {
-      if (ticks < KEPT_PARTS_TICKS) this.parts.set(group, ticks + 1);
+      if (ticks + LOOK_AT_PARTS_TICKS < KEPT_PARTS_TICKS) this.parts.set(group, ticks + LOOK_AT_PARTS_TICKS);
       else this.deleteParts(group);
     }
   }
