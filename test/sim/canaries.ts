@@ -95,7 +95,8 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: "a command hides an expired key without deleting it",
-    withinSeeds: 200,
+    // About one seed in 200 finds it.
+    withinSeeds: 1000,
     sabotage: {
       sweeper: (sweeper, { session }) => {
         let sweeping = false;

@@ -55,8 +55,8 @@ describe("an ordinary seed finds this bug, and passes without it:", () => {
     if (found === undefined) throw new Error("no seed found this canary: the simulator has a hole");
     const { seed, failure } = found;
     expect(failure.message).toMatch(new RegExp(`^seed ${seed}, step \\d+: `));
-    // The history shows the clients' commands with their replies, and all other events.
-    expect(failure.history).toMatch(/\d+ c\d+ #\d+ db\d+ [A-Z]+ /);
+    // The history shows the clients' commands with their replies, and all other events. A node that never comes up again has no commands.
+    expect(failure.history).toMatch(/\d+ c\d+ #\d+ db\d+ [A-Z]+ |---- starts$/);
     runSimulation({ seed });
   });
 });

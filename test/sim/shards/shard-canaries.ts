@@ -77,6 +77,19 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     },
   },
   {
+    name: "the home tells the others before its outcome is committed",
+    isRare: true,
+    sabotage: inGroups(({ records, recovery }) => {
+      const commit = recovery.commit.bind(recovery);
+      recovery.commit = (transaction): number => {
+        const sequence = commit(transaction);
+        for (const each of records.committed.values())
+          if (each.sequence === sequence) recovery["tellOthers"](each);
+        return sequence;
+      };
+    }),
+  },
+  {
     name: "a glance does not notice that a key has changed",
     isRare: true,
     sabotage: ({ replicas }) => {

@@ -33,8 +33,8 @@ export class TransactionNotes {
   decided = 0;
   /** By the name of the attempt. */
   private readonly operations = new Map<string, Operation>();
-  /** The latest time that a group has told the transaction. */
-  private readonly clocks = new Map<Operation, number>();
+  /** The latest time that a group has told the transaction's present attempt. */
+  private readonly clocks = new Map<Operation, { ms: number }>();
   /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
   private readonly decidedEarly = new Set<string>();
   /** The glance that is being answered. */
@@ -64,9 +64,9 @@ export class TransactionNotes {
       if (message.kind === "glance") return request(node, group, message, done);
       if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
       const operation = this.operations.get(nameOf(message.attempt));
+      const clock = operation && this.clocks.get(operation);
       request(node, group, message, (outcome) => {
-        if (operation !== undefined && outcome.kind === "rows")
-          this.clocks.set(operation, Math.max(this.clocks.get(operation) ?? 0, outcome.clock.ms));
+        if (clock !== undefined && outcome.kind === "rows") clock.ms = Math.max(clock.ms, outcome.clock.ms);
         done(outcome);
       });
     };
@@ -118,7 +118,10 @@ export class TransactionNotes {
     const newAttempt = coordinator["newAttempt"].bind(coordinator);
     coordinator["newAttempt"] = (age, floor) => {
       const attempt = newAttempt(age, floor);
-      if (starting !== undefined) this.operations.set(nameOf(attempt), starting);
+      if (starting !== undefined) {
+        this.operations.set(nameOf(attempt), starting);
+        this.clocks.set(starting, { ms: 0 });
+      }
       return attempt;
     };
     const run = coordinator.run.bind(coordinator);
@@ -150,7 +153,7 @@ export class TransactionNotes {
     short.effectsOf = (headers) => {
       const effects = effectsOf(headers);
       if (effects !== undefined) {
-        operation.nowMs = this.clocks.get(operation) ?? 0;
+        operation.nowMs = this.clocks.get(operation)?.ms ?? 0;
         operation.order = { ...this.newOrder(0), wrote: effects.length > 0 };
       }
       return effects;

@@ -71,13 +71,15 @@ export class Recovery {
   private look(): void {
     this.cancelLook = undefined;
     const { records, reads } = this;
-    const { recentChanges } = this.writes.evaluator;
+    const { recentChanges, releasedSequence } = this.writes.evaluator;
     reads.forgetSilent();
     recentChanges.dropIfUnused();
     for (const transaction of records.prepared.values())
       if (transaction.end === undefined && this.isSilent(transaction)) this.ask(transaction);
+    // An outcome that is not committed may be lost. Then the next leader asks the others, and one that had finished would answer "no".
     for (const transaction of records.committed.values())
-      if (this.isSilent(transaction)) this.tellOthers(transaction);
+      if (transaction.sequence <= releasedSequence && this.isSilent(transaction))
+        this.tellOthers(transaction);
     if (!records.isEmpty || !reads.isEmpty || recentChanges.isNeeded) this.watch();
   }
 

@@ -173,3 +173,16 @@ test("a FLUSHALL that began while a group was being removed ends without that gr
   expect(groups.read(HOME, "a")).toBe(null);
   expect(groups.participants.get(HOME)!["records"].isEmpty).toBe(true);
 });
+
+test("a home that cannot commit its outcome tells nobody, so its successor still finds all groups prepared", () => {
+  const groups = new Groups(2);
+  groups.answerTo(HOME, onHome);
+  groups.answerTo(OTHER, onOther);
+  groups.ask(HOME, { kind: "commit", attempt });
+  groups.pass(SILENCE_MS);
+  const told = groups.messages.splice(0).filter(({ group }) => group === OTHER);
+  groups.replaceLeader(HOME);
+  for (const { request } of told) groups.answerTo(OTHER, request);
+  talk(groups);
+  expect(values(groups)).toEqual(["1", "1"]);
+});

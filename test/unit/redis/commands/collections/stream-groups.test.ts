@@ -251,11 +251,7 @@ describe("clients that wait for entries of a group", () => {
       const clients = waiting();
       writer.call(...end);
       cluster.pass(300);
-      expect(clients[0]!.taken()).toEqual([error]);
-      // The client of another node sends its command again.
-      expect(clients[1]!.taken()).toEqual([
-        "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option",
-      ]);
+      for (const client of clients) expect(client.taken()).toEqual([error]);
     }
   });
 });
