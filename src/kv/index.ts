@@ -45,7 +45,6 @@ export type { KeyWaiter } from "./key-events/key-waits";
 export { Invitation } from "./key-events/invitation";
 export { Watcher } from "./key-events/watches";
 export type { WatchedKey } from "./key-events/watches";
-export { changesOf } from "./transactions/group/physical-rows";
 export { takesPart } from "./transactions/group/records";
 export { Overtaking } from "./transactions/group/overtaking";
 export { Participant } from "./transactions/group/participant";

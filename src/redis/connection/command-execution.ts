@@ -264,6 +264,7 @@ export class CommandExecution {
     const { connection } = this;
     const error = connection.place(command);
     if (error !== undefined) this.ended(command, error);
+    else if (connection.spansGroups) this.runOverGroups(command);
     else if (connection.site.evaluator === before) this.evaluate(command, attempt, confirmed);
     else this.evaluate(command, 0);
   }

@@ -137,7 +137,13 @@ export class CommandIntake {
   }
 
   private admitAfter(command: Command, wait: (resume: () => void) => void): void {
-    this.client.execution.suspend(wait, () => this.admit(command));
+    const { execution, server } = this.client;
+    execution.suspend(wait, () => {
+      // The keys may belong to another group by now.
+      const error = this.place(command);
+      if (error === undefined) this.admit(command);
+      else this.refuse(command, error, server.rejectedCommands);
+    });
   }
 
   /** Another node must run the command. Like Redis, EXEC replies with the redirection itself. */

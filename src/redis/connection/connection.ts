@@ -98,6 +98,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
       statistics,
       roomMade: () => this.roomMade(),
       brokenOff: () => this.cutOff(),
+      hasSeveralGroups: () => placement.only === undefined,
       stateLost: () => this.closeAfterReply(),
       lost: (error: string) => server.accounting.lost(error),
     };

@@ -5,6 +5,7 @@ import { Overtaking, StepRunner, effectsNotProposed, notReady } from "../../kv/i
 import type { Evaluator, NotReady, Reader, StepScope, Steps } from "../../kv/index";
 import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
+import { siteOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
 
 type Done = (sequence: number) => void;
@@ -51,7 +52,7 @@ function watchForOvertaking(
 }
 
 function* noSteps(): Steps {
-  // The view is released unread.
+  // The command must not run here.
 }
 
 /** For commands over all keys, if these belong to several groups. */
@@ -70,16 +71,26 @@ export function readOverGroups(client: ExecutingClient, command: Command, done: 
 }
 
 export function writeLong(client: ExecutingClient, command: Command, evaluator: Evaluator, done: Done): void {
+  let hasMoved = false;
   evaluator.longWrites.run(
     (session) => {
+      // It may have waited behind the long write with which the group gave slots away.
+      hasMoved = !ownsKeys(evaluator, client, command);
+      if (hasMoved) return noSteps();
       client.session = client.reader = session;
       return signedSteps(client, command);
     },
     (sequence) => {
       client.session = client.reader = evaluator.session;
-      done(sequence);
+      done(hasMoved ? effectsNotProposed : sequence);
     },
   );
+}
+
+function ownsKeys(evaluator: Evaluator, client: ExecutingClient, command: Command): boolean {
+  if (client.placement.only !== undefined) return true;
+  const site = siteOf(client, command, client.args);
+  return typeof site === "object" && site.evaluator === evaluator;
 }
 
 export function runLocally(client: ExecutingClient, steps: Steps, done: Done): void {

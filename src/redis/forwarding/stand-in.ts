@@ -14,6 +14,7 @@ import { RingQueue, assert } from "../../base/index";
 import { ReplyCounter } from "../../resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../resp/index";
 import type { Connection } from "../connection/connection";
+import { ERR_NOT_PROPOSED } from "../dispatch-errors";
 import type { ClientSocket } from "../sockets/socket-layer";
 import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../kv/index";
 
@@ -25,8 +26,8 @@ const TOO_LONG = Buffer.from(
   "-ERR The reply exceeds 128 MiB, the limit for forwarded commands. Connect to the leader and send the command again\r\n",
   "latin1",
 );
-/** The beginning of the only error that says that a command has not run. */
-const NOT_RUN = Buffer.from("-TRYAGAIN ", "latin1");
+/** The error that says that a command has not run. A script may return other errors with the same code. */
+const NOT_RUN = Buffer.from(`-${ERR_NOT_PROPOSED}\r\n`, "latin1");
 const NOTHING = Buffer.alloc(0);
 
 type Done = (outcome: ForwardOutcome) => void;

@@ -1,10 +1,9 @@
-// Refuses the requests of transactions for slots that their group does not own. The coordinator may have an old copy of the catalog. Then it
-// tries again until it has heard of the change.
+// Refuses the reads of transactions for slots that their group does not own. The coordinator may have an old copy of the catalog. Then it
+// tries again until it has heard of the change. The participant checks its prepares itself.
 //
 // A group releases only slots without watched keys (sharding/control/slot-offers.ts). So a key that was read here stays here until the
 // transaction has ended.
 import { slotOfString } from "../../base/index";
-import { changesOf } from "../../kv/index";
 import type {
   Evaluator,
   TransactionAnswer,
@@ -23,18 +22,15 @@ export class SlotGuard implements TransactionParticipant {
 
   serve(request: TransactionRequest, done: (answer: TransactionAnswer) => void): void {
     const { participant, evaluator } = this;
-    if (request.kind !== "glance" && request.kind !== "read" && request.kind !== "prepare")
-      return participant.serve(request, done);
+    if (request.kind !== "glance" && request.kind !== "read") return participant.serve(request, done);
     // The long write that releases slots may be under way.
     if (evaluator.available && evaluator.busy) return evaluator.whenIdle(() => this.serve(request, done));
     if (!this.ownsAll(request)) return done(REFUSAL);
     // Reading may take several turns. An answer from a slot that was released meanwhile would be old.
-    const isRead = request.kind !== "prepare";
-    participant.serve(request, (answer) => done(isRead && !this.ownsAll(request) ? REFUSAL : answer));
+    participant.serve(request, (answer) => done(this.ownsAll(request) ? answer : REFUSAL));
   }
 
-  private ownsAll(request: TransactionRequest & { kind: "glance" | "read" | "prepare" }): boolean {
-    const keys = request.kind === "prepare" ? changesOf(request.effects).keys : request.keys;
+  private ownsAll({ keys }: TransactionRequest & { kind: "glance" | "read" }): boolean {
     return keys.every(({ userKey }) => this.owns(slotOfString(userKey)));
   }
 }

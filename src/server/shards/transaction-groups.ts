@@ -32,6 +32,7 @@ export class TransactionGroups {
   add(raft: RaftGroup, evaluator: Evaluator): void {
     const { storage, clock, scheduler } = this.options;
     this.groups.set(raft.id, raft);
+    const owns = (slot: number): boolean => this.options.owns(raft.id, slot);
     const participant = new Participant(evaluator, {
       group: raft.id,
       storage,
@@ -39,9 +40,9 @@ export class TransactionGroups {
       scheduler,
       transport: this.router,
       leaderOf: (group) => this.groups.get(group)?.leader ?? 0,
+      owns,
       isRemoved: (group) => this.removed.has(group),
     });
-    const owns = (slot: number): boolean => this.options.owns(raft.id, slot);
     this.participants.push(participant);
     this.router.add(raft.id, new SlotGuard(participant, evaluator, owns));
   }

@@ -84,7 +84,7 @@ test("the leader is stopped for five seconds (SIGSTOP) and then continues as if 
 
 test("without the check of the lease, the same test does find a stale read", async () => {
   let broken: readonly string[] = [];
-  await withCluster({ entry: CARELESS }, async (cluster) => {
+  await withCluster({ entry: CARELESS, shards: 1 }, async (cluster) => {
     // A round finds something only if a client was reading from the old leader when it continued.
     for (let round = 0; round < 10 && broken.length === 0; round++) {
       await cluster.empty();
@@ -148,7 +148,7 @@ test("a node that was away for long gets a snapshot under load", async () => {
     const client = await cluster.connect(await cluster.leader());
     const isRestored = (): boolean => cluster.logOf(away).includes("snapshot restored");
     for (let value = 0; value < LOG_VALUES; value++) {
-      expect(await client.send("SET", `filler${value % 1000}`, VALUE)).toBe("OK");
+      expect(await client.send("SET", `{filler}${value % 1000}`, VALUE)).toBe("OK");
     }
     await client.close();
     await cluster.start(away);

@@ -4,7 +4,7 @@
 // The class wraps methods of the evaluator and the functions of the command table. Commands behave as they do in
 // production, with one exception: some short EXECs run as long writes.
 import type { SeededRandom } from "../../../src/base/index";
-import { Overtaking, notReady } from "../../../src/kv/index";
+import { notReady } from "../../../src/kv/index";
 import type { Evaluator, Steps } from "../../../src/kv/index";
 import type { CommandSpec } from "../../../src/redis/index";
 import type { CommandContext, EvaluatedFunction } from "../../../src/redis/table/context";
@@ -69,15 +69,15 @@ export class EvaluationNotes {
     views.pin = (ready): void => {
       const operation = this.pinning;
       const requested = this.order(0, false);
-      const overtaking = new Overtaking(evaluator.locks, (key) => operation?.words.includes(key) === true);
+      let isOvertaken = false;
+      const locked = (): void => void (isOvertaken = true);
+      evaluator.locks.listeners.add(locked);
       pin((view) => {
-        overtaking.end();
+        evaluator.locks.listeners.delete(locked);
         if (view !== undefined && operation !== undefined) {
           operation.nowMs = view.nowMs;
           // The view may lack a transaction that was decided meanwhile. Then the search tries each place from the request on.
-          operation.order = overtaking.hasHappened
-            ? requested
-            : this.order(this.process.appliedSequence, true);
+          operation.order = isOvertaken ? requested : this.order(this.process.appliedSequence, true);
         }
         ready(view);
       });

@@ -8,6 +8,7 @@
 //   state, outcome            questions after a silence (recovery.ts asks them)
 //
 // An answer waits until everything on which it rests is committed. A leader that has proposed something never denies it.
+import { slotOfString } from "../../../base/index";
 import type { Clock, Scheduler } from "../../../base/index";
 import type { Storage } from "../../../storage/index";
 import type { Evaluator } from "../../evaluator";
@@ -42,6 +43,8 @@ export interface ParticipantOptions {
   readonly transport: TransactionTransport;
   /** The node that leads a group, as far as this node knows. 0 if it knows none. */
   leaderOf(group: number): number;
+  /** Whether the group owns a slot now. Default: it owns all. */
+  readonly owns?: (slot: number) => boolean;
   /** Whether the catalog has removed a group. */
   isRemoved?(group: number): boolean;
 }
@@ -53,6 +56,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   private readonly reads: TransactionReads;
   private readonly recovery: Recovery;
   private readonly clock: Clock;
+  private readonly owns: (slot: number) => boolean;
 
   /** Create it before the group can lead, because it locks the keys of prepared transactions when a term begins. */
   constructor(
@@ -61,6 +65,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   ) {
     const { group, storage, clock, scheduler } = options;
     this.clock = clock;
+    this.owns = options.owns ?? (() => true);
     this.writes = new GroupWrites(evaluator, scheduler);
     this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
     this.queue = new LockQueue(evaluator.locks);
@@ -166,6 +171,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // Messages that end transactions pass this limit.
     if (evaluator.congested) return evaluator.whenRelieved(this.queue.join(attempt, again, refuse));
     const changes = changesOf(effects);
+    // The group may have released slots while the request waited.
+    if (!changes.keys.every(({ userKey }) => this.owns(slotOfString(userKey)))) return refuse();
     const seen = this.keysSeen(request);
     if (seen === undefined || !isLater(attempt.started, records.floor)) return refuse();
     const changed = new Set(seen.keys.length === 0 ? [] : changes.keys.map(keyName));

@@ -68,17 +68,7 @@ export interface Changes {
   readonly changesDatabases: boolean;
 }
 
-/** The same effects are examined twice in a row: who owns the keys, and who has locked them. Long effects are not kept for that. */
-let lastDecoded: { readonly encoded: Buffer; readonly changes: Changes } | undefined;
-const MAX_KEPT_BYTES = 1024 * 1024;
-
 export function changesOf(encoded: Buffer): Changes {
-  if (encoded.length > MAX_KEPT_BYTES) return decodeChanges(encoded);
-  if (lastDecoded?.encoded !== encoded) lastDecoded = { encoded, changes: decodeChanges(encoded) };
-  return lastDecoded.changes;
-}
-
-function decodeChanges(encoded: Buffer): Changes {
   const effects = decodeEffects(encoded);
   const keys = new Map<string, TransactionKey>();
   let changesDatabases = false;

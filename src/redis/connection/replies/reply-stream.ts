@@ -51,6 +51,8 @@ export interface ReplyStreamScope {
   brokenOff(): void;
   /** The reply to a command that changed the client's state was lost. The client must reconnect. */
   stateLost(): void;
+  /** Then a command may take effect although an earlier one of the same client is lost. */
+  hasSeveralGroups?(): boolean;
   /** An error has replaced a reply. */
   lost(error: string): void;
 }
@@ -254,7 +256,9 @@ export class ReplyStream implements ReleaseWaiter {
   lost(firstUnknown: number, firstNotProposed: number, source: ReleaseSource): void {
     if (this.isClosed || this.gates.length === 0) return;
     this.send();
-    const loss = { source, firstUnknown, firstNotProposed };
+    // "Not run" would also be said of later commands: those at the same gate, and the rest of a forwarded request.
+    const mayDeny = this.scope.hasSeveralGroups?.() !== true;
+    const loss = { source, firstUnknown, firstNotProposed: mayDeny ? firstNotProposed : Infinity };
     const gates = Array.from({ length: this.gates.length }, (_, i) => this.gates.at(i)!);
     const lost = gates.filter((gate) => isLost(gate, loss));
     if (lost.length === 0) return;

@@ -240,6 +240,8 @@ export class SpanningExecution {
   private refuse(command: Command, error: string): void {
     const { connection, execution } = this;
     if (command.spec.name === "exec") connection.transaction.discard();
+    // The client's node will send the command again. Nothing behind it may run before.
+    if (connection.isStandIn && error === ERR_NOT_PROPOSED) connection.closeAfterReply();
     connection.reply.error(error);
     execution.answered(command, 0);
   }

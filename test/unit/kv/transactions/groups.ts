@@ -34,6 +34,8 @@ export interface Asked {
 export class Groups {
   readonly nodes = new Map<number, KvNode>();
   readonly participants = new Map<number, Participant>();
+  /** Set this to false to release all slots. */
+  ownsSlots = true;
   readonly removed = new Set<number>();
   /** Messages between the groups that are under way. */
   messages: Message[] = [];
@@ -61,6 +63,7 @@ export class Groups {
           request: (_node, to, request, done) => void this.messages.push({ group: to, request, done }),
         },
         leaderOf: (other) => (this.node(other).evaluator.available ? 1 : 0),
+        owns: () => this.ownsSlots,
         isRemoved: (other) => this.removed.has(other),
       });
       this.nodes.set(group, node);

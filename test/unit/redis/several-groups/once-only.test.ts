@@ -1,0 +1,80 @@
+// A write takes effect once, in the group that owns its key, also if leaders or slots change while it is under way.
+// At first, the keys "a" and "b" are in group 1, and "foo" is in group 3.
+import { slotOfString } from "../../../../src/base/index";
+import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
+import { ERR_NOT_PROPOSED } from "../../../../src/redis/dispatch-errors";
+import { attemptOf } from "../../kv/transactions/groups";
+import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
+import { newShardedCluster } from "../redis-cluster";
+import type { RedisCluster } from "../redis-cluster";
+
+/** Gives the slot of "b" to group 2. */
+function moveSlot(cluster: RedisCluster): void {
+  for (const {
+    server: { placement },
+  } of cluster.nodes.values()) {
+    const siteOf = placement.siteOf.bind(placement);
+    placement.siteOf = (slot) => (slot === slotOfString("b") ? placement.all[1]! : siteOf(slot));
+  }
+}
+
+test("a forwarded write is not repeated because the group of the write before it has lost its leader", () => {
+  const cluster = newShardedCluster();
+  cluster.node(3).host.groups[2]!.transferLeadership(1);
+  cluster.pass(2 * ELECTION_MS);
+  const client = cluster.connect(2);
+  client.sendAll(["INCR", "a"], ["INCR", "foo"]);
+  cluster.hop();
+  cluster.node(1).evaluator.following();
+  cluster.node(1).host.group.transferLeadership(3);
+  cluster.pass(4 * ELECTION_MS);
+  expect(client.taken()[1]).toBe(1);
+  expect(client.call("GET", "foo")).toBe("1");
+});
+
+test("a forwarded script is not repeated because it returns an error that begins with TRYAGAIN", () => {
+  const client = newShardedCluster().connect(2);
+  const script = "redis.call('INCR', KEYS[1]) return redis.error_reply('TRYAGAIN later')";
+  expect(client.call("EVAL", script, 1, "a")).toBe("TRYAGAIN later");
+  expect(client.call("GET", "a")).toBe("1");
+});
+
+test("a write that CLIENT PAUSE has held back follows its slot", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  cluster.connect(1).call("CLIENT", "PAUSE", 2 * TICK_MS, "WRITE");
+  client.send("SET", "b", "1");
+  moveSlot(cluster);
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()).toEqual(["OK"]);
+  expect(client.call("GET", "b")).toBe("1");
+});
+
+test.each([
+  [
+    "a write whose keys were divided while it waited becomes a transaction",
+    ["MSET", "a", "1", "b", "1"],
+    "OK",
+    1,
+  ],
+  [
+    "a long write whose slot has moved while it waited does not run",
+    ["SET", "b", "x".repeat(20_000_000)],
+    ERR_NOT_PROPOSED,
+    0,
+  ],
+])("%s", (_name, words, reply, length) => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const { locks } = cluster.node(1).evaluator;
+  const keys = [{ database: 0, userKey: "a", isWritten: true }];
+  const lock = new KeyLock({ attempt: attemptOf(1), keys, locksAll: false, expiresMs: 0 });
+  locks.add(lock);
+  client.send(...words);
+  cluster.pass(TICK_MS);
+  moveSlot(cluster);
+  locks.end(lock);
+  cluster.pass(4 * ELECTION_MS);
+  expect(client.taken()).toEqual([reply]);
+  expect(client.call("STRLEN", "b")).toBe(length);
+});
