@@ -1,7 +1,7 @@
 // A request that waits for its answer, as a lane keeps it in a map.
 //
 // V8 keeps the outdated tables of a busy map, with their entries, until its next full collection. So an entry lets go of its callback,
-// which leads to the whole command. Otherwise each collection of young objects takes 11 ms instead of 1 (perf-reports/2026-12-25-cluster-cpu.md).
+// which leads to the whole command. Otherwise each collection of young objects takes 11 ms (perf-reports/2026-12-25-cluster-cpu.md).
 export class Unanswered<Outcome> {
   hasLeft = false;
 
