@@ -53,20 +53,14 @@ export const RECORD_RANGE = {
 } as const;
 
 const nameBytes = Buffer.alloc(32);
-/** Every message of an attempt asks for its name several times in a row. */
-let lastNamed: { readonly attempt: Attempt; readonly name: ByteString } | undefined;
 
 /** Names an attempt among all of the cluster. Names sort by the time when the attempts started. */
 export function nameOf(attempt: Attempt): ByteString {
-  if (lastNamed?.attempt !== attempt) lastNamed = { attempt, name: newNameOf(attempt) };
-  return lastNamed.name;
-}
-
-function newNameOf({ started, node, process, number }: Attempt): ByteString {
+  const { started, node, number } = attempt;
   putU48(nameBytes, 0, started.ms);
   putU16(nameBytes, 6, started.counter);
   putU64(nameBytes, 8, node);
-  putU64(nameBytes, 16, process);
+  putU64(nameBytes, 16, attempt.process);
   putU64(nameBytes, 24, number);
   return textOf(nameBytes, 0, nameBytes.length);
 }
