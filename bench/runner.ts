@@ -5,8 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, errorText } from "../src/base/index";
 import { Ladders } from "./ladders";
 import { Children } from "./children";
-import { GeneratorProcess } from "./load/index";
-import type { LoadResult } from "./load/index";
+import { GeneratorProcess, workloads } from "./load/index";
+import type { LoadResult, Workload } from "./load/index";
 import {
   DEEPEST,
   DiskFile,
@@ -21,6 +21,7 @@ import {
 import type { BenchOptions } from "./options";
 import { dataSets, turns } from "./plan";
 import type { BenchCase, DataSet } from "./plan";
+import { Questions } from "./questions";
 import type { DiskRun, Run } from "./report/index";
 import { ServerProcess, withSmallCaches } from "./servers/index";
 import type { ServerKind } from "./servers/index";
@@ -174,14 +175,16 @@ export class BenchRunner {
   ): Promise<Run> {
     const { seconds, warmUpSeconds } = this.options;
     const generator = await this.generator(server, benchCase);
-    if (warmUpSeconds > 0) await loaded(generator, warmUpSeconds, benchCase);
+    if (warmUpSeconds > 0)
+      await loaded(generator, warmUpSeconds, benchCase, await mostBatches(server, benchCase));
+    const batches = await mostBatches(server, benchCase);
     await this.waitUntilQuiet(server);
     const dropper = benchCase.data === "disk" ? await PageCacheDropper.start(server.pid) : undefined;
 
     const machineBefore = machineCpuUs();
     const serverBefore = processUsage(server.pid);
     const generatorBefore = processUsage(generator.pid);
-    const result = await loaded(generator, seconds, benchCase).finally(() => dropper?.stop());
+    const result = await loaded(generator, seconds, benchCase, batches).finally(() => dropper?.stop());
     const generatorCpu = cpuBetween(generatorBefore, processUsage(generator.pid));
     const serverLoaded = processUsage(server.pid);
     const machineUs = machineCpuUs() - machineBefore;
@@ -230,8 +233,28 @@ export class BenchRunner {
 }
 
 /** Runs the load of a case for some seconds: in a closed loop, or in an open loop at its rate. */
-function loaded(generator: GeneratorProcess, seconds: number, { rate }: BenchCase): Promise<LoadResult> {
-  return rate === undefined ? generator.closedLoop(seconds) : generator.openLoop(seconds, rate);
+function loaded(
+  generator: GeneratorProcess,
+  seconds: number,
+  { rate }: BenchCase,
+  batches: number | undefined,
+): Promise<LoadResult> {
+  return rate === undefined ? generator.closedLoop(seconds, batches) : generator.openLoop(seconds, rate);
+}
+
+/** A load that removes elements may take half of them. Otherwise a fast server would run out of them. */
+async function mostBatches(
+  server: ServerProcess,
+  { workload, pipeline }: BenchCase,
+): Promise<number | undefined> {
+  const { countsLeft }: Workload = workloads[workload];
+  if (countsLeft === undefined) return undefined;
+  const questions = await Questions.connect(server.port);
+  try {
+    return Math.floor(Number(await questions.ask(...countsLeft)) / 2 / pipeline);
+  } finally {
+    questions.close();
+  }
 }
 
 function loadFigures(

@@ -9,7 +9,7 @@ import type { LoopEvents } from "./loop-connections";
 /** The limit of a load: no batch starts after this time, or after this number of batches. */
 export interface LoadLimit {
   readonly seconds?: number;
-  readonly batches?: number;
+  readonly batches?: number | undefined;
 }
 
 /** The clients of a load, each with at most one batch in progress. */

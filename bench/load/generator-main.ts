@@ -36,7 +36,7 @@ class Generator {
         return this.preloadAll(this.connected(), request.kinds);
       case "closed-loop":
         this.connected();
-        return this.closedLoop.run({ seconds: request.seconds });
+        return this.closedLoop.run(request);
       case "open-loop":
         this.connected();
         return this.openLoop.run(request.seconds, request.rate);

@@ -48,8 +48,9 @@ export class GeneratorProcess {
     return this.load({ type: "preload", kinds }, limitMs);
   }
 
-  closedLoop(seconds: number): Promise<LoadResult> {
-    return this.load({ type: "closed-loop", seconds }, seconds * 1000 + OVERRUN_LIMIT_MS);
+  /** Ends earlier if `batches` were sent. */
+  closedLoop(seconds: number, batches?: number): Promise<LoadResult> {
+    return this.load({ type: "closed-loop", seconds, batches }, seconds * 1000 + OVERRUN_LIMIT_MS);
   }
 
   /** Sends `rate` requests per second. Requests that the server leaves unanswered may take half as long again. */

@@ -28,7 +28,7 @@ export type GeneratorRequest =
   /** Writes every key of the key space once for each kind, whatever the workload. */
   | { readonly type: "preload"; readonly kinds: readonly PreloadName[] }
   /** Closed loop: a connection sends its next batch after all replies to the previous one. */
-  | { readonly type: "closed-loop"; readonly seconds: number }
+  | { readonly type: "closed-loop"; readonly seconds: number; readonly batches?: number | undefined }
   /** Open loop: `rate` requests per second are due, however fast the server is. */
   | { readonly type: "open-loop"; readonly seconds: number; readonly rate: number };
 

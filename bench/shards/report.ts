@@ -32,7 +32,8 @@ export function renderReport(results: readonly Repetition[], { environment, keys
   return `# Three shards against one, ${startedAt.slice(0, 10)}
 
 Two clusters of three nodes ran on one machine together with the load generator: one with three shards, one with a single shard. Only one of them had
-load at a time. ${CLIENTS} clients were spread over all nodes and knew nothing of shards. There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes.
+load at a time. The clients were spread over all nodes and knew nothing of shards. Unless a row says otherwise, there were ${CLIENTS} of them.
+There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes.
 
 | load | figure | one shard | three shards | ratio | range | limit | reached |
 | --- | --- | ---: | ---: | ---: | ---: | ---: | --- |

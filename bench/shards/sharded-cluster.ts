@@ -67,13 +67,13 @@ export class ShardedCluster {
   }
 
   private async withGenerator<T>(
-    { workload, pipeline }: Pick<ShardLoad, "workload" | "pipeline">,
+    { workload, pipeline, clients = CLIENTS }: Pick<ShardLoad, "workload" | "pipeline" | "clients">,
     use: (generator: GeneratorProcess) => Promise<T>,
   ): Promise<T> {
     const { children, keys } = this;
     const [port, ...otherPorts] = this.ports;
     const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
-    const spec: LoadSpec = { port: port!, otherPorts, workload, clients: CLIENTS, pipeline, ...data };
+    const spec: LoadSpec = { port: port!, otherPorts, workload, clients, pipeline, ...data };
     const generator = await children.started(GeneratorProcess.start(spec, children.environment));
     try {
       return await use(generator);

@@ -1,7 +1,7 @@
 // Workloads for lists, hashes, sets, sorted sets and streams. There are three kinds:
 //
 // - Updates of one large collection, as in redis-benchmark. Every request adds a new element or removes one. Before the
-//   run, the collection has as many elements as the load has keys. If it runs out of them, the benchmark fails.
+//   run, the collection has as many elements as the load has keys. A run ends early when it has removed half of them.
 // - Reads of a whole small collection, or of 100 elements.
 // - Reads of one element, spread over many small collections.
 import {
@@ -73,7 +73,13 @@ export const collectionWorkloads = {
     preload: "queue",
     keyless: true,
   },
-  rpop: { title: "RPOP", requests: only("value", "RPOP", "queue"), preload: "queue", keyless: true },
+  rpop: {
+    title: "RPOP",
+    requests: only("value", "RPOP", "queue"),
+    preload: "queue",
+    countsLeft: ["LLEN", "queue"],
+    keyless: true,
+  },
   sadd: {
     title: "SADD",
     requests: only("digit", "SADD", "members", NEW_ELEMENT),
@@ -83,6 +89,7 @@ export const collectionWorkloads = {
   spop: {
     title: "SPOP",
     requests: only(`$${KEY_BYTES}\r\n\r\n`.length + KEY_BYTES, "SPOP", "members"),
+    countsLeft: ["SCARD", "members"],
     preload: "members",
     ...oneKey,
   },
@@ -95,6 +102,7 @@ export const collectionWorkloads = {
   zpopmin: {
     title: "ZPOPMIN",
     requests: only(arrayBytes(2, KEY_BYTES), "ZPOPMIN", "ranking"),
+    countsLeft: ["ZCARD", "ranking"],
     preload: "ranking",
     ...oneKey,
   },

@@ -25,4 +25,6 @@ export interface WorkloadForm<PreloadName extends string> {
   readonly valueless?: boolean;
   /** Whether the workload uses a single key, so that the distribution of keys does not matter. */
   readonly keyless?: boolean;
+  /** Set if each request removes an element: the command that counts the elements that are left. */
+  readonly countsLeft?: readonly string[];
 }

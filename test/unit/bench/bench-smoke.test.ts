@@ -60,6 +60,12 @@ function expectEveryCase(report: Report, servers: readonly string[]): void {
   }
 }
 
+test("a load that removes elements ends before it runs out of them", () => {
+  const load = ["--workload", "rpop,spop,zpopmin", "--pipeline", "4", "--keys", "1000", "--seconds", "20"];
+  const { status, stderr } = bench("--tiny", "--server", "basalt", "--dir", dataDir, ...load);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+});
+
 test("the tiny bench measures redis-server alone, with and without its append-only file", () => {
   if (!redisInstalled) {
     console.warn("skipped: redis-server is not installed");
