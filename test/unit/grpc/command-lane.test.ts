@@ -4,6 +4,7 @@ import { PassThrough } from "node:stream";
 import { MessageStream } from "../../../src/grpc/message-stream";
 import { CommandLane } from "../../../src/grpc/command-lane";
 import { LaneStatistics } from "../../../src/grpc/lane";
+import { PING_EVERY_MS } from "../../../src/grpc/peer-service";
 import { decodeFrame, encodeEvents } from "../../../src/proto/index";
 import { Message, MessageType } from "../../../src/raft/core/index";
 import type { ForwardOutcome, ForwardedRequest } from "../../../src/kv/index";
@@ -154,6 +155,28 @@ test("when a stalled connection breaks, only requests whose bytes have left end 
     expect(await second).toEqual({ kind: "notSent" });
     expect(one.arrivals.requests).toEqual([]);
   } finally {
+    await proxy.close();
+  }
+});
+
+test("a request to a machine that has gone silent ends as unknown, because the machine answers no ping", async () => {
+  jest.useFakeTimers({
+    doNotFake: ["nextTick", "performance", "setImmediate", "setTimeout", "clearTimeout"],
+  });
+  const one = await startNode(1);
+  const proxy = await StallingProxy.before(one.links.port);
+  try {
+    const two = await startNode(2, { 1: proxy.address });
+    await connected(one, two);
+    proxy.stall();
+    const outcome = outcomeOf(two.links, 1, requestOf("SET k 1"));
+    await eventually(() => two.links.statistics.commands.sent === 1);
+    jest.advanceTimersByTime(PING_EVERY_MS);
+    expect(two.links.isConnected(1)).toBe(true);
+    jest.advanceTimersByTime(PING_EVERY_MS);
+    expect(await outcome).toEqual({ kind: "unknown" });
+  } finally {
+    jest.useRealTimers();
     await proxy.close();
   }
 });
