@@ -4,8 +4,8 @@ import { DIGIT_0, DIGIT_1, MINUS } from "./ascii";
 
 /** The length of "-9223372036854775808". Longer texts are refused without parsing, as in Redis. */
 const MAX_INT64_LENGTH = 20;
-/** A number with 15 digits is always below 2^53, so a double can sum it exactly. */
-const ALWAYS_SAFE_DIGITS = 15;
+/** The digits of 2^53. */
+const MAX_SAFE_DIGITS = 16;
 
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
@@ -25,22 +25,16 @@ export function safeIntegerOf(bytes: Uint8Array, start: number, end: number): nu
     if (digit < 0 || digit > 9 || (negative && digit === 0)) return undefined;
     return negative ? -digit : digit;
   }
-  if (digits > ALWAYS_SAFE_DIGITS) return longSafeIntegerOf(bytes, start, end);
-  if (digits === 0 || bytes[at]! < DIGIT_1) return undefined;
+  if (digits === 0 || digits > MAX_SAFE_DIGITS || bytes[at]! < DIGIT_1) return undefined;
   let value = 0;
   for (; at < end; at++) {
     const digit = bytes[at]! - DIGIT_0;
     if (digit < 0 || digit > 9) return undefined;
     value = value * 10 + digit;
   }
+  // A larger sum was rounded, but never to less than 2^53.
+  if (value > Number.MAX_SAFE_INTEGER) return undefined;
   return negative ? -value : value;
-}
-
-function longSafeIntegerOf(bytes: Uint8Array, start: number, end: number): number | undefined {
-  const value = bigIntegerOf(bytes, start, end);
-  if (value === undefined) return undefined;
-  const number = Number(value);
-  return Number.isSafeInteger(number) ? number : undefined;
 }
 
 /** Parses the bytes [start, end) as a 64-bit integer. Returns undefined if they are not one. */

@@ -70,8 +70,15 @@ export function hasElementRows({ encoding }: ValueHeader): boolean {
 
 /** Copies a header and replaces the given fields. */
 export function changedHeader(header: ValueHeader, changes: Partial<ValueHeader>): ValueHeader {
-  const { type, encoding, expiryMs, versionMs, versionCounter, length, rest } = header;
-  return { type, encoding, expiryMs, versionMs, versionCounter, length, rest, ...changes };
+  return {
+    type: changes.type ?? header.type,
+    encoding: changes.encoding ?? header.encoding,
+    expiryMs: changes.expiryMs ?? header.expiryMs,
+    versionMs: changes.versionMs ?? header.versionMs,
+    versionCounter: changes.versionCounter ?? header.versionCounter,
+    length: changes.length ?? header.length,
+    rest: changes.rest ?? header.rest,
+  };
 }
 
 /** Room for encoding one header at a time. */

@@ -11,8 +11,8 @@
 //
 // A pool is only a choice. If it is lost, or if the command that took a member is taken back, no data is wrong.
 import type { ByteString, SeededRandom } from "../../../base/index";
-import { loaded } from "../../../kv/index";
-import type { Session, Steps } from "../../../kv/index";
+import { loaded, notReady } from "../../../kv/index";
+import type { NotReady, Session, Steps } from "../../../kv/index";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "./collection-type";
 import { contentOf } from "./named-elements";
@@ -47,25 +47,43 @@ export class RandomPools {
     random: SeededRandom,
   ): Steps<ByteString[] | undefined> {
     const id = elementsOf(set.database, set.key, set.header);
-    let pool = this.pools.get(id);
-    if (pool === undefined || pool.term !== term || pool.names.length < count) {
+    if (this.poolWith(id, count, term) === undefined) {
       // Each name is looked up again when it is taken. A set's rows have no values, so whole rows were read here.
       const lottery = new ElementLottery(session, set, random, (page) => session.keepPage(page));
       const names = yield* lottery.several();
       if (names === undefined || names.length < count) return undefined;
-      pool = this.keep(id, term, names);
+      this.keep(id, term, names);
     }
+    return yield* loaded(() => this.takePrepared(session, set, count, term));
+  }
+
+  /** Like `take`, but makes no new pool. */
+  takePrepared(
+    session: Session,
+    set: StoredValue,
+    count: number,
+    term: number,
+  ): ByteString[] | undefined | NotReady {
+    const id = elementsOf(set.database, set.key, set.header);
+    const names = this.poolWith(id, count, term)?.names;
+    if (names === undefined) return undefined;
     // If a row has to be loaded, the command starts again, and must meet the same names.
-    const { names } = pool;
     const taken: ByteString[] = [];
     let left = names.length;
     while (taken.length < count && left > 0) {
       const name = names[--left]!;
-      if ((yield* loaded(() => contentOf(session, set, name))) !== null) taken.push(name);
+      const content = contentOf(session, set, name);
+      if (content === notReady) return notReady;
+      if (content !== null) taken.push(name);
     }
     names.length = left;
     if (left === 0) this.dropPool(id);
     return taken.length < count ? undefined : taken;
+  }
+
+  private poolWith(id: ByteString, count: number, term: number): Pool | undefined {
+    const pool = this.pools.get(id);
+    return pool?.term === term && pool.names.length >= count ? pool : undefined;
   }
 
   /** Members were added to a set, which now has `length` of them. */
@@ -96,7 +114,7 @@ export class RandomPools {
     this.pools.delete(id);
   }
 
-  private keep(id: ByteString, term: number, names: ByteString[]): Pool {
+  private keep(id: ByteString, term: number, names: ByteString[]): void {
     this.dropPool(id);
     const pool = { term, names, bytes: names.reduce((sum, name) => sum + name.length, id.length) };
     this.pools.set(id, pool);
@@ -105,6 +123,5 @@ export class RandomPools {
       if (this.bytes <= MAX_BYTES || oldest === id) break;
       this.dropPool(oldest);
     }
-    return pool;
   }
 }

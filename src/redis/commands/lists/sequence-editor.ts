@@ -9,14 +9,7 @@ import type { Place } from "../collections/counted-tree/counted-tree";
 import type { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import type { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { ListEnd } from "./list-end";
-import {
-  EMPTY_RUN,
-  END_MAX_BYTES,
-  END_MAX_ELEMENTS,
-  elementsBetween,
-  encodeLongList,
-  withReplaced,
-} from "./list-ends";
+import { EMPTY_RUN, END_MAX_BYTES, END_MAX_ELEMENTS, encodeLongList, withReplaced } from "./list-ends";
 import type { Run } from "./list-ends";
 import { ELEMENTS_A_TURN, ListView } from "./list-view";
 
@@ -59,12 +52,13 @@ export class SequenceEditor extends ListView<TreeEditor> {
     }
     // All elements of a list may lie at its other end.
     const from = !this.isLong ? "left" : this.runAt(end).count > 0 ? end : OTHER_END[end];
-    const run = this.runAt(from);
-    const index = end === "left" ? 0 : run.count - 1;
-    const element = elementsBetween(run, index, index + 1)[0]!;
-    this.setRun(from, withReplaced(run, index, index + 1, EMPTY_RUN));
+    const { packed, count } = this.runAt(from);
+    const cursor = new PackedCursor(packed);
+    for (let left = end === "left" ? 1 : count; left > 0; left--) cursor.next();
+    const rest = end === "left" ? packed.slice(cursor.end) : packed.slice(0, cursor.at);
+    this.setRun(from, { packed: rest, count: count - 1 });
     this.length--;
-    return element;
+    return cursor.text;
   }
 
   /** Inserts an element before the one with this index. */

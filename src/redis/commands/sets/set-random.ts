@@ -1,11 +1,12 @@
 // SRANDMEMBER returns random members, and SPOP removes them, too. collections/random-elements.ts explains the choice, and
 // collections/random-pools.ts how SPOP prepares it.
 import type { ByteString } from "../../../base/index";
-import { loaded } from "../../../kv/index";
-import type { Steps } from "../../../kv/index";
+import { loaded, notReady } from "../../../kv/index";
+import type { NotReady, Steps } from "../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../storage/index";
 import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import { useSteps } from "../../table/context";
+import type { CommandContext, CommandSpec, UseSteps } from "../../table/context";
 import type { StoredValue } from "../collections/collection-type";
 import { headerToChange } from "../collections/held-length";
 import { ELEMENTS_A_TURN, removePresent } from "../collections/named-elements";
@@ -70,6 +71,23 @@ function* chosenMembers(context: CommandContext, set: StoredValue, count: number
   return members;
 }
 
+/** The usual case: one member of a large set whose pool is prepared. */
+function spopShort(context: CommandContext): void | NotReady | UseSteps {
+  const { args, connection, reply, server, session } = context;
+  if (args.count !== 2) return useSteps;
+  const database = session.database(connection.database);
+  const key = args.string(1);
+  const header = headerToChange(session, database, key);
+  if (header === notReady) return notReady;
+  if (header?.type !== ValueType.set || header.encoding !== ValueEncoding.elements) return useSteps;
+  const set = { database, key, header };
+  const members = server.randomPools.takePrepared(session, set, 1, connection.evaluator.leadershipTerm);
+  if (members === notReady) return notReady;
+  if (members === undefined) return useSteps;
+  reply.bulk(members[0]!);
+  take(context, set, members);
+}
+
 function* spop(context: CommandContext): Steps {
   const { args, reply } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
@@ -113,7 +131,7 @@ export const SET_RANDOM_COMMANDS: readonly CommandSpec[] = [
     tips: ["nondeterministic_output"],
     since: "1.0.0",
     group: "set",
-    function: { kind: "evaluated", mayChangeHeld: ({ count }) => count === 2, run: spop },
+    function: { kind: "evaluated", mayChangeHeld: ({ count }) => count === 2, short: spopShort, run: spop },
   },
   {
     name: "srandmember",

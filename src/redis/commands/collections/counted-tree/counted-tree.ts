@@ -79,7 +79,7 @@ const FIRST_PAGE_ELEMENTS = 16;
 export class CountedTree {
   protected readonly rows: Pick<Reader, "get">;
   protected readonly prefix: ByteString;
-  protected root: TreeRoot;
+  protected readonly root: TreeRoot;
 
   /** `prefix` begins the keys of all rows of this tree. `root` comes from the header. */
   constructor(rows: Pick<Reader, "get">, prefix: ByteString, root: ByteString) {

@@ -32,6 +32,7 @@ import {
   separatorBetween,
   sizeOfChildren,
   withReplacedChildren,
+  withoutChildren,
 } from "./tree-nodes";
 import type { Child, NodeRows } from "./tree-nodes";
 
@@ -98,8 +99,9 @@ export class TreeEditor extends CountedTree {
     const { steps, leaf, packed, at, index } = place;
     const step = steps[steps.length - 1];
     if (step === undefined) {
-      this.changes.set(childrenRow(this.root.nextNode), text);
-      this.putRoot([{ node: this.root.nextNode, count: added, separator: "" }], 1, this.root.nextNode + 1);
+      const node = this.newNode();
+      this.changes.set(childrenRow(node), text);
+      this.putRoot([{ node, count: added, separator: "" }], 1);
       return;
     }
     const count = step.count + added;
@@ -130,7 +132,7 @@ export class TreeEditor extends CountedTree {
     this.changes.set(childrenRow(node), packed);
     const step = steps.at(-1);
     if (step === undefined) {
-      this.putRoot([{ node, count, separator: "" }], 1, this.root.nextNode);
+      this.putRoot([{ node, count, separator: "" }], 1);
       return;
     }
     const last = { node: leaf, count: step.count, separator: "" };
@@ -325,8 +327,11 @@ export class TreeEditor extends CountedTree {
     cut: Cut,
   ): void {
     const { node, children: row, counts } = steps[level]!;
-    if (added.length > 0 && (level !== 1 || !isOnlyChild(steps[0]!))) {
-      const rows = withReplacedChildren({ children: row, counts }, from, from + removed, added);
+    if (level !== 1 || !isOnlyChild(steps[0]!)) {
+      const old = { children: row, counts };
+      const to = from + removed;
+      const rows =
+        added.length > 0 ? withReplacedChildren(old, from, to, added) : withoutChildren(old, from, to);
       if (rows !== undefined && this.fits(rows.children)) return this.putRows(steps, level, rows, delta);
     }
     const children = decodeChildren(row, counts);
@@ -340,7 +345,7 @@ export class TreeEditor extends CountedTree {
     }
     if (level === 1 && isOnlyChild(parent)) {
       this.changes.set(childrenRow(node), null).set(countsRow(node), null);
-      this.root = { ...this.root, height: this.root.height - 1 };
+      this.root.height--;
       return this.replaceRoot(children, cut);
     }
     const parts = cutChildren(children, cut, this.maxChildren);
@@ -368,7 +373,7 @@ export class TreeEditor extends CountedTree {
     const { node } = steps[level]!;
     this.changes.set(childrenRow(node), children);
     if (level === 0) {
-      this.root = { ...this.root, counts };
+      this.root.counts = counts;
       return;
     }
     this.changes.set(countsRow(node), counts);
@@ -377,14 +382,15 @@ export class TreeEditor extends CountedTree {
 
   private replaceRoot(children: readonly Child[], cut: Cut): void {
     const parts = cutChildren(children, cut, this.maxChildren);
-    if (parts.length === 1) return this.putRoot(children, this.root.height, this.root.nextNode);
+    if (parts.length === 1) return this.putRoot(children, this.root.height);
     const nodes = parts.map((part) => this.putNode(this.newNode(), part));
-    this.putRoot(nodes, this.root.height + 1, this.root.nextNode);
+    this.putRoot(nodes, this.root.height + 1);
   }
 
-  private putRoot(children: readonly Child[], height: number, nextNode: number): void {
+  private putRoot(children: readonly Child[], height: number): void {
     this.changes.set(childrenRow(ROOT), encodeChildren(children));
-    this.root = { height, nextNode, counts: encodeCounts(children) };
+    this.root.height = height;
+    this.root.counts = encodeCounts(children);
   }
 
   /** Writes an inner node, and returns it as a child of another. */
@@ -402,15 +408,13 @@ export class TreeEditor extends CountedTree {
   private addToCounts(steps: readonly Step[], delta: number): void {
     for (const { node, counts, count, countStart, countEnd } of steps) {
       const changed = counts.slice(0, countStart) + encodeCount(count + delta) + counts.slice(countEnd);
-      if (node === ROOT) this.root = { ...this.root, counts: changed };
+      if (node === ROOT) this.root.counts = changed;
       else this.changes.set(countsRow(node), changed);
     }
   }
 
   private newNode(): number {
-    const node = this.root.nextNode;
-    this.root = { ...this.root, nextNode: node + 1 };
-    return node;
+    return this.root.nextNode++;
   }
 
   protected override row(number: number, isInner = false): ByteString | NotReady {

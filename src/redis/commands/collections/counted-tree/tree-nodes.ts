@@ -33,13 +33,13 @@ export interface Child {
 /** The part of a tree that lies in the header of its collection. */
 export interface TreeRoot {
   /** The number of levels above the leaves. */
-  readonly height: number;
-  readonly nextNode: number;
+  height: number;
+  nextNode: number;
   /** The counts of the root's children. */
-  readonly counts: ByteString;
+  counts: ByteString;
 }
 
-export const EMPTY_TREE: TreeRoot = { height: 1, nextNode: 1, counts: "" };
+export const EMPTY_TREE: Readonly<TreeRoot> = { height: 1, nextNode: 1, counts: "" };
 
 export function encodeRoot({ height, nextNode, counts }: TreeRoot): ByteString {
   return String.fromCharCode(TREE_FORMAT, height) + u32String(nextNode) + counts;
@@ -177,6 +177,17 @@ export function withReplacedChildren(
   return { children: textOf(SCRATCH, 0, bytes), counts: withReplacedCounts(counts, from, to, added) };
 }
 
+/** Removes the children from `from` up to, but not including, `to`. Undefined if none remains, or if the node is too long. */
+export function withoutChildren(rows: NodeRows, from: number, to: number): NodeRows | undefined {
+  if (to - from === childrenOf(rows.children)) return undefined;
+  // A neighbour replaces itself and the removed children.
+  const neighbour = from === 0 ? to : from - 1;
+  const cursor = new CountCursor(rows.counts);
+  for (let child = 0; child <= neighbour; child++) cursor.next();
+  const kept = { node: childNode(rows.children, neighbour), count: cursor.count, separator: "" };
+  return withReplacedChildren(rows, Math.min(from, neighbour), Math.max(to, neighbour + 1), [kept]);
+}
+
 function withReplacedCounts(
   counts: ByteString,
   from: number,
@@ -206,8 +217,12 @@ export function childrenOf(row: ByteString): number {
 }
 
 function separatorEnd(row: ByteString, child: number): number {
-  const separators = CHILDREN_HEAD_BYTES + childrenOf(row) * CHILD_BYTES;
-  return separators + getU32String(row, CHILDREN_HEAD_BYTES + child * CHILD_BYTES + 4);
+  return CHILDREN_HEAD_BYTES + childrenOf(row) * CHILD_BYTES + bytesOfSeparators(row, child);
+}
+
+/** The length of the separators up to and including that of `child`. */
+function bytesOfSeparators(row: ByteString, child: number): number {
+  return getU32String(row, CHILDREN_HEAD_BYTES + child * CHILD_BYTES + 4);
 }
 
 /** The first separator is empty, so it starts where it ends. */
@@ -219,9 +234,11 @@ function separatorStart(row: ByteString, child: number): number {
 export function childFor(row: ByteString, element: ByteString): number {
   let low = 0;
   let high = childrenOf(row);
+  const separatorsAt = CHILDREN_HEAD_BYTES + high * CHILD_BYTES;
   while (high - low > 1) {
     const middle = (low + high) >> 1;
-    if (comparePart(row, separatorStart(row, middle), separatorEnd(row, middle), element) <= 0) low = middle;
+    const start = separatorsAt + bytesOfSeparators(row, middle - 1);
+    if (comparePart(row, start, separatorsAt + bytesOfSeparators(row, middle), element) <= 0) low = middle;
     else high = middle;
   }
   return low;
