@@ -4,9 +4,6 @@ import type { ByteString } from "../base/index";
 import type { Arguments } from "./arguments";
 import { ASTERISK, CARRIAGE_RETURN, DIGIT_0, DOLLAR, LINE_FEED } from "./ascii";
 
-/** A type byte, ten digits and the line break. */
-const LONGEST_HEAD = 13;
-
 /** Returns the bytes of one command. Texts are ByteStrings. */
 export function encodeCommand(parts: readonly (ByteString | Buffer | number)[]): Buffer {
   const pieces: Buffer[] = [Buffer.from(`*${parts.length}\r\n`, "latin1")];
@@ -17,10 +14,10 @@ export function encodeCommand(parts: readonly (ByteString | Buffer | number)[]):
   return Buffer.concat(pieces);
 }
 
-/** At least the number of bytes that `writeArguments` needs. */
+/** The number of bytes that `writeArguments` writes. */
 export function roomFor(args: Arguments): number {
-  let bytes = LONGEST_HEAD;
-  for (let i = 0; i < args.count; i++) bytes += LONGEST_HEAD + args.length(i) + 2;
+  let bytes = headBytes(args.count);
+  for (let i = 0; i < args.count; i++) bytes += headBytes(args.length(i)) + args.length(i) + 2;
   return bytes;
 }
 
@@ -35,10 +32,15 @@ export function writeArguments(args: Arguments, target: Buffer, at: number): num
   return end;
 }
 
+/** A type byte, the digits and the line break. */
+function headBytes(value: number): number {
+  let bytes = 4;
+  for (let limit = 10; value >= limit; limit *= 10) bytes++;
+  return bytes;
+}
+
 function writeHead(type: number, value: number, target: Buffer, at: number): number {
-  let digits = 1;
-  for (let rest = value; rest >= 10; rest = Math.trunc(rest / 10)) digits++;
-  const end = at + 1 + digits;
+  const end = at + headBytes(value) - 2;
   target[at] = type;
   for (let digit = end - 1, rest = value; digit > at; digit--) {
     const tenth = Math.trunc(rest / 10);

@@ -21,6 +21,7 @@ export function siteOf(
   command: Command,
   args: Arguments,
 ): Site | SeveralGroups | string {
+  if (command.hasOneKey) return placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)));
   if (command.readsAllKeys) return ALL_GROUPS;
   const search = new SiteSearch(placement);
   const { name } = command.spec;

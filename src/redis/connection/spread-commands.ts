@@ -75,13 +75,13 @@ export class SpreadCommands {
     return true;
   }
 
-  private maySpread({ isPipelined, isRead, spec }: Command): boolean {
+  private maySpread({ hasMovableKeys, isPipelined, isRead }: Command): boolean {
     const { acceptsStaleReads, isStandIn, server, site, tracking, transaction } = this.connection;
     const { monitors, settings } = server;
     if (!isPipelined || isStandIn || settings.clusterMode || transaction.isOpen || transaction.hasWatched)
       return false;
     // Scripts and SORT may use keys that they do not name. So they must not overtake any command.
-    if (spec.flags.includes("movablekeys")) return false;
+    if (hasMovableKeys) return false;
     // MONITOR and clients that cache keys learn of each command where it runs.
     if (!monitors.isEmpty || tracking !== undefined || (acceptsStaleReads && isRead)) return false;
     return site !== ALL_GROUPS && site.leader !== 0;

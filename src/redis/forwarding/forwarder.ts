@@ -207,5 +207,6 @@ export function requestOf(outgoing: OutgoingCommands, client: ClientName, number
 /** Encodes a command as a client would send it, in a new buffer. */
 export function encodeArguments(args: Arguments): Buffer {
   const bytes = Buffer.allocUnsafe(roomFor(args));
-  return bytes.subarray(0, writeArguments(args, bytes, 0));
+  writeArguments(args, bytes, 0);
+  return bytes;
 }

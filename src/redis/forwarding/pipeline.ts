@@ -43,18 +43,26 @@ export interface PipelineScope {
 
 /** The commands of one request. */
 class Bundle {
-  readonly commands: Command[] = [];
+  readonly commands: Command[];
+  private bytes: Buffer;
   /** Where each command ends in `bytes`. */
-  private readonly ends: number[] = [];
+  private readonly ends: number[];
   outcome: ForwardOutcome | undefined;
 
+  /** `furtherBytes`: the room for commands behind the first one. */
   constructor(
     readonly startedMs: number,
-    private bytes: Buffer,
-  ) {}
+    first: Command,
+    args: Arguments,
+    furtherBytes: number,
+  ) {
+    this.bytes = Buffer.allocUnsafe(roomFor(args) + furtherBytes);
+    this.ends = [writeArguments(args, this.bytes, 0)];
+    this.commands = [first];
+  }
 
   get length(): number {
-    return this.ends.at(-1) ?? 0;
+    return this.ends[this.ends.length - 1]!;
   }
 
   add(command: Command, args: Arguments): void {
@@ -71,7 +79,9 @@ class Bundle {
 
   /** The encoded commands from the given one on. */
   from(index: number): Buffer {
-    return this.bytes.subarray(index === 0 ? 0 : this.ends[index - 1], this.length);
+    const { bytes, length } = this;
+    if (index === 0 && length === bytes.length) return bytes;
+    return bytes.subarray(index === 0 ? 0 : this.ends[index - 1], length);
   }
 }
 
@@ -110,15 +120,16 @@ export class Pipeline {
   /** Adds a command to the next request. If the pipeline is not empty, `takes` must have allowed it. */
   add(command: Command, args: Arguments, to = this.node): void {
     this.node = to;
+    const before = this.open?.length ?? 0;
     if (this.open === undefined) {
       const { parser, server } = this.scope.client;
       // The commands that have already arrived will probably follow.
       const expected = Math.min(parser.pendingBytes, MAX_BYTES);
-      this.open = new Bundle(server.clock.monotonicMs(), Buffer.allocUnsafe(roomFor(args) + expected));
+      this.open = new Bundle(server.clock.monotonicMs(), command, args, expected);
+    } else {
+      this.open.add(command, args);
     }
-    const { length } = this.open;
-    this.open.add(command, args);
-    this.bytes += this.open.length - length;
+    this.bytes += this.open.length - before;
   }
 
   /** Sends the commands that were added in this turn. */

@@ -162,6 +162,10 @@ export class Command<Context = never> {
   readonly isRead: boolean;
   /** Reads or writes data. */
   readonly touchesKeys: boolean;
+  /** Reads or writes the key in argument 1, and names no other. */
+  readonly hasOneKey: boolean;
+  /** Its keys have no fixed positions. Some of these commands also use keys that they do not name. */
+  readonly hasMovableKeys: boolean;
   /** Reads the keys of all groups. */
   readonly readsAllKeys: boolean;
   /** Usually reads the headers of its keys. */
@@ -213,6 +217,8 @@ export class Command<Context = never> {
     const isWrite = flags.includes("write");
     this.isRead = flags.includes("readonly");
     this.touchesKeys = this.isRead || isWrite;
+    this.hasMovableKeys = flags.includes("movablekeys");
+    this.hasOneKey = this.touchesKeys && spec.function.kind === "evaluated" && namesOneKey(spec);
     this.readsAllKeys = spec.function.kind === "evaluated" && spec.function.runOverGroups !== undefined;
     this.readsKeys = this.touchesKeys && spec.function.kind === "evaluated" && !BLIND_WRITES.has(name);
     this.mayReplicate = isWrite || REPLICATED_BESIDE_WRITES.has(name);
@@ -238,4 +244,12 @@ export class Command<Context = never> {
     this.rejectedTotal = 0;
     this.failedTotal = 0;
   }
+}
+
+function namesOneKey({
+  keys: [first, last],
+  findKeys,
+  keyCountAt,
+}: Omit<CommandSpec, "function" | "subcommands">): boolean {
+  return first === 1 && last === 1 && findKeys === undefined && keyCountAt === undefined;
 }
