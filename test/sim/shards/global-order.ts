@@ -8,6 +8,9 @@
 //   a read behind a write      the later one of both
 //   a transaction              the number of its decision: all its keys are locked or unchanged in all groups at that time
 //
+// No command is placed behind its own reply. This matters for a read behind a write of another key. If the leader is lost, the write gets
+// UNKNOWN and the read gets its value. The next leader may commit the write much later.
+//
 // Example: MSET a 1 b 2 locks a and b at 10 and 12, is decided at 20, and ends at 25 and 27. A command on a or b is evaluated before
 // the lock, and is committed before 20, or after the end.
 import type { EvaluationNumbers } from "../checks/evaluation-notes";
@@ -16,14 +19,18 @@ import type { Order } from "../checks/history";
 import type { GroupRecords } from "../cluster/nodes/further-group";
 
 export class GlobalOrder {
-  private last = 0;
+  /** For each number: the step of the run in which it was drawn. */
+  private readonly steps = [0];
   /** For each group, at each log index: the number of the commit. */
   private readonly commits = new Map<number, number[]>();
 
-  constructor(private readonly records: ReadonlyMap<number, GroupRecords>) {}
+  constructor(
+    private readonly records: ReadonlyMap<number, GroupRecords>,
+    private readonly agenda: { readonly step: number },
+  ) {}
 
   /** A transaction belongs to SEVERAL_GROUPS. Its place is its sequence, which is 0 until it is decided. */
-  readonly next = (): number => ++this.last;
+  readonly next = (): number => this.steps.push(this.agenda.step) - 1;
 
   numbersOf(group: number): EvaluationNumbers {
     return { group, next: this.next };
@@ -45,9 +52,10 @@ export class GlobalOrder {
     return proposals.survived(order, checks.raft.committed);
   }
 
-  /** The place of an evaluation among those of all groups. */
-  placeOf(order: Order): Order {
-    const place = order.group === SEVERAL_GROUPS ? order.sequence || order.count : this.numberOf(order);
+  /** The place of an evaluation among those of all groups. `returned` is the step in which its command returned. */
+  placeOf(order: Order, returned: number): Order {
+    let place = order.group === SEVERAL_GROUPS ? order.sequence || order.count : this.numberOf(order);
+    while (this.steps[Math.floor(place)]! > returned) place = Math.floor(place) - 0.5;
     return { ...order, group: SEVERAL_GROUPS, epoch: 0, sequence: place, committed: false };
   }
 

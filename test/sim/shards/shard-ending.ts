@@ -92,7 +92,7 @@ export class ShardEnding {
     const { world } = this;
     world.compareAll();
     const operations = world.history.checked.map((each) =>
-      each.order === undefined ? each : { ...each, order: world.order.placeOf(each.order) },
+      each.order === undefined ? each : { ...each, order: world.order.placeOf(each.order, each.returned) },
     );
     const verdict = checkLinearizability(operations, EMPTY_STATE, operations.length + MAX_DETOURS);
     if (!verdict.ok) {

@@ -78,7 +78,7 @@ export class ShardWorld extends SimulatedCluster {
     });
     this.records = new Map(GROUPS.map((group) => [group, newRecords(group)]));
     this.checks = [...this.records.values()].map(({ checks }) => checks);
-    this.order = new GlobalOrder(this.records);
+    this.order = new GlobalOrder(this.records, agenda);
     this.transactions = new TransactionNotes(this.order, () => this.processes);
     // The catalog needs a batch of some size.
     const limits = { ...randomLimits(random), maxEffectsBytes: 1 << 30 };

@@ -12,8 +12,9 @@ import type { Agenda } from "../agenda";
 import type { ClusterLink } from "./cluster-link";
 import type { ForwardedOperations } from "./forwarded-operations";
 
-/** The sweeper's deletions belong to processes of their own: this number minus the term. */
+/** The deletions of each sweeper belong to a process of their own, counted down from this number by group and term. */
 const SWEEPER_PROCESS = -1;
+const MAX_TERMS = 10_000;
 /** Errors which say that the command was certainly not run. */
 const NOT_RUN: ReadonlySet<string> = new Set(["-TRYAGAIN", "-CLUSTERDOWN", "-MOVED"]);
 const UNKNOWN = "-UNKNOWN";
@@ -64,7 +65,8 @@ export class ClusterHistory {
 
   /** Records a deletion by the sweeper as an operation of a client that never gets a reply. */
   swept(database: number, userKey: string, nowMs: number, order: Order): void {
-    const operation = this.operation(SWEEPER_PROCESS - order.epoch, database, { words: ["SWEEP", userKey] });
+    const process = SWEEPER_PROCESS - (order.group - 1) * MAX_TERMS - order.epoch;
+    const operation = this.operation(process, database, { words: ["SWEEP", userKey] });
     operation.nowMs = nowMs;
     operation.order = order;
     this.undecided.push({ operation, link: undefined });
