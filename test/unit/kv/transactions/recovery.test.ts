@@ -186,12 +186,3 @@ test("a home that cannot commit its outcome tells nobody, so its successor still
   talk(groups);
   expect(values(groups)).toEqual(["1", "1"]);
 });
-
-test("a prepare is refused if its slot was released while it waited", () => {
-  const groups = new Groups(2);
-  groups.answerTo(HOME, preparing(attemptOf(2), BOTH, [putting("a", "2")]));
-  const waiting = groups.ask(HOME, onHome);
-  groups.ownsSlots = false;
-  groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
-  expect(waiting.answer).toMatchObject({ kind: "refused" });
-});

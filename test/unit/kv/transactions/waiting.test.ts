@@ -50,6 +50,15 @@ describe("a prepare that meets a lock", () => {
     expect(groups.answerTo(HOME, retry)).toMatchObject({ kind: "done" });
   });
 
+  test("is refused if its slot was released while it waited", () => {
+    const groups = new Groups(2);
+    groups.answerTo(HOME, settingA(2));
+    const waiting = groups.ask(HOME, settingA(1));
+    groups.ownsSlots = false;
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
+    expect(waiting.answer).toMatchObject({ kind: "refused" });
+  });
+
   test("checks the floor again after its wait", () => {
     const groups = new Groups(2);
     groups.answerTo(HOME, settingA(2));

@@ -1,0 +1,50 @@
+// A read of several keys shows values that were current together, also if it has to wait while others write.
+import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
+import { attemptOf } from "../../kv/transactions/groups";
+import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
+import { newShardedCluster } from "../redis-cluster";
+
+const LONG = "x".repeat(2_000_000);
+
+test("a long read does not show a write without a transaction that was acknowledged before it", () => {
+  const cluster = newShardedCluster();
+  const { evaluator, transactions } = cluster.node(1);
+  const [reader, writer] = [cluster.connect(1), cluster.connect(1)];
+  // Keys with the tag "b" are in group 1, and "foo" is in another one.
+  writer.call("MSET", "{b}long", LONG, "{b}first", "old", "{b}second", "old");
+  // The view of the read waits for an earlier transaction.
+  const keys = [{ database: 0, userKey: "{b}other", isWritten: true }];
+  const earlier = new KeyLock({ attempt: attemptOf(1), keys, locksAll: false, expiresMs: 0 });
+  evaluator.locks.add(earlier);
+  reader.send("MGET", "{b}long", "{b}first", "{b}second");
+  cluster.pass(TICK_MS);
+  const request = transactions.request.bind(transactions);
+  transactions.request = (node, group, message, done): void => {
+    if (message.kind !== "commit") request(node, group, message, done);
+  };
+  expect(writer.call("MSET", "{b}first", "new", "foo", "new")).toBe("OK");
+  expect(writer.call("SET", "{b}second", "new")).toBe("OK");
+  evaluator.locks.end(earlier);
+  cluster.pass(10 * ELECTION_MS);
+  const [values] = reader.taken() as string[][];
+  expect(values?.slice(1)).toEqual(["new", "new"]);
+});
+
+test("a transaction that has read an uncommitted write confirms its other keys only after that commit", () => {
+  const cluster = newShardedCluster();
+  const [reader, first, second] = [cluster.connect(2), cluster.connect(1), cluster.connect(1)];
+  second.call("MSET", "b", "old", "foo", "old");
+  cluster.pass(ELECTION_MS);
+  // The entries of group 1, which has "b", are lost for a while.
+  cluster.hosts.arrives = ({ messages }) =>
+    !messages.some(({ group, message }) => group === 1 && message.entries.length > 0);
+  first.send("SET", "b", "new");
+  reader.sendAll(["MULTI"], ["GET", "b"], ["GET", "foo"], ["EXEC"]);
+  cluster.pass(2 * TICK_MS);
+  // This client sees that "foo" has changed before "b".
+  expect(second.call("SET", "foo", "new")).toBe("OK");
+  expect(second.call("GET", "b")).toBe("old");
+  cluster.hosts.arrives = () => true;
+  cluster.pass(2 * ELECTION_MS);
+  expect(reader.taken().at(-1)).toEqual(["new", "new"]);
+});
