@@ -9,9 +9,11 @@ import type { TransactionAnswer } from "../protocol";
 export type Answer = (answer: TransactionAnswer) => void;
 
 export class GroupWrites {
+  /** `evaluating` is called before each evaluation of `whenFree` and `whenCurrent`, when its wait is over. */
   constructor(
     readonly evaluator: Evaluator,
     private readonly scheduler: Scheduler,
+    private readonly evaluating: () => void,
   ) {}
 
   /** Runs `evaluate` when no long write holds the group. If this node does not lead, it runs `otherwise`. */
@@ -19,6 +21,7 @@ export class GroupWrites {
     const { evaluator } = this;
     if (!evaluator.available) return otherwise();
     if (evaluator.busy) return evaluator.whenIdle(() => this.whenFree(evaluate, otherwise));
+    this.evaluating();
     evaluate();
   }
 

@@ -66,7 +66,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { group, storage, clock, scheduler } = options;
     this.clock = clock;
     this.owns = options.owns ?? (() => true);
-    this.writes = new GroupWrites(evaluator, scheduler);
+    // A request may wait for seconds before it leaves a lock or a record. So recovery watches from its evaluation on, not from its arrival.
+    this.writes = new GroupWrites(evaluator, scheduler, () => this.recovery.watch());
     this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
     this.queue = new LockQueue(evaluator.locks);
     this.reads = new TransactionReads({
@@ -100,7 +101,6 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   serve(request: TransactionRequest, done: Answer): void {
     const { writes } = this;
     const notLeader = (): void => done({ kind: "notLeader" });
-    this.recovery.watch();
     if (request.kind === "glance") return serveGlance(writes, request, done);
     const { attempt } = request;
     switch (request.kind) {

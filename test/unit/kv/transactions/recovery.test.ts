@@ -1,4 +1,5 @@
 // Tests that every transaction comes to the same end in all groups, although messages, coordinators and leaders are lost.
+import type { Steps } from "../../../../src/kv/index";
 import { Groups, attemptOf, preparing, putting } from "./groups";
 
 const HOME = 1;
@@ -44,6 +45,23 @@ test("if the home has not prepared, the others abort, and the home can no longer
   talk(groups);
   expect(groups.read(OTHER, "b")).toBe(null);
   expect(groups.answerTo(HOME, onHome)).toMatchObject({ kind: "refused" });
+});
+
+test("a group also asks about a transaction that has prepared behind a long write of several seconds", () => {
+  const groups = new Groups(2);
+  let endWrite = (): void => undefined;
+  function* steps(): Steps {
+    yield (resume) => void (endWrite = resume);
+  }
+  groups.node(OTHER).evaluator.longWrites.run(steps, () => undefined);
+  const asked = groups.ask(OTHER, onOther);
+  talk(groups);
+  endWrite();
+  groups.pass(0);
+  groups.settle();
+  expect(asked.answer).toMatchObject({ kind: "done" });
+  talk(groups);
+  expect(groups.read(OTHER, "b")).toBe(null);
 });
 
 test("the home tells the others again if their answers are lost", () => {

@@ -174,6 +174,17 @@ describe("an attempt that locks its keys before it reads them", () => {
     const prepare = preparing(attemptOf(1), [HOME], [putting("hot", "3")], { hasRead: true });
     expect(groups.answerTo(HOME, prepare)).toMatchObject({ kind: "refused" });
   });
+
+  test("also loses locks that it got after a wait, although no further message arrives", () => {
+    const groups = new Groups(1);
+    const locking = (number: number) => ({ ...reading(attemptOf(number), "hot"), locks: true });
+    groups.answerTo(HOME, locking(2));
+    const older = groups.ask(HOME, locking(1));
+    // Both coordinators are gone.
+    for (let second = 0; second < 12; second++) groups.pass(1000);
+    expect(older.answer).toMatchObject({ kind: "rows" });
+    expect(groups.set(HOME, "hot", "2")).toBe(true);
+  });
 });
 
 describe("a command that waits for data", () => {
