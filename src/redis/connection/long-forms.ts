@@ -19,15 +19,19 @@ export function readLong(
   done: Done,
 ): void {
   const overtaking = isStale ? undefined : watchForOvertaking(client, command, evaluator);
+  let hasMoved = false;
   const start = (reader: Reader): Steps => {
     overtaking?.end();
-    if (overtaking?.hasHappened === true) return noSteps();
+    // The group may have given slots away while the read waited for its view. The view lacks the writes of their new owner.
+    hasMoved = !isStale && !ownsKeys(evaluator, client, command);
+    if (hasMoved || overtaking?.hasHappened === true) return noSteps();
     client.reader = reader;
     return stepsOf(client, command);
   };
   const ended = (sequence: number): void => {
     overtaking?.end();
     client.reader = evaluator.session;
+    if (hasMoved) return done(effectsNotProposed);
     if (overtaking?.hasHappened !== true || sequence < 0 || client.hasLeft) return done(sequence);
     // A long write holds the group, so nothing overtakes it. It must not begin within the evaluator's call.
     client.server.scheduler.atTurnEnd("evaluate", () => writeLong(client, command, evaluator, done));

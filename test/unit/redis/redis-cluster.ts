@@ -1,7 +1,7 @@
 // Three complete nodes in one process, each with a Raft host, an evaluator and a Redis server over in-memory storage. A
 // test can cut the network between them. Everything is deterministic: time passes and disks work only when a test says
 // so. This file is shared by tests and holds no test.
-import { SeededRandom, assert } from "../../../src/base/index";
+import { SeededRandom, assert, slotOfString } from "../../../src/base/index";
 import type { ByteString } from "../../../src/base/index";
 import { Evaluator, NodeMemory, Participant, TransactionRouter } from "../../../src/kv/index";
 import type { Placement, Site, TransactionTransport } from "../../../src/kv/index";
@@ -361,4 +361,13 @@ export function newShardedCluster(options: Omit<RedisClusterOptions, "groups"> =
     assert(cluster.node(group).evaluators[group - 1]!.available, "each node leads a group");
   }
   return cluster;
+}
+
+/** Gives the slot of a key to another group. Its data do not move. */
+export function moveSlot(cluster: RedisCluster, key: string, group: number): void {
+  for (const { server } of cluster.nodes.values()) {
+    const { placement } = server;
+    const siteOf = placement.siteOf.bind(placement);
+    placement.siteOf = (slot) => (slot === slotOfString(key) ? placement.all[group - 1]! : siteOf(slot));
+  }
 }

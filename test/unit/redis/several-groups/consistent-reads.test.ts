@@ -1,8 +1,9 @@
 // A read of several keys shows values that were current together, also if it has to wait while others write.
 import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
+import { ERR_NOT_PROPOSED } from "../../../../src/redis/dispatch-errors";
 import { attemptOf } from "../../kv/transactions/groups";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
-import { newShardedCluster } from "../redis-cluster";
+import { moveSlot, newShardedCluster } from "../redis-cluster";
 
 const LONG = "x".repeat(2_000_000);
 
@@ -28,6 +29,28 @@ test("a long read does not show a write without a transaction that was acknowled
   cluster.pass(10 * ELECTION_MS);
   const [values] = reader.taken() as string[][];
   expect(values?.slice(1)).toEqual(["new", "new"]);
+});
+
+test("a long read does not run if one of its slots has moved while it waited for its view", () => {
+  const cluster = newShardedCluster();
+  const { locks } = cluster.node(1).evaluator;
+  const [reader, writer] = [cluster.connect(1), cluster.connect(1)];
+  // At first, "a" and "b" are in group 1. The slot of "b" is empty, so it may move.
+  writer.call("MSET", "{a}long", LONG, "a", "old");
+  const keys = [{ database: 0, userKey: "{a}other", isWritten: true }];
+  const earlier = new KeyLock({ attempt: attemptOf(1), keys, locksAll: false, expiresMs: 0 });
+  locks.add(earlier);
+  reader.send("MGET", "{a}long", "b", "a");
+  cluster.pass(TICK_MS);
+  moveSlot(cluster, "b", 2);
+  expect(writer.call("SET", "b", "new")).toBe("OK");
+  expect(writer.call("SET", "a", "new")).toBe("OK");
+  locks.end(earlier);
+  cluster.pass(10 * ELECTION_MS);
+  // The view of group 1 has the new "a", but no "b".
+  const [reply] = reader.taken();
+  expect(Array.isArray(reply) ? reply.slice(1) : reply).toBe(ERR_NOT_PROPOSED);
+  expect(reader.call("MGET", "b", "a")).toEqual(["new", "new"]);
 });
 
 test("a transaction that has read an uncommitted write confirms its other keys only after that commit", () => {

@@ -1,22 +1,10 @@
 // A write takes effect once, in the group that owns its key, also if leaders or slots change while it is under way.
 // At first, the keys "a" and "b" are in group 1, and "foo" is in group 3.
-import { slotOfString } from "../../../../src/base/index";
 import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
 import { ERR_NOT_PROPOSED } from "../../../../src/redis/dispatch-errors";
 import { attemptOf } from "../../kv/transactions/groups";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
-import { newShardedCluster } from "../redis-cluster";
-import type { RedisCluster } from "../redis-cluster";
-
-/** Gives the slot of "b" to group 2. */
-function moveSlot(cluster: RedisCluster): void {
-  for (const {
-    server: { placement },
-  } of cluster.nodes.values()) {
-    const siteOf = placement.siteOf.bind(placement);
-    placement.siteOf = (slot) => (slot === slotOfString("b") ? placement.all[1]! : siteOf(slot));
-  }
-}
+import { moveSlot, newShardedCluster } from "../redis-cluster";
 
 test("a forwarded write is not repeated because the group of the write before it has lost its leader", () => {
   const cluster = newShardedCluster();
@@ -44,7 +32,7 @@ test("a write that CLIENT PAUSE has held back follows its slot", () => {
   const client = cluster.connect(1);
   cluster.connect(1).call("CLIENT", "PAUSE", 2 * TICK_MS, "WRITE");
   client.send("SET", "b", "1");
-  moveSlot(cluster);
+  moveSlot(cluster, "b", 2);
   cluster.pass(ELECTION_MS);
   expect(client.taken()).toEqual(["OK"]);
   expect(client.call("GET", "b")).toBe("1");
@@ -72,7 +60,7 @@ test.each([
   locks.add(lock);
   client.send(...words);
   cluster.pass(TICK_MS);
-  moveSlot(cluster);
+  moveSlot(cluster, "b", 2);
   locks.end(lock);
   cluster.pass(4 * ELECTION_MS);
   expect(client.taken()).toEqual([reply]);
