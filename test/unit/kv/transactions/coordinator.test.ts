@@ -159,6 +159,45 @@ test("a group that was added later takes part in FLUSHALL", () => {
     expect(decodeEffects(effects)).toEqual([{ kind: "flush", databases: [0, 1] }]);
 });
 
+describe("a group without slots may be removed during FLUSHALL, so only the home knows what its no means", () => {
+  const flushAll = commandOf([], (session) => void session.flushDatabases([0]));
+  const REFUSED: TransactionOutcome = { kind: "refused", floor: CLOCK };
+
+  /** Group 3 has no slots. `refuser` answers its first prepare with `no`. */
+  function run(refuser: number, no: TransactionOutcome, outcome: "committed" | "aborted"): Groups {
+    const groups = new Groups();
+    groups.sites.push({ group: 3, leader: 2, evaluator: undefined });
+    let refusals = 1;
+    groups.answer = ({ kind }, group) => {
+      if (kind === "outcome") return { kind, outcome };
+      return kind === "prepare" && group === refuser && refusals-- > 0 ? no : undefined;
+    };
+    groups.run(flushAll);
+    expect(groups.ended).toBe("committed");
+    return groups;
+  }
+
+  test.each<TransactionOutcome>([REFUSED, { kind: "notLeader" }, { kind: "notSent" }])(
+    "after $kind, nothing is aborted or repeated if the home commits",
+    (no) => {
+      const groups = run(3, no, "committed");
+      expect(groups.of("outcome").map(({ group }) => group)).toEqual([1]);
+      expect(groups.of("abort")).toEqual([]);
+      expect(groups.of("prepare")).toHaveLength(3);
+    },
+  );
+
+  test("there is another attempt if the home aborts", () => {
+    expect(run(3, REFUSED, "aborted").of("prepare")).toHaveLength(6);
+  });
+
+  test("the no of a group with slots needs no question", () => {
+    const groups = run(2, REFUSED, "committed");
+    expect(groups.of("outcome")).toEqual([]);
+    expect(groups.of("abort").map(({ group }) => group)).toEqual([1, 3]);
+  });
+});
+
 test("after a refusal, the others are told, and the next attempt starts above the floor", () => {
   const groups = new Groups();
   const floor = { ms: groups.clock.wall + 1e6, counter: 3 };
