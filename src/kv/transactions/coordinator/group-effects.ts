@@ -7,7 +7,9 @@
 // Example: SET a 1, FLUSHDB 0, SWAPDB 0 1, SET b 2 (all in database 0, which has the contents of database 1 at the end).
 //
 //   payload    put a in 0 · map [1, 16, 2 …] · put b in 1
-//   effects    swap 0 1 · flush 1 · put b in 0            a is gone: no logical database has its rows any more
+//   effects    delete a in 0 · swap 0 1 · flush 1 · put b in 0
+//
+// No logical database has the rows of a any more, so they are left out. Only its deletion remains, for clients that watch it.
 import { textOf } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { FIRST_GROUP } from "../../../sharding/routing/index";
@@ -63,7 +65,11 @@ export function divideEffects(
   const toAllGroups = (effects: readonly Effect[]): void => {
     for (const group of allGroups) effectsOf(group).push(...effects);
   };
-  if (physical !== undefined) toAllGroups(changesOf(physical));
+  if (physical !== undefined) {
+    for (const key of flushedHeaders(payload, operations(), physical))
+      effectsOf(groupOfRow(key, groupOfSlot)).push({ kind: "delete", key });
+    toAllGroups(changesOf(physical));
+  }
   let changesShared = false;
   for (const reader = operations(); reader.next();) {
     const key = textOf(payload, reader.keyStart, reader.keyEnd);
@@ -135,6 +141,27 @@ function lastMap(payload: Buffer, reader: OperationReader): readonly number[] | 
     map = physicalDatabases(textOf(payload, reader.valueStart, reader.valueEnd));
   }
   return map;
+}
+
+/**
+ * The headers that the transaction writes and then flushes. They name the logical databases before the change of the map, and only
+ * those that lose all their keys anyway. A flush alone does not concern a client that watches an absent key.
+ */
+function flushedHeaders(
+  payload: Buffer,
+  reader: OperationReader,
+  last: readonly number[],
+): ReadonlySet<ByteString> {
+  const headers = new Set<ByteString>();
+  let map: readonly number[] | undefined;
+  while (reader.next()) {
+    const key = textOf(payload, reader.keyStart, reader.keyEnd);
+    if (key === DATABASES) map = physicalDatabases(textOf(payload, reader.valueStart, reader.valueEnd));
+    if (key.charCodeAt(0) !== Space.header || targetOf(key, last) !== undefined) continue;
+    const header = targetOf(key, map);
+    if (header !== undefined && targetOf(header, last) === undefined) headers.add(header);
+  }
+  return headers;
 }
 
 /** The swaps and flushes that turn the identity into this map. */

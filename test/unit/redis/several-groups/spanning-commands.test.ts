@@ -105,6 +105,25 @@ describe("WATCH over several groups", () => {
       }
     },
   );
+
+  test.each<readonly [string, readonly Words[], Reply]>([
+    ["stops if its absent key was created and flushed", [["SET", B, 1], ["FLUSHDB"]], null],
+    ["stops if that happened behind another flush", [["FLUSHDB"], ["SET", B, 1], ["FLUSHALL"]], null],
+    ["runs if only another key was created and flushed", [["SET", C, 1], ["FLUSHDB"]], ["OK"]],
+  ])("EXEC %s in one transaction", (_name, commands, reply) => {
+    const client = cluster.connect(2);
+    client.call("DEL", B);
+    client.call("WATCH", B);
+    expect(exec(other, ...commands)).toEqual(commands.map(() => "OK"));
+    expect(exec(client, ["SET", B, 2])).toEqual(reply);
+  });
+
+  test("a key that was created and flushed does not take along its namesake in a swapped database", () => {
+    other.call("SET", B, "kept");
+    const swap = ["SWAPDB", 0, 1];
+    exec(other, swap, ["SET", B, "flushed"], ["FLUSHDB"], swap);
+    expect(other.call("GET", B)).toBe("kept");
+  });
 });
 
 describe("blocking commands over several groups", () => {
