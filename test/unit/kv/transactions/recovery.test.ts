@@ -1,4 +1,5 @@
 // Tests that every transaction comes to the same end in all groups, although messages, coordinators and leaders are lost.
+import type { Steps } from "../../../../src/kv/index";
 import { Groups, attemptOf, preparing, putting } from "./groups";
 
 const HOME = 1;
@@ -44,6 +45,23 @@ test("if the home has not prepared, the others abort, and the home can no longer
   talk(groups);
   expect(groups.read(OTHER, "b")).toBe(null);
   expect(groups.answerTo(HOME, onHome)).toMatchObject({ kind: "refused" });
+});
+
+test("a group also asks about a transaction that has prepared behind a long write of several seconds", () => {
+  const groups = new Groups(2);
+  let endWrite = (): void => undefined;
+  function* steps(): Steps {
+    yield (resume) => void (endWrite = resume);
+  }
+  groups.node(OTHER).evaluator.longWrites.run(steps, () => undefined);
+  const asked = groups.ask(OTHER, onOther);
+  talk(groups);
+  endWrite();
+  groups.pass(0);
+  groups.settle();
+  expect(asked.answer).toMatchObject({ kind: "done" });
+  talk(groups);
+  expect(groups.read(OTHER, "b")).toBe(null);
 });
 
 test("the home tells the others again if their answers are lost", () => {
@@ -185,13 +203,4 @@ test("a home that cannot commit its outcome tells nobody, so its successor still
   for (const { request } of told) groups.answerTo(OTHER, request);
   talk(groups);
   expect(values(groups)).toEqual(["1", "1"]);
-});
-
-test("a prepare is refused if its slot was released while it waited", () => {
-  const groups = new Groups(2);
-  groups.answerTo(HOME, preparing(attemptOf(2), BOTH, [putting("a", "2")]));
-  const waiting = groups.ask(HOME, onHome);
-  groups.ownsSlots = false;
-  groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
-  expect(waiting.answer).toMatchObject({ kind: "refused" });
 });

@@ -50,6 +50,15 @@ describe("a prepare that meets a lock", () => {
     expect(groups.answerTo(HOME, retry)).toMatchObject({ kind: "done" });
   });
 
+  test("is refused if its slot was released while it waited", () => {
+    const groups = new Groups(2);
+    groups.answerTo(HOME, settingA(2));
+    const waiting = groups.ask(HOME, settingA(1));
+    groups.ownsSlots = false;
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
+    expect(waiting.answer).toMatchObject({ kind: "refused" });
+  });
+
   test("checks the floor again after its wait", () => {
     const groups = new Groups(2);
     groups.answerTo(HOME, settingA(2));
@@ -164,6 +173,17 @@ describe("an attempt that locks its keys before it reads them", () => {
     expect(groups.set(HOME, "hot", "2")).toBe(true);
     const prepare = preparing(attemptOf(1), [HOME], [putting("hot", "3")], { hasRead: true });
     expect(groups.answerTo(HOME, prepare)).toMatchObject({ kind: "refused" });
+  });
+
+  test("also loses locks that it got after a wait, although no further message arrives", () => {
+    const groups = new Groups(1);
+    const locking = (number: number) => ({ ...reading(attemptOf(number), "hot"), locks: true });
+    groups.answerTo(HOME, locking(2));
+    const older = groups.ask(HOME, locking(1));
+    // Both coordinators are gone.
+    for (let second = 0; second < 12; second++) groups.pass(1000);
+    expect(older.answer).toMatchObject({ kind: "rows" });
+    expect(groups.set(HOME, "hot", "2")).toBe(true);
   });
 });
 
