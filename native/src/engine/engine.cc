@@ -24,6 +24,7 @@ Engine::Engine(const EngineOptions& options)
       snapshots_(&instances_),
       reader_(&instances_, &events_, &statistics_),
       log_thread_(&instances_, &synced_mark_, &groups_, &events_, &statistics_, options.sync),
+      log_space_(&instances_, &groups_, &statistics_),
       deleted_ranges_(&instances_),
       apply_thread_(&instances_, &log_store_, &groups_, &events_, &statistics_, &deleted_ranges_),
       checkpoints_(&instances_, &groups_, [this] { return FlushData(true); }),
@@ -164,13 +165,14 @@ void Engine::ReclaimSpace() {
     // RocksDB refuses it, nothing is lost.
     rocksdb::experimental::SuggestCompactRange(instances_.data(), instances_.key_values, nullptr, nullptr)
         .PermitUncheckedError();
+    log_space_.Reclaim();
   });
 }
 
 void Engine::ReclaimDeletions() {
-  if (deleted_ranges_.empty()) return;
   loaders_.Submit([this] {
-    if (deleted_ranges_.RequestCompactions()) TryFlush();
+    if (!deleted_ranges_.empty() && deleted_ranges_.RequestCompactions()) TryFlush();
+    if (!events_.failed()) log_space_.Reclaim();
   });
 }
 

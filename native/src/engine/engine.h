@@ -24,6 +24,7 @@
 #include "instances/node-metadata.h"
 #include "instances/snapshots.h"
 #include "log/group-table.h"
+#include "log/log-space.h"
 #include "log/log-store.h"
 #include "log/log-thread.h"
 #include "reads/loader-pool.h"
@@ -66,7 +67,7 @@ class Engine {
   void Flush();
   /** Flushes deletions and requests compactions that remove the deleted rows from the disk. */
   void ReclaimSpace();
-  /** The same for the rows of large deletions alone. Does nothing if there are none. */
+  /** The same for large deletions and compacted log entries alone. Does nothing if there are none. */
   void ReclaimDeletions();
   /** Reads entries from memory where they are held, and from the log otherwise. */
   Outcome ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_t max_bytes, std::vector<HeldEntry>* to) const;
@@ -116,6 +117,7 @@ class Engine {
   Snapshots snapshots_;
   Reader reader_;
   LogThread log_thread_;
+  LogSpace log_space_;
   DeletedRanges deleted_ranges_;
   ApplyThread apply_thread_;
   LoaderPool loaders_;

@@ -10,7 +10,7 @@ import { APPEND_THREAD, APPLY_THREAD, MessageType, RawNode } from "../core/index
 import type { ConfChange, ConfState, Message, NodeId, ProgressStatus, Snapshot } from "../core/index";
 import { ApplyWork } from "./log/apply-work";
 import { Candidacy } from "./leadership/candidacy";
-import { compactionIndex } from "./log/compaction";
+import { compactionIndex, isWorthCompacting } from "./log/compaction";
 import { isAlone } from "./configuration-change";
 import type { StoredConfiguration } from "./configuration-record";
 import { coreSettings } from "./core-settings";
@@ -304,9 +304,15 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     const limits = this.surroundings.compaction;
     const hasOthers = !this.isAlone || this.configuration.learners.length > 0;
     const { heldIndex } = this.outgoing;
-    const others = hasOthers ? { sizes: this.log.sizes, progress: this.progress, heldIndex } : undefined;
-    const index = compactionIndex(Math.min(this.persistedIndex, this.applyWork.appliedIndex), limits, others);
-    if (index - this.log.firstIndex() + 1 < Math.max(limits.minEntries, 1)) return;
+    const others = hasOthers ? { progress: this.progress, heldIndex } : undefined;
+    const { sizes } = this.log;
+    const index = compactionIndex(
+      Math.min(this.persistedIndex, this.applyWork.appliedIndex),
+      limits,
+      sizes,
+      others,
+    );
+    if (!isWorthCompacting(this.log.firstIndex(), index, limits, sizes)) return;
     const term = this.log.term(index);
     assert(typeof term === "number", "the log still has the entry up to which it is compacted");
     batch.compact(this.id, index, term);

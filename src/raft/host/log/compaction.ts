@@ -7,6 +7,8 @@ export interface CompactionLimits {
   readonly keepEntries: number;
   /** Compaction waits until it removes at least this many. */
   readonly minEntries: number;
+  /** Entries of this total size count as enough for both rules, however few they are. */
+  readonly enoughBytes: number;
   /** The newest bytes of a log that other members may need. Sending them costs less than a snapshot. */
   readonly keepBytes: number;
   /** The same for a member that is known to need them, and answers. */
@@ -17,13 +19,13 @@ export interface CompactionLimits {
 export const DEFAULT_COMPACTION: CompactionLimits = {
   keepEntries: 1000,
   minEntries: 1000,
+  enoughBytes: 8 * 1024 * 1024,
   keepBytes: 64 * 1024 * 1024,
   keepBytesForActive: 256 * 1024 * 1024,
 };
 
 /** Facts about a group with several members that compaction depends on. */
 export interface OtherMembers {
-  readonly sizes: LogSizes;
   /** Only the leader knows it. Elsewhere, it is empty. */
   readonly progress: ReadonlyMap<NodeId, ProgressStatus>;
   /** Snapshots that are on their way need the entries after this one. */
@@ -38,11 +40,13 @@ export interface OtherMembers {
 export function compactionIndex(
   persisted: LogIndex,
   limits: CompactionLimits,
+  sizes: LogSizes,
   others: OtherMembers | undefined,
 ): LogIndex {
-  const index = persisted - limits.keepEntries;
+  const beforeEnough = Math.min(persisted, sizes.indexBefore(limits.enoughBytes));
+  const index = Math.max(persisted - limits.keepEntries, beforeEnough);
   if (others === undefined) return index;
-  const { sizes, progress, heldIndex } = others;
+  const { progress, heldIndex } = others;
   const atMost = Math.min(index, heldIndex, sizes.indexBefore(limits.keepBytes));
   const atLeast = sizes.indexBefore(limits.keepBytesForActive);
   let needed = atMost;
@@ -50,4 +54,15 @@ export function compactionIndex(
     if (recentActive && state !== "snapshot") needed = Math.min(needed, match);
   }
   return Math.min(atMost, Math.max(needed, atLeast));
+}
+
+/** Whether it pays to remove the entries from `first` to `last`. */
+export function isWorthCompacting(
+  first: LogIndex,
+  last: LogIndex,
+  limits: CompactionLimits,
+  sizes: LogSizes,
+): boolean {
+  if (last < first) return false;
+  return last - first + 1 >= limits.minEntries || sizes.bytesUpTo(last) >= limits.enoughBytes;
 }

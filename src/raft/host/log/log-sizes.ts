@@ -33,6 +33,12 @@ export class LogSizes {
     return this.marks.findLast((mark) => this.bytes - mark.bytes >= bytes)?.index ?? 0;
   }
 
+  /** The entries up to `index` have at least this size. */
+  bytesUpTo(index: LogIndex): number {
+    const last = this.marks.findLast((mark) => mark.index <= index);
+    return last === undefined ? 0 : last.bytes - this.marks[0]!.bytes;
+  }
+
   /** Forgets the entries up to `index`. */
   compacted(index: LogIndex): void {
     const first = this.marks.findIndex((mark) => mark.index > index);

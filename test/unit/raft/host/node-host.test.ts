@@ -143,6 +143,18 @@ describe("the log", () => {
     expect(node.storage.readLogState(GROUP).truncatedIndex).toBe(node.group.log.firstIndex() - 1);
   });
 
+  test("a log of few large entries is compacted, too", () => {
+    const node = new HostNode().start();
+    const { term } = node.group.status;
+    for (let i = 0; i < 24; i++) node.group.propose(node.payload(term, 1024 * 1024), term);
+    node.settle();
+    node.storage.stepFlush();
+    node.settle();
+    const kept = node.group.status.lastIndex - node.group.log.firstIndex() + 1;
+    expect(kept).toBeGreaterThanOrEqual(8);
+    expect(kept).toBeLessThanOrEqual(12);
+  });
+
   test("a log that exceeds its size limit causes a flush of the data", () => {
     const node = new HostNode(new MemoryDisk(), {
       maxLogBytes: 34 * 50,

@@ -1,10 +1,11 @@
-// Tests that a large deletion frees its disk space, although nothing is written afterwards.
+// Tests that large deletions and compacted log entries free their disk space, although nothing is written afterwards.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { SeededRandom } from "../../../../src/base/index";
+import { LogBatch } from "../../../../src/storage/index";
 import { eventually, pause } from "../../../cluster/deadlines";
 import { put, removeRange } from "../log-builder";
-import { NativeNode, TemporaryDirectory, row } from "./native-node";
+import { GROUP, NativeNode, TemporaryDirectory, row } from "./native-node";
 
 const MEGABYTE = 1_000_000;
 /** RocksDB moves tables to a lower level when there are six. */
@@ -14,12 +15,12 @@ const FREED_MS = 60_000;
 /** The server waits for longer. Each request moves the deletion down by one level. */
 const REQUEST_MS = 500;
 
-/** The size of all tables with applied data. */
-function tableBytes(directory: string): number {
-  const data = join(directory, "data");
-  const tables = readdirSync(data).filter((name) => name.endsWith(".sst"));
-  return tables.reduce(
-    (bytes, name) => bytes + (statSync(join(data, name), { throwIfNoEntry: false })?.size ?? 0),
+/** The size of all tables and write-ahead logs of an instance. */
+function fileBytes(directory: string, instance: "data" | "log"): number {
+  const folder = join(directory, instance);
+  const files = readdirSync(folder).filter((name) => /\.(sst|log)$/.test(name));
+  return files.reduce(
+    (bytes, name) => bytes + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0),
     0,
   );
 }
@@ -35,13 +36,40 @@ test("a large deletion frees its disk space without further writes", async () =>
       await node.write(...Array.from({ length: ROWS_A_FLUSH }, (_, at) => put(name(at), value())));
       await node.flush();
     }
-    expect(tableBytes(directory.path)).toBeGreaterThan(10 * MEGABYTE);
+    expect(fileBytes(directory.path, "data")).toBeGreaterThan(10 * MEGABYTE);
     await node.write(put(row("small"), "stays"), removeRange(row("large:"), row("large;")));
     await eventually(FREED_MS, "the space of the deleted rows is still occupied", async () => {
       node.storage.reclaimDeletions();
       await pause(REQUEST_MS);
-      return tableBytes(directory.path) < MEGABYTE ? true : undefined;
+      return fileBytes(directory.path, "data") < MEGABYTE ? true : undefined;
     });
+    expect(node.get(row("small"))).toBe("stays");
+  } finally {
+    await node.storage.close();
+    directory.remove();
+  }
+});
+
+test("compacted log entries free their disk space without further writes, and the others stay", async () => {
+  const directory = new TemporaryDirectory();
+  let node = new NativeNode({ directory: directory.path, nodeId: 1 });
+  try {
+    for (let at = 0; at < 80; at++) await node.write(put(row("large"), "x".repeat(MEGABYTE)));
+    await node.flush();
+    const compacted = node.appliedIndex;
+    await node.append(node.payload(put(row("small"), "stays")));
+    const batch = new LogBatch();
+    batch.compact(GROUP, compacted, 1);
+    node.storage.submitLog(batch);
+    expect(fileBytes(directory.path, "log")).toBeGreaterThan(80 * MEGABYTE);
+    await eventually(FREED_MS, "the space of the compacted entries is still occupied", async () => {
+      node.storage.reclaimDeletions();
+      await pause(REQUEST_MS);
+      return fileBytes(directory.path, "log") < 5 * MEGABYTE ? true : undefined;
+    });
+    await node.storage.close();
+    node = new NativeNode({ directory: directory.path, nodeId: 1 });
+    await node.apply(compacted + 1);
     expect(node.get(row("small"))).toBe("stays");
   } finally {
     await node.storage.close();
