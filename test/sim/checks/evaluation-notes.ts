@@ -40,6 +40,8 @@ export class EvaluationNotes {
   /** The long read that is about to pin its view. */
   private pinning: Operation | undefined;
   private readonly lastOrders = new Map<number, Order>();
+  /** The epoch in which a blocking command has found nothing. */
+  private readonly waitingIn = new WeakMap<Operation, number>();
   /** Forgets the effects and the position of the evaluation that is about to finish. */
   private takeBack: (() => void) | undefined;
   /** The keys that the current long write found expired and therefore deletes. */
@@ -156,9 +158,21 @@ export class EvaluationNotes {
   }
 
   private ended(spec: CommandSpec, context: CommandContext): void {
-    if (isNested(spec, context)) return;
+    if (isNested(spec, context) || this.goesOnWaiting(context)) return;
     const isLong = context.session === this.evaluator.longWrites.session;
     this.evaluated(context, !isLong && this.committedView);
+  }
+
+  /**
+   * Whether a blocking command has found nothing once more. It then keeps its first position. Its timeout does not wait for the
+   * batch of this evaluation, so the client's next read may come before that batch.
+   */
+  private goesOnWaiting({ connection, session }: CommandContext): boolean {
+    if (connection.awaited === undefined) return false;
+    const operation = this.process.operationOf(connection as Connection);
+    const wasWaiting = this.waitingIn.get(operation) === this.process.epoch;
+    this.waitingIn.set(operation, this.process.epoch);
+    return wasWaiting && !session.hasWritten;
   }
 
   private goesLong({ connection }: CommandContext): boolean {

@@ -135,7 +135,8 @@ export class ClusterEnding {
     if (!verdict.ok) {
       const { step, text } = firstContradiction(checked);
       this.world.trace.step = step;
-      throw new Error(`the history is not linearizable: ${text}`);
+      // If the search gave up, there may be an order that the hints did not lead to.
+      throw new Error(`the history is not linearizable: ${text}. The search says: ${verdict.reason}`);
     }
     const nowMs = leader.evaluator.hlc.nowMs();
     const differs = stateDifference(stateOfRows(allRows(leader.storage, GROUP), nowMs), verdict.state, nowMs);

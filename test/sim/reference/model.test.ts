@@ -106,3 +106,17 @@ test("a BLPOP that has waited may take its element from any of its keys, but onl
   expect(pop("[l0 b]")).toBe("[l0 a]");
   expect(pop("nil")).toBe("[l1 a]");
 });
+
+test.each([
+  ["no change if the watched key was absent", 1, "{}"],
+  ["a change if the watched key was alive", 0, "nil"],
+])("an expired key that KEYS leaves out is %s", (_name, database, reply) => {
+  const watching = { database: 0, reply: undefined, watchSet: "1" };
+  let { state } = applyCommand(EMPTY_STATE, ["SET", "k", "v", "PX", "10"], database, 0);
+  ({ state } = applyOperation(state, { words: ["WATCH", "k"], nowMs: 5, ...watching }));
+  ({ state } = applyCommand(state, ["SWAPDB", "0", String(database)], 0, 20));
+  ({ state } = applyCommand(state, ["KEYS", "*"], 0, 20));
+  // The clock of EXEC is behind, so only KEYS has seen that the key expired.
+  const transaction = { queued: [], isAborted: false };
+  expect(applyOperation(state, { words: ["EXEC"], nowMs: 5, transaction, ...watching }).reply).toBe(reply);
+});

@@ -82,8 +82,8 @@ export class Draft {
   private changedWatches: Map<string, WatchSet> | undefined;
   /** The names of all written values. Their databases are numbered as before the operation. */
   private readonly written = new Set<string>();
-  /** The names of the values that were removed with their whole database. */
-  private readonly flushed = new Set<string>();
+  /** The names of the values that a command on the whole database has removed. */
+  private readonly dropped = new Set<string>();
   /** For each swapped database: the number under which its values were stored before the operation. */
   private readonly places = new Map<number, number>();
 
@@ -121,7 +121,7 @@ export class Draft {
    * A key that was absent at first is not marked by a flush or a swap. `unwatch` checks whether it exists at the end.
    */
   private tellWatches(): void {
-    if (this.written.size === 0 && this.flushed.size === 0 && this.places.size === 0) return;
+    if (this.written.size === 0 && this.dropped.size === 0 && this.places.size === 0) return;
     for (const [watchSet, { keys, touched }] of this.watches) {
       if (touched || ![...keys].some(([name, seen]) => this.hasChanged(name, seen !== "absent"))) continue;
       this.changeWatches().set(watchSet, { keys, touched: true });
@@ -131,7 +131,7 @@ export class Draft {
   private hasChanged(name: string, wasThere: boolean): boolean {
     const [database] = placeAndKey(name);
     if (this.placeOf(database) !== database) return wasThere;
-    return this.written.has(name) || (wasThere && this.flushed.has(name));
+    return this.written.has(name) || (wasThere && this.dropped.has(name));
   }
 
   private placeOf(database: number): number {
@@ -164,9 +164,13 @@ export class Draft {
   get(key: string, database = this.database): Value | undefined {
     const name = this.name(key, database);
     const value = this.values.get(name);
-    if (value === undefined || value.expiryMs === 0 || value.expiryMs > this.nowMsOf(key)) return value;
+    if (value === undefined || this.isLive(key, value)) return value;
     this.change(name).delete(name);
     return undefined;
+  }
+
+  private isLive(key: string, { expiryMs }: Value): boolean {
+    return expiryMs === 0 || expiryMs > this.nowMsOf(key);
   }
 
   set(key: string, value: Value, database = this.database): void {
@@ -190,22 +194,28 @@ export class Draft {
     this.change(this.name(key)).delete(this.name(key));
   }
 
+  /** The live keys. Expired ones are removed. This is no change for a client that found the key absent when it began to watch. */
   keys(): string[] {
     const prefix = this.name("");
-    const keys = [...this.values.keys()]
-      .filter((name) => name.startsWith(prefix))
-      .map((name) => name.slice(prefix.length));
-    return keys.filter((key) => this.get(key) !== undefined).sort();
+    const live: string[] = [];
+    for (const [name, value] of [...this.values]) {
+      if (!name.startsWith(prefix)) continue;
+      const key = name.slice(prefix.length);
+      if (this.isLive(key, value)) live.push(key);
+      else this.drop(name);
+    }
+    return live.sort();
   }
 
   /** Removes all values of the database, expired or not. */
   clear(): void {
     const prefix = this.name("");
-    for (const name of [...this.values.keys()]) {
-      if (!name.startsWith(prefix)) continue;
-      this.flushed.add(name);
-      (this.changed ??= new Map(this.start.values)).delete(name);
-    }
+    for (const name of [...this.values.keys()]) if (name.startsWith(prefix)) this.drop(name);
+  }
+
+  private drop(name: string): void {
+    this.dropped.add(name);
+    (this.changed ??= new Map(this.start.values)).delete(name);
   }
 
   watch(watchSet: string, keys: readonly string[]): void {
