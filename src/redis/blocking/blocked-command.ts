@@ -111,7 +111,9 @@ export class BlockedCommand implements KeyWaiter {
   }
 
   keyIsReady(userKey: ByteString): void {
-    this.client.readyKey = userKey;
+    const { client } = this;
+    // If the command is already running for another key, either one may have data. So it has to look at all of them.
+    client.readyKey = this.isWaiting || client.readyKey === userKey ? userKey : undefined;
     this.wake();
   }
 

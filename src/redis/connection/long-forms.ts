@@ -28,7 +28,10 @@ export function readLong(
   const ended = (sequence: number): void => {
     overtaking?.end();
     client.reader = evaluator.session;
-    if (overtaking?.hasHappened !== true || sequence < 0 || client.hasLeft) return done(sequence);
+    // A blocking command must not wait because its snapshot has no data: nobody would tell it of the changes since then.
+    const isOvertaken = overtaking?.hasHappened === true || client.awaited !== undefined;
+    client.awaited = undefined;
+    if (!isOvertaken || sequence < 0 || client.hasLeft) return done(sequence);
     // A long write holds the group, so nothing overtakes it. It must not begin within the evaluator's call.
     client.server.scheduler.atTurnEnd("evaluate", () => writeLong(client, command, evaluator, done));
   };
