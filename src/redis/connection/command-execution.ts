@@ -361,6 +361,7 @@ export class CommandExecution {
     const { connection } = this;
     // The client's node will send the command again. Nothing behind it may run before.
     if (connection.isStandIn) connection.closeAfterReply();
+    connection.replies.notRun();
     this.ended(command, ERR_NOT_PROPOSED);
   }
 

@@ -91,9 +91,10 @@ export class ForwardedCommand {
     return outcome?.kind === "notSent" || (outcome?.kind === "answered" && outcome.replies === 0);
   }
 
-  /** Set if the command has found no data and has to wait. */
+  /** Set if the command has found no data and has to wait. A script may return the same error, but it never waits. */
   get wait(): RemoteWait | undefined {
-    return this.outcome?.kind === "answered" ? waitOfReply(this.outcome.reply) : undefined;
+    const { command, outcome } = this;
+    return command.mayBlock && outcome?.kind === "answered" ? waitOfReply(outcome.reply) : undefined;
   }
 
   answer(): void {

@@ -14,7 +14,6 @@ import { RingQueue, assert } from "../../base/index";
 import { ReplyCounter } from "../../resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../resp/index";
 import type { Connection } from "../connection/connection";
-import { ERR_NOT_PROPOSED } from "../dispatch-errors";
 import type { ClientSocket } from "../sockets/socket-layer";
 import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../kv/index";
 
@@ -26,8 +25,6 @@ const TOO_LONG = Buffer.from(
   "-ERR The reply exceeds 128 MiB, the limit for forwarded commands. Connect to the leader and send the command again\r\n",
   "latin1",
 );
-/** The error that says that a command has not run. A script may return other errors with the same code. */
-const NOT_RUN = Buffer.from(`-${ERR_NOT_PROPOSED}\r\n`, "latin1");
 const NOTHING = Buffer.alloc(0);
 
 type Done = (outcome: ForwardOutcome) => void;
@@ -137,8 +134,7 @@ export class StandIn implements ClientSocket {
   private take(running: Running, bytes: Buffer, start: number): number {
     const { counter } = this;
     const { replies } = counter;
-    const begins = running.bytes === running.completeBytes;
-    if (begins && bytes[start] === NOT_RUN[0] && isNotRun(bytes, start)) {
+    if (replies === this.connection.replies.firstNotRun) {
       this.refuse();
       return bytes.length;
     }
@@ -194,8 +190,4 @@ export class StandIn implements ClientSocket {
   destroy(): void {
     this.close();
   }
-}
-
-function isNotRun(bytes: Buffer, start: number): boolean {
-  return bytes.subarray(start, start + NOT_RUN.length).equals(NOT_RUN);
 }

@@ -21,6 +21,12 @@ export function isLost({ source, sequence }: Gate, loss: Loss): boolean {
   return source === loss.source && sequence >= loss.firstUnknown;
 }
 
+/** The number of replies from the first one whose batch was never proposed, up to the end. */
+export function repliesFromFirstDenied(gates: readonly Gate[], loss: Loss): number {
+  const first = gates.findIndex((gate) => isLost(gate, loss) && gate.sequence >= loss.firstNotProposed);
+  return first < 0 ? 0 : gates.slice(first).reduce((sum, { commands }) => sum + commands.length, 0);
+}
+
 /**
  * Writes the replies of `gates` again, with errors in place of the lost ones. `bytes` holds the stream from offset `origin` to
  * `end`, and the writer continues there. Returns the gates for the new bytes. `replaced` is called for each error.

@@ -32,7 +32,7 @@ import type { OutputBlockPool } from "../../../resp/index";
 import { CommandRuns } from "../../accounting/command-runs";
 import type { Command } from "../../table/command";
 import type { ClientSocket } from "../../sockets/socket-layer";
-import { isLost, withoutLostReplies } from "./lost-replies";
+import { isLost, repliesFromFirstDenied, withoutLostReplies } from "./lost-replies";
 import { DeferredMessage, newGate } from "./reply-gate";
 import type { Gate } from "./reply-gate";
 import { ReplyMode } from "./reply-mode";
@@ -71,6 +71,13 @@ export class ReplyStream implements ReleaseWaiter {
   /** A long read has completed a part of its reply. The part may have been sent, so it cannot be taken back. */
   private partStands = false;
   private isClosed = false;
+  /** The number of commands that have their replies. */
+  private answeredCount = 0;
+  /**
+   * The number of replies before the first one that says that its command has not run. A stand-in cannot tell this from the
+   * bytes, because a script may return the same error.
+   */
+  firstNotRun: number | undefined;
   /** Messages that came while a reply was being written. */
   private deferred: DeferredMessage[] = [];
   private deferredBytes = 0;
@@ -163,6 +170,7 @@ export class ReplyStream implements ReleaseWaiter {
   answered(command: Command, sequence: number, startedMs: number, changesClient = false): void {
     if (this.mode.mutes(command)) this.dropReply();
     this.mode.next();
+    this.answeredCount++;
     const start = this.answeredBytes;
     this.answeredBytes = this.sentBytes + this.writer.length;
     let gate = this.gates.last();
@@ -184,6 +192,11 @@ export class ReplyStream implements ReleaseWaiter {
     gate.commands.push(command);
     if (changesClient) gate.changesClient = true;
     this.partStands = false;
+  }
+
+  /** The present reply will say that its command has not run. */
+  notRun(): void {
+    this.firstNotRun ??= this.answeredCount;
   }
 
   /**
@@ -264,6 +277,8 @@ export class ReplyStream implements ReleaseWaiter {
     if (lost.length === 0) return;
     if (lost.some(({ continues }) => continues)) return this.breakOff();
     const stateIsLost = lost.some(({ changesClient }) => changesClient);
+    const denied = repliesFromFirstDenied(gates, loss);
+    if (denied > 0) this.firstNotRun = Math.min(this.firstNotRun ?? Infinity, this.answeredCount - denied);
     const origin = this.sentBytes;
     const end = this.answeredBytes;
     // There are no bytes if CLIENT REPLY suppressed all replies.

@@ -240,8 +240,11 @@ export class SpanningExecution {
   private refuse(command: Command, error: string): void {
     const { connection, execution } = this;
     if (command.spec.name === "exec") connection.transaction.discard();
-    // The client's node will send the command again. Nothing behind it may run before.
-    if (connection.isStandIn && error === ERR_NOT_PROPOSED) connection.closeAfterReply();
+    if (connection.isStandIn && error === ERR_NOT_PROPOSED) {
+      // The client's node will send the command again. Nothing behind it may run before.
+      connection.closeAfterReply();
+      connection.replies.notRun();
+    }
     connection.reply.error(error);
     execution.answered(command, 0);
   }

@@ -219,3 +219,20 @@ describe("while leaders change at random", () => {
     });
   });
 });
+
+test("commands whose batch was never proposed are sent again, and earlier ones are not", () => {
+  const cluster = new RedisCluster();
+  const { host, evaluator } = cluster.lead(1);
+  const follower = cluster.connect(2);
+  expect(follower.call("APPEND", "x", "a")).toBe(1);
+  // Node 1 proposes b, and loses its leadership while c and d are in the open batch.
+  follower.send("APPEND", "x", "b");
+  cluster.hop();
+  host.scheduler.endTurn();
+  follower.sendAll(["APPEND", "x", "c"], ["APPEND", "x", "d"]);
+  cluster.hop();
+  evaluator.following();
+  cluster.lead(3);
+  expect(later(cluster, follower)).toEqual([[ERR_UNKNOWN_OUTCOME, 3, 4]]);
+  expect(follower.call("GET", "x")).toBe("abcd");
+});

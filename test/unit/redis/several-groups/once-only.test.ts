@@ -32,12 +32,23 @@ test("a forwarded write is not repeated because the group of the write before it
   expect(client.call("GET", "foo")).toBe("1");
 });
 
-test("a forwarded script is not repeated because it returns an error that begins with TRYAGAIN", () => {
-  const client = newShardedCluster().connect(2);
-  const script = "redis.call('INCR', KEYS[1]) return redis.error_reply('TRYAGAIN later')";
-  expect(client.call("EVAL", script, 1, "a")).toBe("TRYAGAIN later");
-  expect(client.call("GET", "a")).toBe("1");
-});
+describe.each(["TRYAGAIN later", ERR_NOT_PROPOSED, "NOTHING 0"])(
+  "a script that returns the error '%s' runs once",
+  (error) => {
+    const script = "if redis.call('INCR', KEYS[1]) == 1 then return redis.error_reply(ARGV[1]) end";
+
+    test.each([
+      ["on another node", ["a"]],
+      ["over several groups", ["a", "foo"]],
+    ])("%s", (_name, keys) => {
+      const cluster = newShardedCluster();
+      const client = cluster.connect(2);
+      client.sendAll(["EVAL", script, keys.length, ...keys, error], ["GET", "a"]);
+      cluster.pass(ELECTION_MS);
+      expect(client.taken()).toEqual([error, "1"]);
+    });
+  },
+);
 
 test("a write that CLIENT PAUSE has held back follows its slot", () => {
   const cluster = newShardedCluster();
