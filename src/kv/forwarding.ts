@@ -55,7 +55,9 @@ export interface ForwardedRequest {
   readonly user?: ByteString | undefined;
   /** Marks the client's writes in the log (`Session.sign`). Absent if it needs no mark. */
   readonly author?: ByteString | undefined;
-  /** The command has waited, and runs again because of this key. */
+  /** The command has waited for data, and runs again. */
+  readonly hasWaited: boolean;
+  /** The key that has ended the wait. Absent if the command must look at all of its keys. */
   readonly readyKey?: ByteString | undefined;
   readonly watched: WatchedState;
   /** MULTI and the queued commands, encoded as clients send them. Their replies are dropped. */

@@ -26,6 +26,7 @@ export interface Request {
   readonly user?: string | undefined;
   readonly author?: string | undefined;
   readonly readyKey?: string | undefined;
+  readonly hasWaited: boolean;
   readonly watched: "any" | "kept" | "dropped";
   readonly prelude: Buffer;
   readonly preludeCommands: number;
@@ -72,6 +73,7 @@ const REQUEST = {
   user: bytes(11),
   author: bytes(12),
   readyKey: bytes(13),
+  hasWaited: varint(14),
 } as const;
 const ANSWER = { outcome: varint(1), reply: bytes(2), database: varint(3), replies: varint(4) } as const;
 
@@ -137,6 +139,7 @@ function writeRequest(writer: Writer, request: Request): void {
   if (request.user !== undefined) writeTextField(writer, REQUEST.user, request.user);
   if (request.author !== undefined) writeTextField(writer, REQUEST.author, request.author);
   if (request.readyKey !== undefined) writeTextField(writer, REQUEST.readyKey, request.readyKey);
+  putInteger(writer, REQUEST.hasWaited, request.hasWaited ? 1 : 0);
 }
 
 function writeAnswer(writer: Writer, answer: Answer): void {
@@ -211,6 +214,7 @@ function readRequest(reader: Reader): Request {
   let count = 0;
   let number = 0;
   let isFirst = false;
+  let hasWaited = false;
   let user: string | undefined;
   let readyKey: string | undefined;
   let author: string | undefined;
@@ -256,6 +260,9 @@ function readRequest(reader: Reader): Request {
       case REQUEST.readyKey:
         readyKey = readText(reader);
         break;
+      case REQUEST.hasWaited:
+        hasWaited = readInteger(reader) !== 0;
+        break;
       default:
         reader.skipType(tag & 7);
     }
@@ -275,6 +282,7 @@ function readRequest(reader: Reader): Request {
     user,
     author,
     readyKey,
+    hasWaited,
   };
 }
 

@@ -126,7 +126,7 @@ export class BlockedCommand implements KeyWaiter {
     this.cancelTimer?.();
     const { client, stopAsking } = this;
     client.unblock = client.readyKey = undefined;
-    client.runsAgain = false;
+    client.runsAgain = client.hasWaited = false;
     this.waitsAt?.keyWaits.delete(this);
     stopAsking?.();
   }
@@ -137,10 +137,14 @@ export class BlockedCommand implements KeyWaiter {
   }
 
   private wake(): void {
-    const { resume } = this;
+    const { client, resume } = this;
+    // The command is running already, or has ended. In that case the client's state belongs to its next command.
+    if (resume === undefined) return;
     this.resume = undefined;
-    this.client.runsAgain = true;
-    resume?.();
+    client.runsAgain = true;
+    // If leadership was lost, the stream that the command has seen may never have existed.
+    client.hasWaited ||= this.hasFoundNothing || client.readyKey !== undefined;
+    resume();
   }
 
   private watchTheTime(): void {

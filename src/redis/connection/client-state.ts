@@ -35,6 +35,8 @@ export class ClientState {
   awaited: KeyWait | undefined;
   /** The key that has data for a blocking command. */
   readyKey: ByteString | undefined;
+  /** The blocking command has found nothing before. */
+  hasWaited = false;
   /** The keys of the present command lie in several groups. */
   spansGroups = false;
   /** The present command has reached for keys of other groups. */

@@ -69,6 +69,7 @@ export class ForwardedCommand {
       user: connection.user,
       author: connection.author,
       readyKey: connection.readyKey,
+      hasWaited: connection.hasWaited,
       watched: this.watchedState,
       queued: this.isExec ? transaction.queued.map(({ args }) => args) : undefined,
       command: encodeArguments(connection.args),

@@ -36,6 +36,7 @@ export interface OutgoingCommands {
   readonly user: User;
   readonly author: ByteString | undefined;
   readonly readyKey?: ByteString | undefined;
+  readonly hasWaited?: boolean;
   readonly watched: WatchedState;
   /** The commands between MULTI and EXEC. Undefined if `command` is not an EXEC. */
   readonly queued: readonly Arguments[] | undefined;
@@ -196,6 +197,7 @@ export function requestOf(outgoing: OutgoingCommands, client: ClientName, number
     user: user.allowsAll ? undefined : user.name,
     author,
     readyKey,
+    hasWaited: outgoing.hasWaited === true,
     watched,
     prelude: queued === undefined ? NOTHING : Buffer.concat([MULTI, ...queued.map(encodeArguments)]),
     preludeCommands: queued === undefined ? 0 : queued.length + 1,

@@ -55,10 +55,19 @@ export class SpanningCommand implements TransactionCommand {
   run(evaluator: Evaluator, replied: () => void): void {
     const { client, command, together } = this;
     this.hasRun = true;
-    const { args, author, database, protocol, readyKey, transaction, user } = client;
+    const { args, author, database, protocol, readyKey, hasWaited, transaction, user } = client;
     const queued = together ?? (command.spec.name === "exec" ? transaction.queued : undefined);
     const words = together === undefined ? encodeArguments(args) : EXEC;
-    const state = { isFirst: true, database, protocol, user, author, readyKey, watched: "any" } as const;
+    const state = {
+      isFirst: true,
+      database,
+      protocol,
+      user,
+      author,
+      readyKey,
+      hasWaited,
+      watched: "any",
+    } as const;
     const name = { node: client.server.nodeId, process: 0, connection: client.id };
     const request = requestOf(
       { queued: queued?.map((each) => each.args), command: words, count: 1, ...state },

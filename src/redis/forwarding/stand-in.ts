@@ -114,6 +114,7 @@ export class StandIn implements ClientSocket {
       connection.reply.protocol = request.protocol;
       connection.author = request.author;
       connection.readyKey = request.readyKey;
+      connection.hasWaited = request.hasWaited;
       connection.user = connection.server.access.userOfOtherNode(request.user);
     }
     const running = new Running(request, done);

@@ -223,6 +223,8 @@ export interface ClientContext extends CommandContext, LongReadClient {
   awaited: KeyWait | undefined;
   /** The key that has ended the present command's wait. The command takes its data from there (commands/blocking.ts). */
   readyKey: ByteString | undefined;
+  /** The present command has waited for data. Without a `readyKey`, any of its keys may have changed. */
+  hasWaited: boolean;
   runsAgain: boolean;
   /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */
   reachesFar: boolean;

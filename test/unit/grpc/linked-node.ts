@@ -134,6 +134,7 @@ export function requestOf(command: string | Buffer, connection = 1): ForwardedRe
     client: { node: 2, process: 77, connection },
     number: 1,
     isFirst: true,
+    hasWaited: false,
     database: 3,
     protocol: 3,
     watched: "kept",

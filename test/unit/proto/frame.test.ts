@@ -37,6 +37,7 @@ const request = {
   count: 3,
   number: 5,
   isFirst: true,
+  hasWaited: true,
 } as const;
 
 function vote(): Message {
@@ -164,7 +165,7 @@ describe("golden bytes", () => {
       { kind: "broadcast", message: Buffer.from("hi") },
     ];
     const bytes = hex(`
-      32 21  08 07  12 1d  0a 07  08 02  10 ac02  18 09  10 01  18 03  20 02  2a 01 50  30 02  3a 01 43  40 03  48 05  50 01
+      32 23  08 07  12 1f  0a 07  08 02  10 ac02  18 09  10 01  18 03  20 02  2a 01 50  30 02  3a 01 43  40 03  48 05  50 01  70 01
       32 0f  08 08  1a 0b  08 01  12 03 2b4f4b  18 01  20 01
       32 04  08 09  1a 00
       32 09  22 07  08 02  10 ac02  18 09

@@ -33,8 +33,14 @@ function sourcesOf(
   const sources: Source[] = [];
   for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
     if (isPassedOver(context, keyAt)) continue;
-    const stream = readStream(context, keyAt);
+    const mark = reply.length;
+    let stream = readStream(context, keyAt);
     if (stream === notReady) return notReady;
+    if (stream === undefined && connection.hasWaited) {
+      // As in Redis, a value of another type does not end the wait.
+      reply.rollback(mark);
+      stream = null;
+    }
     if (stream === undefined) return undefined;
     const text = args.string(keyAt + streams);
     const after = text === "$" ? (stream?.facts.lastId ?? LOWEST_ID) : idOf(text);

@@ -81,3 +81,18 @@ test("a client gets the data that has ended its wait, although another of its ke
   }
   expect(waiter.taken()).toEqual([["a", "stays"]]);
 });
+
+test("a wait that ends just when leadership is lost does not affect the client's next command", () => {
+  const node = new RedisNode();
+  const other = node.connect();
+  const client = node.connect();
+  const id = client.call("CLIENT", "ID") as number;
+  client.send(["BLPOP", "l", 0]);
+  node.turn();
+  node.kv.evaluator.following();
+  other.send(["CLIENT", "UNBLOCK", id]);
+  node.kv.lead(node.kv.group.term + 1);
+  node.turn();
+  expect(client.taken()).toEqual([null]);
+  expect(client.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">")).toMatch(/^NOGROUP No such key/);
+});

@@ -44,7 +44,7 @@ function sourcesOf(context: CommandContext, options: ReadOptions): Source[] | un
   const { keysAt, streams } = options;
   if (!areHeadersReady(context, session.database(connection.database), keysAt, keysAt + streams))
     return notReady;
-  const hasWaited = connection.readyKey !== undefined;
+  const { hasWaited } = connection;
   const sources: Source[] = [];
   // A key may be named several times.
   const groups = new Map<ByteString, GroupEditor | null>();
