@@ -9,7 +9,8 @@
 // Three rules keep the tree fast, whatever the order of the changes:
 //
 // - A full leaf or node is cut in the middle, but at the ends of the tree only the new element moves to a new leaf. So
-//   a queue or a stream has full leaves.
+//   a queue or a stream has full leaves. In a sorted set, one neighbour moves with it. Otherwise an element that comes
+//   and goes would create and remove a leaf each time.
 // - A leaf that has become small joins a neighbour, if that is in memory. At the ends of the tree it stays alone,
 //   because a queue will soon empty or fill it.
 // - An inner node goes when it is empty. The root takes over the children of an only child.
@@ -117,7 +118,9 @@ export class TreeEditor extends CountedTree {
         : index === 0 && steps.every(({ child }) => child === 0)
           ? "first"
           : "middle";
-    this.putLeaf(place, row, at, at + text.length, cut, added);
+    const isAccompanied = this.isOrdered && added === 1 && cut !== "middle";
+    const [start, end] = (isAccompanied && twoAtEnd(row, cut)) || [at, at + text.length];
+    this.putLeaf(place, row, start, end, cut, added);
   }
 
   /**
@@ -434,6 +437,14 @@ function isOnlyChild(step: Step): boolean {
   return step.child === 0 && isLastChild(step);
 }
 
+/** The bytes [start, end) of the two elements at an end of a leaf. Undefined if they are long. */
+function twoAtEnd(row: ByteString, end: "first" | "last"): readonly [number, number] | undefined {
+  const borders = [0];
+  for (const cursor = new PackedCursor(row); cursor.next();) borders.push(cursor.end);
+  const [from, to] = end === "first" ? [0, borders[2]!] : [borders.at(-3)!, row.length];
+  return to - from <= LEAF_MAX_BYTES / 2 ? [from, to] : undefined;
+}
+
 /** The place between two strings at which a leaf is cut into halves. */
 function middleOf(row: ByteString): number {
   const cursor = new PackedCursor(row);
@@ -453,6 +464,8 @@ export function cutChildren(
   );
   const isTooLarge = children.length > maxChildren || bytes > NODE_MAX_BYTES;
   if (!isTooLarge || children.length < 4) return [children];
-  const at = cut === "last" ? children.length - 1 : cut === "first" ? 1 : children.length >> 1;
+  // A node with one child would go as soon as this child is empty, and might be needed again right after.
+  const few = Math.max(1, children.length >> 4);
+  const at = cut === "last" ? children.length - few : cut === "first" ? few : children.length >> 1;
   return [children.slice(0, at), children.slice(at)];
 }

@@ -216,6 +216,31 @@ test("a change of one element writes a leaf and the counts above it", () => {
   expect(rows.puts).toBe(decodeRoot(subject.root).height);
 });
 
+test.each(["first", "last"])(
+  "an element that comes and goes as the %s one does not cut nodes each time",
+  (end) => {
+    const tree = new TreeEditor(
+      new MapRows(new SeededRandom(1), 0),
+      PREFIX,
+      encodeRoot(EMPTY_TREE),
+      true,
+      32,
+    );
+    const nodes = (): number => decodeRoot(tree.flush()).nextNode;
+    // The tree grows at this end, so each level is full at some time.
+    for (let i = 0; i < 4000; i++) {
+      const element = u32String(end === "first" ? 4000 - i : i).padEnd(100);
+      const place = () => ready(() => tree.find(element));
+      tree.insert(place(), element);
+      if (i === 0) continue;
+      const before = nodes();
+      tree.remove(place());
+      tree.insert(place(), element);
+      expect(nodes()).toBe(before);
+    }
+  },
+);
+
 test("a queue has full leaves, whatever end it grows at", () => {
   for (const end of ["left", "right"]) {
     const rows = new MapRows(new SeededRandom(1), 0);
