@@ -8,6 +8,7 @@ import { notReady } from "../../../src/kv/index";
 import type { Evaluator, Steps } from "../../../src/kv/index";
 import type { CommandSpec } from "../../../src/redis/index";
 import type { CommandContext, EvaluatedFunction } from "../../../src/redis/table/context";
+import type { KeyLock } from "../../../src/kv/transactions/group/key-locks";
 import type { Connection } from "../../../src/redis/connection/connection";
 import { compareOrder } from "./history";
 import type { Operation, Order } from "./history";
@@ -66,20 +67,32 @@ export class EvaluationNotes {
       this.takeBack = undefined;
       return sequence;
     };
-    const { longReads, longWrites, views } = evaluator;
+    const { locks, longReads, longWrites, views } = evaluator;
+    const endSequences = new WeakMap<KeyLock, number>();
+    const end = locks.end.bind(locks);
+    locks.end = (lock, sequence = 0): void => {
+      endSequences.set(lock, sequence);
+      end(lock, sequence);
+    };
     const pin = views.pin.bind(views);
     views.pin = (ready): void => {
       const operation = this.pinning;
-      const requested = this.order(0, false);
-      let isOvertaken = false;
-      const locked = (): void => void (isOvertaken = true);
-      evaluator.locks.listeners.add(locked);
+      const overtaking: { readonly lock: KeyLock; readonly before: Order }[] = [];
+      const locked = (lock: KeyLock): void => {
+        if (operation !== undefined && changesKeyOf(lock, operation))
+          overtaking.push({ lock, before: this.order(0, false) });
+      };
+      locks.listeners.add(locked);
       pin((view) => {
-        evaluator.locks.listeners.delete(locked);
+        locks.listeners.delete(locked);
         if (view !== undefined && operation !== undefined) {
           operation.nowMs = view.nowMs;
-          // The view may lack a transaction that was decided meanwhile. Then the search tries each place from the request on.
-          operation.order = isOvertaken ? requested : this.order(this.process.appliedSequence, true);
+          // The view may lack a transaction that was decided meanwhile. Then the read comes before that one.
+          const { appliedSequence } = this.process;
+          const missed = overtaking.find(
+            ({ lock }) => (endSequences.get(lock) ?? Infinity) > appliedSequence,
+          );
+          operation.order = missed?.before ?? this.order(appliedSequence, true);
         }
         ready(view);
       });
@@ -212,6 +225,13 @@ export class EvaluationNotes {
       operation.order = { ...order, wrote: false };
     };
   }
+}
+
+function changesKeyOf({ request }: KeyLock, { words }: Operation): boolean {
+  return (
+    request.locksAll === "writing" ||
+    request.keys.some(({ isWritten, userKey }) => isWritten && words.includes(userKey))
+  );
 }
 
 /** Whether EXEC is running this command from its queue. Such a command is a part of the EXEC's operation. */
