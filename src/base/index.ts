@@ -34,5 +34,6 @@ export type { ViewedBytes } from "./short-bytes";
 export { SeededRandom } from "./random";
 export type { Clock, Scheduler, TurnPhase } from "./clock";
 export { TurnEndTasks } from "./turn-end-tasks";
+export { BusyMap } from "./busy-map";
 export { RingQueue } from "./ring-queue";
 export { LatencyHistogram } from "./latency-histogram";

@@ -6,7 +6,7 @@
 //   the connection breaks after the request has left   → `unknown`: the command may have run
 //   the connection breaks while the request waits      → `notSent`
 //   no connection, or a limit is exceeded              → `notSent`
-import { RingQueue } from "../base/index";
+import { BusyMap, RingQueue } from "../base/index";
 import type { ClientName, ForwardOutcome, ForwardedRequest } from "../kv/index";
 import { encodeEvents, lengthOf } from "../proto/index";
 import type { CommandEvent } from "../proto/index";
@@ -42,7 +42,7 @@ export interface CommandLaneOptions {
 
 export class CommandLane extends Lane {
   private readonly queue = new RingQueue<CommandEvent>();
-  private readonly unanswered = new Map<number, Unanswered<ForwardOutcome>>();
+  private readonly unanswered = new BusyMap<number, Unanswered<ForwardOutcome>>();
   private unansweredBytes = 0;
   private waitingReplyBytes = 0;
   private waitingBroadcastBytes = 0;

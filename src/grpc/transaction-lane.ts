@@ -2,7 +2,7 @@
 //
 // This lane has no limits of its own. A transaction that has prepared holds locks, and the messages that end it must pass whatever
 // else waits. Transactions limit what they read and write instead, and a client has one at a time.
-import { RingQueue } from "../base/index";
+import { BusyMap, RingQueue } from "../base/index";
 import type { TransactionAnswer, TransactionOutcome, TransactionRequest } from "../kv/index";
 import { encodeTransactions } from "../proto/index";
 import type { SentTransactionEvent } from "../proto/index";
@@ -24,7 +24,7 @@ export type ServeTransaction = (
 
 export class TransactionLane extends Lane {
   private readonly queue = new RingQueue<SentTransactionEvent>();
-  private readonly unanswered = new Map<number, Unanswered<TransactionOutcome>>();
+  private readonly unanswered = new BusyMap<number, Unanswered<TransactionOutcome>>();
   private lastId = 0;
   private readonly departures = new Departures(() => this.stream?.pump());
 

@@ -5,6 +5,7 @@
 //
 //   a = header(x)  → missing     load     a = header(x)  → found      load     both found
 //   b = header(y)  → not asked            b = header(y)  → missing
+import { BusyMap } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { decodeValueHeader, headerKey } from "../../storage/index";
 import type { ScanPage, SlotSample, ValueHeader } from "../../storage/index";
@@ -36,8 +37,8 @@ export class PinnedReader implements Reader {
   needsFixedTime = false;
   private readonly tell: (announcement: Announcement) => void;
   /** By the request's lower bound. */
-  private readonly answers = new Map<ByteString, Answer>();
-  private readonly missing = new Map<ByteString, Request>();
+  private readonly answers = new BusyMap<ByteString, Answer>();
+  private missing = new Map<ByteString, Request>();
 
   constructor(view: PinnedView, tell: (announcement: Announcement) => void) {
     this.view = view;
@@ -48,12 +49,12 @@ export class PinnedReader implements Reader {
   /** Fetches everything that reads have missed. */
   load(arrived: () => void): void {
     const { answers, missing, view } = this;
-    for (const [lower, answer] of answers) {
+    for (const answer of answers.values()) {
       if (answer.isUsed) answer.isUsed = false;
-      else answers.delete(lower);
+      else answers.delete(answer.request.lower);
     }
     const requests = [...missing.values()];
-    missing.clear();
+    this.missing = new Map();
     let waiting = requests.length;
     if (waiting === 0) return arrived();
     for (const request of requests) {

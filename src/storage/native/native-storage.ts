@@ -8,7 +8,7 @@
 //
 // The addon wakes the JavaScript thread once for many events, and `wake` handles all of them.
 // Callbacks never run during a call.
-import { BasaltError, assert } from "../../base/index";
+import { BasaltError, BusyMap, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { LogBatch } from "../log-batch";
 import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "./native-addon";
@@ -85,7 +85,7 @@ export class NativeStorage implements Storage {
   private readonly copies: NativeCheckpoints;
   private phase: Phase = "open";
   private listener: StorageListener | undefined;
-  private readonly loads = new Map<number, (packed: Buffer) => void>();
+  private readonly loads = new BusyMap<number, (packed: Buffer) => void>();
   private lastLoad = 0;
   private closing: Promise<void> | undefined;
   private onClosed: () => void = () => undefined;
