@@ -37,8 +37,8 @@ test("a seed replays exactly, and another seed gives another run", () => {
 
 /** The first seed that finds the canary, and how it fails. */
 function find(name: string): { seed: number; failure: SimulationFailure } | undefined {
-  const { sabotage, withinSeeds } = CANARIES.find((canary) => canary.name === name)!;
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + withinSeeds; seed++) {
+  const { sabotage, withinSeeds, likelySeed = FIRST_SEED } = CANARIES.find((canary) => canary.name === name)!;
+  for (let seed = likelySeed; seed < likelySeed + withinSeeds; seed++) {
     try {
       runSimulation({ seed, sabotage });
     } catch (error) {

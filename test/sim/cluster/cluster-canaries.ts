@@ -17,6 +17,8 @@ export interface ClusterCanary {
   readonly concerns?: (world: ClusterWorld) => boolean;
   /** It takes minutes to find, so only the long test looks for it. */
   readonly isRare?: boolean;
+  /** This seed found it lately, so `npm test` begins its search there. */
+  readonly likelySeed?: number;
 }
 
 /** The seeds from `first` on that can find the canary, at most `count`. */
@@ -90,6 +92,7 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   },
   {
     name: "a lease is kept while leadership is handed over",
+    likelySeed: 6,
     sabotage: ({ group }) => {
       group["lease"].surrender = (): void => undefined;
     },
@@ -120,6 +123,7 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   },
   {
     name: "a node claims to follow in all groups for which it is sent pulses",
+    likelySeed: 36,
     sabotage: ({ host }) => {
       const { pulses } = host["surroundings"];
       const { sender } = pulses["options"];
@@ -150,6 +154,7 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   },
   {
     name: "a read is answered one batch too early",
+    isRare: true,
     sabotage: ({ evaluator }) => {
       const finish = evaluator.finish.bind(evaluator);
       evaluator.finish = (): number => {

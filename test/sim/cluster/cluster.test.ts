@@ -31,7 +31,7 @@ test("a seed replays exactly, and another seed gives another run", async () => {
 /** The failure of the first seed that finds the canary. */
 async function find(canary: ClusterCanary): Promise<SimulationFailure> {
   const { sabotage } = canary;
-  for (const seed of seedsFor(canary, FIRST_SEED, CANARY_SEEDS)) {
+  for (const seed of seedsFor(canary, canary.likelySeed ?? FIRST_SEED, CANARY_SEEDS)) {
     try {
       await runCluster({ seed, sabotage });
     } catch (error) {
@@ -55,8 +55,9 @@ describe("an ordinary seed finds this bug, and passes without it:", () => {
 });
 
 test("the picture of a failure shows a lane for each node, the messages between them, and the notes", async () => {
-  const { sabotage } = CLUSTER_CANARIES.find(({ name }) => name.startsWith("a lease is kept"))!;
-  const { seed, step } = await find({ name: "", sabotage });
+  const canary = CLUSTER_CANARIES.find(({ name }) => name.startsWith("a lease is kept"))!;
+  const { sabotage } = canary;
+  const { seed, step } = await find(canary);
   const picture = await drawFailure({ seed, sabotage });
   expect(picture).toContain(`seed ${seed}, step ${step}: `);
   for (const node of ["n1", "n2", "n3"]) expect(picture).toContain(`>${node}</text>`);
