@@ -251,6 +251,13 @@ export class ProcessCluster {
     if (code !== 0) throw new Error(`node ${node} did not stop cleanly: ${code ?? signal}`);
   }
 
+  /** Removes a running node from the cluster, and waits until it has noticed that and ended. */
+  async removeRunning(node: number): Promise<void> {
+    this.member(node).endsSoon = true;
+    await this.raft("remove", String(node));
+    await this.ended(node, (process) => process.exited);
+  }
+
   /** SIGPWR: everything that was not synced is lost. The cluster must run `faulty-server.ts`. */
   cutPower(node: number): Promise<void> {
     return this.failsAfter(node, "SIGPWR", POWER_LOSS_EXIT);

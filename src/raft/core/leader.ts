@@ -88,7 +88,9 @@ function checkQuorum(raft: Raft): void {
   }
   const { ids, progresses } = raft.tracker;
   for (let at = 0; at < ids.length; at++) {
-    if (ids[at] !== raft.id) progresses[at]!.recentActive = false;
+    const progress = progresses[at]!;
+    progress.wasActive = progress.recentActive;
+    if (ids[at] !== raft.id) progress.recentActive = false;
   }
 }
 

@@ -11,7 +11,10 @@ export interface ProgressStatus {
   readonly state: "probe" | "replicate" | "snapshot";
   readonly isLearner: boolean;
   readonly paused: boolean;
+  /** Heard from since the last quorum check. Right after a check, this is false for all followers. */
   readonly recentActive: boolean;
+  /** Heard from since the check before that one. This stays true while the follower is well. */
+  readonly isAnswering: boolean;
   readonly inflightMessages: number;
   /** The text that etcd prints. */
   readonly text: string;
@@ -66,6 +69,7 @@ function progressOf(raft: Raft): ReadonlyMap<NodeId, ProgressStatus> {
       isLearner: progress.isLearner,
       paused: progress.paused,
       recentActive: progress.recentActive,
+      isAnswering: progress.recentActive || progress.wasActive,
       inflightMessages: progress.inflights.count,
       text: progress.toString(),
     });

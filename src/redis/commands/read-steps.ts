@@ -5,7 +5,10 @@ import type { CommandContext } from "../table/context";
 
 /**
  * Runs a generator as a long read, or within the transaction that the command is part of. If this node does not lead, it
- * reads the data that it has applied. Returns undefined if leadership is lost during the read.
+ * reads the data that it has applied.
+ *
+ * If leadership is lost during the read, the command's reply is taken back, and the generator runs again. The result is
+ * undefined if the client has left, or has already got a part of the reply.
  */
 export function* readSteps<T>(
   context: CommandContext,
@@ -15,16 +18,20 @@ export function* readSteps<T>(
   const { connection, reader } = context;
   if (connection.transaction.isRunning) return yield* run(reader);
   let result: T | undefined;
-  const sequence = yield* answerOf<number>((done) => {
-    const steps = function* (reader: Reader): Steps {
-      result = yield* run(reader);
-    };
-    const read = evaluator.available
-      ? evaluator.longReads.run(connection, steps, done)
-      : evaluator.longReads.runStale(connection, steps, done);
-    connection.callOff = () => read.callOff();
-  });
-  return sequence < 0 ? undefined : result;
+  const steps = function* (reader: Reader): Steps {
+    result = yield* run(reader);
+  };
+  const readBy = (way: "run" | "runStale"): Steps<number> =>
+    answerOf<number>((done) => {
+      const read = evaluator.longReads[way](connection, steps, done);
+      connection.callOff = () => read.callOff();
+    });
+  if (evaluator.available) {
+    if ((yield* readBy("run")) >= 0) return result;
+    if (!connection.replies.takeBack()) return undefined;
+  }
+  yield* readBy("runStale");
+  return result;
 }
 
 /**
@@ -46,8 +53,8 @@ export function* readCurrent<T>(
 }
 
 /**
- * Runs a generator in each group, one after another, and returns all results. Returns undefined if a group has no replica here, or if
- * leadership is lost. A transaction sees only its own group, so within one the result is undefined, too, unless there is only one group.
+ * Runs a generator in each group, one after another, and returns all results. Returns undefined if a group has no replica here.
+ * A transaction sees only its own group, so within one the result is undefined, too, unless there is only one group.
  */
 export function* readAllGroups<T>(
   context: CommandContext,

@@ -6,6 +6,7 @@
 //      ├─ no lease ──▶ confirm leadership ───────▶ evaluate again
 //      ├─ a long write holds the group ──▶ wait ─▶ evaluate again
 //      ├─ too long for one turn ──▶ long read or long write ──▶ reply
+//      │                               └─ leadership is lost ──▶ wait for a leader ──▶ evaluate again
 //      ├─ a blocking command finds nothing ──▶ wait for data ──▶ evaluate again
 //      ├─ another node leads ──▶ forward ────────────────────▶ reply
 //      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
@@ -348,7 +349,15 @@ export class CommandExecution {
     if (!connection.replies.takeBack()) return;
     if (sequence === effectsTooLarge)
       this.ended(command, this.isSpanning ? ERR_TRANSACTION_TOO_LARGE : ERR_TOO_LARGE);
+    else if (this.mayRunAgain(command)) this.forwarding.runWhenLed(command);
     else this.notRun(command);
+  }
+
+  /** Whether a command that has lost its leader can begin again. A read of all groups has waited for their leaders already. */
+  private mayRunAgain(command: Command): boolean {
+    const { isClosing, site, transaction } = this.connection;
+    if (isClosing || site === ALL_GROUPS) return false;
+    return command.spec.name !== "exec" || (transaction.isOpen && !transaction.mustRunOnce);
   }
 
   /** The command runs in a transaction over several groups. */

@@ -39,6 +39,13 @@ export class CommandForwarding {
     this.sendAlone(command, forwarder, to);
   }
 
+  /** This node has lost the leadership in the middle of the command, which had no effects. Runs it again when a node leads. */
+  runWhenLed(command: Command): void {
+    const { connection, execution } = this;
+    if (connection.server.forwarder === undefined || connection.isStandIn) return execution.notRun(command);
+    this.awaitLeader(command, () => execution.notRun(command));
+  }
+
   private sendAlone(command: Command, forwarder: Forwarder, to: number): void {
     const { connection, execution } = this;
     const forwarded = new ForwardedCommand(connection, command, forwarder, to);

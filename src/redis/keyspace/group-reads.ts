@@ -24,6 +24,7 @@ export interface GroupReadsOptions {
 export interface ReadingClient extends AskingClient, LongReadClient {
   /** READONLY: data that this node has applied are good enough. */
   readonly acceptsStaleReads: boolean;
+  readonly replies: { takeBack(): boolean };
   callOff: (() => void) | undefined;
 }
 
@@ -54,14 +55,28 @@ export class GroupReads {
   /**
    * Runs the steps of a command. Its reply is sent in parts, as fast as the client takes them. Returns false if a group has no
    * leader for too long: then the reply must not be completed. With `onlyLed`, the steps see only the groups that this node leads.
+   *
+   * A change of leaders may keep the read from logging its time. Then the reply is taken back, and the steps begin again.
    */
   *run(
     client: ReadingClient,
     start: (views: readonly GroupView[]) => Steps,
     onlyLed = false,
   ): Steps<boolean> {
-    const groups = yield* this.pin(client, onlyLed);
-    if (groups === undefined) return false;
+    for (;;) {
+      const groups = yield* this.pin(client, onlyLed);
+      if (groups === undefined) return false;
+      if (yield* this.read(client, groups, start)) return true;
+      if (!client.replies.takeBack()) return false;
+    }
+  }
+
+  /** Runs the steps and releases the views. Returns false if a group could not log the time. */
+  private *read(
+    client: ReadingClient,
+    groups: readonly PinnedGroup[],
+    start: (views: readonly GroupView[]) => Steps,
+  ): Steps<boolean> {
     client.callOff = () => {
       for (const { reader } of groups) reader.view.callOff();
     };

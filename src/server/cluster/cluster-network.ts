@@ -55,6 +55,8 @@ type Hello = Parameters<LinksOptions["greeted"]>[0];
 
 export class ClusterNetwork {
   private redis: RedisServer | undefined;
+  /** The number of forwarded requests that have arrived. */
+  servedRequests = 0;
   private standIns: StandIns | undefined;
   /** The cluster to which this node belongs. */
   private record: ClusterRecord | undefined;
@@ -144,6 +146,7 @@ export class ClusterNetwork {
   }
 
   private serve(request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+    this.servedRequests++;
     if (this.standIns === undefined) done({ kind: "notSent" });
     else this.standIns.run(request, done);
   }

@@ -13,7 +13,7 @@ import { loadLinks } from "./grpc-network";
 import type { Links } from "./grpc-network";
 import { ServerClusterView } from "./cluster-view";
 import { LeadershipBalance } from "./shards/leadership-balance";
-import { handOver } from "./membership/leaving";
+import { leave } from "./membership/leaving";
 import { LogTimes } from "./log-times";
 import { MemberLogs } from "./membership/member-logs";
 import { Membership } from "./membership/membership";
@@ -193,8 +193,13 @@ export class Cluster implements PeerTransport, ClusterBus {
     const { replicas, scheduler, logger } = this.options;
     if (this.first.isAlone || this.first.failed) return;
     this.balance.stop();
-    await Promise.all(replicas.map(({ raft }) => handOver(raft, scheduler, logger)));
-    await redis.drain();
+    await leave({
+      groups: () => replicas.map(({ raft }) => raft),
+      servedRequests: () => this.network.servedRequests,
+      drain: () => redis.drain(),
+      scheduler,
+      logger,
+    });
   }
 
   /** Storage has failed, and accepts no more calls. Connections stay open, so that the last replies can leave. */

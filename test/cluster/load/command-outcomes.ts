@@ -20,6 +20,8 @@ export class CommandOutcomes {
   readonly unanswered = { lost: 0, late: 0 };
   /** Every error that a client saw, with the number of times. A lost connection is not an error. */
   readonly errors = new Map<string, number>();
+  /** Nodes only stop cleanly. So a command whose connection ends without a reply must not have run. */
+  areStopsClean = false;
 
   /** Waits for the answer. Rejects if no node may give it. */
   async of(answer: Promise<Reply>): Promise<Outcome> {
@@ -35,7 +37,7 @@ export class CommandOutcomes {
     } catch (error) {
       const reason = error instanceof ConnectionLost ? "lost" : "late";
       this.unanswered[reason]++;
-      return { kind: "unknown" };
+      return { kind: reason === "lost" && this.areStopsClean ? "notRun" : "unknown" };
     }
     if (!(reply instanceof ReplyError)) return { kind: "answered", reply };
     this.errors.set(reply.message, (this.errors.get(reply.message) ?? 0) + 1);

@@ -22,7 +22,7 @@ const PACE_MS = 4;
 export class ContendedLoad {
   readonly operations: Operation[] = [];
   readonly ownKeys: OwnKeys[] = [];
-  private readonly outcomes = new CommandOutcomes();
+  readonly outcomes = new CommandOutcomes();
   readonly counts = this.outcomes.counts;
   readonly unanswered = this.outcomes.unanswered;
   readonly errors = this.outcomes.errors;

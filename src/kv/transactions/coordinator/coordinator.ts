@@ -35,6 +35,8 @@ const REFUSALS_BEFORE_LOCKS = 2;
 /** How long a transaction waits for the election of a leader. */
 const PATIENCE_MS = 2000;
 const LOOK_EVERY_MS = 10;
+/** A slower attempt counts only this much against the patience. It has mostly waited for something else, such as a lock. */
+const MAX_COUNTED_MS = 200;
 /** The first retry begins at once. Later ones wait a little longer each time. */
 const MAX_DELAY_MS = 10;
 
@@ -120,8 +122,10 @@ export class Transaction {
   private needsAllKeys = false;
   private current: TransactionAttempt | undefined;
   private isCalledOff = false;
-  /** When a group was first found without a leader; monotonic. */
-  private leaderlessSinceMs: number | undefined;
+  /** When a group was last found without a leader; monotonic. */
+  private leaderlessAtMs: number | undefined;
+  /** The time for which a leader has been missing. */
+  private waitedMs = 0;
 
   constructor(
     private readonly options: Pick<CoordinatorOptions, "clock" | "scheduler">,
@@ -181,15 +185,17 @@ export class Transaction {
     if (end.kind === "refused") {
       this.scope.refused();
       this.refusals++;
-      this.leaderlessSinceMs = undefined;
+      this.leaderlessAtMs = undefined;
+      this.waitedMs = 0;
       if (isLater(end.floor, this.floor)) this.floor = end.floor;
       if (this.isCalledOff) return this.end("leaderless");
       return void scheduler.after(Math.min(this.refusals - 1, MAX_DELAY_MS), () => this.begin());
     }
     if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);
     const nowMs = clock.monotonicMs();
-    this.leaderlessSinceMs ??= nowMs;
-    if (nowMs - this.leaderlessSinceMs >= PATIENCE_MS) return this.end("leaderless");
+    this.waitedMs += Math.min(nowMs - (this.leaderlessAtMs ?? nowMs), MAX_COUNTED_MS);
+    this.leaderlessAtMs = nowMs;
+    if (this.waitedMs >= PATIENCE_MS) return this.end("leaderless");
     scheduler.after(LOOK_EVERY_MS, () => this.begin());
   }
 }

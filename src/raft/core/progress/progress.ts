@@ -25,6 +25,8 @@ export class Progress {
   pendingSnapshot: LogIndex = 0;
   /** True if the follower was heard from since the last quorum check. */
   recentActive = false;
+  /** The value of `recentActive` at the last quorum check. Only the status shows it. */
+  wasActive = false;
   /** True while only heartbeats are sent, because a probe is unanswered or the window is full. */
   flowPaused = false;
   isLearner: boolean;
@@ -47,6 +49,7 @@ export class Progress {
     copy.state = this.state;
     copy.pendingSnapshot = this.pendingSnapshot;
     copy.recentActive = this.recentActive;
+    copy.wasActive = this.wasActive;
     copy.flowPaused = this.flowPaused;
     copy.sentCommit = this.sentCommit;
     return copy;

@@ -50,8 +50,8 @@ export function compactionIndex(
   const atMost = Math.min(index, heldIndex, sizes.indexBefore(limits.keepBytes));
   const atLeast = sizes.indexBefore(limits.keepBytesForActive);
   let needed = atMost;
-  for (const { match, recentActive, state } of progress.values()) {
-    if (recentActive && state !== "snapshot") needed = Math.min(needed, match);
+  for (const { match, isAnswering, state } of progress.values()) {
+    if (isAnswering && state !== "snapshot") needed = Math.min(needed, match);
   }
   return Math.min(atMost, Math.max(needed, atLeast));
 }

@@ -54,8 +54,8 @@ function* sync(context: CommandContext): Steps {
   for (let word = 0; word < MARK_WORDS; word++) {
     mark += server.random.next32().toString(16).padStart(8, "0");
   }
-  reply.raw(`$EOF:${mark}\r\n`);
   const outcome = yield* readCurrent(context, function* (readers): Steps<true> {
+    reply.raw(`$EOF:${mark}\r\n`);
     const hasLibraries = parts === undefined || parts.has(FUNCTIONS);
     // Group 1 has the libraries.
     const first = readers[0]!;

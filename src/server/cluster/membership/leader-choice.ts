@@ -22,7 +22,10 @@ export function nextLeader(report: GroupReport, transfer: Transfer, addressOf: A
   );
   // An unreachable node would only cost time, so it is never chosen unless it is named.
   const ready = allowed.filter((id) => obstacleTo(id, report, maxLag ?? Infinity) === undefined);
-  const [best] = ready.sort((one, other) => matchOf(other, report) - matchOf(one, report));
+  const freshnessOf = (id: number): number => Number(report.progress.get(id)?.recentActive === true);
+  const [best] = ready.sort(
+    (one, other) => matchOf(other, report) - matchOf(one, report) || freshnessOf(other) - freshnessOf(one),
+  );
   if (best !== undefined) return { value: best };
   const obstacles = allowed.map((id) => obstacleTo(id, report, maxLag ?? Infinity));
   const reason = obstacles.length === 0 ? "The group has no other voter." : obstacles.join(" ");
@@ -45,7 +48,7 @@ function voterNamed(target: TransferTarget, report: GroupReport, addressOf: Addr
 /** Why a voter should not lead now. Without `maxLag`, nothing is checked. */
 function obstacleTo(id: number, report: GroupReport, maxLag: number | undefined): string | undefined {
   if (id === report.id || maxLag === undefined) return undefined;
-  if (report.progress.get(id)?.recentActive !== true) return `Node ${id} does not answer.`;
+  if (report.progress.get(id)?.isAnswering !== true) return `Node ${id} does not answer.`;
   const lag = report.lastIndex - matchOf(id, report);
   return lag > maxLag ? `Node ${id} lacks ${lag} entries of the log.` : undefined;
 }

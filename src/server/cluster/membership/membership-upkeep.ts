@@ -114,7 +114,7 @@ export class MembershipUpkeep {
     const votesInFirst = raft !== this.first && this.first.configuration.voters.includes(node);
     const progress = raft.progress.get(node);
     // A learner that has never answered counts as active at first.
-    if (!(becomesVoter || votesInFirst) || progress?.recentActive !== true || progress.match === 0)
+    if (!(becomesVoter || votesInFirst) || progress?.isAnswering !== true || progress.match === 0)
       return false;
     return progress.match + MAX_MISSING_ENTRIES >= raft.status.commitIndex;
   }

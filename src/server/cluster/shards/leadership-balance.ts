@@ -91,7 +91,7 @@ export class LeadershipBalance {
     const { leading, lastIndex } = group.status;
     if (!leading || nowMs - (this.handedOverMs.get(group.id) ?? -KEEP_MS) < KEEP_MS) return false;
     const progress = group.progress.get(to);
-    if (progress?.recentActive !== true || progress.match + MAX_LAG < lastIndex) return false;
+    if (progress?.isAnswering !== true || progress.match + MAX_LAG < lastIndex) return false;
     if (!group.transferLeadership(to)) return false;
     this.handedOverMs.set(group.id, nowMs);
     return true;

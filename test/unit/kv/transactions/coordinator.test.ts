@@ -316,6 +316,19 @@ test("while a group has no leader, a command waits, but not for ever", () => {
   expect(groups.ended).toBe("committed");
 });
 
+test("a command outlasts two short changes of leaders, however long it waits for other things between them", () => {
+  const groups = new Groups();
+  let changes = 2;
+  groups.answer = (_request, group) => {
+    if (group !== 2 || changes === 0) return undefined;
+    changes--;
+    groups.clock.monotonic += 5000;
+    return { kind: "notLeader" };
+  };
+  groups.run(setBoth);
+  expect(groups.ended).toBe("committed");
+});
+
 describe("keys that a command has not named", () => {
   const far = Array.from({ length: 20 }, (_, at) => `far${at}`);
 

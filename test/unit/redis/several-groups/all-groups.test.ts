@@ -27,7 +27,6 @@ function scan(next: (cursor: string) => Reply): string[] {
   const found: string[] = [];
   for (let cursor = "0"; ;) {
     const reply = next(cursor);
-    if (reply === ERR_NOT_PROPOSED) continue;
     if (!Array.isArray(reply)) throw new Error(String(reply));
     const [behind, keys] = reply as [string, string[]];
     found.push(...keys);
@@ -90,6 +89,17 @@ test.each([1, 2, 3])("SCAN returns each permanent key once while leaders change 
   expect(moves).toBeGreaterThan(3);
   expect(found.filter((key) => !key.includes("passing")).sort()).toEqual([...permanent].sort());
   expect(new Set(found).size).toBe(found.length);
+});
+
+test.each([0, 1, 2, 3, 4, 5, 6])("DBSIZE outlasts a handover that begins %i hops after it", (hops) => {
+  const cluster = newShardedCluster();
+  setAll(cluster, KEYS);
+  const client = cluster.connect(1);
+  client.send("DBSIZE");
+  for (let hop = 0; hop < hops; hop++) cluster.hop();
+  expect(cluster.node(2).host.groups[1]!.transferLeadership(3)).toBe(true);
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()).toEqual([KEYS.length]);
 });
 
 test("SCAN returns about as many keys as COUNT says, and takes MATCH and TYPE", () => {

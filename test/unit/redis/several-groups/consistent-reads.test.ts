@@ -1,6 +1,5 @@
 // A read of several keys shows values that were current together, also if it has to wait while others write.
 import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
-import { ERR_NOT_PROPOSED } from "../../../../src/redis/dispatch-errors";
 import { attemptOf } from "../../kv/transactions/groups";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
 import { moveSlot, newShardedCluster } from "../redis-cluster";
@@ -31,7 +30,7 @@ test("a long read does not show a write without a transaction that was acknowled
   expect(values?.slice(1)).toEqual(["new", "new"]);
 });
 
-test("a long read does not run if one of its slots has moved while it waited for its view", () => {
+test("a long read begins again if one of its slots has moved while it waited for its view", () => {
   const cluster = newShardedCluster();
   const { locks } = cluster.node(1).evaluator;
   const [reader, writer] = [cluster.connect(1), cluster.connect(1)];
@@ -49,8 +48,7 @@ test("a long read does not run if one of its slots has moved while it waited for
   cluster.pass(10 * ELECTION_MS);
   // The view of group 1 has the new "a", but no "b".
   const [reply] = reader.taken();
-  expect(Array.isArray(reply) ? reply.slice(1) : reply).toBe(ERR_NOT_PROPOSED);
-  expect(reader.call("MGET", "b", "a")).toEqual(["new", "new"]);
+  expect(Array.isArray(reply) ? reply.slice(1) : reply).toEqual(["new", "new"]);
 });
 
 test("a transaction that has read an uncommitted write confirms its other keys only after that commit", () => {

@@ -57,10 +57,10 @@ test.each([
     1,
   ],
   [
-    "a long write whose slot has moved while it waited does not run",
+    "a long write whose slot has moved while it waited runs in the new group",
     ["SET", "b", "x".repeat(20_000_000)],
-    ERR_NOT_PROPOSED,
-    0,
+    "OK",
+    20_000_000,
   ],
 ])("%s", (_name, words, reply, length) => {
   const cluster = newShardedCluster();

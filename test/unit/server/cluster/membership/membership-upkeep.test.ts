@@ -57,7 +57,7 @@ class FakeGroup {
     const members = [...this.voters, ...this.learners];
     const progress = (node: number) => ({
       match: 5,
-      recentActive: true,
+      isAnswering: true,
       isLearner: this.learners.includes(node),
     });
     return new Map(members.map((node) => [node, progress(node)]));

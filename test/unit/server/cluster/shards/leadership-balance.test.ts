@@ -28,7 +28,7 @@ function scene(leaders: number[], down: readonly number[] = [], lag = 0) {
       get status() {
         return { leading: leaders[at] === self, lastIndex: 1000 };
       },
-      progress: new Map(NODES.map((node) => [node, { match: 1000 - lag, recentActive: true }])),
+      progress: new Map(NODES.map((node) => [node, { match: 1000 - lag, isAnswering: true }])),
       transferLeadership(to: number): boolean {
         leaders[at] = to;
         return true;

@@ -1,0 +1,31 @@
+// Leaders change without a fault all the time: for balance, before a stop, and by FAILOVER. Clients must notice only a delay.
+import { eventually } from "../../cluster/deadlines";
+import { VariedLoad } from "../../cluster/load/varied-load";
+import { withCluster } from "../../cluster/process-cluster";
+import type { ProcessCluster } from "../../cluster/process-cluster";
+
+const HANDOVERS = Number(process.env["BASALT_TEST_HANDOVERS"] ?? 9);
+const HANDOVER_MS = 30_000;
+
+/** Lets a node hand over all its groups. Returns false if it leads none. */
+async function handOver(cluster: ProcessCluster, node: number): Promise<boolean> {
+  const client = await cluster.connect(node);
+  const hasBegun = (await client.send("FAILOVER")) === "OK";
+  await eventually(HANDOVER_MS, `node ${node} has not handed over`, async () =>
+    String(await client.send("INFO", "replication")).includes("no-failover") ? true : undefined,
+  );
+  await client.close();
+  return hasBegun;
+}
+
+test.each([1, 3])("with %i shards, handovers cause no error, and no command runs twice", async (shards) => {
+  await withCluster({ shards }, async (cluster) => {
+    const load = new VariedLoad(cluster);
+    for (let done = 0, turn = 0; done < HANDOVERS; turn++) {
+      if (!(await handOver(cluster, (turn % 3) + 1))) continue;
+      done++;
+      await load.goesOn();
+    }
+    expect(await load.stop()).toEqual([]);
+  });
+});
