@@ -335,6 +335,15 @@ export class Session extends SessionReads<SessionScope> {
     this.wrote();
   }
 
+  /**
+   * The same for rows that will never be read or written again: those of an incarnation or a physical database that nothing
+   * names. Their copies may stay in memory, which saves a search among the hot rows.
+   */
+  deleteGarbage(lower: ByteString, upper: ByteString): void {
+    (this.batch.garbage ??= new Set()).add(lower);
+    this.deleteRange(lower, upper);
+  }
+
   /** Runs `write`. Its changes do not fail a transaction that watches the key. */
   withoutWatches(write: () => void): void {
     this.batch.withoutWatches(write);

@@ -61,6 +61,8 @@ export class Batch implements ViewedBytes {
   operationCount = 0;
   /** The operations that WATCH ignores, in ranges [from, to). */
   private readonly unwatched: { readonly from: number; readonly to: number }[] = [];
+  /** The lower bounds of range deletions whose rows nothing can name any more. */
+  garbage: Set<ByteString> | undefined = undefined;
   /** The batch must be proposed even without operations, because its clock value is the effect. */
   required = false;
   /** A client waits for the batch, or may do so. */

@@ -61,6 +61,8 @@ interface RangeDeletion {
   readonly upper: ByteString;
   readonly sequence: number;
   readonly order: number;
+  /** Nobody will ask for these rows again. */
+  readonly isGarbage: boolean;
 }
 
 /** A row that takes the place of storage's row. It may be applied already: then it comes from the cache. */
@@ -226,12 +228,10 @@ export class Overlay {
   rowsIn(lower: ByteString, upper: ByteString, committed: boolean): OverlayRow[] {
     this.indexAll();
     const keys = new Set<ByteString>();
-    const prefixBytes = elementPrefixLength(lower);
-    const end = prefixBytes === 0 ? undefined : prefixEnd(lower.slice(0, prefixBytes));
-    const isWithinPrefix = end !== undefined && upper <= end;
+    const collection = collectionOf(lower, upper);
     for (let i = 0; i <= this.unapplied.length; i++) {
       const batch = i === this.unapplied.length ? this.open : this.unapplied.at(i)!;
-      if (isWithinPrefix) batch.collectElements(lower, upper, prefixBytes, keys);
+      if (collection !== undefined) batch.collectElements(lower, upper, collection.length, keys);
       else collectKeys(batch, lower, upper, keys);
     }
     const rows: OverlayRow[] = [];
@@ -322,7 +322,7 @@ export class Overlay {
       if (tag === OperationTag.deleteRange) {
         const lower = buffer.toString("latin1", keyStart, keyEnd);
         const upper = buffer.toString("latin1", reader.valueStart, reader.valueEnd);
-        this.ranges.push({ lower, upper, sequence, order });
+        this.ranges.push({ lower, upper, sequence, order, isGarbage: batch.garbage?.has(lower) === true });
         continue;
       }
       const { valueStart, valueEnd } = reader;
@@ -398,7 +398,10 @@ export class Overlay {
     this.cache.clear(last);
   }
 
-  /** Storage has deleted the rows under applied range deletions. This deletes them from memory, too. */
+  /**
+   * Storage has deleted the rows under applied range deletions. This deletes them from memory, too. Garbage stays until its
+   * generation is dropped: visiting a million rows takes more than a second, and the node would lose its leadership.
+   */
   private retireRanges(): void {
     const retired = this.ranges.filter((range) => range.sequence <= this.appliedSequence);
     if (retired.length === 0) return;
@@ -406,8 +409,10 @@ export class Overlay {
     this.cache.forgot(retired[retired.length - 1]!.sequence);
     const { headers, elements } = this.cache;
     for (const range of retired) {
-      if (prefixEnd(range.lower) === range.upper && elementPrefixLength(range.lower) === range.lower.length) {
-        elements.retainWithin(range.lower, (row) => survives(elements, row, row.userKey, range));
+      if (range.isGarbage) continue;
+      const collection = collectionOf(range.lower, range.upper);
+      if (collection !== undefined) {
+        elements.retainWithin(collection, (row) => survives(elements, row, row.userKey, range));
         continue;
       }
       elements.retain((row) => survives(elements, row, row.userKey, range));
@@ -415,6 +420,13 @@ export class Overlay {
       headers.retain((row) => survives(headers, row, headerKey(row.database, row.userKey), range));
     }
   }
+}
+
+/** The prefix of the collection in which all of [lower, upper) lies. Undefined if there is no such collection. */
+function collectionOf(lower: ByteString, upper: ByteString): ByteString | undefined {
+  const prefix = lower.slice(0, elementPrefixLength(lower));
+  const end = prefix === "" ? undefined : prefixEnd(prefix);
+  return end !== undefined && upper <= end ? prefix : undefined;
 }
 
 /** Whether a row stays in memory when a range deletion is applied. Only its versions from before the deletion go. */

@@ -203,7 +203,7 @@ export class Sweeper {
     if (header !== null && hasElementRows(header)) {
       if (versionBytes(header.versionMs, header.versionCounter) === parts.version) return false;
     }
-    session.deleteRange(prefix, upper);
+    session.deleteGarbage(prefix, upper);
     session.delete(collectionTombstoneKey(prefix));
     this.statistics.orphansTotal++;
     return true;
@@ -214,11 +214,11 @@ export class Sweeper {
     const { session } = this.evaluator;
     for (const space of [Space.header, Space.element]) {
       const { lower, upper } = databaseRange(space, database);
-      session.deleteRange(lower, upper);
+      session.deleteGarbage(lower, upper);
     }
     for (const kind of [TombstoneKind.collection, TombstoneKind.key]) {
       const lower = String.fromCharCode(Space.tombstone, kind) + u32String(database);
-      session.deleteRange(lower, prefixEnd(lower)!);
+      session.deleteGarbage(lower, prefixEnd(lower)!);
     }
     session.delete(databaseTombstoneKey(database));
     this.statistics.databasesTotal++;

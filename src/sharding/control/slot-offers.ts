@@ -147,22 +147,21 @@ export class SlotOffers {
   ): Promise<void> {
     this.offering.add(site.group);
     const used = await this.usedSlots(site.group, evaluator.databases.all());
-    this.offering.delete(site.group);
+    const ended = (): void => void this.offering.delete(site.group);
     const candidates = misplaced.filter((slot) => !used.has(slot));
-    const isOutdated = this.isStopped || this.plan !== plan;
-    if (isOutdated || !evaluator.available || evaluator.busy || evaluator.congested) return;
+    const isOutdated = (): boolean => this.isStopped || this.plan !== plan;
+    if (isOutdated() || evaluator.congested) return ended();
     const released = new ReleasedSlots(plan.catalog.nextRoute, plan.newest);
     for (const slot of plan.slotsOf(site.group))
       if (before.holds(slot, plan.routeOf(slot))) released.add(slot);
     const { options } = this;
-    evaluator.longWrites.run(
-      function* (session): Steps {
-        for (const slot of yield* emptySlots(evaluator, session, candidates)) released.add(slot);
-        session.put(OWNERSHIP_KEY, released.encode());
-        options.released(site, released);
-      },
-      () => undefined,
-    );
+    evaluator.longWrites.run(function* (session): Steps {
+      // It may have waited behind other long writes.
+      if (isOutdated()) return;
+      for (const slot of yield* emptySlots(evaluator, session, candidates)) released.add(slot);
+      session.put(OWNERSHIP_KEY, released.encode());
+      options.released(site, released);
+    }, ended);
   }
 }
 

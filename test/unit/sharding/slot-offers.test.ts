@@ -1,6 +1,7 @@
 // How a new group gets empty slots and the rows that every group has, while clients use the others.
 import { slotOfString } from "../../../src/base/index";
 import { Watcher } from "../../../src/kv/index";
+import type { Steps } from "../../../src/kv/index";
 import { RoutePlacement, ShardCatalog, SlotOffers } from "../../../src/sharding/control/index";
 import { addGroup, slotsOnRing } from "../../../src/sharding/routing/index";
 import { MetaField, ValueEncoding, ValueType, metaKey } from "../../../src/storage/index";
@@ -90,4 +91,26 @@ test("a new group gets its share of the slots, except those with keys or with wa
   expect(released).toBe(true);
   const copied = [LIBRARIES, `${LIBRARIES}lib`, SCRIPT].map((key) => second.storage.get(2, key, "anywhere"));
   expect(copied).toEqual(["version 1", "code", "script"]);
+});
+
+test("a group that runs one long write after another still gives its empty slots away", async () => {
+  const node = new GrowingNode();
+  const { longWrites } = node.groups[0].evaluator;
+  await node.pass();
+  void node.catalog.writer.change(node.catalog.routes.catalog.version, (catalog) => addGroup(catalog, [1]));
+  let endWrite = (): void => undefined;
+  const queueWrite = (): void =>
+    longWrites.run(
+      function* (): Steps {
+        yield (resume) => void (endWrite = resume);
+      },
+      () => undefined,
+    );
+  queueWrite();
+  for (let time = 0; time < 30; time++) {
+    await node.pass();
+    queueWrite();
+    endWrite();
+  }
+  expect(node.catalog.routes.catalog.routes.some(({ group }) => group === 2)).toBe(true);
 });

@@ -61,7 +61,12 @@ export class ShardAdministration implements Shards {
     const { replicas, offers } = this.options;
     const isReady = (): boolean =>
       replicas.some(({ group, leader }) => group === id && leader !== 0) && offers.areSettled;
-    await eventually(scheduler, SETTLE_TIMEOUT_MS, isReady);
+    if (!(await eventually(scheduler, SETTLE_TIMEOUT_MS, isReady))) {
+      return refused(
+        "UNKNOWN",
+        `Group ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
+      );
+    }
     const added = this.list().shards.find(({ groupId }) => groupId === id);
     return added === undefined ? refused("ABORTED", `Group ${id} was removed again.`) : { value: added };
   }

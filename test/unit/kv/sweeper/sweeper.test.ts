@@ -1,6 +1,8 @@
 // Tests how the sweeper reclaims garbage. It deletes only garbage, through the log, at a limited rate, and only while
 // this node leads. Tombstones are not necessary for this, they only make it faster.
 import { PACKED_MAX_BYTES } from "../../../../src/storage/index";
+import { ElementTable } from "../../../../src/kv/rows/element-table";
+import { RecordTable } from "../../../../src/kv/rows/record-table";
 import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
 import { SweptNode } from "./swept-node";
 
@@ -133,4 +135,19 @@ test("keys that a transaction has locked stay, and others are removed meanwhile"
   node.evaluator.locks.end(lock);
   node.sweep(70);
   expect(node.spaces).toEqual(EMPTY);
+});
+
+// Such a search stops the node for more than a second if it has a million hot rows.
+test("garbage is removed without a search among the hot rows", () => {
+  const searches = [
+    jest.spyOn(RecordTable.prototype, "retain"),
+    jest.spyOn(ElementTable.prototype, "retainWithin"),
+  ];
+  const node = new SweptNode();
+  node.ask(`HSET h f ${LONG}`, "DEL h", "SELECT 3", `HSET g f ${LONG}`, "FLUSHDB");
+  node.sweep();
+  expect(node.ask("HGET g f", "SELECT 0", "HGET h f")).toEqual([null, "OK", null]);
+  expect(node.spaces).toEqual(EMPTY);
+  for (const search of searches) expect(search).not.toHaveBeenCalled();
+  jest.restoreAllMocks();
 });
