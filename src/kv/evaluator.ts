@@ -365,6 +365,15 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.longWrites.whenIdle(resume);
   }
 
+  /**
+   * Runs `task` at a moment without a long write: now, or in turn with the commands that wait. Background work needs this,
+   * because it might find a long write at every look.
+   */
+  whenFree(task: () => void): void {
+    if (this.busy) this.whenIdle(() => this.whenFree(task));
+    else task();
+  }
+
   /** Logs the present time, for a reply that leaves out an expired key. Returns the same as `finish`. */
   logTime(): number {
     this.beginLatest().fixTime();

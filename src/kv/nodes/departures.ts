@@ -45,10 +45,12 @@ export function departedIncarnation(
 /** Writes the note. Resolves with true when it is committed, or with false if this node cannot write it now. */
 export function noteDeparture(evaluator: Evaluator, node: number, incarnation: number): Promise<boolean> {
   return new Promise((resolve) => {
-    if (!evaluator.available || evaluator.busy || evaluator.congested) return resolve(false);
-    evaluator.beginLatest().put(keyOf(node), FORMAT + u64String(incarnation));
-    const sequence = evaluator.finish();
-    if (sequence <= 0) return resolve(false);
-    evaluator.waitFor(sequence, { released: () => resolve(true), lost: () => resolve(false) });
+    evaluator.whenFree(() => {
+      if (!evaluator.available || evaluator.congested) return resolve(false);
+      evaluator.beginLatest().put(keyOf(node), FORMAT + u64String(incarnation));
+      const sequence = evaluator.finish();
+      if (sequence <= 0) return resolve(false);
+      evaluator.waitFor(sequence, { released: () => resolve(true), lost: () => resolve(false) });
+    });
   });
 }

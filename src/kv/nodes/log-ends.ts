@@ -37,6 +37,8 @@ const MEMBER_BYTES = 24;
 export class LogEnds {
   /** The commit index after the last write of this object. Without later entries there is no news. */
   private writtenIndex = 0;
+  /** A write waits for the end of a long write. */
+  private isWaiting = false;
 
   constructor(private readonly options: LogEndsOptions) {}
 
@@ -55,8 +57,17 @@ export class LogEnds {
 
   /** Call this once a second. Only the leader writes, and only if there were other writes. */
   write(): void {
+    if (this.isWaiting) return;
+    this.isWaiting = true;
+    this.options.evaluator.whenFree(() => {
+      this.isWaiting = false;
+      this.writeNow();
+    });
+  }
+
+  private writeNow(): void {
     const { evaluator, present } = this.options;
-    if (!evaluator.available || evaluator.busy || evaluator.congested) return;
+    if (!evaluator.available || evaluator.congested) return;
     if (evaluator.committedIndex <= this.writtenIndex) return;
     const ends = present();
     if (ends.length < 2) return;

@@ -101,19 +101,26 @@ export class NodeDirectory {
     const isLeading = evaluator.available;
     if (!isLeading) for (const told of this.told.values()) told.isFresh = false;
     const { index } = storage.readApplied(group);
-    if (index === this.readAtIndex) {
-      this.write();
-      return this.scheduleRefresh();
-    }
+    if (index === this.readAtIndex) return this.writeAndRefresh();
     storage.loadScan(group, ALL_ROWS, ({ keys, values }) => {
       if (this.isStopped) return;
       this.readAtIndex = index;
       const rows = keys.map((key, at) => decodeNodeRow(key, values[at]!));
       if (this.take(rows)) storeNodes(storage, this.rows.values());
       // A new leader must first know the rows of earlier ones. It has applied them by now.
-      if (isLeading) this.write();
-      this.scheduleRefresh();
+      if (isLeading) this.writeAndRefresh();
+      else this.scheduleRefresh();
     });
+  }
+
+  private writeAndRefresh(): void {
+    const finish = (): void => {
+      if (this.isStopped) return;
+      this.write();
+      this.scheduleRefresh();
+    };
+    if (this.missingRows().length === 0) this.scheduleRefresh();
+    else this.options.evaluator.whenFree(finish);
   }
 
   /** Returns whether anything is new. */
@@ -132,11 +139,15 @@ export class NodeDirectory {
   /** Writes rows that are missing or different. If the leadership ends before the commit, the next leader writes them. */
   private write(): void {
     const { evaluator } = this.options;
-    const missing = [...this.told.values()].map(({ row }) => row).filter((row) => this.isNews(row));
-    if (missing.length === 0 || !evaluator.available || evaluator.busy || evaluator.congested) return;
+    const missing = this.missingRows();
+    if (missing.length === 0 || !evaluator.available || evaluator.congested) return;
     const session = evaluator.beginLatest();
     for (const row of missing) session.put(nodeRowKey(row.node), encodeNodeRow(row));
     evaluator.finish();
+  }
+
+  private missingRows(): NodeRow[] {
+    return [...this.told.values()].map(({ row }) => row).filter((row) => this.isNews(row));
   }
 
   private isNews(row: NodeRow): boolean {

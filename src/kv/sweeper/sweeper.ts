@@ -124,8 +124,7 @@ export class Sweeper {
     const { evaluator } = this;
     const { storage, group, rowsPerSecond, isHeld } = this.options;
     if (!evaluator.available) return this.schedule(IDLE_MS);
-    if (evaluator.busy || evaluator.congested || this.loading > 0 || isHeld?.() === true)
-      return this.schedule(STEP_MS);
+    if (evaluator.congested || this.loading > 0 || isHeld?.() === true) return this.schedule(STEP_MS);
     if (this.next === undefined) {
       if (this.isResting) {
         this.restedMs += IDLE_MS;
@@ -141,18 +140,20 @@ export class Sweeper {
       nowMs: evaluator.hlc.nowMs(),
       databases: evaluator.databases.all(),
     };
-    storage.findGarbage(group, request, (garbage) => {
-      if (this.stopped) return;
-      this.statistics.rowsExaminedTotal += garbage.rowsExamined;
-      this.pass.met(garbage);
-      if (evaluator.available) this.reclaim(garbage);
-      this.next = garbage.next;
-      if (this.next !== undefined) return this.schedule(STEP_MS);
-      this.statistics.passesTotal++;
-      const delayMs = this.found ? STEP_MS : IDLE_MS;
-      this.found = false;
-      this.schedule(delayMs);
-    });
+    storage.findGarbage(group, request, (garbage) => evaluator.whenFree(() => this.endStep(garbage)));
+  }
+
+  private endStep(garbage: Garbage): void {
+    if (this.stopped) return;
+    this.statistics.rowsExaminedTotal += garbage.rowsExamined;
+    this.pass.met(garbage);
+    if (this.evaluator.available) this.reclaim(garbage);
+    this.next = garbage.next;
+    if (this.next !== undefined) return this.schedule(STEP_MS);
+    this.statistics.passesTotal++;
+    const delayMs = this.found ? STEP_MS : IDLE_MS;
+    this.found = false;
+    this.schedule(delayMs);
   }
 
   private reclaim(garbage: Garbage): void {
@@ -164,8 +165,8 @@ export class Sweeper {
   /** Checks one candidate. If a header is not in memory, the check runs again after it was loaded. */
   private evaluate(check: () => boolean | typeof notReady, attempt = 0): void {
     const { evaluator } = this;
-    // The next pass finds skipped candidates again. During a long write all must be skipped, because the rows that it
-    // has staged look like garbage.
+    // The next pass finds skipped candidates again. None is checked during a long write, because the rows that it has
+    // staged look like garbage.
     if (this.stopped || !evaluator.available || evaluator.busy || this.options.isHeld?.() === true) return;
     evaluator.beginLatest(attempt);
     const outcome = check();
@@ -174,8 +175,10 @@ export class Sweeper {
     if (outcome === notReady) {
       this.loading++;
       evaluator.loadThen(() => {
-        this.loading--;
-        this.evaluate(check, attempt + 1);
+        evaluator.whenFree(() => {
+          this.loading--;
+          this.evaluate(check, attempt + 1);
+        });
       });
       return;
     }

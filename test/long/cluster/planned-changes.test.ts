@@ -9,12 +9,17 @@ async function unnoticed(
   ...changes: (() => Promise<unknown>)[]
 ): Promise<void> {
   const load = new VariedLoad(cluster, nodes);
-  await load.goesOn();
-  for (const change of changes) {
-    await change();
+  let complaints: string[];
+  try {
     await load.goesOn();
+    for (const change of changes) {
+      await change();
+      await load.goesOn();
+    }
+  } finally {
+    complaints = await load.stop();
   }
-  expect(await load.stop()).toEqual([]);
+  expect(complaints).toEqual([]);
 }
 
 describe.each([1, 3])("with %i shards", (shards) => {

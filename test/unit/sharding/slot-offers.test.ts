@@ -1,10 +1,10 @@
 // How a new group gets empty slots and the rows that every group has, while clients use the others.
 import { slotOfString } from "../../../src/base/index";
 import { Watcher } from "../../../src/kv/index";
-import type { Steps } from "../../../src/kv/index";
 import { RoutePlacement, ShardCatalog, SlotOffers } from "../../../src/sharding/control/index";
 import { addGroup, slotsOnRing } from "../../../src/sharding/routing/index";
 import { MetaField, ValueEncoding, ValueType, metaKey } from "../../../src/storage/index";
+import { endlessLongWrites } from "../kv/endless-long-writes";
 import { KvNode } from "../kv/kv-node";
 
 const LIBRARIES = metaKey(MetaField.library);
@@ -95,22 +95,12 @@ test("a new group gets its share of the slots, except those with keys or with wa
 
 test("a group that runs one long write after another still gives its empty slots away", async () => {
   const node = new GrowingNode();
-  const { longWrites } = node.groups[0].evaluator;
   await node.pass();
   void node.catalog.writer.change(node.catalog.routes.catalog.version, (catalog) => addGroup(catalog, [1]));
-  let endWrite = (): void => undefined;
-  const queueWrite = (): void =>
-    longWrites.run(
-      function* (): Steps {
-        yield (resume) => void (endWrite = resume);
-      },
-      () => undefined,
-    );
-  queueWrite();
+  const nextWrite = endlessLongWrites(node.groups[0].evaluator);
   for (let time = 0; time < 30; time++) {
     await node.pass();
-    queueWrite();
-    endWrite();
+    nextWrite();
   }
   expect(node.catalog.routes.catalog.routes.some(({ group }) => group === 2)).toBe(true);
 });

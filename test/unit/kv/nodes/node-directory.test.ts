@@ -2,6 +2,7 @@
 import { NOT_STARTED, NodeDirectory, Watcher, dismissOthers, storedNodes } from "../../../../src/kv/index";
 import type { NodeRow } from "../../../../src/kv/index";
 import { decodeNodeRow, encodeNodeRow, nodeRowKey } from "../../../../src/kv/nodes/node-row";
+import { endlessLongWrites } from "../endless-long-writes";
 import { GROUP, KvNode } from "../kv-node";
 
 const ROW: NodeRow = {
@@ -202,4 +203,17 @@ test("a cluster that begins anew dismisses all nodes but one", async () => {
   const later = directoryOf(node);
   wait(node);
   expect([...later.nodes.values()]).toEqual(expected);
+});
+
+test("an address is written down although one long write follows another", () => {
+  const node = new KvNode();
+  const directory = directoryOf(node);
+  const nextWrite = endlessLongWrites(node.evaluator);
+  directory.tell(ROW);
+  for (let time = 0; time < 5; time++) {
+    wait(node);
+    nextWrite();
+  }
+  expect(node.evaluator.busy).toBe(true);
+  expect(directory.nodes.get(3)).toEqual(ROW);
 });

@@ -4,6 +4,7 @@ import { PACKED_MAX_BYTES } from "../../../../src/storage/index";
 import { ElementTable } from "../../../../src/kv/rows/element-table";
 import { RecordTable } from "../../../../src/kv/rows/record-table";
 import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
+import { endlessLongWrites } from "../endless-long-writes";
 import { SweptNode } from "./swept-node";
 
 /** A hash with such a value does not fit in its header row, so each of its fields has a row of its own. */
@@ -150,4 +151,16 @@ test("garbage is removed without a search among the hot rows", () => {
   expect(node.spaces).toEqual(EMPTY);
   for (const search of searches) expect(search).not.toHaveBeenCalled();
   jest.restoreAllMocks();
+});
+
+test("garbage is removed although one long write follows another", () => {
+  const node = new SweptNode();
+  node.ask(`HSET h f ${LONG}`, "DEL h");
+  const nextWrite = endlessLongWrites(node.evaluator);
+  for (let time = 0; time < 20; time++) {
+    node.sweep(1);
+    nextWrite();
+  }
+  expect(node.evaluator.busy).toBe(true);
+  expect(node.spaces).toEqual(EMPTY);
 });
