@@ -44,6 +44,9 @@ const RANGES_TOGETHER = 4;
 const RANGES = { ...RANGE, maxRows: 2 * RANGES_TOGETHER * RANGE_ELEMENTS } as const;
 /** A draw costs as much as reading about this many elements in order. */
 const ELEMENTS_A_DRAW = 50;
+/** The most memory for all names of a collection, and what a name takes besides its bytes. */
+const MAX_NAMES_BYTES = 64 * 1024 * 1024;
+const NAME_BYTES = 40;
 
 /** Draws names from a collection that does not change meanwhile. A name may come several times. */
 export class ElementLottery {
@@ -51,12 +54,13 @@ export class ElementLottery {
   private readonly random: SeededRandom;
   private readonly value: StoredValue;
   private readonly prefix: ByteString;
-  /** All names, if there are few. */
+  /** All names, if there are few, or if many are drawn. */
   private names: readonly ByteString[] | undefined;
   /** No element has a lower hash. */
   private lowestHash = 0;
   private ranges: number;
   private triesTotal = 0;
+  private drawsTotal = 0;
 
   /** `visit` receives the rows from which names are drawn. */
   constructor(
@@ -80,6 +84,9 @@ export class ElementLottery {
     const { length } = value.header;
     if (this.names === undefined && length <= RANGE_MAX_ELEMENTS)
       this.names = yield* this.namesIn(0, HASHES, RANGE_MAX_ELEMENTS);
+    // By now, the draws have cost as much as reading all names.
+    const isManyDraws = ++this.drawsTotal === Math.ceil(length / ELEMENTS_A_DRAW) + 1;
+    if (this.names === undefined && isManyDraws) this.names = yield* this.allNames();
     if (this.names !== undefined) return random.pick(this.names);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
       if (++this.triesTotal % TRIES_A_STEP === 0) yield "pause";
@@ -160,6 +167,21 @@ export class ElementLottery {
       lower = page.next;
     }
     return names;
+  }
+
+  /** Undefined if they would take too much memory. */
+  private *allNames(): Steps<ByteString[] | undefined> {
+    const { prefix, reader } = this;
+    const names: ByteString[] = [];
+    let bytes = this.value.header.length * NAME_BYTES;
+    yield* eachPage(reader, prefix, prefixEnd(prefix)!, IN_ORDER, ({ keys }) => {
+      for (const row of keys) {
+        names.push(row.slice(prefix.length + NAME_HASH_BYTES));
+        bytes += row.length;
+      }
+      return bytes <= MAX_NAMES_BYTES;
+    });
+    return bytes <= MAX_NAMES_BYTES ? names : undefined;
   }
 
   /** The name at a place in the order of the rows. */

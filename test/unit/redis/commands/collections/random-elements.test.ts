@@ -1,6 +1,7 @@
 // Tests the random choice of elements: every element has the same chance, in small and large collections, and also if the
 // remaining elements lie close together.
 import { keyHashOfString } from "../../../../../src/base/index";
+import { ElementLottery } from "../../../../../src/redis/commands/collections/random-elements";
 import { RedisNode } from "../../redis-node";
 
 /** Asserts that counts are as even as those of fair draws. The limit is five standard deviations of chi-squared. */
@@ -49,8 +50,19 @@ test("fields that lie close together in the order of rows are still drawn evenly
   // Only the fields with the highest hashes remain.
   const sorted = [...all].sort((a, b) => keyHashOfString(a) - keyHashOfString(b));
   client.call("HDEL", "h", ...sorted.slice(0, -100));
-  const drawn = client.call("HRANDFIELD", "h", -1000) as string[];
+  // Many draws in one command would read all fields instead of their ranges.
+  const drawn = Array.from({ length: 1000 }, () => client.call("HRANDFIELD", "h") as string);
   expectEven(countsOf(drawn), 100);
+});
+
+test("many draws in one command do not search the rows for each one", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  client.call("SADD", "s", ...fieldsOf(3000));
+  const scans = jest.spyOn(ElementLottery.prototype as unknown as { namesIn(): unknown }, "namesIn");
+  expect(client.call("SRANDMEMBER", "s", -10_000)).toHaveLength(10_000);
+  expect(scans.mock.calls.length).toBeLessThan(1000);
+  scans.mockRestore();
 });
 
 test("SPOP takes every member with the same chance, also those that were added a moment ago", () => {
