@@ -96,6 +96,10 @@ export class CommandExecution {
     return this.spread.run(command);
   }
 
+  mayRepeat(startedMs: number): boolean {
+    return this.forwarding.mayRepeat(startedMs);
+  }
+
   run(command: Command): void {
     this.current = command;
     this.seed = this.draws = undefined;

@@ -2,6 +2,7 @@
 // EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
 import { ForwardedCommand } from "../forwarding/forwarded-command";
 import type { Forwarder } from "../forwarding/forwarder";
+import { Interruptions } from "../forwarding/interruptions";
 import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
 import type { CommandWaits } from "./command-waits";
@@ -10,6 +11,7 @@ import type { ExecutingClient } from "./executing-client";
 /** The execution of the connection's commands. */
 interface ForwardingExecution {
   readonly waits: CommandWaits;
+  readonly startedMs: number;
   runAgain(command: Command): void;
   notRun(command: Command): void;
   suspend(wait: (resume: () => void) => void, again: () => void): void;
@@ -19,6 +21,7 @@ interface ForwardingExecution {
 export class CommandForwarding {
   /** Commands under way to the leader. Undefined until the first one is forwarded. */
   pipeline: Pipeline | undefined;
+  private interruptions: Interruptions | undefined;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -43,7 +46,15 @@ export class CommandForwarding {
   runWhenLed(command: Command): void {
     const { connection, execution } = this;
     if (connection.server.forwarder === undefined || connection.isStandIn) return execution.notRun(command);
-    this.awaitLeader(command, () => execution.notRun(command));
+    if (this.mayRepeat(execution.startedMs)) this.awaitLeader(command, () => execution.notRun(command));
+    else execution.notRun(command);
+  }
+
+  /** Whether a command that has not run for lack of a leader may be tried again. Its attempt began at `startedMs`. */
+  mayRepeat(startedMs: number): boolean {
+    const { replies, server } = this.connection;
+    this.interruptions ??= new Interruptions(server.clock, replies);
+    return this.interruptions.mayRepeat(startedMs);
   }
 
   private sendAlone(command: Command, forwarder: Forwarder, to: number): void {
@@ -54,12 +65,13 @@ export class CommandForwarding {
       forwarded.answer();
       execution.answered(command, 0);
     };
+    const sentMs = connection.server.clock.monotonicMs();
     execution.suspend(
       (resume) => forwarded.send(resume),
       () => {
         const { wait } = forwarded;
         if (wait !== undefined) execution.waits.beginAt(to, command, wait);
-        else if (forwarded.isRefused) this.awaitLeader(command, answer);
+        else if (forwarded.isRefused && this.mayRepeat(sentMs)) this.awaitLeader(command, answer);
         else answer();
       },
     );
@@ -71,6 +83,7 @@ export class CommandForwarding {
       client: connection,
       forwarder,
       leaderWait: () => connection.server.leaderWaits.of(connection.site),
+      mayRepeat: (startedMs) => this.mayRepeat(startedMs),
       suspend: (wait) => execution.suspend(wait, () => undefined),
     });
   }

@@ -41,6 +41,7 @@ interface SpreadCommand extends PipelinedCommand {
 interface SuspendableExecution {
   suspend(wait: (resume: () => void) => void, again: () => void): void;
   answeredElsewhere(command: Command): void;
+  mayRepeat(startedMs: number): boolean;
 }
 
 export class SpreadCommands {
@@ -49,6 +50,8 @@ export class SpreadCommands {
   /** The commands whose replies are not written yet, in their order. */
   private commands: SpreadCommand[] = [];
   private startedMs = 0;
+  /** When the present round began. */
+  private sentMs = 0;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -131,6 +134,7 @@ export class SpreadCommands {
   private send(commands: readonly SpreadCommand[], forwarder: Forwarder, done: () => void): void {
     const { connection } = this;
     const { database, id, protocol, server, user } = connection;
+    this.sentMs = server.clock.monotonicMs();
     const byNode = new Map<number, SpreadCommand[]>();
     for (const command of commands) {
       const { leader } = command.site;
@@ -169,7 +173,10 @@ export class SpreadCommands {
     const first = commands[0];
     if (first === undefined) return;
     const leaderWait = connection.server.leaderWaits.of(first.site);
-    if (!hasProgress && (connection.isClosing || !leaderWait.mayWait())) {
+    if (
+      !hasProgress &&
+      (connection.isClosing || !execution.mayRepeat(this.sentMs) || !leaderWait.mayWait())
+    ) {
       for (const command of commands) if (command.site === first.site) command.reply ??= ERR_NOT_PROPOSED;
       return this.reply(forwarder);
     }

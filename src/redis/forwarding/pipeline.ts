@@ -37,6 +37,8 @@ export interface PipelineScope {
   readonly forwarder: Forwarder;
   /** How commands wait for a leader of their group. */
   leaderWait(): LeaderWait;
+  /** False if the first refused command has been interrupted too often (interruptions.ts). */
+  mayRepeat(startedMs: number): boolean;
   /** Runs no further command of the client until `wait` calls its argument. */
   suspend(wait: (resume: () => void) => void): void;
 }
@@ -228,7 +230,9 @@ export class Pipeline {
     this.bytes = 0;
     // If the leader has run something, it has probably refused the rest only to limit the length of its answer.
     const mayRepeatNow = from > 0;
-    if (client.isClosing || !(mayRepeatNow || this.scope.leaderWait().mayWait())) {
+    const mayWait = (): boolean =>
+      this.scope.mayRepeat(refused.startedMs) && this.scope.leaderWait().mayWait();
+    if (client.isClosing || !(mayRepeatNow || mayWait())) {
       for (const bundle of bundles) this.refuse(bundle, bundle === refused ? from : 0, ERR_NOT_PROPOSED);
       return;
     }

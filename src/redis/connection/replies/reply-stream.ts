@@ -72,7 +72,7 @@ export class ReplyStream implements ReleaseWaiter {
   private partStands = false;
   private isClosed = false;
   /** The number of commands that have their replies. */
-  private answeredCount = 0;
+  answeredCount = 0;
   /**
    * The number of replies before the first one that says that its command has not run. A stand-in cannot tell this from the
    * bytes, because a script may return the same error.

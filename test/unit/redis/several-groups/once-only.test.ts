@@ -2,6 +2,7 @@
 // At first, the keys "a" and "b" are in group 1, and "foo" is in group 3.
 import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
 import { ERR_NOT_PROPOSED } from "../../../../src/redis/dispatch-errors";
+import type { Reply } from "../../../../src/resp/index";
 import { attemptOf } from "../../kv/transactions/groups";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
 import { moveSlot, newShardedCluster } from "../redis-cluster";
@@ -76,4 +77,49 @@ test.each([
   cluster.pass(4 * ELECTION_MS);
   expect(client.taken()).toEqual([reply]);
   expect(client.call("STRLEN", "b")).toBe(length);
+});
+
+describe.each([
+  ["a write", [["SET", "a", "x".repeat(2_000_000)]], "OK"],
+  ["a transaction", [["MULTI"], ["SET", "a", "x".repeat(2_000_000)], ["EXEC"]], ["OK"]],
+  [
+    "a write among those for other nodes",
+    [
+      ["GET", "foo"],
+      ["SET", "a", "x".repeat(2_000_000)],
+    ],
+    "OK",
+  ],
+])("%s that outlasts its leaders", (_name, commands, success) => {
+  /** The write waits for a lock at each leader of group 1, until that one hands over. Returns the last reply. */
+  function replyAfter(interruptions: number, clientNode: number): Reply | undefined {
+    const cluster = newShardedCluster();
+    const client = cluster.connect(clientNode);
+    const lockAt = (node: number): void => {
+      const keys = [{ database: 0, userKey: "b", isWritten: true }];
+      const lock = new KeyLock({ attempt: attemptOf(1), keys, locksAll: false, expiresMs: 0 });
+      cluster.node(node).evaluator.locks.add(lock);
+    };
+    lockAt(1);
+    client.sendAll(...commands);
+    for (let time = 1, leader = 1; time <= interruptions; time++) {
+      const next = 3 - leader;
+      cluster.pass(2 * ELECTION_MS);
+      if (time < interruptions) lockAt(next);
+      cluster.node(leader).host.group.transferLeadership(next);
+      leader = next;
+    }
+    cluster.pass(4 * ELECTION_MS);
+    const replies = client.taken();
+    expect(replies).toHaveLength(commands.length);
+    return replies.at(-1);
+  }
+
+  test.each([1, 3])("begins again twice (client of node %i)", (node) => {
+    expect(replyAfter(2, node)).toEqual(success);
+  });
+
+  test.each([1, 3])("is refused in the end, since it may be the cause (client of node %i)", (node) => {
+    expect(replyAfter(4, node)).toBe(ERR_NOT_PROPOSED);
+  });
 });
