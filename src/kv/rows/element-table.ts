@@ -4,9 +4,9 @@
 // A long value stays in the buffer of its batch, and the record only says where. Otherwise the chunks of long strings would
 // drive all other rows out of memory. The row is forgotten when the batch is applied.
 //
-// When a range of a collection is deleted, such as a stream's consumer group, its rows have to go. So the records of a generation also form lists, in which those of one
-// collection are together. There are a few thousand lists, and a record belongs to the one that the hash of its key and the
-// version name:
+// When a range of a collection is deleted, such as a stream's consumer group, its rows have to go. So the records of a
+// generation also form lists, in which those of one collection are together. There are a few thousand lists, and a record
+// belongs to the one that the hash of its key and the version name:
 //
 //   lists     17 ───▶ "tags" "a" ───▶ "tags" "c" ───▶ "other" "x" ───▶ "tags" "b"
 import { copyBytes, getU32, keyHash, putU32 } from "../../base/index";

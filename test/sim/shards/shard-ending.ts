@@ -7,6 +7,7 @@ import { floorRow } from "../../../src/kv/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { allRows, stateDifference, stateOfRows } from "../checks/final-checks";
 import { checkLinearizability } from "../checks/linearizability";
+import type { Verdict } from "../checks/linearizability";
 import { EMPTY_STATE } from "../reference/state";
 import type { State, Value } from "../reference/state";
 import { DATABASES } from "../workload/workload";
@@ -91,10 +92,11 @@ export class ShardEnding {
   private judge(): void {
     const { world } = this;
     world.compareAll();
-    const operations = world.history.checked.map((each) =>
-      each.order === undefined ? each : { ...each, order: world.order.placeOf(each.order, each.returned) },
-    );
-    const verdict = checkLinearizability(operations, EMPTY_STATE, operations.length + MAX_DETOURS);
+    let verdict = this.search("committed");
+    if (!verdict.ok) {
+      const other = this.search("evaluated");
+      if (other.ok) verdict = other;
+    }
     if (!verdict.ok) {
       const at = verdict.stuckAt[0];
       if (at !== undefined) world.trace.step = Math.min(at.returned, world.trace.step);
@@ -103,6 +105,21 @@ export class ShardEnding {
     const { state, nowMs } = this.stored;
     const differs = stateDifference(state, verdict.state, nowMs);
     if (differs !== undefined) throw new Error(differs);
+  }
+
+  /**
+   * Searches a valid order. A command without a reply is first tried where it was committed, or where it was evaluated. The
+   * latter is right if its key expired in between.
+   */
+  private search(unanswered: "committed" | "evaluated"): Verdict {
+    const { history, order } = this.world;
+    const operations = history.checked.map((each) => {
+      if (each.order === undefined) return each;
+      const place = order.placeOf(each.order, each.returned);
+      const isEarly = unanswered === "evaluated" && each.reply === undefined;
+      return { ...each, order: isEarly ? { ...place, sequence: place.count } : place };
+    });
+    return checkLinearizability(operations, EMPTY_STATE, operations.length + MAX_DETOURS);
   }
 
   /** The values of all groups together. */

@@ -60,9 +60,12 @@ function hasChanged({ connection, session }: CommandContext): boolean | NotReady
   if (watchedAt !== 0) return true;
   if (watcher === undefined) return false;
   if (watcher.touched) return true;
+  // A FLUSHALL over several groups may have its OK while it has only locked the keys. Reading one waits for its end.
+  const mayBeLocked = connection.evaluator.locks.count !== 0;
   let ready = true;
   for (const { physical, userKey, seen, moved } of watcher.keys) {
     if (seen !== null && seen.expiryMs !== 0 && seen.expiryMs <= session.nowMs) return true;
+    if (mayBeLocked && session.header(physical, userKey) === notReady) return notReady;
     if (!moved) continue;
     // The key was absent, and its logical database has been replaced since (FLUSHDB, SWAPDB). It must be absent there,
     // too.

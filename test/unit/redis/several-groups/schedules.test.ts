@@ -69,6 +69,19 @@ test("FLUSHALL deletes both keys of an MSET that has finished in one group and i
   expect(client.call("MGET", A, B)).toEqual([null, null]);
 });
 
+test("an EXEC that reads nothing fails if a FLUSHALL of its watched key has its OK but has not finished", () => {
+  const cluster = newShardedCluster();
+  const [watcher, flusher] = [cluster.connect(3), cluster.connect(2)];
+  watcher.call("SET", B, "1");
+  expect(watcher.call("WATCH", B)).toBe("OK");
+  const finish = keepPrepared(cluster);
+  expect(flusher.call("FLUSHALL")).toBe("OK");
+  watcher.sendAll(["MULTI"], ["EXEC"]);
+  cluster.pass(2 * TICK_MS);
+  finish();
+  expect(watcher.taken()).toEqual(["OK", null]);
+});
+
 test("KEYS shows both keys of an MSET that has its OK but has not finished", () => {
   const cluster = newShardedCluster();
   const client = cluster.connect(2);
