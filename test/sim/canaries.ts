@@ -200,6 +200,7 @@ export const CANARIES: readonly Canary[] = [
           get: () => !isBlind && busy,
           set: (isBusy: boolean) => void (busy = isBusy),
         });
+        evaluator.whenFree = (task): void => task();
         // The sweeper may write into the batch of an evaluation that then writes nothing itself. Seal that batch, or
         // the sweeper's write would wait there for ever.
         const { longWrites } = evaluator;
@@ -215,8 +216,6 @@ export const CANARIES: readonly Canary[] = [
           run();
           isBlind = false;
         };
-        const step = sweeper["step"].bind(sweeper);
-        sweeper["step"] = (): void => asIfIdle(step);
         const evaluate = sweeper["evaluate"].bind(sweeper);
         sweeper["evaluate"] = (check, attempt): void => asIfIdle(() => evaluate(check, attempt));
       },
