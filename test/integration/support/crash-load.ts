@@ -215,5 +215,5 @@ function cellOf(cells: Map<string, Cell>, key: string): Cell {
 }
 
 function expectReply(reply: unknown, expected: string): void {
-  if (reply !== expected) throw new Error(`expected ${expected}, got ${String(reply)}`);
+  if (reply !== expected) throw new Error(`expected ${expected}, got ${JSON.stringify(reply)}`);
 }

@@ -47,6 +47,8 @@ function mayShare({ server, tracking, transaction }: ExecutingClient, command: C
   const { monitors, pause, settings } = server;
   // MONITOR would show MULTI and EXEC. Clients that cache keys learn of each command's keys.
   if (!monitors.isEmpty || tracking !== undefined || settings.clusterMode) return false;
+  // EXEC and WATCH are not queued behind MULTI. EXEC would end the shared transaction, and the commands behind it would run twice.
+  if (command.spec.group === "transactions") return false;
   if (command.spec.function.kind !== "evaluated" || command.mayBlock || command.changesAllGroups)
     return false;
   return (

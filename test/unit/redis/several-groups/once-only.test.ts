@@ -123,3 +123,26 @@ describe.each([
     expect(replyAfter(4, node)).toBe(ERR_NOT_PROPOSED);
   });
 });
+
+test("a write over groups that is pipelined behind an EXEC over groups runs once", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(2);
+  client.call("RPUSH", "b", "first", "second");
+  const transaction = [["MULTI"], ["INCR", "a"], ["INCR", "foo"], ["EXEC"]];
+  client.sendAll(...transaction, ["LMOVE", "b", "{foo}list", "LEFT", "LEFT"]);
+  cluster.pass(4 * ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", "QUEUED", "QUEUED", [1, 1], "first"]);
+  expect(client.call("LRANGE", "b", 0, -1)).toEqual(["second"]);
+});
+
+test("a WATCH over groups that is pipelined behind a write over groups watches its keys", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(2);
+  client.sendAll(["MSET", "a", 1, "foo", 1], ["WATCH", "a", "foo"]);
+  cluster.pass(4 * ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", "OK"]);
+  cluster.connect(1).call("SET", "foo", 2);
+  client.sendAll(["MULTI"], ["INCR", "a"], ["EXEC"]);
+  cluster.pass(4 * ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", "QUEUED", null]);
+});
