@@ -366,8 +366,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   }
 
   /**
-   * Runs `task` at a moment without a long write: now, or in turn with the commands that wait. Background work needs this,
-   * because it might find a long write at every look.
+   * Runs `task` at a moment without a long write: now, or in turn with the commands that wait. If background work only
+   * polled `busy`, a steady stream of long writes would starve it.
    */
   whenFree(task: () => void): void {
     if (this.busy) this.whenIdle(() => this.whenFree(task));

@@ -7,11 +7,14 @@ import { REPOSITORY } from "../integration/support/basalt-process";
 
 const TESTS = join(REPOSITORY, "build", "test");
 const FOLDERS = ["compat", "applications", "integration"];
-/** They say themselves how many shards there are, or open directories that were written with one. */
+/** They choose their number of shards, start joining nodes (which refuse the option), or open directories that were written with one. */
 const HAVE_THEIR_OWN: readonly string[] = [
   "integration/shards.test.js",
   "integration/cluster/accounts.test.js",
   "integration/cluster/all-keys.test.js",
+  "integration/cluster/cluster-administration.test.js",
+  "integration/cluster/cluster-identity.test.js",
+  "integration/cluster/handovers.test.js",
   "integration/cluster/local-cluster.test.js",
   "integration/cluster/sharded-cluster.test.js",
   "integration/disks/earlier-directory.test.js",

@@ -45,9 +45,10 @@ export class CommandForwarding {
   /** This node has lost the leadership in the middle of the command, which had no effects. Runs it again when a node leads. */
   runWhenLed(command: Command): void {
     const { connection, execution } = this;
-    if (connection.server.forwarder === undefined || connection.isStandIn) return execution.notRun(command);
-    if (this.mayRepeat(execution.startedMs)) this.awaitLeader(command, () => execution.notRun(command));
-    else execution.notRun(command);
+    const giveUp = (): void => execution.notRun(command);
+    const mayForward = connection.server.forwarder !== undefined && !connection.isStandIn;
+    if (mayForward && this.mayRepeat(execution.startedMs)) this.awaitLeader(command, giveUp);
+    else giveUp();
   }
 
   /** Whether a command that has not run for lack of a leader may be tried again. Its attempt began at `startedMs`. */

@@ -1,4 +1,4 @@
-// An operator changes a cluster while applications use it. Clients of the nodes that stay must see no error, whatever they send.
+// An operator changes a cluster while applications use it. Clients of the nodes that stay must see no error.
 import { VariedLoad } from "../../cluster/load/varied-load";
 import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";

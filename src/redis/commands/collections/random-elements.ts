@@ -44,8 +44,9 @@ const RANGES_TOGETHER = 4;
 const RANGES = { ...RANGE, maxRows: 2 * RANGES_TOGETHER * RANGE_ELEMENTS } as const;
 /** A draw costs as much as reading about this many elements in order. */
 const ELEMENTS_A_DRAW = 50;
-/** The most memory for all names of a collection, and what a name takes besides its bytes. */
+/** The names of a collection are kept in memory only up to this size. */
 const MAX_NAMES_BYTES = 64 * 1024 * 1024;
+/** The overhead of one name in memory. */
 const NAME_BYTES = 40;
 
 /** Draws names from a collection that does not change meanwhile. A name may come several times. */
