@@ -88,6 +88,7 @@ export interface TransactionRequestFields {
   readonly valueType: number;
   readonly consumerGroup: ByteString | null;
   readonly since: CommitMark;
+  readonly isWatch: boolean;
 }
 
 export interface TransactionAnswerFields {
@@ -159,6 +160,7 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   valueType: integer(15),
   consumerGroup: optional(text(16)),
   since: nested(17, MARK),
+  isWatch: flag(18),
 });
 const ROW = new MessageFormat<{ value: ByteString | null }>({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });

@@ -47,6 +47,8 @@ export interface ReadRequest {
    * do. Only for groups whose keys the attempt watches.
    */
   readonly isTentative: boolean;
+  /** A client watches the keys, and its command has not begun. So the attempt has read no library and no script. */
+  readonly isWatch: boolean;
 }
 
 /** A leader's last committed batch. */

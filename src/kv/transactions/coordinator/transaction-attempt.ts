@@ -193,8 +193,8 @@ export class TransactionAttempt {
     }
     // WATCH and waiting commands answer after reads alone.
     const isTentative = this.watching.has(group) && this.command?.mayWait === false;
-    const request = { kind: "read", attempt, hasRead, ...wanted, locks, locksAll, isTentative } as const;
-    this.scope.send(group, request, (outcome) => {
+    const flags = { hasRead, locks, locksAll, isTentative, isWatch: this.command === undefined };
+    this.scope.send(group, { kind: "read", attempt, ...wanted, ...flags }, (outcome) => {
       if (this.hasEnded) return;
       if (outcome.kind !== "rows") return this.refused(outcome, group);
       if (outcome.isTentative === true) this.tentative.add(group);
@@ -256,7 +256,7 @@ export class TransactionAttempt {
   private afterCommits(next: () => void): void {
     this.unanswered = this.tentative.size;
     if (this.unanswered === 0) return next();
-    const flags = { hasRead: true, locks: false, locksAll: false, isTentative: false };
+    const flags = { hasRead: true, locks: false, locksAll: false, isTentative: false, isWatch: false };
     for (const group of this.tentative) {
       this.scope.send(group, { kind: "read", attempt: this.attempt, ...NO_ROWS, ...flags }, (outcome) => {
         if (this.hasEnded) return;

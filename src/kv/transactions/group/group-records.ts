@@ -82,7 +82,7 @@ export class GroupRecords {
   lockOf({ attempt, read, expiresMs }: PreparedRecord, changes: Changes): LockRequest {
     // The physical ids stay true, because no other transaction can change the map of databases while the lock lasts.
     const keys = lockedKeys(this.evaluator.databases.all(), changes.keys, read);
-    return { attempt, keys, locksAll: changes.changesDatabases && "writing", expiresMs };
+    return { attempt, keys, locksAll: changes.locksAll && "writing", expiresMs };
   }
 
   /** Logs a prepared record and locks its keys. Returns the record's batch. */

@@ -158,6 +158,11 @@ export class KeyLocks {
     return undefined;
   }
 
+  /** A transaction has locked all keys. */
+  get areAllLocked(): boolean {
+    return this.whole !== undefined;
+  }
+
   /** They all conflict with a change of the map of databases. */
   get present(): KeyLock[] {
     return [...this.locks];

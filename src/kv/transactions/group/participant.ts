@@ -211,9 +211,10 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   }
 
   /** The client of a prepared transaction may get its OK at any time. So everybody who has read a changed key must look again. */
-  private touch({ keys, changesDatabases }: Changes): void {
+  private touch({ keys, locksAll, changesDatabases }: Changes): void {
     const { databases, watches } = this.evaluator;
     if (changesDatabases) this.reads.touchAll();
+    else if (locksAll) this.reads.touchCommands();
     if (watches.isEmpty) return;
     const physical = databases.all();
     for (const { database, userKey } of keys) watches.touch(physical[database]!, userKey);

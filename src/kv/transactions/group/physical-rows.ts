@@ -64,16 +64,22 @@ function versioned(session: Session, { key, value }: { key: ByteString; value: B
 export interface Changes {
   readonly effects: readonly Effect[];
   readonly keys: readonly TransactionKey[];
-  /** It also changes the map of databases, and with it all keys. */
+  /** It locks all keys: it changes the map of databases, a library or a script, or it has read all keys. */
+  readonly locksAll: boolean;
+  /** It changes the map of databases, and with it all keys. */
   readonly changesDatabases: boolean;
 }
 
 export function changesOf(encoded: Buffer): Changes {
   const effects = decodeEffects(encoded);
   const keys = new Map<string, TransactionKey>();
+  let locksAll = false;
   let changesDatabases = false;
   for (const effect of effects) {
-    if (effect.kind === "flush" || effect.kind === "swap") changesDatabases = true;
+    if (effect.kind === "flush" || effect.kind === "swap") {
+      locksAll = true;
+      changesDatabases ||= effect.kind === "flush" || effect.first !== effect.second;
+    }
     if (effect.kind !== "put" && effect.kind !== "delete") continue;
     const userKey = userKeyOfRow(effect.key);
     const database = databaseOfRow(effect.key);
@@ -81,7 +87,7 @@ export function changesOf(encoded: Buffer): Changes {
     const key = { database, userKey };
     keys.set(keyName(key), key);
   }
-  return { effects, keys: [...keys.values()], changesDatabases };
+  return { effects, keys: [...keys.values()], locksAll, changesDatabases };
 }
 
 export function keyName({ database, userKey }: TransactionKey): string {

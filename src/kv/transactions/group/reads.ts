@@ -38,6 +38,8 @@ interface AttemptReads {
   readonly watcher: Watcher;
   /** Only if the attempt has asked for locks. */
   readonly locks: KeyLock[];
+  /** Only WATCH has read so far. */
+  isWatch: boolean;
   heardMs: number;
   /** The last batch on which a tentative answer rests. */
   sequence: number;
@@ -88,6 +90,8 @@ export class TransactionReads {
       done(scope.refusal());
     };
     if (hasRead && this.watcherOf(attempt, evaluator.hlc.nowMs()) === undefined) return refuse();
+    if (hasRead && !request.isWatch && !this.beginCommand(attempt, () => this.read(request, done, tries)))
+      return;
     const wantsLocks = request.locksAll || (request.locks && request.keys.length > 0);
     if (wantsLocks && !this.lock(request, () => this.read(request, done, tries), refuse)) return;
     const session = evaluator.beginLatest(tries);
@@ -106,6 +110,18 @@ export class TransactionReads {
     if (!request.isTentative) return scope.writes.answerAfter(restsOn, answer, done);
     this.of(attempt).sequence = restsOn;
     done(restsOn > evaluator.releasedSequence ? { isTentative: true, ...answer() } : answer());
+  }
+
+  /**
+   * A command goes on with what WATCH has read. It must not miss a change of libraries that is acknowledged but not finished.
+   * Returns false if it waits for such a transaction.
+   */
+  private beginCommand(attempt: Attempt, again: () => void): boolean {
+    const reads = this.of(attempt);
+    if (!reads.isWatch) return true;
+    reads.isWatch = false;
+    const { locks } = this.scope.writes.evaluator;
+    return !locks.areAllLocked || !locks.whenEffectsShow(again);
   }
 
   /** The batch on which the answers to the attempt rest. */
@@ -134,11 +150,13 @@ export class TransactionReads {
     return true;
   }
 
-  private of(attempt: Attempt): AttemptReads {
+  private of(attempt: Attempt, isWatch = false): AttemptReads {
     const name = nameOf(attempt);
     let reads = this.attempts.get(name);
-    if (reads === undefined)
-      this.attempts.set(name, (reads = { watcher: new Watcher(true), locks: [], heardMs: 0, sequence: 0 }));
+    if (reads === undefined) {
+      reads = { watcher: new Watcher(true), locks: [], isWatch, heardMs: 0, sequence: 0 };
+      this.attempts.set(name, reads);
+    }
     reads.heardMs = this.scope.clock.monotonicMs();
     return reads;
   }
@@ -196,6 +214,11 @@ export class TransactionReads {
     for (const { watcher } of this.attempts.values()) watcher.touch();
   }
 
+  /** A library or a script may have changed. Such rows are not watched, so every command may have read one. */
+  touchCommands(): void {
+    for (const { watcher, isWatch } of this.attempts.values()) if (!isWatch) watcher.touch();
+  }
+
   clear(): void {
     for (const name of [...this.attempts.keys()]) this.forget(name);
   }
@@ -218,11 +241,11 @@ export class TransactionReads {
   }
 
   private watch(
-    { attempt, keys }: ReadRequest,
+    { attempt, keys, isWatch }: ReadRequest,
     session: Session,
     headers: readonly (SeenHeader | null)[],
   ): void {
-    const { watcher } = this.of(attempt);
+    const { watcher } = this.of(attempt, isWatch);
     keys.forEach(({ database, userKey }, at) => {
       const header = headers[at]!;
       const seen = header === null ? null : { expiryMs: header.expiryMs };

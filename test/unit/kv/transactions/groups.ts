@@ -172,6 +172,7 @@ export function reading(attempt: Attempt, ...userKeys: ByteString[]): ReadReques
     locks: false,
     locksAll: false,
     isTentative: false,
+    isWatch: false,
   };
 }
 

@@ -8,14 +8,17 @@ import type { RedisCluster } from "../redis-cluster";
 /** Keys of group 1, which is the home, and of group 3. Each group is led by the node with its number. */
 const [A, B] = ["a", "foo"];
 
-/** Group 3 stays prepared until the result is called: it is not told the outcome, and cannot ask for it. */
-function keepPrepared(cluster: RedisCluster): () => void {
+/**
+ * Group 3 stays prepared until the result is called: it is not told the outcome, and cannot ask for it. If `commit` is lost, the home
+ * stays prepared, too.
+ */
+function keepPrepared(cluster: RedisCluster, ...alsoLost: "commit"[]): () => void {
+  const lost = new Set<string>(["finish", "outcome", ...alsoLost]);
   let isKept = true;
   for (const { transactions } of cluster.nodes.values()) {
     const request = transactions.request.bind(transactions);
     transactions.request = (node, group, message, done): void => {
-      if (!isKept || (message.kind !== "finish" && message.kind !== "outcome"))
-        request(node, group, message, done);
+      if (!isKept || !lost.has(message.kind)) request(node, group, message, done);
     };
   }
   return () => {
@@ -118,4 +121,38 @@ test("RENAME gets its turn although another client changes its key after every r
   // Two attempts were refused. The third has locked the key, so the last INCR came behind it.
   expect(counter.taken()).toEqual([1, 2, 1]);
   expect(renamer.call("MGET", A, B)).toEqual(["1", "2"]);
+});
+
+describe("FUNCTION DELETE by another client, between WATCH over several groups and EXEC,", () => {
+  const LIBRARY = "#!lua name=library\nredis.register_function('one', function() return 1 end)";
+  const NOT_FOUND = expect.objectContaining({ message: "ERR Function not found" }) as unknown;
+
+  function watching(cluster: RedisCluster) {
+    const client = cluster.connect(3);
+    expect(client.call("FUNCTION", "LOAD", LIBRARY)).toBe("library");
+    client.call("WATCH", A, B);
+    client.call("MULTI");
+    client.call("INCR", A);
+    client.call("FCALL", "one", 1, B);
+    return client;
+  }
+
+  test("does not fail the EXEC, which sees the deletion", () => {
+    const cluster = newShardedCluster();
+    const client = watching(cluster);
+    expect(cluster.connect(2).call("FUNCTION", "DELETE", "library")).toBe("OK");
+    expect(client.call("EXEC")).toEqual([1, NOT_FOUND]);
+  });
+
+  test("delays the EXEC while it has its OK but has not finished", () => {
+    const cluster = newShardedCluster();
+    const client = watching(cluster);
+    const finish = keepPrepared(cluster, "commit");
+    expect(cluster.connect(2).call("FUNCTION", "DELETE", "library")).toBe("OK");
+    client.send("EXEC");
+    cluster.pass(2 * TICK_MS);
+    expect(client.taken()).toEqual([]);
+    finish();
+    expect(client.taken()).toEqual([[1, NOT_FOUND]]);
+  });
 });
