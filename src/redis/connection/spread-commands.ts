@@ -21,6 +21,7 @@ import type { Forwarder } from "../forwarding/forwarder";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
 import { ALL_GROUPS, severalGroups, siteOf } from "./command-site";
+import { afterEarlierCommands } from "./earlier-commands";
 import type { ExecutingClient } from "./executing-client";
 import type { PipelinedCommand } from "./spanning/spanning-pipeline";
 
@@ -71,8 +72,9 @@ export class SpreadCommands {
     this.commands = this.take(command);
     if (this.commands.length === 0) return false;
     this.startedMs = server.clock.monotonicMs();
+    // A stand-in runs the commands for groups of this node, and it may read committed data. So earlier effects must be committed.
     execution.suspend(
-      (resume) => this.afterEarlier(() => this.send(this.commands, forwarder, resume)),
+      (resume) => afterEarlierCommands(connection, () => this.send(this.commands, forwarder, resume)),
       () => this.reply(forwarder),
     );
     return true;
@@ -116,18 +118,6 @@ export class SpreadCommands {
     }
     connection.skip(commands.length - 1);
     return commands;
-  }
-
-  /**
-   * Waits until the effects of all earlier commands are committed. A stand-in runs the commands for groups of this node, and it may read
-   * committed data.
-   */
-  private afterEarlier(start: () => void): void {
-    const { replies, server } = this.connection;
-    const awaited = replies.firstAwaited;
-    if (awaited === undefined) return start();
-    const again = (): void => server.scheduler.atTurnEnd("evaluate", () => this.afterEarlier(start));
-    awaited.source.waitFor(awaited.sequence, { released: again, lost: again });
   }
 
   /** Sends commands to the leaders of their groups. Calls `done` when all of these nodes have answered. */

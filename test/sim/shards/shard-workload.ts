@@ -1,6 +1,7 @@
 // The commands of clients whose keys are spread over three groups. Each type has one key in each group. Most commands name
 // several keys.
 import type { SeededRandom } from "../../../src/base/index";
+import type { PipelinedCommands } from "../cluster/clients/cluster-clients";
 import { DATABASES } from "../workload/workload";
 import type { CounterKey, Workload } from "../workload/workload";
 
@@ -101,4 +102,16 @@ export const SHARD_WORKLOAD: Workload = {
   counter,
 };
 
-export const commandOnOneKey: Generator = (random, value) => pick(random, ON_ONE_KEY)(random, value);
+function spansGroups(words: readonly string[]): boolean {
+  return KEYS_BY_GROUP.filter((keys) => keys.some((each) => words.includes(each))).length > 1;
+}
+
+export const SHARD_PIPELINES: PipelinedCommands = {
+  onOneKey: (random, value) => pick(random, ON_ONE_KEY)(random, value),
+  overGroups: (random, value) => {
+    for (;;) {
+      const words = pick(random, ON_SEVERAL_KEYS)(random, value);
+      if (spansGroups(words)) return words;
+    }
+  },
+};

@@ -25,7 +25,7 @@ import { Proposals } from "../checks/proposals";
 import { SimulationFailure } from "../simulation-failure";
 import { GlobalOrder } from "./global-order";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
-import { SHARD_WORKLOAD, commandOnOneKey } from "./shard-workload";
+import { SHARD_PIPELINES, SHARD_WORKLOAD } from "./shard-workload";
 import { TransactionNotes } from "./transaction-notes";
 
 export interface ShardOptions {
@@ -103,7 +103,7 @@ export class ShardWorld extends SimulatedCluster {
       patienceMs: random.pick([600, 2500]),
       workload: SHARD_WORKLOAD,
       oneByOne: true,
-      pipelined: commandOnOneKey,
+      pipelined: SHARD_PIPELINES,
       mixBytes: (bytes) => this.trace.mixBytes(bytes),
       note,
     });

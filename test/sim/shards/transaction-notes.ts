@@ -14,6 +14,7 @@ import { SpanningCommand } from "../../../src/redis/forwarding/spanning-command"
 import type { CommandSpec } from "../../../src/redis/index";
 import type { CommandContext } from "../../../src/redis/table/context";
 import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
+import { ClusterLink } from "../cluster/clients/cluster-link";
 import { SlotGuard } from "../../../src/server/shards/slot-guard";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
@@ -21,6 +22,8 @@ import type { Operation, Order } from "../checks/history";
 import type { GlobalOrder } from "./global-order";
 
 const READ_HERE: ReadonlySet<string> = new Set(["MGET", "EXISTS"]);
+/** More commands than ever share a transaction. */
+const MAX_SHARING = 1024;
 
 interface Glance {
   readonly place: number;
@@ -128,6 +131,7 @@ export class TransactionNotes {
     coordinator.run = (command, done) => {
       const operation = operationOf(process, command);
       starting = operation;
+      for (const [at, follower] of followersOf(command).entries()) shareNotes(operation, follower, at + 1);
       if (command.short !== undefined) this.followShortForm(command.short, operation);
       const transaction = run(command, done);
       const begin = transaction.begin.bind(transaction);
@@ -274,6 +278,28 @@ export class TransactionNotes {
 function operationOf(process: ClusterProcess, command: TransactionCommand): Operation {
   assert(command instanceof SpanningCommand, "only clients begin transactions");
   return process.operationOf(command["client"] as Connection);
+}
+
+/** The pipelined commands that run in the same transaction as the first one. */
+function followersOf(command: TransactionCommand): readonly Operation[] {
+  if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
+  const { socket } = command["client"] as Connection;
+  assert(socket instanceof ClusterLink, "only the client's own node joins its commands");
+  return socket.operations.slice(socket.runningAt + 1, socket.runningAt + command["together"].length);
+}
+
+/** A command that shares a transaction has the time and the fate of the first one, and comes `position` places behind it. */
+function shareNotes(first: Operation, follower: Operation, position: number): void {
+  const orders = new WeakMap<Order, Order>();
+  const behind = (order: Order): Order => {
+    if (!orders.has(order)) orders.set(order, { ...order, count: order.count + position / MAX_SHARING });
+    return orders.get(order)!;
+  };
+  const set = (): void => assert(false, "a command that shares a transaction does not run by itself, too");
+  Object.defineProperties(follower, {
+    nowMs: { get: () => first.nowMs, set },
+    order: { get: () => first.order && behind(first.order), set },
+  });
 }
 
 /** The parts of all groups of a process in transactions, with the objects that they consist of. */

@@ -50,6 +50,12 @@ export class TransactionClient {
     else this.unwatch();
   }
 
+  /** Sends a transaction or a WATCH. Further commands may follow at once. */
+  sendWithoutWaiting(): void {
+    if (this.random.chance(0.7)) this.sendTransaction();
+    else this.watch();
+  }
+
   /**
    * The value of the counter has arrived. Writes it back one higher, unless another client has changed it meanwhile.
    */

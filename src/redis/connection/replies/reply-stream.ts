@@ -114,7 +114,11 @@ export class ReplyStream implements ReleaseWaiter {
 
   /** The first batch that a reply waits for; undefined if none does. */
   get firstAwaited(): AwaitedBatch | undefined {
-    return this.gates.peek();
+    for (let i = 0; i < this.gates.length; i++) {
+      const gate = this.gates.at(i)!;
+      if (!isReleased(gate)) return gate;
+    }
+    return undefined;
   }
 
   /** The last batch that a reply waits for; undefined if none does. */

@@ -7,14 +7,12 @@ import type { ShortForm, TransactionKey } from "../../../kv/index";
 import type { ValueHeader } from "../../../storage/index";
 import type { ExecutingClient } from "../executing-client";
 
-/** Returns false if the command must run as a transaction. Otherwise the short form has all headers. */
+/** Returns false if the command must run as a transaction. Otherwise the short form has all headers. The client's own writes must be committed. */
 export function readHere(
-  { placement, replies }: ExecutingClient,
+  { placement }: ExecutingClient,
   keys: readonly TransactionKey[],
   short: ShortForm,
 ): boolean {
-  // The client must see its own writes, which may not be committed yet.
-  if (!replies.isUngated) return false;
   const places = positionsBySite(placement, keys);
   for (const { evaluator } of places.keys())
     if (evaluator?.available !== true || !evaluator.isCurrent) return false;

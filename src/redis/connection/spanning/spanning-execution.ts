@@ -1,4 +1,4 @@
-// Runs a connection's command that concerns several groups. Earlier commands of the client have run by then, and later ones wait until
+// Runs a connection's command that concerns several groups. It waits until the client's earlier commands are committed. Later ones wait until
 // the transaction has ended, or run in the same one (spanning-pipeline.ts).
 import { assert } from "../../../base/index";
 import { MAX_GLANCED_KEYS } from "../../../kv/index";
@@ -16,6 +16,7 @@ import { SpanningCommand, keysOf } from "../../forwarding/spanning-command";
 import type { RequestRunner } from "../../forwarding/spanning-command";
 import type { Command } from "../../table/context";
 import type { CommandWaits } from "../command-waits";
+import { afterEarlierCommands } from "../earlier-commands";
 import type { ExecutingClient } from "../executing-client";
 import { readHere } from "./reads-here";
 import { repliesOf, takePipelined } from "./spanning-pipeline";
@@ -53,7 +54,14 @@ export class SpanningExecution {
 
   run(command: Command): void {
     const { connection, execution } = this;
-    const { transaction } = connection;
+    const { replies, transaction } = connection;
+    // Otherwise others could see the effects of this command, but not yet those of an earlier one.
+    if (replies.firstAwaited !== undefined) {
+      return execution.suspend(
+        (resume) => afterEarlierCommands(connection, resume),
+        () => this.run(command),
+      );
+    }
     const isExec = command.spec.name === "exec";
     const isWatch = command.spec.name === "watch";
     if ((isExec || isWatch) && answersAlone(connection, isExec)) return execution.answered(command, 0);

@@ -33,6 +33,13 @@ interface Client {
   readonly again: (readonly string[])[];
 }
 
+export interface PipelinedCommands {
+  /** Only the commands of one key keep their order. */
+  readonly onOneKey: Workload["command"];
+  /** Such a command keeps its place among all others. */
+  readonly overGroups: Workload["command"];
+}
+
 export interface ClientsSurroundings {
   readonly agenda: Agenda;
   readonly random: SeededRandom;
@@ -46,8 +53,8 @@ export interface ClientsSurroundings {
   readonly workload?: Workload;
   /** Clients wait for the reply before they send the next command or transaction. */
   readonly oneByOne?: boolean;
-  /** Sometimes they send a pipeline of such commands instead. Each names one key, and only those of one key keep their order. */
-  readonly pipelined?: Workload["command"];
+  /** Sometimes they send a pipeline of such commands instead. */
+  readonly pipelined?: PipelinedCommands;
   readonly mixBytes: (bytes: Buffer) => void;
   readonly note: (text: string) => void;
 }
@@ -139,9 +146,12 @@ export class ClusterClients {
     }
     if (random.chance(TRANSACTIONS)) return transactions.sendSome();
     if (pipelined !== undefined && random.chance(PIPELINES)) {
-      const commands = Array.from({ length: random.between(2, 8) }, () => pipelined(random, this.newValue));
+      const length = random.between(2, 8);
+      const commands = Array.from({ length }, () => pipelined.onOneKey(random, this.newValue));
       return this.sendInOrderOfKeys(link, commands);
     }
+    if (pipelined !== undefined && random.chance(PIPELINES))
+      return this.sendInOrder(link, transactions, pipelined);
     for (let count = oneByOne ? 1 : random.pick([1, 1, 1, 1, 2, 4]); count > 0; count--) {
       this.sendOn(link, { words: workload.command(random, this.newValue) });
     }
@@ -232,6 +242,17 @@ export class ClusterClients {
     const processes = new Map(commands.map(([, key]) => [key, ++this.lastProcess]));
     for (const words of commands)
       link.send(this.surroundings.history.operation(processes.get(words[1])!, link.database, { words }));
+  }
+
+  /** Sends a pipeline whose commands all keep their order, because a command over several groups stands between any two others. */
+  private sendInOrder(link: ClusterLink, transactions: TransactionClient, commands: PipelinedCommands): void {
+    const { random } = this.surroundings;
+    for (let count = random.between(1, 4); count > 0; count--) {
+      if (random.chance(0.4)) transactions.sendWithoutWaiting();
+      else if (random.chance(0.3)) this.sendOn(link, { words: commands.onOneKey(random, this.newValue) });
+      this.sendOn(link, { words: commands.overGroups(random, this.newValue) });
+    }
+    if (random.chance(0.3)) transactions.sendWithoutWaiting();
   }
 
   /** One of the clients disconnects. */

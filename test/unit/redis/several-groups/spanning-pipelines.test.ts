@@ -1,7 +1,7 @@
 // Commands over several groups that a client sends without waiting for the replies. They share transactions, but each has the reply that a
 // server with one group gives.
 import { slotOfString } from "../../../../src/base/index";
-import { ELECTION_MS } from "../../raft/host/host-cluster";
+import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
 import { newShardedCluster } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
 import type { Words } from "./spanning-cases";
@@ -98,4 +98,18 @@ test("commands that are too much for one transaction run one by one", () => {
   client.sendAll(...Array.from({ length: 5 }, () => ["MSETNX", A, value, B, 1]), ["STRLEN", A]);
   cluster.pass(ELECTION_MS);
   expect(client.taken()).toEqual([1, 0, 0, 0, 0, value.length]);
+});
+
+test("a command over several groups takes effect only when the client's earlier write is committed", () => {
+  const cluster = newShardedCluster();
+  const [writer, reader] = [cluster.connect(1), cluster.connect(2)];
+  // Node 1 can still send transactions to the others, but its own group commits nothing.
+  cluster.hosts.isolate(1);
+  writer.sendAll(["SET", A, "first"], ["MSET", B, "second", C, "second"]);
+  cluster.pass(2 * TICK_MS);
+  expect(reader.call("GET", B)).toBeNull();
+  cluster.hosts.heal();
+  cluster.pass(ELECTION_MS);
+  expect(writer.taken()).toEqual(["OK", "OK"]);
+  expect(reader.call("MGET", A, B)).toEqual(["first", "second"]);
 });
