@@ -182,7 +182,12 @@ export interface RowStorage {
 
   // Loads do the same reads on the addon's threads. Callbacks come in any order, and not at all
   // after `close` or a failure.
-  loadMany(group: number, keys: readonly ByteString[], done: (values: (ByteString | null)[]) => void): void;
+  loadMany(
+    group: number,
+    keys: readonly ByteString[],
+    done: (values: (ByteString | null)[]) => void,
+    snapshot?: Snapshot,
+  ): void;
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void;
   /**
    * Counts the headers that have not expired. Reads every row, so it can take long. The returned function cancels the

@@ -141,6 +141,14 @@ Napi::Value EngineObject::MultiGet(const Info& info) {
   return FromPage(page);
 }
 
+/** The pinned snapshot with this id. Empty for 0. */
+SnapshotHandle EngineObject::SnapshotOf(napi_env env, napi_value id) {
+  const uint64_t snapshot = ToU64(env, id);
+  SnapshotHandle handle = engine_->snapshots().Find(snapshot);
+  BASALT_ASSERT(snapshot == 0 || handle, "a read names a pinned snapshot");
+  return handle;
+}
+
 /**
  * Reads the arguments from `first` on: group, lowerBytes, upperBytes, maxRows, maxBytes, reverse, valuePrefixBytes (−1:
  * all), snapshot (0: none).
@@ -157,9 +165,7 @@ ScanRequest EngineObject::ScanRequestOf(const Info& info, size_t first) {
   request.reverse = ToU32(env, info[first + 5]) != 0;
   const double prefix = ToDouble(env, info[first + 6]);
   if (prefix >= 0) request.value_prefix_bytes = static_cast<uint64_t>(prefix);
-  const uint64_t snapshot = ToU64(env, info[first + 7]);
-  request.snapshot = engine_->snapshots().Find(snapshot);
-  BASALT_ASSERT(snapshot == 0 || request.snapshot, "a scan names a pinned snapshot");
+  request.snapshot = SnapshotOf(env, info[first + 7]);
   return request;
 }
 
@@ -187,15 +193,16 @@ Napi::Value EngineObject::ReleaseSnapshot(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** loadMany(load, group, keys, count) */
+/** loadMany(load, group, keys, count, snapshot) */
 Napi::Value EngineObject::LoadMany(const Info& info) {
   const napi_env env = info.Env();
   const uint64_t load = ToU64(env, info[0]);
   const uint32_t group = ToU32(env, info[1]);
   const size_t count = ToU32(env, info[3]);
-  engine_->SubmitLoad([this, load, group, count, packed = ToBytes(env, info[2]).ToString()] {
+  const SnapshotHandle snapshot = SnapshotOf(env, info[4]);
+  engine_->SubmitLoad([this, load, group, count, snapshot, packed = ToBytes(env, info[2]).ToString()] {
     Page page;
-    if (!engine_->reader().MultiGet(group, UnpackKeys(packed, count), Tier::kAnywhere, &page)) return;
+    if (!engine_->reader().GetTogether(group, UnpackKeys(packed, count), snapshot, &page)) return;
     load_results_.Put(load, PackPage(page));
     engine_->events().Loaded(load);
   });
@@ -224,9 +231,7 @@ Napi::Value EngineObject::CountHeaders(const Info& info) {
   request.lower = Scratch(0, lower_bytes).ToString();
   request.upper = Scratch(lower_bytes, ToU32(env, info[3])).ToString();
   request.now_ms = ToU64(env, info[4]);
-  const uint64_t snapshot = ToU64(env, info[5]);
-  request.snapshot = engine_->snapshots().Find(snapshot);
-  BASALT_ASSERT(snapshot == 0 || request.snapshot, "a count names a pinned snapshot");
+  request.snapshot = SnapshotOf(env, info[5]);
   engine_->SubmitWalk(load, [this, load, request, count = HeaderCount()](const std::atomic<bool>& stop) mutable {
     if (!request.snapshot) request.snapshot = engine_->snapshots().Take();
     const Outcome outcome = basalt::CountHeaders(engine_->instances(), request, stop, &count);
@@ -259,9 +264,7 @@ Napi::Value EngineObject::SampleSlots(const Info& info) {
   samples.next_slot = ToU32(env, info[3]);
   request.to_slot = ToU32(env, info[4]);
   request.max_rows = ToU32(env, info[5]);
-  const uint64_t snapshot = ToU64(env, info[6]);
-  request.snapshot = engine_->snapshots().Find(snapshot);
-  BASALT_ASSERT(snapshot == 0 || request.snapshot, "a sample names a pinned snapshot");
+  request.snapshot = SnapshotOf(env, info[6]);
   engine_->SubmitWalk(load, [this, load, request, samples](const std::atomic<bool>& stop) mutable {
     if (!request.snapshot) request.snapshot = engine_->snapshots().Take();
     const Outcome outcome = basalt::SampleSlots(engine_->instances(), request, stop, &samples);

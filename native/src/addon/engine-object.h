@@ -107,6 +107,7 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Slice Scratch(size_t offset, size_t length) const;
   Value FromPage(const Page& page);
   static Value FromApplied(Napi::Env env, const AppliedRecord& record);
+  SnapshotHandle SnapshotOf(napi_env env, napi_value id);
   ScanRequest ScanRequestOf(const Info& info, size_t first);
 
   std::unique_ptr<Engine> engine_;

@@ -53,7 +53,7 @@ ReadResult Reader::Get(Slice row_key, Tier tier, PinnableSlice* value) const {
 
 bool Reader::MultiGet(uint32_t group, const std::vector<Slice>& keys, Tier tier, Page* page) const {
   // For a row that may exist outside memory, RocksDB's MultiGet reports an empty value (7.8.3).
-  return tier == Tier::kMemory ? GetEach(group, keys, page) : GetTogether(group, keys, page);
+  return tier == Tier::kMemory ? GetEach(group, keys, page) : GetTogether(group, keys, nullptr, page);
 }
 
 bool Reader::GetEach(uint32_t group, const std::vector<Slice>& keys, Page* page) const {
@@ -80,7 +80,8 @@ bool Reader::GetEach(uint32_t group, const std::vector<Slice>& keys, Page* page)
   return true;
 }
 
-bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, Page* page) const {
+bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, const SnapshotHandle& snapshot,
+                         Page* page) const {
   const size_t count = keys.size();
   Add(statistics_->gets, count);
   std::vector<std::string> row_keys(count);
@@ -94,7 +95,9 @@ bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, Page* p
   }
   std::vector<PinnableSlice> values(count);
   std::vector<Status> statuses(count);
-  instances_->data()->MultiGet(ReadOptions(), count, families.data(), slices.data(), values.data(), statuses.data());
+  ReadOptions options;
+  options.snapshot = snapshot.get();
+  instances_->data()->MultiGet(options, count, families.data(), slices.data(), values.data(), statuses.data());
   for (size_t at = 0; at < count; at++) {
     if (statuses[at].ok()) {
       page->AddRow(Slice(), values[at]);

@@ -77,6 +77,8 @@ class Reader {
    * reported.
    */
   bool MultiGet(uint32_t group, const std::vector<Slice>& keys, Tier tier, Page* page) const;
+  /** The same, and it may wait for the disk. Without a snapshot, it reads the latest rows. */
+  bool GetTogether(uint32_t group, const std::vector<Slice>& keys, const SnapshotHandle& snapshot, Page* page) const;
   ReadResult Scan(const ScanRequest& request, Tier tier, Page* page) const;
 
   /** Reports a failed read as a failure of the engine. */
@@ -84,7 +86,6 @@ class Reader {
 
  private:
   bool GetEach(uint32_t group, const std::vector<Slice>& keys, Page* page) const;
-  bool GetTogether(uint32_t group, const std::vector<Slice>& keys, Page* page) const;
   ReadResult Walk(const ScanRequest& request, Tier tier, Page* page) const;
 
   const Instances* instances_;

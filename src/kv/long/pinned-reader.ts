@@ -7,11 +7,12 @@
 //   b = header(y)  → not asked            b = header(y)  → missing
 import { BusyMap } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { decodeValueHeader, headerKey } from "../../storage/index";
+import { decodeValueHeader, headerKey, mayBeRowKey } from "../../storage/index";
 import type { ScanPage, SlotSample, ValueHeader } from "../../storage/index";
 import type { PinnedView } from "./pinned-view";
 import type { Announcement, Reader, SlotRange } from "../reader";
 import { isLive } from "../reader";
+import { jobsOf } from "../rows/loads";
 import type { ScanLimits } from "../rows/scan";
 import { answerOf, notReady } from "../steps";
 import type { NotReady, Page, Steps } from "../steps";
@@ -23,12 +24,19 @@ interface Request {
 }
 
 interface Answer {
-  readonly request: Request;
-  readonly page: ScanPage;
+  /** The key of a row, or the lower bound of a page. */
+  readonly key: ByteString;
   isUsed: boolean;
 }
 
-const ONE_ROW: ScanLimits = { maxRows: 1, maxBytes: 1 };
+interface RowAnswer extends Answer {
+  readonly value: ByteString | null;
+}
+
+interface PageAnswer extends Answer {
+  readonly request: Request;
+  readonly page: ScanPage;
+}
 
 export class PinnedReader implements Reader {
   readonly view: PinnedView;
@@ -36,9 +44,10 @@ export class PinnedReader implements Reader {
   /** The reply leaves out an expired key, so the time must be logged before the reply is sent. */
   needsFixedTime = false;
   private readonly tell: (announcement: Announcement) => void;
-  /** By the request's lower bound. */
-  private readonly answers = new BusyMap<ByteString, Answer>();
-  private missing = new Map<ByteString, Request>();
+  private readonly rows = new BusyMap<ByteString, RowAnswer>();
+  private readonly pages = new BusyMap<ByteString, PageAnswer>();
+  private missingRows = new Set<ByteString>();
+  private missingPages = new Map<ByteString, Request>();
 
   constructor(view: PinnedView, tell: (announcement: Announcement) => void) {
     this.view = view;
@@ -48,19 +57,25 @@ export class PinnedReader implements Reader {
 
   /** Fetches everything that reads have missed. */
   load(arrived: () => void): void {
-    const { answers, missing, view } = this;
-    for (const answer of answers.values()) {
-      if (answer.isUsed) answer.isUsed = false;
-      else answers.delete(answer.request.lower);
-    }
-    const requests = [...missing.values()];
-    this.missing = new Map();
-    let waiting = requests.length;
+    const { rows, pages, view } = this;
+    forgetUnused(rows);
+    forgetUnused(pages);
+    const jobs = jobsOf([...this.missingRows]);
+    const requests = [...this.missingPages.values()];
+    this.missingRows = new Set();
+    this.missingPages = new Map();
+    let waiting = jobs.length + requests.length;
     if (waiting === 0) return arrived();
+    for (const keys of jobs) {
+      view.rows(keys, (values) => {
+        keys.forEach((key, at) => rows.set(key, { key, value: values[at]!, isUsed: false }));
+        if (--waiting === 0) arrived();
+      });
+    }
     for (const request of requests) {
       const { lower, upper, limits } = request;
       view.scan(lower, upper, limits, (page) => {
-        answers.set(lower, { request, page, isUsed: false });
+        pages.set(lower, { key: lower, request, page, isUsed: false });
         if (--waiting === 0) arrived();
       });
     }
@@ -91,8 +106,14 @@ export class PinnedReader implements Reader {
   }
 
   get(key: ByteString): ByteString | null | NotReady {
-    const page = this.answerTo({ lower: key, upper: key + "\0", limits: ONE_ROW });
-    return page === notReady ? notReady : (page.values[0] ?? null);
+    if (!mayBeRowKey(key)) return null;
+    const answer = this.rows.get(key);
+    if (answer === undefined) {
+      this.missingRows.add(key);
+      return notReady;
+    }
+    answer.isUsed = true;
+    return answer.value;
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {
@@ -123,14 +144,21 @@ export class PinnedReader implements Reader {
   }
 
   private answerTo(request: Request): ScanPage | NotReady {
-    const answer = this.answers.get(request.lower);
+    const answer = this.pages.get(request.lower);
     const isSame =
       answer?.request.upper === request.upper && answer.request.limits.maxRows === request.limits.maxRows;
     if (answer === undefined || !isSame) {
-      this.missing.set(request.lower, request);
+      this.missingPages.set(request.lower, request);
       return notReady;
     }
     answer.isUsed = true;
     return answer.page;
+  }
+}
+
+function forgetUnused<T extends Answer>(answers: BusyMap<ByteString, T>): void {
+  for (const answer of answers.values()) {
+    if (answer.isUsed) answer.isUsed = false;
+    else answers.delete(answer.key);
   }
 }

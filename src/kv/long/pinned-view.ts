@@ -67,6 +67,11 @@ export class PinnedView {
     this.storage.loadScan(this.group, { ...range, ...limits, snapshot: this.snapshot }, done);
   }
 
+  /** The values of rows, in the order of the keys. */
+  rows(keys: readonly ByteString[], done: (values: readonly (ByteString | null)[]) => void): void {
+    this.storage.loadMany(this.group, keys, done, this.snapshot);
+  }
+
   header(database: number, userKey: ByteString, done: (header: ValueHeader | null) => void): void {
     const lower = headerKey(database, userKey);
     this.scan(lower, lower + "\0", { maxRows: 1, maxBytes: 1 }, (page) => {

@@ -79,8 +79,7 @@ export class Loads {
     const keys = [...missed.arrived.keys()];
     // The storage may be closed. The commands run again and are told that this node does not lead.
     if (!this.scope.available) return tellArrived(missed, keys);
-    const share = Math.min(MAX_SHARED, Math.ceil(keys.length / PARALLEL_JOBS));
-    for (let at = 0; at < keys.length; at += share) this.read(missed, keys.slice(at, at + share));
+    for (const job of jobsOf(keys)) this.read(missed, job);
   }
 
   private read(missed: Missed, keys: readonly ByteString[]): void {
@@ -107,4 +106,12 @@ function tellArrived({ arrived }: Missed, keys: readonly ByteString[]): void {
 function keep(overlay: Overlay, key: ByteString, value: ByteString | null): void {
   if (key.charCodeAt(0) !== Space.header) overlay.cache.elements.keep(key, value);
   else if (value !== null) overlay.cache.headers.loaded(databaseOfKey(key), userKeyOfHeader(key), value);
+}
+
+/** Divides keys among jobs for the storage threads. */
+export function jobsOf(keys: readonly ByteString[]): (readonly ByteString[])[] {
+  const share = Math.min(MAX_SHARED, Math.ceil(keys.length / PARALLEL_JOBS));
+  const jobs: (readonly ByteString[])[] = [];
+  for (let at = 0; at < keys.length; at += share) jobs.push(keys.slice(at, at + share));
+  return jobs;
 }

@@ -88,11 +88,16 @@ export abstract class MemoryReads {
     return new PinnedImage(++this.lastSnapshotId, this, this.image, () => this.pinnedSnapshots--);
   }
 
-  loadMany(group: number, keys: readonly ByteString[], done: (values: (ByteString | null)[]) => void): void {
+  loadMany(
+    group: number,
+    keys: readonly ByteString[],
+    done: (values: (ByteString | null)[]) => void,
+    snapshot?: Snapshot,
+  ): void {
     const prefix = u32String(group);
     keys.forEach(checkRowKey);
     const wanted = keys.map((key) => prefix + key);
-    this.load(undefined, (image) => wanted.map((key) => image.get(key) ?? null), done);
+    this.load(snapshot, (image) => wanted.map((key) => image.get(key) ?? null), done);
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {

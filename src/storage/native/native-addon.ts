@@ -95,7 +95,7 @@ export interface NativeEngine {
   scan(tier: number, ...request: ScanArguments): PackedAnswer;
   pinSnapshot(): number;
   releaseSnapshot(id: number): void;
-  loadMany(load: number, group: number, keys: Uint8Array, count: number): void;
+  loadMany(load: number, group: number, keys: Uint8Array, count: number, snapshot: number): void;
   loadScan(load: number, ...request: ScanArguments): void;
   countHeaders(
     load: number,

@@ -235,10 +235,15 @@ export class NativeStorage implements Storage {
     return new PinnedSnapshot(this.engine.pinSnapshot(), this.engine, () => this.isOpen);
   }
 
-  loadMany(group: number, keys: readonly ByteString[], done: (values: (ByteString | null)[]) => void): void {
+  loadMany(
+    group: number,
+    keys: readonly ByteString[],
+    done: (values: (ByteString | null)[]) => void,
+    snapshot?: Snapshot,
+  ): void {
     const load = this.addLoad((packed) => done(unpackValues(packed, () => null)));
     keys.forEach(checkRowKey);
-    if (load !== undefined) this.engine.loadMany(load, group, packKeys(keys), keys.length);
+    if (load !== undefined) this.engine.loadMany(load, group, packKeys(keys), keys.length, snapshot?.id ?? 0);
   }
 
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void {

@@ -13,6 +13,7 @@ import { headerToChange } from "../collections/held-length";
 import { contentOf, contentsOf, putElements } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, lookUpCollection } from "../lookup";
+import { eachPart } from "../many-arguments";
 
 /** Puts the pairs of field and value in the arguments. Then calls `done` with the number of new fields. */
 function putFields(
@@ -86,22 +87,24 @@ function hget(context: CommandContext): void | NotReady {
   else reply.bulk(value);
 }
 
-function hmget(context: CommandContext): void | NotReady {
+function hmget(context: CommandContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
-  const fields = Array.from({ length: args.count - 2 }, (_, i) => args.string(i + 2));
   const hash = lookUpCollection(context, ValueType.hash, (to) => {
-    to.array(fields.length);
-    for (let i = 0; i < fields.length; i++) to.null();
+    to.array(args.count - 2);
+    for (let i = 2; i < args.count; i++) to.null();
   });
   if (hash === notReady) return notReady;
   if (hash === undefined) return;
-  const values = contentsOf(reader, hash, fields);
-  if (values === notReady) return notReady;
-  reply.array(values.length);
-  for (const value of values) {
-    if (value === null) reply.null();
-    else reply.bulk(value);
-  }
+  return eachPart(context, 2, (from, to): void | NotReady => {
+    const fields = Array.from({ length: to - from }, (_, i) => args.string(from + i));
+    const values = contentsOf(reader, hash, fields);
+    if (values === notReady) return notReady;
+    if (from === 2) reply.array(args.count - 2);
+    for (const value of values) {
+      if (value === null) reply.null();
+      else reply.bulk(value);
+    }
+  });
 }
 
 function hexists(context: CommandContext): void | NotReady {

@@ -1,11 +1,12 @@
 // DEL, UNLINK, EXISTS, TOUCH and TYPE. Deleting is O(1) for every type: only the header is deleted, and the sweeper
 // reclaims the elements.
 import { notReady } from "../../../kv/index";
-import type { NotReady } from "../../../kv/index";
+import type { NotReady, Steps } from "../../../kv/index";
 import { ValueType } from "../../../storage/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { NotificationClass, notify } from "../key-events";
 import { areHeadersReady, countLookup, notifyMiss, tellsMisses } from "../lookup";
+import { eachPart } from "../many-arguments";
 
 const TYPE_NAMES: Readonly<Record<number, string>> = {
   [ValueType.string]: "string",
@@ -21,40 +22,47 @@ export function typeName(type: number): string {
   return TYPE_NAMES[type] ?? "unknown";
 }
 
-function del(context: CommandContext): void | NotReady {
+function del(context: CommandContext): void | NotReady | Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
-  if (args.count > 2 && !areHeadersReady(context, database, 1, args.count)) return notReady;
   let deleted = 0;
-  for (let i = 1; i < args.count; i++) {
-    const key = args.string(i);
-    const header = session.header(database, key);
-    if (header === notReady) return notReady;
-    if (header === null) continue;
-    session.removeHeader(database, key, header);
-    notify(context, NotificationClass.generic, "del", key);
-    deleted++;
-  }
-  reply.integer(deleted);
+  const deletePart = (from: number, to: number): void | NotReady => {
+    if (to - from > 1 && !areHeadersReady(context, database, from, to)) return notReady;
+    for (let i = from; i < to; i++) {
+      const key = args.string(i);
+      const header = session.header(database, key);
+      if (header === notReady) return notReady;
+      if (header === null) continue;
+      session.removeHeader(database, key, header);
+      notify(context, NotificationClass.generic, "del", key);
+      deleted++;
+    }
+  };
+  return eachPart(context, 1, deletePart, () => reply.integer(deleted));
 }
 
 /** EXISTS and TOUCH. Basalt does not record when a key was last used, so TOUCH only counts keys. */
-function exists(context: CommandContext): void | NotReady {
+function exists(context: CommandContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
   const database = reader.database(context.connection.database);
-  let ready = true;
   let found = 0;
-  for (let i = 1; i < args.count; i++) {
-    const header = reader.header(database, args.string(i));
-    if (header === notReady) ready = false;
-    else if (header !== null) found++;
-    else if (tellsMisses(context)) notifyMiss(context, args.string(i));
-  }
-  if (!ready) return notReady;
-  const { statistics } = context.server;
-  statistics.keyspaceHitsTotal += found;
-  statistics.keyspaceMissesTotal += args.count - 1 - found;
-  reply.integer(found);
+  const countPart = (from: number, to: number): void | NotReady => {
+    if (to - from > 1 && !areHeadersReady(context, database, from, to)) return notReady;
+    let here = 0;
+    for (let i = from; i < to; i++) {
+      const header = reader.header(database, args.string(i));
+      if (header === notReady) return notReady;
+      if (header !== null) here++;
+      else if (tellsMisses(context)) notifyMiss(context, args.string(i));
+    }
+    found += here;
+  };
+  return eachPart(context, 1, countPart, () => {
+    const { statistics } = context.server;
+    statistics.keyspaceHitsTotal += found;
+    statistics.keyspaceMissesTotal += args.count - 1 - found;
+    reply.integer(found);
+  });
 }
 
 function type(context: CommandContext): void | NotReady {

@@ -14,6 +14,7 @@ import { headerToChange } from "../collections/held-length";
 import { contentOf, contentsOf, putElements, removePresent } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, lookUpCollection } from "../lookup";
+import { eachPart } from "../many-arguments";
 
 /** The members in arguments [from, to). */
 function membersIn({ args }: CommandContext, from: number, to = args.count): ByteString[] {
@@ -100,19 +101,20 @@ function sismember(context: CommandContext): void | NotReady {
   reply.integer(content === null ? 0 : 1);
 }
 
-function smismember(context: CommandContext): void | NotReady {
-  const { reader, reply } = context;
-  const members = membersIn(context, 2);
+function smismember(context: CommandContext): void | NotReady | Steps {
+  const { args, reader, reply } = context;
   const set = lookUpCollection(context, ValueType.set, (to) => {
-    to.array(members.length);
-    for (let i = 0; i < members.length; i++) to.integer(0);
+    to.array(args.count - 2);
+    for (let i = 2; i < args.count; i++) to.integer(0);
   });
   if (set === notReady) return notReady;
   if (set === undefined) return;
-  const contents = contentsOf(reader, set, members);
-  if (contents === notReady) return notReady;
-  reply.array(contents.length);
-  for (const content of contents) reply.integer(content === null ? 0 : 1);
+  return eachPart(context, 2, (from, to): void | NotReady => {
+    const contents = contentsOf(reader, set, membersIn(context, from, to));
+    if (contents === notReady) return notReady;
+    if (from === 2) reply.array(args.count - 2);
+    for (const content of contents) reply.integer(content === null ? 0 : 1);
+  });
 }
 
 function scard(context: CommandContext): void | NotReady {

@@ -1,9 +1,10 @@
 // Commands that find members or count them: ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT and ZLEXCOUNT.
 import { notReady } from "../../../kv/index";
-import type { NotReady } from "../../../kv/index";
+import type { NotReady, Steps } from "../../../kv/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import { eachPart } from "../many-arguments";
 import { rangeOf } from "./element-ranges";
 import type { RangeKind } from "./element-ranges";
 import { scoreOf } from "./scores";
@@ -26,20 +27,22 @@ function zscore(context: CommandContext): void | NotReady {
   else reply.double(scoreOf(score));
 }
 
-function zmscore(context: CommandContext): void | NotReady {
+function zmscore(context: CommandContext): void | NotReady | Steps {
   const { args, reply } = context;
   const set = readSortedSet(context);
   if (set === notReady) return notReady;
   if (set === undefined) return;
-  let isReady = true;
-  reply.array(args.count - 2);
-  for (let i = 2; i < args.count; i++) {
-    const score = set === null ? null : set.scoreOf(args.string(i));
-    if (score === notReady) isReady = false;
-    else if (score === null) reply.null();
-    else reply.double(scoreOf(score));
-  }
-  if (!isReady) return notReady;
+  return eachPart(context, 2, (from, to): void | NotReady => {
+    let isReady = true;
+    if (from === 2) reply.array(args.count - 2);
+    for (let i = from; i < to; i++) {
+      const score = set === null ? null : set.scoreOf(args.string(i));
+      if (score === notReady) isReady = false;
+      else if (score === null) reply.null();
+      else reply.double(scoreOf(score));
+    }
+    if (!isReady) return notReady;
+  });
 }
 
 /** ZRANK key member [WITHSCORE], or ZREVRANK, which counts from the highest score. */

@@ -162,6 +162,11 @@ export class PairReader {
     await this.load("loadMany", (storage, done: (values: (ByteString | null)[]) => void) => {
       storage.loadMany(group, keys, done);
     });
+    const [pinned] = this.pinned;
+    if (pinned === undefined) return;
+    await this.load("loadMany from a snapshot", (storage, done: (values: (ByteString | null)[]) => void) => {
+      storage.loadMany(group, keys, done, storage === this.twin ? pinned.twin : pinned.native);
+    });
   }
 
   private scanRequest(random: SeededRandom): ScanRequest {
