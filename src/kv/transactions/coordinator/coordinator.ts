@@ -138,6 +138,7 @@ export class Transaction {
 
   begin(): void {
     const { command, scope } = this;
+    if (this.isCalledOff) return this.end("leaderless");
     const attempt = scope.newAttempt(this.age, this.floor);
     this.age = attempt.age;
     const locks = this.refusals >= REFUSALS_BEFORE_LOCKS ? "keys" : "nothing";
@@ -188,7 +189,6 @@ export class Transaction {
       this.leaderlessAtMs = undefined;
       this.waitedMs = 0;
       if (isLater(end.floor, this.floor)) this.floor = end.floor;
-      if (this.isCalledOff) return this.end("leaderless");
       return void scheduler.after(Math.min(this.refusals - 1, MAX_DELAY_MS), () => this.begin());
     }
     if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);

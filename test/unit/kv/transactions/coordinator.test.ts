@@ -316,6 +316,17 @@ test("while a group has no leader, a command waits, but not for ever", () => {
   expect(groups.ended).toBe("committed");
 });
 
+test("a command whose client leaves between two attempts does not run any more", () => {
+  const groups = new Groups();
+  groups.answer = () => ({ kind: "notSent" });
+  const transaction = groups.coordinator.run(setBoth, (end) => (groups.ended = end));
+  groups.scheduler.pass(1);
+  transaction.callOff();
+  groups.answer = () => undefined;
+  groups.scheduler.pass(STEP_MS);
+  expect([groups.ended, groups.of("prepare")]).toEqual(["leaderless", []]);
+});
+
 test("a command outlasts two short changes of leaders, however long it waits for other things between them", () => {
   const groups = new Groups();
   let changes = 2;
