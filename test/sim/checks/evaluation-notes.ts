@@ -171,7 +171,8 @@ export class EvaluationNotes {
   }
 
   private ended(spec: CommandSpec, context: CommandContext): void {
-    if (isNested(spec, context) || this.goesOnWaiting(context)) return;
+    // A command that reaches for another group is taken back, and a transaction runs it again.
+    if (isNested(spec, context) || context.connection.reachesFar || this.goesOnWaiting(context)) return;
     const isLong = context.session === this.evaluator.longWrites.session;
     this.evaluated(context, !isLong && this.committedView);
   }
@@ -234,7 +235,8 @@ function changesKeyOf({ request }: KeyLock, { words }: Operation): boolean {
   );
 }
 
-/** Whether EXEC is running this command from its queue. Such a command is a part of the EXEC's operation. */
+/** Whether EXEC or a script is running this command. Then it is a part of their operation. */
 export function isNested(spec: CommandSpec, { connection }: CommandContext): boolean {
-  return connection.lastCommand === "exec" && spec.name !== "exec";
+  const { lastCommand } = connection;
+  return (lastCommand === "exec" || lastCommand === "eval") && spec.name !== lastCommand;
 }

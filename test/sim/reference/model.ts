@@ -19,6 +19,10 @@ export interface Outcome {
 
 const OK = "OK";
 
+/** The only script. It increments its first key, and copies the result to a second one. That may be an ordinary argument. */
+export const COUNT_INTO =
+  "local n = redis.call('INCR', KEYS[1]) redis.call('SET', KEYS[2] or ARGV[1], n) return n";
+
 /** Runs one command. All words but data are upper case. */
 export function applyCommand(
   state: State,
@@ -109,6 +113,11 @@ function run(draft: Draft, words: readonly string[]): string {
       );
     case "INCR":
       return increment(draft, key);
+    case "EVAL": {
+      const reply = increment(draft, words[3]!);
+      if (reply.startsWith(":")) draft.set(words[4]!, string(reply.slice(1)));
+      return reply;
+    }
     case "STRLEN": {
       const value = draft.get(key);
       return value === undefined

@@ -2,7 +2,8 @@
 // several keys.
 import type { SeededRandom } from "../../../src/base/index";
 import type { PipelinedCommands } from "../cluster/clients/cluster-clients";
-import { DATABASES } from "../workload/workload";
+import { COUNT_INTO } from "../reference/model";
+import { DATABASES, timeout } from "../workload/workload";
 import type { CounterKey, Workload } from "../workload/workload";
 
 const STRINGS = ["s0", "s2", "s3"];
@@ -74,6 +75,11 @@ const ON_SEVERAL_KEYS: Generators = [
   [6, (random) => ["LMOVE", list(random), list(random), side(random), side(random)]],
   [4, (random) => ["SMOVE", set(random), set(random), random.pick(MEMBERS)]],
   [4, (random) => ["SUNIONSTORE", set(random), set(random), set(random)]],
+  [3, (random) => ["BLPOP", ...several(random, LISTS), timeout(random)]],
+  [2, (random) => ["BLMOVE", list(random), list(random), side(random), side(random), timeout(random)]],
+  [3, (random) => ["EVAL", COUNT_INTO, "2", key(random, COUNTERS), string(random)]],
+  // The script does not name its second key.
+  [3, (random) => ["EVAL", COUNT_INTO, "1", key(random, COUNTERS), string(random)]],
   [1, () => ["FLUSHDB"]],
   [1, (random) => ["SWAPDB", String(random.pick(DATABASES)), String(random.pick(DATABASES))]],
   [2, (random) => ["ZUNIONSTORE", sortedSet(random), "2", sortedSet(random), sortedSet(random)]],
@@ -96,14 +102,21 @@ function counter(random: SeededRandom): CounterKey {
   return { key: random.pick(COUNTERS) };
 }
 
+const command: Generator = (random, value) =>
+  pick(random, random.chance(0.5) ? ON_ONE_KEY : ON_SEVERAL_KEYS)(random, value);
+
 export const SHARD_WORKLOAD: Workload = {
-  command: (random, value) => pick(random, random.chance(0.5) ? ON_ONE_KEY : ON_SEVERAL_KEYS)(random, value),
+  command,
+  // Only within a transaction do these commands see all groups at one moment.
+  queued: (random, value) =>
+    random.chance(0.02) ? random.pick([["KEYS", "*"], ["DBSIZE"]]) : command(random, value),
   key: (random) => random.pick(SHARD_KEYS),
   counter,
 };
 
 function spansGroups(words: readonly string[]): boolean {
-  return KEYS_BY_GROUP.filter((keys) => keys.some((each) => words.includes(each))).length > 1;
+  const named = words[0] === "EVAL" ? words.slice(3, 3 + Number(words[2])) : words;
+  return KEYS_BY_GROUP.filter((keys) => keys.some((each) => named.includes(each))).length > 1;
 }
 
 export const SHARD_PIPELINES: PipelinedCommands = {

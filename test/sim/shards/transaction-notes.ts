@@ -40,6 +40,9 @@ export class TransactionNotes {
   private readonly clocks = new Map<Operation, { ms: number }>();
   /** Attempts that the home has decided before its own record was committed. Record and decision may be lost together. */
   private readonly decidedEarly = new Set<string>();
+  /** Commands that have joined the transaction of an earlier one in their pipeline. */
+  private readonly followers = new WeakSet<Operation>();
+  private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
   /** The glance that is being answered. */
   private glanced: Glance | undefined;
 
@@ -128,12 +131,19 @@ export class TransactionNotes {
       return attempt;
     };
     const run = coordinator.run.bind(coordinator);
-    coordinator.run = (command, done) => {
+    coordinator.run = (command, done, earlier) => {
       const operation = operationOf(process, command);
       starting = operation;
-      for (const [at, follower] of followersOf(command).entries()) shareNotes(operation, follower, at + 1);
+      followersOf(command).forEach((follower, at) => {
+        this.followers.add(follower);
+        shareNotes(operation, follower, at + 1);
+      });
       if (command.short !== undefined) this.followShortForm(command.short, operation);
-      const transaction = run(command, done);
+      const ended: typeof done = (end) => {
+        if (end === "waiting" || end === "leaderless") this.keepFirstWait(operation, end === "waiting");
+        done(end);
+      };
+      const transaction = run(command, ended, earlier);
       const begin = transaction.begin.bind(transaction);
       transaction.begin = (): void => {
         starting = operation;
@@ -149,6 +159,14 @@ export class TransactionNotes {
       this.followWatch(process, watched);
       return watched;
     };
+  }
+
+  /** A command that waits in vain takes its place where it has found nothing for the first time. */
+  private keepFirstWait(operation: Operation, hasFoundNothing: boolean): void {
+    const first = this.firstWaits.get(operation);
+    if (first !== undefined) Object.assign(operation, first);
+    else if (hasFoundNothing)
+      this.firstWaits.set(operation, { nowMs: operation.nowMs, order: operation.order });
   }
 
   /** Some commands need no evaluator: their effects follow from the headers of their keys. */
@@ -167,6 +185,7 @@ export class TransactionNotes {
   /** Notes a read without a transaction: a glance, or the read of a node that leads all of its groups. */
   replying(process: ClusterProcess, operation: Operation): void {
     if (operation.nowMs !== undefined || !READ_HERE.has(operation.words[0]!)) return;
+    if (this.followers.has(operation)) return;
     if (this.glanced !== undefined) {
       operation.nowMs = this.glanced.nowMs;
       operation.order = this.newOrder(this.glanced.place);

@@ -99,7 +99,7 @@ export class TransactionClient {
         isAborted = true;
         continue;
       }
-      const words = this.workload.command(random, this.value);
+      const words = (this.workload.queued ?? this.workload.command)(random, this.value);
       this.sendPiece(words, "QUEUED");
       queued.push(words);
     }

@@ -153,7 +153,7 @@ function pairs(random: SeededRandom, value: () => string): string[] {
 }
 
 /** In seconds. */
-function timeout(random: SeededRandom): string {
+export function timeout(random: SeededRandom): string {
   return String(random.between(1, 30) / 100);
 }
 
@@ -203,6 +203,8 @@ export function randomCommand(random: SeededRandom, value: () => string): string
 /** The commands that the clients of a run send. */
 export interface Workload {
   readonly command: (random: SeededRandom, value: () => string) => string[];
+  /** A command for the queue of a transaction. Default: `command`. */
+  readonly queued?: Workload["command"];
   /** A key to watch, and a counter to increment under WATCH. */
   readonly key: (random: SeededRandom) => string;
   readonly counter: (random: SeededRandom) => CounterKey;

@@ -243,7 +243,9 @@ export class TransactionAttempt {
     if (this.command?.mustWait === true) {
       // The command has registered itself with its evaluator.
       [this.awaited] = this.evaluation?.evaluator.keyWaits.waiters ?? [];
-      return this.ended({ kind: "waiting" });
+      // The wait may end in vain. That reply is true only if the keys of all groups had no data at the same moment.
+      const wait = (): void => this.ended({ kind: "waiting" });
+      return this.watching.size > 1 ? this.check(wait) : wait();
     }
     if (this.rows.hidesExpired) return this.prepare(this.rows.clock, new Map());
     this.afterCommits(() => this.confirm());

@@ -69,3 +69,23 @@ test("a transaction that has read an uncommitted write confirms its other keys o
   cluster.pass(2 * ELECTION_MS);
   expect(reader.taken().at(-1)).toEqual(["new", "new"]);
 });
+
+test("BLPOP does not time out if its lists were never empty together", () => {
+  const cluster = newShardedCluster();
+  const [waiter, mover] = [cluster.connect(2), cluster.connect(1)];
+  mover.call("RPUSH", "foo", "element");
+  // The first read of "foo", in group 3, is late. Questions for data are slower than the timeout.
+  const { transactions } = cluster.node(2);
+  const request = transactions.request.bind(transactions);
+  let lateRead: (() => void) | undefined;
+  transactions.request = (node, group, message, done): void => {
+    if (group === 3 && lateRead === undefined) lateRead = () => request(node, group, message, done);
+    else if (message.kind !== "await") request(node, group, message, done);
+  };
+  waiter.send("BLPOP", "a", "foo", 0.01);
+  cluster.pass(TICK_MS);
+  expect(mover.call("LMOVE", "foo", "a", "LEFT", "LEFT")).toBe("element");
+  lateRead?.();
+  cluster.pass(ELECTION_MS);
+  expect(waiter.taken()).toEqual([["a", "element"]]);
+});
