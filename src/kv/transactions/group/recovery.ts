@@ -130,7 +130,7 @@ export class Recovery {
     };
     for (const group of participants) {
       // A removed group had no keys, so commands for all groups go on without it (README.md, "Removing a group").
-      if (transaction.changes.changesDatabases && this.options.isRemoved?.(group) === true) ready.add(group);
+      if (transaction.changes.locksAll && this.options.isRemoved?.(group) === true) ready.add(group);
       if (ready.has(group)) continue;
       this.request(group, { kind: "state", attempt }, ({ kind }) => {
         if (kind === "refused") this.decide(transaction, () => this.records.end(transaction, false));

@@ -1,4 +1,5 @@
 // Tests that every transaction comes to the same end in all groups, although messages, coordinators and leaders are lost.
+import { LOCK_ALL_KEYS } from "../../../../src/kv/transactions/coordinator/group-effects";
 import type { Steps } from "../../../../src/kv/index";
 import { Groups, attemptOf, preparing, putting } from "./groups";
 
@@ -190,6 +191,16 @@ test("a FLUSHALL that began while a group was being removed ends without that gr
   talk(groups);
   expect(groups.read(HOME, "a")).toBe(null);
   expect(groups.participants.get(HOME)!["records"].isEmpty).toBe(true);
+});
+
+test("a change of a library that began while a group was being removed ends without that group", () => {
+  const groups = new Groups(2);
+  groups.set(HOME, "a", "1");
+  groups.answerTo(HOME, preparing(attempt, BOTH, [LOCK_ALL_KEYS]));
+  groups.node(OTHER).evaluator.close();
+  groups.removed.add(OTHER);
+  talk(groups);
+  expect(groups.read(HOME, "a")).toBe("1");
 });
 
 test("a home that cannot commit its outcome tells nobody, so its successor still finds all groups prepared", () => {
