@@ -114,7 +114,8 @@ export class ShardWorld extends SimulatedCluster {
       network: this.network,
       clients: this.clients,
       note,
-      intervalMs: 1000,
+      intervalMs: 800,
+      isSharded: true,
       restartLater: (each, delayMs) => this.startLater(each, delayMs),
     });
   }

@@ -25,6 +25,8 @@ export interface FaultSurroundings {
   readonly note: (text: string) => void;
   /** The average time between two faults. */
   readonly intervalMs?: number;
+  /** Several groups own keys, and the leaders of all of them move, as they do for balance. */
+  readonly isSharded?: boolean;
   /** Starts the next process of a node after a delay. */
   readonly restartLater: (node: ClusterNode, delayMs: number) => void;
 }
@@ -67,6 +69,7 @@ export class ClusterFaults {
       ["clients cut off", 2, () => this.cutClients()],
       ["disconnect", 3, () => this.disconnect()],
       ["transfer of leadership", 4, () => this.transfer()],
+      ["transfer of any group", surroundings.isSharded === true ? 12 : 0, () => this.transferAnyGroup()],
     ];
   }
 
@@ -341,6 +344,21 @@ export class ClusterFaults {
       note(`n${leader.nodeId}: hands over to n${to}`);
       if (random.chance(0.5)) this.deafenAtHandover(leader, process, LOOKS);
       else if (random.chance(0.6)) this.later(random.between(100, 900), () => this.handBack(to, leader));
+    });
+    return true;
+  }
+
+  private transferAnyGroup(): boolean {
+    const { nodes, random, note } = this.surroundings;
+    const node = random.pick(nodes);
+    const { process } = node;
+    if (process === undefined) return false;
+    const led = process.replicas.filter(({ isRaftLeader }) => isRaftLeader);
+    if (led.length === 0) return false;
+    const { group } = random.pick(led);
+    const to = random.pick(this.others(node));
+    process.life.post(0, () => {
+      if (group.transferLeadership(to)) note(`n${node.nodeId}: hands group ${group.id} over to n${to}`);
     });
     return true;
   }
