@@ -103,6 +103,8 @@ export class ReadSet implements RowStorage {
   private guessing: GuessingEvaluation | undefined;
   /** The latest clock of the groups that have answered. */
   clock: Moment = FIRST_MOMENT;
+  /** That clock when the last evaluation began. */
+  private beganMs: number | undefined;
   /** A key counts as expired although its group shows it. So the time must be logged before the reply is sent. */
   hidesExpired = false;
 
@@ -113,6 +115,12 @@ export class ReadSet implements RowStorage {
     this.lateHeaders.clear();
     this.guesses.clear();
     this.guessing = guessing;
+    this.beganMs = this.clock.ms;
+  }
+
+  /** The time at which expiry is judged. It stands still during an evaluation, although further answers bring later clocks. */
+  get judgedMs(): number {
+    return this.beganMs ?? this.clock.ms;
   }
 
   /** The present evaluation rests on guesses. */
@@ -206,7 +214,7 @@ export class ReadSet implements RowStorage {
   private find(key: ByteString): Row | undefined {
     if (isNew(key) || OWN_ROWS.has(key)) return ABSENT;
     const row = this.rows.get(key);
-    if (row === undefined || row.expiryMs === 0 || row.expiryMs > this.clock.ms) return row;
+    if (row === undefined || row.expiryMs === 0 || row.expiryMs > this.judgedMs) return row;
     this.hidesExpired = true;
     return ABSENT;
   }

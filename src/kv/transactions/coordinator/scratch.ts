@@ -38,7 +38,7 @@ export class Scratch {
     this.evaluator = new Evaluator(this.group, {
       storage: rows,
       // The clock of this node may be wrong. Expiry is judged by the clocks of the groups.
-      clock: { wallMs: () => rows.clock.ms, monotonicMs: () => clock.monotonicMs() },
+      clock: { wallMs: () => rows.judgedMs, monotonicMs: () => clock.monotonicMs() },
       scheduler,
       memory: new NodeMemory({ hotRowsBytes: HOT_ROWS_BYTES, maxInFlightBytes: Number.POSITIVE_INFINITY }),
       statistics,

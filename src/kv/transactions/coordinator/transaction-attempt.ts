@@ -305,7 +305,7 @@ export class TransactionAttempt {
         clock,
         effects: encodeEffects([...locks, ...(byGroup.get(group) ?? [])]),
         hasRead: this.watching.has(group),
-        judgedMs: this.rows.clock.ms,
+        judgedMs: this.rows.judgedMs,
       } as const;
       this.scope.send(group, request, (outcome) => this.prepareAnswered(group, participants[0]!, outcome));
     }

@@ -13,7 +13,7 @@ import type {
   TransactionRequest,
 } from "../../../../src/kv/index";
 import { decodeEffects } from "../../../../src/kv/transactions/effects";
-import { ValueEncoding, ValueType, encodeValueHeader } from "../../../../src/storage/index";
+import { ValueEncoding, ValueType, elementPrefix, encodeValueHeader } from "../../../../src/storage/index";
 import { TestClock, TestScheduler } from "../kv-node";
 
 type Kind = TransactionRequest["kind"];
@@ -314,6 +314,25 @@ test("while a group has no leader, a command waits, but not for ever", () => {
   groups.scheduler.after(1000, () => (hasLeader = true));
   groups.run(setBoth);
   expect(groups.ended).toBe("committed");
+});
+
+test("a command judges expiry at one time, also if later answers bring a later clock", () => {
+  const groups = new Groups();
+  groups.values.set(A, stored("alive", 6000));
+  groups.answer = (request) =>
+    request.kind === "read" && request.rows.length > 0
+      ? { kind: "rows", clock: { ms: 7000, counter: 0 }, headers: [], rows: [null], ranges: [] }
+      : undefined;
+  const seen: unknown[] = [];
+  groups.run(
+    commandOf([A, B], (session): NotReady | void => {
+      if (session.get(elementPrefix(0, B, "12345678")) === notReady) return notReady;
+      seen.push(session.nowMs, session.header(0, A) !== null);
+      set(session, B, "1");
+    }),
+  );
+  expect(seen).toEqual([5000, true]);
+  expect(groups.of("prepare").map(({ judgedMs }) => judgedMs)).toEqual([5000, 5000]);
 });
 
 test("a command whose client leaves between two attempts does not run any more", () => {
