@@ -53,6 +53,11 @@ export class RedisClient {
 
   /** Resolves with the reply, even if that is an error. Rejects with ConnectionLost if there was none. */
   send(...words: (string | number)[]): Promise<Reply> {
+    return this.sendWords(words);
+  }
+
+  /** The same for more words than a call can have arguments. */
+  sendWords(words: readonly (string | number)[]): Promise<Reply> {
     if (this.isClosed) return Promise.reject(new ConnectionLost("the connection has ended"));
     return new Promise((resolve, reject) => {
       this.waiting.push({ resolve, reject });

@@ -4,10 +4,12 @@ import type { NotReady, Steps } from "../../../kv/index";
 import type { ReplyWriter } from "../../../resp/index";
 import { ERR_SYNTAX, ERR_UNIT } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
+import { eachPart } from "../many-arguments";
 import { addMembers } from "../sorted-sets/additions";
 import type { Option } from "../sorted-sets/additions";
 import { scoreOf } from "../sorted-sets/scores";
 import { readSortedSet } from "../sorted-sets/sorted-set-view";
+import type { SortedSetView } from "../sorted-sets/sorted-set-view";
 import { distanceM } from "./distances";
 import type { Position } from "./distances";
 import { FINEST, cellAt, positionOf, scoreAt, scoresOf } from "./grid";
@@ -41,11 +43,10 @@ function geoadd(context: CommandContext): void | NotReady | Steps {
 /** The positions of the members in the arguments [from, to); null for a member that does not exist. */
 function positionsOf(
   context: CommandContext,
+  set: SortedSetView | null,
   from: number,
   to: number,
-): readonly (Position | null)[] | undefined | NotReady {
-  const set = readSortedSet(context);
-  if (set === notReady || set === undefined) return set;
+): readonly (Position | null)[] | NotReady {
   const positions: (Position | null)[] = [];
   let isReady = true;
   for (let i = from; i < to; i++) {
@@ -62,9 +63,10 @@ function geodist(context: CommandContext): void | NotReady {
   if (args.count > 5) return reply.error(ERR_SYNTAX);
   const metersPerUnit = args.count === 5 ? unitAt(args, 4) : 1;
   if (metersPerUnit === undefined) return reply.error(ERR_UNIT);
-  const positions = positionsOf(context, 2, 4);
+  const set = readSortedSet(context);
+  if (set === notReady || set === undefined) return set;
+  const positions = positionsOf(context, set, 2, 4);
   if (positions === notReady) return notReady;
-  if (positions === undefined) return;
   const [a, b] = positions;
   if (a === null || b === null) reply.null();
   else replyDistance(reply, distanceM(a!, b!) / metersPerUnit);
@@ -74,16 +76,27 @@ export function replyDistance(reply: ReplyWriter, distance: number): void {
   reply.bulk(distance.toFixed(DISTANCE_DIGITS));
 }
 
-function geopos(context: CommandContext): void | NotReady {
+function geopos(context: CommandContext): void | NotReady | Steps {
+  const { reply } = context;
+  return replyToEach(context, (position) =>
+    position === null ? reply.nullArray() : replyPosition(reply, position),
+  );
+}
+
+/** Replies with an array that has an element for each member in the arguments. */
+function replyToEach(
+  context: CommandContext,
+  write: (position: Position | null) => void,
+): void | NotReady | Steps {
   const { args, reply } = context;
-  const positions = positionsOf(context, 2, args.count);
-  if (positions === notReady) return notReady;
-  if (positions === undefined) return;
-  reply.array(positions.length);
-  for (const position of positions) {
-    if (position === null) reply.nullArray();
-    else replyPosition(reply, position);
-  }
+  const set = readSortedSet(context);
+  if (set === notReady || set === undefined) return set;
+  return eachPart(context, 2, (from, to): void | NotReady => {
+    const positions = positionsOf(context, set, from, to);
+    if (positions === notReady) return notReady;
+    if (from === 2) reply.array(args.count - 2);
+    for (const position of positions) write(position);
+  });
 }
 
 export function replyPosition(reply: ReplyWriter, { longitude, latitude }: Position): void {
@@ -102,16 +115,11 @@ const GEOHASH_LENGTH = 11;
 const DIGIT_VALUES = 32;
 
 /** GEOHASH key [member …]: strings that other software understands. Their grid covers the poles, too. */
-function geohash(context: CommandContext): void | NotReady {
-  const { args, reply } = context;
-  const positions = positionsOf(context, 2, args.count);
-  if (positions === notReady) return notReady;
-  if (positions === undefined) return;
-  reply.array(positions.length);
-  for (const position of positions) {
-    if (position === null) reply.null();
-    else reply.bulk(geohashOf(position));
-  }
+function geohash(context: CommandContext): void | NotReady | Steps {
+  const { reply } = context;
+  return replyToEach(context, (position) =>
+    position === null ? reply.null() : reply.bulk(geohashOf(position)),
+  );
 }
 
 function geohashOf(position: Position): string {

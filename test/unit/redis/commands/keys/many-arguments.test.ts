@@ -16,6 +16,12 @@ const CASES: readonly (readonly [name: string, first: string[], fill: string[], 
   ["EXISTS", [], MSET, PRESENT.length],
   ["HMGET", ["key"], ["HSET", "key", ...PRESENT.flatMap((name) => [name, "1"])], each("1", null)],
   ["SMISMEMBER", ["key"], ["SADD", "key", ...PRESENT], each(1, 0)],
+  [
+    "GEOHASH",
+    ["key"],
+    ["GEOADD", "key", ...PRESENT.flatMap((name) => ["13.361389", "38.115556", name])],
+    each("sqc8b49rny0", null),
+  ],
   ["ZMSCORE", ["key"], ["ZADD", "key", ...PRESENT.flatMap((name) => ["1", name])], each("1", null)],
 ];
 
