@@ -5,7 +5,9 @@
 //
 // The reply to SUBSCRIBE and UNSUBSCRIBE is one message for each name.
 import type { ByteString } from "../../../base/index";
+import type { Steps } from "../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../storage/index";
+import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_CHANNEL_TOO_LONG, wrongSubcommandWords } from "../../errors";
 import { Glob } from "../../glob";
@@ -72,8 +74,8 @@ function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => voi
   };
 }
 
-function publishing(kind: "channel" | "shard"): (context: CommandContext) => void {
-  return ({ args, connection, reply, server }) => {
+function publishing(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
+  const publish = ({ args, connection, reply, server }: CommandContext): void => {
     if (args.length(1) > MAX_KEY_BYTES) return reply.error(ERR_CHANNEL_TOO_LONG);
     const { publisher } = server;
     if (!publisher.hasReceivers) return reply.integer(0);
@@ -81,6 +83,15 @@ function publishing(kind: "channel" | "shard"): (context: CommandContext) => voi
     const payload = args.buffer.subarray(args.start(2), args.end(2));
     reply.integer(publisher.countReceivers(kind, channel));
     connection.announce((awaited) => publisher.publish(kind, channel, payload, awaited));
+  };
+  function* publishLater(context: CommandContext): Steps {
+    yield* earlierCommandsEnded(context.connection);
+    publish(context);
+  }
+  // Subscribers must see all earlier writes of the client, but a message can wait for only one batch.
+  return (context) => {
+    const { replies, transaction } = context.connection;
+    return replies.awaitsSeveralGroups && !transaction.isRunning ? publishLater(context) : publish(context);
   };
 }
 

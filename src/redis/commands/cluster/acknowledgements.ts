@@ -6,9 +6,9 @@
 //   SET a     in a group that this node leads       both other members have it
 //   SET b     in a group that node 2 leads          node 2 answers that one other member has it
 //   WAIT      1, the lowest count
-import { isReleased } from "../../../kv/index";
 import type { Steps } from "../../../kv/index";
 import { encodeCommand } from "../../../resp/index";
+import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import {
   ERR_NOT_INTEGER,
@@ -38,14 +38,8 @@ function* synced(context: CommandContext, wanted: bigint, timeoutMs: bigint): St
   const { scheduler, clock } = server;
   if (connection.transaction.isRunning) return new OwnCount(server).value;
 
-  // The batch of the last write gets its log index when it is sealed, and `commitIndex` covers it when it is committed.
-  const last = connection.replies.lastAwaited;
-  if (last !== undefined && !isReleased(last)) {
-    yield (resume) => {
-      const onLaterTurn = (): void => void scheduler.after(0, resume);
-      last.source.waitFor(last.sequence, { released: onLaterTurn, lost: onLaterTurn });
-    };
-  }
+  // The batch of a write gets its log index when it is sealed, and `commitIndex` covers it when it is committed.
+  yield* earlierCommandsEnded(connection);
   const own = new OwnCount(server);
   const others = connection.isStandIn ? undefined : new OtherCounts(context, ["WAIT", wanted, timeoutMs]);
   const wait: { endedBy?: "time" | "error" } = {};

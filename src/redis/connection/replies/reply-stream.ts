@@ -130,6 +130,16 @@ export class ReplyStream implements ReleaseWaiter {
     return undefined;
   }
 
+  /** Replies wait for batches of several groups. Then the commit of `lastAwaited` says nothing about the others. */
+  get awaitsSeveralGroups(): boolean {
+    const source = this.lastAwaited?.source;
+    for (let i = 0; i < this.gates.length; i++) {
+      const gate = this.gates.at(i)!;
+      if (gate.source !== source && !isReleased(gate)) return true;
+    }
+    return false;
+  }
+
   /** True if bytes beyond the limit wait here or in the socket. */
   isOver(limitBytes: number): boolean {
     return this.writer.length >= limitBytes || this.scope.socket.bufferedBytes >= limitBytes;
