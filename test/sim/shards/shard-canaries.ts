@@ -2,6 +2,7 @@
 // (src/kv/transactions/README.md), and ordinary seeds must find it.
 import { slotOf } from "../../../src/base/index";
 import type { TransactionOutcome } from "../../../src/kv/index";
+import { Connection } from "../../../src/redis/connection/connection";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { participantsOf } from "./transaction-notes";
 
@@ -155,5 +156,35 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     sabotage: inGroups(({ participant }) => {
       participant["touch"] = (): void => undefined;
     }),
+  },
+  {
+    name: "a command over several groups does not wait for the commit of its client's earlier write",
+    isRare: true,
+    sabotage: ({ server }) => {
+      const accept = server.accept.bind(server);
+      server.accept = (socket) => {
+        const connection = accept(socket);
+        if (connection instanceof Connection)
+          Object.defineProperty(connection.replies, "firstAwaited", { value: undefined });
+        return connection;
+      };
+    },
+  },
+  {
+    name: "WATCH over several groups does not wait for an uncommitted change of a field",
+    isRare: true,
+    sabotage: ({ transactions: { router } }) => {
+      const request = router.request.bind(router);
+      router.request = (node, group, message, done): void =>
+        request(node, group, message.kind === "read" ? { ...message, isWatch: false } : message, done);
+    },
+  },
+  {
+    name: "an EXEC shares its transaction with the commands behind it",
+    isRare: true,
+    sabotage: ({ server }) => {
+      const name = Buffer.from("exec");
+      Object.assign(server.table.find(name, 0, name.length)!.spec, { group: "generic" });
+    },
   },
 ];

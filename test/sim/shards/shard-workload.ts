@@ -99,7 +99,9 @@ function pick(random: SeededRandom, generators: Generators): Generator {
 }
 
 function counter(random: SeededRandom): CounterKey {
-  return { key: random.pick(COUNTERS) };
+  const alsoWatched = random.chance(0.5) ? [random.pick(SHARD_KEYS)] : [];
+  if (random.chance(0.5)) return { key: random.pick(COUNTERS), alsoWatched };
+  return { key: random.pick(HASHES), field: "f0", alsoWatched };
 }
 
 const command: Generator = (random, value) =>

@@ -72,8 +72,8 @@ export class TransactionClient {
   }
 
   private beginIncrement(): void {
-    const { key, field } = this.workload.counter(this.random);
-    this.watch([key]);
+    const { key, field, alsoWatched = [] } = this.workload.counter(this.random);
+    this.watch([key, ...alsoWatched]);
     const [read, write] =
       field === undefined
         ? [

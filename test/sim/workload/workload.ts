@@ -214,6 +214,8 @@ export interface CounterKey {
   readonly key: string;
   /** If the counter is a field of a hash. */
   readonly field?: string;
+  /** Further keys that the same WATCH names. */
+  readonly alsoWatched?: readonly string[];
 }
 
 export const ORDINARY_WORKLOAD: Workload = {

@@ -7,6 +7,7 @@
 // does, locks all of them. These locks are only in the leader's memory. They let others read, but not write.
 import { assert } from "../../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../../base/index";
+import { hasElementRows } from "../../../storage/index";
 import { notReady } from "../../steps";
 import type { NotReady } from "../../steps";
 import type { Session } from "../../session";
@@ -232,7 +233,7 @@ export class TransactionReads {
 
   private rowsOf(request: ReadRequest, session: Session): Omit<RowsAnswer, "clock"> | NotReady {
     // Ask for everything before giving up, so that all missing rows are loaded together.
-    const headers = request.keys.map((key) => headerOf(session, key));
+    const headers = request.keys.map((key) => headerOf(session, key, request.isWatch));
     const rows = request.rows.map((key) => session.get(physicalRow(session, key)));
     const ranges = request.ranges.map((range) => pageOf(session, range));
     if (!areReady(headers) || !areReady(rows) || !areReady(ranges)) return notReady;
@@ -255,9 +256,15 @@ export class TransactionReads {
   }
 }
 
-function headerOf(session: Session, { database, userKey }: TransactionKey): SeenHeader | null | NotReady {
+function headerOf(
+  session: Session,
+  { database, userKey }: TransactionKey,
+  isWatch: boolean,
+): SeenHeader | null | NotReady {
   const header = session.header(session.database(database), userKey);
   if (header === notReady || header === null) return header;
+  // Elements change without their header, and the client reads them from committed data. So WATCH waits for all earlier writes.
+  if (isWatch && hasElementRows(header)) session.observeAll();
   const { value, expiryMs } = header;
   assert(value !== null, "a live header has a value");
   return { value, expiryMs };

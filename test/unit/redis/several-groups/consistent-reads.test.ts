@@ -3,6 +3,7 @@ import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
 import { attemptOf } from "../../kv/transactions/groups";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
 import { moveSlot, newShardedCluster } from "../redis-cluster";
+import type { RedisCluster } from "../redis-cluster";
 
 const LONG = "x".repeat(2_000_000);
 
@@ -88,4 +89,62 @@ test("BLPOP does not time out if its lists were never empty together", () => {
   lateRead?.();
   cluster.pass(ELECTION_MS);
   expect(waiter.taken()).toEqual([["a", "element"]]);
+});
+
+describe("behind pipelined writes to two groups of the client's node, of which only the second is committed,", () => {
+  /** Node 1 leads groups 1 and 3. Returns the function that lets group 1 commit again. */
+  function stallFirstGroup(cluster: RedisCluster): () => void {
+    cluster.node(3).host.groups[2]!.transferLeadership(1);
+    cluster.pass(2 * ELECTION_MS);
+    cluster.hosts.arrives = ({ messages }) =>
+      !messages.some(({ group, message }) => group === 1 && message.entries.length > 0);
+    return () => {
+      cluster.hosts.arrives = () => true;
+      cluster.pass(2 * ELECTION_MS);
+    };
+  }
+
+  test("PUBLISH does not reach a subscriber", () => {
+    const cluster = newShardedCluster();
+    const [writer, subscriber] = [cluster.connect(1), cluster.connect(1)];
+    subscriber.call("SUBSCRIBE", "changes");
+    const resume = stallFirstGroup(cluster);
+    writer.send("SET", "a", "new");
+    cluster.pass(TICK_MS);
+    writer.sendAll(["SET", "foo", "new"], ["PUBLISH", "changes", "both"]);
+    cluster.pass(2 * TICK_MS);
+    expect(subscriber.taken()).toEqual([]);
+    resume();
+    expect(subscriber.taken()).toEqual([["message", "changes", "both"]]);
+  });
+
+  test("WAIT does not count a member that lacks the first", () => {
+    const cluster = newShardedCluster();
+    const writer = cluster.connect(1);
+    stallFirstGroup(cluster);
+    writer.send("SET", "a", "new");
+    cluster.pass(TICK_MS);
+    writer.sendAll(["SET", "foo", "new"], ["WAIT", 2, 500]);
+    cluster.pass(3 * TICK_MS);
+    cluster.hosts.arrives = ({ to }) => to !== 2;
+    cluster.pass(10 * ELECTION_MS);
+    expect(writer.taken()).toEqual(["OK", "OK", 1]);
+  });
+});
+
+test("a read behind WATCH over several groups shows a field that was changed before, but not committed yet", () => {
+  const cluster = newShardedCluster();
+  const [watcher, writer] = [cluster.connect(1), cluster.connect(1)];
+  // A field of a large hash has a row of its own, so it changes without the header.
+  writer.call("HSET", "b", ...Array.from({ length: 200 }, (_, i) => [`field${i}`, "old"]).flat());
+  cluster.pass(ELECTION_MS);
+  cluster.hosts.arrives = ({ messages }) =>
+    !messages.some(({ group, message }) => group === 1 && message.entries.length > 0);
+  writer.send("HSET", "b", "field0", "new");
+  watcher.sendAll(["WATCH", "b", "foo"], ["HGET", "b", "field0"]);
+  cluster.pass(2 * TICK_MS);
+  cluster.hosts.arrives = () => true;
+  cluster.pass(2 * ELECTION_MS);
+  // EXEC would succeed, because nothing has changed since WATCH. With the old value, it would undo the change.
+  expect(watcher.taken()).toEqual(["OK", "new"]);
 });
