@@ -225,7 +225,8 @@ export class TransactionNotes {
       this.operations.set(nameOf(attempt["attempt"]), operation);
       run(command, (end) => {
         // The EXEC was evaluated in vain.
-        if (end.kind === "refused") operation.nowMs = operation.order = undefined;
+        if (end.kind === "refused" || end.kind === "leaderless")
+          operation.nowMs = operation.order = undefined;
         ended(end);
       });
     };
