@@ -134,12 +134,15 @@ function* repeatedSteps(
   client: ExecutingClient,
   command: Command,
   first: void | NotReady,
-  mark: number,
+  firstMark: number,
 ): Steps {
   let outcome: void | NotReady | Steps = first;
+  let mark = firstMark;
   while (outcome === notReady) {
     client.reply.rollback(mark);
     yield "load";
+    // Earlier replies may have left the writer meanwhile.
+    mark = client.reply.length;
     outcome = command.spec.function.run(client);
   }
   if (outcome !== undefined) yield* outcome;

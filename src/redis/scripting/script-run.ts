@@ -106,7 +106,8 @@ export class ScriptRun {
   private *call(protocol: 2 | 3): Steps {
     const { connection, reply, server } = this.context;
     const { state } = this.running;
-    const mark = reply.length;
+    // Earlier replies may leave the writer while the command waits. So its place is counted from the start of the present reply.
+    const offset = reply.length - connection.replies.replyAt;
     const words = state.words;
     connection.args = words;
     reply.protocol = protocol;
@@ -118,8 +119,9 @@ export class ScriptRun {
       if (command.spec.group === "pubsub") connection.args = words.copyOut();
       const startedMs = server.clock.monotonicMs();
       yield* innerSteps(connection, command, false);
-      this.tellOf(command, startedMs, reply.byteAt(mark) === MINUS);
+      this.tellOf(command, startedMs, reply.byteAt(connection.replies.replyAt + offset) === MINUS);
     }
+    const mark = connection.replies.replyAt + offset;
     const end = reply.length;
     reply.rollback(mark);
     this.request = state.resume(reply.memory, mark, end);

@@ -96,9 +96,7 @@ function add(context: CommandContext, amount: number | bigint): void | NotReady 
   if (value === undefined) return reply.error(ERR_NOT_INTEGER);
   const sum = sumOf(value, amount);
   if (sum === undefined) return reply.error(ERR_INCREMENT_OVERFLOW);
-  // V8 would format a small sum as a floating-point number, which takes a twentieth of the command's time.
-  const isSmall = typeof sum === "number" && sum === (sum | 0);
-  putText(session, database, key, header, isSmall ? String(sum | 0) : sum.toString());
+  putText(session, database, key, header, sum.toString());
   notify(context, NotificationClass.string, "incrby", key);
   reply.integer(sum);
 }

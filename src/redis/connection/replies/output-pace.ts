@@ -48,6 +48,8 @@ export class OutputPace {
     assert(isSuspended && current !== undefined, "parts are sent by a long read");
     // Earlier replies may still wait for a commit. Then this part has to wait, too.
     if (!client.replies.isUngated || client.isClosed) return next();
+    // The written bytes may be the reply to a command of a script. They are for the script, not for the client.
+    if (client.transaction.isRunning) return next();
     client.replies.sendPart(current);
     if (!this.isOverLimit) return next();
     const cancel = client.server.scheduler.after(STALLED_CLIENT_MS, () => client.socket.destroy());

@@ -3,6 +3,7 @@
 import { decodeLibrary, encodeLibrary } from "../../../../../src/redis/scripting/function-libraries";
 import { RedisCluster } from "../../redis-cluster";
 import { RedisNode } from "../../redis-node";
+import type { CommandClient } from "../../redis-node";
 
 const ENDLESS = "redis.call('INCR', 'n') while true do end";
 const LIBRARY = `#!lua name=counters
@@ -180,4 +181,29 @@ test("numbers become words of commands in Redis's form", () => {
     "0.10000000000000001",
     "inf",
   ]);
+});
+
+describe("a command of a script that takes several turns returns its reply to the script", () => {
+  const ELEMENTS = Array.from({ length: 5000 }, (_, i) => `element${i}`);
+  const SCRIPT = "local all = redis.call('LRANGE', 'list', 0, -1) return {#all, all[1], all[#all]}";
+  const RESULT = [ELEMENTS.length, ELEMENTS[0], ELEMENTS.at(-1)];
+
+  function connect(): CommandClient {
+    const node = new RedisNode();
+    const client = node.connect();
+    client.call("RPUSH", "list", ...ELEMENTS);
+    // Work takes time.
+    const { clock } = node.kv;
+    clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+    return client;
+  }
+
+  test.each(["EVAL", "EVAL_RO"])("%s alone", (name) => {
+    expect(connect().pipeline([name, SCRIPT, 0], ["PING"])).toEqual([RESULT, "PONG"]);
+  });
+
+  test.each(["EVAL", "EVAL_RO"])("%s, while earlier replies leave", (name) => {
+    const replies = connect().pipeline(["ECHO", "before"], ["SET", "key", 1], [name, SCRIPT, 0], ["PING"]);
+    expect(replies).toEqual(["before", "OK", RESULT, "PONG"]);
+  });
 });
