@@ -103,7 +103,7 @@ export class ReadSet implements RowStorage {
   private guessing: GuessingEvaluation | undefined;
   /** The latest clock of the groups that have answered. */
   clock: Moment = FIRST_MOMENT;
-  /** That clock when the last evaluation began. */
+  /** The time of `clock` when the last evaluation began. */
   private beganMs: number | undefined;
   /** A key counts as expired although its group shows it. So the time must be logged before the reply is sent. */
   hidesExpired = false;

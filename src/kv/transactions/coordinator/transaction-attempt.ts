@@ -243,7 +243,7 @@ export class TransactionAttempt {
     if (this.command?.mustWait === true) {
       // The command has registered itself with its evaluator.
       [this.awaited] = this.evaluation?.evaluator.keyWaits.waiters ?? [];
-      // The wait may end in vain. That reply is true only if the keys of all groups had no data at the same moment.
+      // The command may time out. Its empty reply is true only if all its keys had no data at the same moment.
       const wait = (): void => this.ended({ kind: "waiting" });
       return this.watching.size > 1 ? this.check(wait) : wait();
     }

@@ -64,7 +64,7 @@ function versioned(session: Session, { key, value }: { key: ByteString; value: B
 export interface Changes {
   readonly effects: readonly Effect[];
   readonly keys: readonly TransactionKey[];
-  /** It locks all keys: it changes the map of databases, a library or a script, or it has read all keys. */
+  /** The transaction locks all keys, because it changes the map of databases, a library or a script, or it has read all keys. */
   readonly locksAll: boolean;
   /** It changes the map of databases, and with it all keys. */
   readonly changesDatabases: boolean;

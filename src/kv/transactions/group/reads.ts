@@ -114,7 +114,7 @@ export class TransactionReads {
   }
 
   /**
-   * A command goes on with what WATCH has read. It must not miss a change of libraries that is acknowledged but not finished.
+   * EXEC continues the attempt that WATCH began. It must not miss a change of libraries that is acknowledged but not finished.
    * Returns false if it waits for such a transaction.
    */
   private beginCommand(attempt: Attempt, again: () => void): boolean {
