@@ -57,6 +57,7 @@ export function keptIn(kept: SpillQueue, pieces: Pieces): Pieces {
 
 /** Throws a BasaltError if the dump cannot be read to its end. */
 export async function checkDump(pieces: Pieces, progress: ProgressLine): Promise<CheckedDump> {
+  progress.postpone();
   let keys = 0;
   const rest = await eachRecord(pieces, new RdbFileReader("check"), (record) => {
     if (record.kind === "key") keys++;

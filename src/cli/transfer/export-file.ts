@@ -1,9 +1,10 @@
 // `basalt export dump.rdb`: asks Basalt for all data as a dump file, which redis-server can load. The data are those of one
-// moment. The file gets its name when it is complete.
+// moment. The file gets its name when it is complete and synced, so a failed export leaves an earlier file as it was.
 import { createWriteStream } from "node:fs";
-import { rename, rm } from "node:fs/promises";
+import { rename, rm, stat } from "node:fs/promises";
 import { once } from "node:events";
-import { BasaltError } from "../../base/index";
+import { join } from "node:path";
+import { BasaltError, errorText } from "../../base/index";
 import { ProgressLine, duration, size } from "./progress-line";
 import type { Output } from "./progress-line";
 import { RedisConnection } from "./redis-connection";
@@ -25,21 +26,47 @@ export async function exportFile(
   certificates: Certificates,
   output: Output,
 ): Promise<void> {
+  const replaces = await isExistingFile(path);
   const connection = await RedisConnection.open(address, certificates);
-  const partial = `${path}.partial`;
+  // Two exports to the same name must not write into one file.
+  const partial = `${path}.${process.pid}.partial`;
   const progress = new ProgressLine(output);
   try {
     await connection.demand("REPLCONF", "rdb-only", 1);
     if ((await connection.call("REPLCONF", "one-moment", 1)) !== "OK") progress.say(NOT_OF_ONE_MOMENT);
     const bytes = await new Transfer(connection, partial, progress).run();
     await rename(partial, path);
-    progress.say(`${path} has ${size(bytes)}, after ${duration(progress.seconds)}.`);
+    const replaced = replaces ? " It has replaced the earlier file of that name." : "";
+    progress.say(`${path} has ${size(bytes)}, after ${duration(progress.seconds)}.${replaced}`);
   } catch (error) {
     await rm(partial, { force: true });
-    throw error;
+    throw isSystemError(error) ? unwritable(path, error) : error;
   } finally {
     connection.close();
   }
+}
+
+/** Throws a BasaltError if something else has that name. */
+async function isExistingFile(path: string): Promise<boolean> {
+  const found = await stat(path).catch((error: unknown) => {
+    if (isSystemError(error) && error.code === "ENOENT") return undefined;
+    throw unwritable(path, error);
+  });
+  if (found === undefined || found.isFile()) return found !== undefined;
+  throw new BasaltError(
+    "BAD_OPTION",
+    found.isDirectory()
+      ? `${path} is a folder. Name a file, such as ${join(path, "dump.rdb")}.`
+      : `${path} is not a regular file, and an export would replace it. Name a file.`,
+  );
+}
+
+function isSystemError(error: unknown): error is NodeJS.ErrnoException {
+  return typeof error === "object" && error !== null && "syscall" in error;
+}
+
+function unwritable(path: string, error: unknown): BasaltError {
+  return new BasaltError("BAD_OPTION", `The file ${path} cannot be written: ${errorText(error)}.`);
 }
 
 class Transfer {
@@ -60,6 +87,7 @@ class Transfer {
     const { connection } = this;
     const file = createWriteStream(this.path, { flush: true });
     await once(file, "open");
+    this.progress.postpone();
     await new Promise<void>((resolve, reject) => {
       file.once("error", reject);
       connection.onLost = () => {

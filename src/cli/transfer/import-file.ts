@@ -1,6 +1,7 @@
 // `basalt import dump.rdb`: reads a dump file of Redis and stores its keys while the server runs.
 import { open } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
+import { join } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
 import { checkDump, keptIn, loadDump, piecesOf } from "./dump-reading";
 import type { Pieces } from "./dump-reading";
@@ -28,8 +29,10 @@ export async function importFile(
   const kept = new SpillQueue();
   let loader: KeyLoader | undefined;
   try {
+    const found = await file.stat();
+    if (found.isDirectory()) throw notAFile(path);
     loader = await KeyLoader.open({ ...options, refused: (refusal) => report.refuse(refusal) });
-    const isPipe = !(await file.stat()).isFile();
+    const isPipe = !found.isFile();
     const first = filePieces(file, path, isPipe);
     const dump = await checkDump(isPipe ? keptIn(kept, first) : first, progress);
     const rest = Buffer.concat([dump.rest, (await first(0)) ?? Buffer.alloc(0)]);
@@ -74,6 +77,14 @@ function unreadable(path: string): (error: unknown) => never {
   return (error) => {
     throw new BasaltError("BAD_OPTION", `The file ${path} cannot be read: ${errorText(error)}.`);
   };
+}
+
+function notAFile(path: string): BasaltError {
+  return new BasaltError(
+    "BAD_OPTION",
+    `${path} is a folder. Name a dump file, such as ${join(path, "dump.rdb")}. ` +
+      "A checkpoint is not imported: start a node on a copy of it (docs/backup.md).",
+  );
 }
 
 function goesOn(path: string): BasaltError {

@@ -53,6 +53,7 @@ export async function receiveDump(
   progress: ProgressLine,
   isCancelled: () => boolean,
 ): Promise<boolean> {
+  progress.postpone();
   while (link.isReceivingFile) {
     if (link.lostBecause !== undefined || isCancelled()) return false;
     progress.show(undefined, () => `Receiving the data: ${size(queue.bytes)}`);

@@ -35,6 +35,11 @@ export class ProgressLine {
     this.isShown = isTerminal;
   }
 
+  /** The next line waits for the usual interval. For a figure that begins at zero. */
+  postpone(): void {
+    this.shownMs = Date.now();
+  }
+
   /** Prints a line that stays. */
   say(text: string): void {
     this.output.print(`${this.isShown ? "\r\x1b[K" : ""}${text}\n`);

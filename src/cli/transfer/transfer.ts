@@ -132,7 +132,7 @@ function exportHelp(): string {
 
 Writes all data of a running Basalt, as they are at one moment, to a dump file. With several shards, writes wait for
 a few round trips at the beginning. redis-server 7.0 and later can load the file: stop that server, put the file in place of its
-dump.rdb, and start it again with \`--appendonly no\`.
+dump.rdb, and start it again with \`--appendonly no\`. If FILE exists, it is replaced when the new file is complete.
 
 Options:
 ${optionsHelp(exportOptions)}
