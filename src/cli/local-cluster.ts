@@ -32,6 +32,8 @@ interface LocalNode {
 const PORT_DISTANCE = 10;
 const HOST = "127.0.0.1";
 const PROGRAM = join(__dirname, "main.js");
+/** Finds a text such as "node 1 leads shard 2; node 3 leads shards 1, 3" in a line of the log. */
+const NEW_LEADERS = /"leaders":"([^"]*)".*"msg":"new leaders"/;
 
 /** Runs until all nodes have ended, and returns the exit code. */
 export async function runLocalCluster(
@@ -96,7 +98,7 @@ function introduction(nodes: readonly LocalNode[]): string {
 class LocalCluster {
   private readonly processes = new Map<number, ChildProcess>();
   private isStopping = false;
-  private leader = 0;
+  private isIntroduced = false;
 
   constructor(
     private readonly nodes: readonly LocalNode[],
@@ -180,15 +182,16 @@ class LocalCluster {
     ].map(String);
   }
 
-  /** Reports new leaders, which the nodes' logs name. */
+  /** Reports new leaders, which the nodes' logs name. All nodes log the same ones, so only the first living node counts. */
   private read({ id, redisPort }: LocalNode, text: string): void {
-    if (!text.includes('"msg":"this node leads"') || this.leader === id) return;
-    const isFirst = this.leader === 0;
-    this.leader = id;
-    this.line.print(`Node ${id} leads.\n`);
-    if (!isFirst) return;
-    this.line.print(
-      `Connect to any node, for example: redis-cli -p ${redisPort}\nTo see a failover, kill a node: kill -9 ${this.processes.get(id)?.pid}\nCtrl-C stops all nodes.\n`,
-    );
+    const leaders = NEW_LEADERS.exec(text)?.[1];
+    if (!this.isIntroduced && (leaders !== undefined || text.includes('"msg":"this node leads"'))) {
+      this.isIntroduced = true;
+      this.line.print(
+        `Connect to any node, for example: redis-cli -p ${redisPort}\nTo see a failover, kill a node: kill -9 ${this.processes.get(id)?.pid}\nCtrl-C stops all nodes.\n`,
+      );
+    }
+    if (leaders === undefined || this.isStopping || id !== Math.min(...this.processes.keys())) return;
+    this.line.print(`${leaders.replace(/^node/, "Node")}.\n`);
   }
 }
