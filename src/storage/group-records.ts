@@ -13,3 +13,15 @@ export interface AppliedRecord {
   readonly hlcMs: number;
   readonly hlcCounter: number;
 }
+
+/** The state of a group's log at start. */
+export interface GroupLogState {
+  readonly hardState: HardStateRecord;
+  /** The configuration, encoded by the raft host. undefined if the group has not been initialised. */
+  readonly configuration: Uint8Array | undefined;
+  /** The index of the entry before the first one in the log, which compaction has deleted. 0 if there is none. */
+  readonly truncatedIndex: number;
+  readonly truncatedTerm: number;
+  /** The index of the last entry. Equals truncatedIndex if the log is empty. */
+  readonly lastIndex: number;
+}

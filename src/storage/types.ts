@@ -11,11 +11,11 @@
 // - You may reuse a buffer when the call has returned. Entry payloads are the exception: do not change them until the
 //   entry is applied.
 import type { BasaltError, ByteString } from "../base/index";
-import type { AppliedRecord, HardStateRecord } from "./group-records";
+import type { AppliedRecord, GroupLogState } from "./group-records";
 import type { GroupSnapshots } from "./group-snapshot";
 import type { LogBatch } from "./log-batch";
 
-export type { AppliedRecord, HardStateRecord } from "./group-records";
+export type { AppliedRecord, GroupLogState, HardStateRecord } from "./group-records";
 
 /** The types of log entries. The numbers are stored, and the raft core uses the same ones. */
 export const EntryKind = { normal: 0, configurationChange: 1, configurationChangeV2: 2 } as const;
@@ -26,18 +26,6 @@ export interface StoredEntry {
   readonly type: number;
   /** Empty for the first entry of a leader's term. The receiver owns the bytes. */
   readonly payload: Uint8Array;
-}
-
-/** The state of a group's log at start. */
-export interface GroupLogState {
-  readonly hardState: HardStateRecord;
-  /** The configuration, encoded by the raft host. undefined if the group has not been initialised. */
-  readonly configuration: Uint8Array | undefined;
-  /** The index of the entry before the first one in the log, which compaction has deleted. 0 if there is none. */
-  readonly truncatedIndex: number;
-  readonly truncatedTerm: number;
-  /** The index of the last entry. Equals truncatedIndex if the log is empty. */
-  readonly lastIndex: number;
 }
 
 /** Where a read may look. `memory` never blocks on the disk, but can answer `notInMemory`. `anywhere` may block. */

@@ -20,7 +20,7 @@ import {
   readPayloadHeader,
   u32String,
 } from "../../storage/index";
-import { attemptOfRecord } from "../transactions/group/records";
+import { attemptOfRecord } from "../locks/attempt";
 
 export interface KeyChangeListener {
   /** `author` is the mark of the client that has made the change, if it has one (`Session.sign`). */

@@ -3,24 +3,9 @@
 // `redis/` runs the command on the *coordinator*, the client's node. `grpc/` carries these messages to the *participants*,
 // the leaders of the groups. Keys and rows name the logical database, because each group has its own map of databases.
 import type { ByteString } from "../../base/index";
+import type { Attempt, Moment } from "../locks/attempt";
 
-/** A value of a hybrid logical clock. */
-export interface Moment {
-  readonly ms: number;
-  readonly counter: number;
-}
-
-/** One try of a transaction. A retry is a new attempt. */
-export interface Attempt {
-  /** Above the floors that the coordinator knows. Groups refuse an attempt that started at or before their floor. */
-  readonly started: Moment;
-  readonly node: number;
-  /** The coordinator's process. No other process of that node has the same number. */
-  readonly process: number;
-  readonly number: number;
-  /** When the first attempt started. Of two transactions, the older one may wait for the younger. */
-  readonly age: Moment;
-}
+export type { Attempt, Moment };
 
 export interface TransactionKey {
   readonly database: number;

@@ -1,7 +1,6 @@
 // The users that this node knows, by name. A node has a copy of the stored ones in memory, because every command of a
 // restricted user looks at it.
 import type { ByteString } from "../../base/index";
-import type { LiveSettings } from "../parameters/live-settings";
 import { CommandCatalog } from "./command-catalog";
 import type { TableCommand } from "./command-catalog";
 import { DEFAULT_USER, User } from "./user";
@@ -9,6 +8,12 @@ import { decodeUser, encodeUser } from "./user-rows";
 import type { UserChanges } from "./user-rows";
 import { UserRules } from "./user-rules";
 import type { RuleDefaults } from "./user-rules";
+
+/** The settings that users depend on. They can change at any time. */
+export interface UserSettings {
+  readonly password: ByteString;
+  readonly newUsersHaveChannels: boolean;
+}
 
 export interface UsersListener {
   deleted(user: User): void;
@@ -27,7 +32,7 @@ export class Users {
 
   constructor(
     commands: readonly TableCommand[],
-    private readonly settings: LiveSettings,
+    private readonly settings: UserSettings,
     private readonly listener: UsersListener,
   ) {
     this.catalog = new CommandCatalog(commands);

@@ -5,17 +5,16 @@ import { BasaltError } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { readTlsFiles } from "../../config/index";
 import type { ServerConfig } from "../../config/index";
-import type { AdministeredNode, Introduction, NodeLinks, NodeLinksOptions } from "../../grpc/index";
+import type { AdministeredNode, NodeLinks, NodeLinksOptions } from "../../grpc/index";
 import type { Logger } from "../../observability/index";
 import { renewed } from "../certificate-renewal";
 import { isLoopback } from "./addresses";
+import type { AskToJoin } from "./start/joining";
 
 /** The connections to the other nodes. */
 export type Links = Pick<NodeLinks, keyof NodeLinks>;
 export type LinksOptions = Omit<NodeLinksOptions, "secret" | "tls" | "services">;
 export type CreateLinks = (options: LinksOptions, administered: AdministeredNode) => Links;
-/** Asks the node at `address` to add this one to its cluster. Rejects with a BasaltError. */
-export type AskToJoin = (address: string, introduction: Introduction) => Promise<Introduction>;
 
 /** Throws a BasaltError if strangers could reach the port for nodes. */
 export async function loadLinks(config: ServerConfig, clock: Clock, logger: Logger): Promise<CreateLinks> {

@@ -8,7 +8,7 @@ import { BasaltError, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { NativeScriptStateConstructor } from "./native-scripts";
 import type { NativeSocketSetConstructor } from "./native-socket-set";
-import type { AppliedRecord, GroupLogState } from "../types";
+import type { AppliedRecord, GroupLogState } from "../group-records";
 
 export interface EngineOptions {
   readonly directory: string;
@@ -164,7 +164,7 @@ export interface NativeAddon {
   readonly allocator: string;
 }
 
-const ROOT = join(__dirname, "..", "..", "..", "..");
+const ROOT = join(__dirname, "..", "..", "..");
 
 /** The addon of the platform package that a release brings along, or else the output of node-gyp. */
 function defaultPath(): string {

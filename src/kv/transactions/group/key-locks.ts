@@ -17,7 +17,7 @@ import { assert } from "../../../base/index";
 import type { ByteString, Scheduler } from "../../../base/index";
 import { Space, headerKey } from "../../../storage/index";
 import { KeyIndex } from "../../key-events/key-index";
-import type { Attempt } from "../protocol";
+import type { Attempt } from "../../locks/attempt";
 
 export interface LockedKey {
   /** The physical database. */

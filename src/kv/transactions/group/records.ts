@@ -17,6 +17,7 @@ import {
 import type { ByteString } from "../../../base/index";
 import { Space, notInMemory, packString, u16String, u32String, versionBytes } from "../../../storage/index";
 import type { Storage } from "../../../storage/index";
+import { NAMED_KEY_BYTES, PREPARED_RECORD } from "../../locks/attempt";
 import { FIRST_MOMENT } from "../moments";
 import type { Attempt, Moment, TransactionKey } from "../protocol";
 
@@ -41,11 +42,9 @@ type Row = readonly [key: ByteString, value: ByteString];
 const PAGE = { maxRows: 1000, maxBytes: 4 * 1024 * 1024 } as const;
 
 const FORMAT = 1;
-const RecordKind = { prepared: 1, outcome: 2, floor: 3 } as const;
+const RecordKind = { prepared: PREPARED_RECORD, outcome: 2, floor: 3 } as const;
 /** A longer prepared record is cut into several rows. */
 const PART_BYTES = 1024 * 1024;
-/** Space, kind and the four parts of the attempt's name. */
-const NAMED_KEY_BYTES = 2 + 4 * 8;
 
 export const RECORD_RANGE = {
   lower: String.fromCharCode(Space.transaction),
@@ -71,12 +70,6 @@ function u64String(value: number): ByteString {
 
 function keyOf(kind: number, attempt: Attempt): ByteString {
   return String.fromCharCode(Space.transaction, kind) + nameOf(attempt);
-}
-
-/** Names the attempt to which a prepared record belongs. undefined for the keys of other rows. */
-export function attemptOfRecord(key: ByteString): ByteString | undefined {
-  const isRecord = key.charCodeAt(0) === Space.transaction && key.charCodeAt(1) === RecordKind.prepared;
-  return isRecord ? key.slice(2, NAMED_KEY_BYTES) : undefined;
 }
 
 // ── Encoding ────────────────────────────────────────────────────────────────────────────────────────────────────────

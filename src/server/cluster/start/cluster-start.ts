@@ -11,7 +11,7 @@ import type { ClusterRecord } from "../../../raft/host/index";
 import type { Storage } from "../../../storage/index";
 import type { NodeLevel } from "../../level/node-level";
 import { endpointOf } from "../addresses";
-import type { AskToJoin } from "../grpc-network";
+import type { AskToJoin } from "./joining";
 import { joinCluster } from "./joining";
 
 const RECORD = "cluster";

@@ -10,7 +10,9 @@ import type { Storage } from "../../../storage/index";
 import type { NodeLevel } from "../../level/node-level";
 import { toldLevels } from "../../level/peer-levels";
 import { addressOf } from "../addresses";
-import type { AskToJoin } from "../grpc-network";
+
+/** Asks the node at `address` to add this one to its cluster. Rejects with a BasaltError. */
+export type AskToJoin = (address: string, introduction: Introduction) => Promise<Introduction>;
 
 export interface JoiningOptions {
   readonly config: ServerConfig;
