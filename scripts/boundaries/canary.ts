@@ -20,9 +20,9 @@ export const CANARIES: readonly Canary[] = [
   { rule: "order", file: "src/base/errors.ts", text: 'import { x } from "../config/index";' },
   { rule: "order", file: "src/raft/core/raft.ts", text: 'import type { X } from "../host/index";' },
   { rule: "order", file: "src/raft/core/log/entry.ts", text: 'import { x } from "../../../kv/index";' },
-  { rule: "order", file: "src/redis/server.ts", text: 'import { x } from "../http/index";' },
+  { rule: "order", file: "src/adapters/redis/server.ts", text: 'import { x } from "../grpc/index";' },
   { rule: "order", file: "src/config/table.ts", text: 'export { x } from "../observability/index";' },
-  { rule: "order", file: "src/kv/session.ts", text: 'type X = import("../redis/index").X;' },
+  { rule: "order", file: "src/kv/session.ts", text: 'type X = import("../adapters/redis/index").X;' },
   { rule: "order", file: "src/kv/session.ts", text: 'const x = require("../server/index");' },
   { rule: "order", file: "src/kv/session.ts", text: 'import x = require("../server/index");' },
   { rule: "order", file: "src/kv/session.ts", text: 'void import("../server/index");' },
@@ -36,10 +36,14 @@ export const CANARIES: readonly Canary[] = [
   { rule: "package", file: "src/base/files.ts", text: 'import { readFileSync } from "node:fs";' },
   { rule: "package", file: "src/kv/session.ts", text: 'import pino from "pino";' },
   { rule: "package", file: "src/raft/core/raft.ts", text: 'import { performance } from "node:perf_hooks";' },
-  { rule: "package", file: "src/redis/server.ts", text: 'import ioredis from "ioredis";' },
+  { rule: "package", file: "src/adapters/redis/server.ts", text: 'import ioredis from "ioredis";' },
   { rule: "package", file: "src/storage/native.ts", text: 'import { x } from "fs";' },
 
-  { rule: "addon", file: "src/redis/server.ts", text: 'const x = load("build/Release/basalt.node");' },
+  {
+    rule: "addon",
+    file: "src/adapters/redis/server.ts",
+    text: 'const x = load("build/Release/basalt.node");',
+  },
   { rule: "addon", file: "src/server/start.ts", text: "process.dlopen(module, name);" },
   {
     rule: "addon",
@@ -75,9 +79,9 @@ export const CANARIES: readonly Canary[] = [
     'void fetch("x");',
   ].map((text): Canary => ({ rule: "purity", file: "src/raft/core/raft.ts", text })),
 
-  { rule: "state", file: "src/redis/table.ts", text: "let count = 0;" },
-  { rule: "state", file: "src/redis/table.ts", text: "export var count = 0;" },
-  { rule: "state", file: "src/redis/table.ts", text: "class A { static count = 0; }" },
+  { rule: "state", file: "src/adapters/redis/table.ts", text: "let count = 0;" },
+  { rule: "state", file: "src/adapters/redis/table.ts", text: "export var count = 0;" },
+  { rule: "state", file: "src/adapters/redis/table.ts", text: "class A { static count = 0; }" },
 
   {
     rule: "none",
@@ -97,7 +101,7 @@ export const CANARIES: readonly Canary[] = [
     file: "src/storage/memory/disk.ts",
     text: "export async function close(): Promise<void> {}",
   },
-  { rule: "none", file: "src/storage/native.ts", text: 'const path = "native/build/Release/basalt.node";' },
+  { rule: "none", file: "src/addon/native.ts", text: 'const path = "native/build/Release/basalt.node";' },
   {
     rule: "none",
     file: "src/cli/main.ts",
@@ -106,7 +110,7 @@ export const CANARIES: readonly Canary[] = [
   { rule: "none", file: "src/kv/session.ts", text: 'import { Storage } from "../storage/index";' },
   { rule: "none", file: "test/unit/kv/batch.test.ts", text: 'import { x } from "../../../src/kv/batch";' },
   { rule: "none", file: "bench/micro/packing.ts", text: 'import { x } from "../../src/kv/batch";' },
-  { rule: "none", file: "src/redis/table.ts", text: "declare let provided: number; const x = 1;" },
+  { rule: "none", file: "src/adapters/redis/table.ts", text: "declare let provided: number; const x = 1;" },
 ];
 
 /** One sentence for each canary that the checker judged wrongly. Empty if the checker works. */

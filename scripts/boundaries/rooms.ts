@@ -51,21 +51,24 @@ const TABLE: readonly Line[] = [
       room("proto", "deterministic", "protobufjs", "protobufjs/ext/descriptor", "protobufjs/minimal"),
     ],
   },
-  { rooms: [room("storage", "free", "node:crypto", "node:fs", "node:module", "node:path", "node:util")] },
+  { rooms: [room("addon", "free", "node:fs", "node:module", "node:path", "node:util")] },
+  { rooms: [room("storage", "free", "node:crypto", "node:fs", "node:path", "node:util")] },
   { rooms: [room("raft/core", "pure")] },
   { rooms: [room("raft/host", "deterministic")] },
-  { rooms: [room("sharding/routing", "pure")] },
+  { rooms: [room("routing", "pure")] },
   { rooms: [room("kv", "deterministic")] },
-  { rooms: [room("sharding/control", "deterministic")] },
+  { rooms: [room("transactions", "deterministic")] },
+  { rooms: [room("dispatch", "deterministic")] },
+  { rooms: [room("access", "deterministic", "node:crypto")] },
+  { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
+  { rooms: [room("cluster", "free", "node:crypto")] },
   {
     rooms: [
-      room("redis", "free", "node:*"),
-      room("dynamodb", "free", "node:*"),
-      room("grpc", "free", "node:*", "@grpc/grpc-js"),
-      room("http", "free", "node:*"),
+      room("adapters/redis", "free", "node:*"),
+      room("adapters/grpc", "free", "node:*", "@grpc/grpc-js"),
     ],
   },
-  { rooms: [room("health", "free", "node:*"), room("client", "free", "node:*")] },
+  { rooms: [room("node", "deterministic")] },
   { rooms: [room("server", "free", "node:*")] },
   { rooms: [room("cli", "free", "node:*")] },
 ];
@@ -77,10 +80,12 @@ export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>
 /** Folders with a stricter purity than their room. */
 export const STRICTER_FOLDERS: readonly { readonly folder: string; readonly purity: Purity }[] = [
   { folder: "storage/memory", purity: "deterministic" },
+  { folder: "cluster/catalog", purity: "deterministic" },
+  { folder: "cluster/nodes", purity: "deterministic" },
 ];
 
 /** The only room that may load a native addon. */
-export const ADDON_ROOM = "storage";
+export const ADDON_ROOM = "addon";
 
 /** The room of a path below src/. */
 export function roomOf(path: string): Room | undefined {

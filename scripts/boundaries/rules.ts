@@ -11,7 +11,7 @@ export type Rule =
   | "door" // other rooms are imported through their index
   | "inside" // src/ imports nothing from outside src/
   | "package" // a room imports only the packages and Node modules listed for it
-  | "addon" // only storage/ loads native code
+  | "addon" // only addon/ loads native code
   | "purity" // no clock, random numbers, I/O or promises where they are forbidden
   | "state" // no mutable state at module level
   | "cycle"; // no import cycles between files (cycles.ts)

@@ -40,3 +40,4 @@ export { WaitingRoom } from "./waiting-room";
 export { LatencyHistogram } from "./latency-histogram";
 export { HIGHEST_LEVEL, Level, fixedLevel } from "./level";
 export type { ClusterLevel } from "./level";
+export { Glob } from "./glob";

@@ -1,5 +1,5 @@
 // The level of a cluster decides which rows and messages its nodes may produce. Nodes of different releases can work together,
-// because none uses a feature above the level. server/level/README.md explains how the level rises.
+// because none uses a feature above the level. cluster/level/README.md explains how the level rises.
 
 /** The level that each feature needs. */
 export const Level = {

@@ -1,6 +1,6 @@
 // The table that `raft status` prints for a cluster with several groups: one line for each node.
 import { BasaltError } from "../base/index";
-import type { NodeReplicas } from "../grpc/index";
+import type { NodeReplicas } from "../peers/index";
 import type { NodeStatus } from "./raft-cluster";
 import { tableText } from "./table-text";
 

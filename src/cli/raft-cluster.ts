@@ -1,6 +1,6 @@
 // The groups on which a command of `basalt raft` acts: all of the cluster, or the one that --group names.
 import { BasaltError } from "../base/index";
-import type { AdminClient, MemberMessage, NodeReplicas } from "../grpc/index";
+import type { AdminClient, MemberMessage, NodeReplicas } from "../peers/index";
 import { RaftGroupClient } from "./raft-group";
 
 /** Its members are those of the cluster. */

@@ -1,7 +1,7 @@
 // The table that `raft status` prints.
 import { BasaltError } from "../base/index";
-import { RaftState } from "../grpc/index";
-import type { StatusResponse } from "../grpc/index";
+import { RaftState } from "../peers/index";
+import type { StatusResponse } from "../peers/index";
 import type { MemberStatus } from "./raft-group";
 import { tableText } from "./table-text";
 

@@ -1,7 +1,7 @@
 // `basalt raft`: shows and changes the members of a running cluster, through the gRPC port of any node.
 import { BasaltError } from "../base/index";
 import { clientOptions } from "../config/index";
-import { RaftState } from "../grpc/index";
+import { RaftState } from "../peers/index";
 import { runClusterCommand, usageError } from "./cluster-command";
 import type { Action, ClusterCommandLine } from "./cluster-command";
 import { checkReplicas } from "./raft-check";

@@ -1,8 +1,8 @@
 // `basalt shards`: shows and changes which Raft group owns which hash slots.
 import { BasaltError, SLOT_COUNT } from "../base/index";
 import { clusterOptions } from "../config/index";
-import { slotKey, slotOfRouteKey } from "../grpc/index";
-import type { AdminClient, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../grpc/index";
+import { slotKey, slotOfRouteKey } from "../peers/index";
+import type { AdminClient, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../peers/index";
 import { runClusterCommand, usageError } from "./cluster-command";
 import type { Action, ClusterCommandLine } from "./cluster-command";
 import { RaftGroupClient } from "./raft-group";

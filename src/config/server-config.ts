@@ -17,9 +17,9 @@ import { unknownVariables } from "./unknown-variables";
 export type ServerConfig = ValuesOf<typeof serverOptions> & {
   /** The configuration file, if one was read. */
   readonly configFile?: string | undefined;
-  /** The file's table [redis]: Redis's own parameters, as text. redis/ validates them. */
+  /** The file's table [redis]: Redis's own parameters, as text. adapters/redis/ validates them. */
   readonly redisParameters?: ReadonlyMap<string, string> | undefined;
-  /** The file's table [users]: the rules of Redis users by name. redis/ validates them. */
+  /** The file's table [users]: the rules of Redis users by name. adapters/redis/ validates them. */
   readonly redisUsers?: ReadonlyMap<string, string> | undefined;
   /** Sentences about values that were ignored or guessed. */
   readonly warnings?: readonly string[] | undefined;

@@ -74,9 +74,9 @@ export function isServiceLink(name: string, text: string): boolean {
 
 export interface FileContent {
   readonly values: GivenValue[];
-  /** The values in the table [redis], by name in lower case. redis/ validates them. */
+  /** The values in the table [redis], by name in lower case. adapters/redis/ validates them. */
   readonly redisParameters: ReadonlyMap<string, string>;
-  /** The rules of Redis users in the table [users], by name. redis/ validates them. */
+  /** The rules of Redis users in the table [users], by name. adapters/redis/ validates them. */
   readonly redisUsers: ReadonlyMap<string, string>;
   readonly warnings: readonly string[];
 }

@@ -46,7 +46,7 @@ import { Overlay } from "./rows/overlay";
 import { RowCache } from "./rows/row-cache";
 import { Session } from "./session";
 import type { KeyEvents, SessionScope } from "./session";
-import { KeyLocks } from "./transactions/group/key-locks";
+import { KeyLocks } from "./locks/key-locks";
 
 /** After this many attempts, the next one may block on the disk, so that every command ends. */
 const ATTEMPTS_IN_MEMORY = 3;

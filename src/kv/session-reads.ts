@@ -13,7 +13,7 @@ import { mergeScan } from "./rows/scan";
 import type { ScanLimits, ScanResult } from "./rows/scan";
 import { notReady } from "./steps";
 import type { NotReady, Page, Steps } from "./steps";
-import type { KeyLock, KeyLocks } from "./transactions/group/key-locks";
+import type { KeyLock, KeyLocks } from "./locks/key-locks";
 
 /** The parts of the evaluator that reads use. The evaluator owns them. */
 export interface ReadScope {

@@ -1,4 +1,4 @@
-// Forwarded commands and their answers as protobuf. The interfaces have the fields of those in kv/forwarding.ts, which
+// Forwarded commands and their answers as protobuf. The interfaces have the fields of those in dispatch/forwarding.ts, which
 // this room may not import.
 import type { Reader, Writer } from "protobufjs/minimal";
 import {

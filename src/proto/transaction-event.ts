@@ -1,5 +1,5 @@
 // Requests and answers of transactions over several groups, as protobuf. The interfaces have the fields of those in
-// kv/transactions/protocol.ts, which this room may not import. A received message has the fields of all kinds.
+// transactions/protocol.ts, which this room may not import. A received message has the fields of all kinds.
 import type { Reader, Writer } from "protobufjs/minimal";
 import type { ByteString } from "../base/index";
 import { bytes, putInteger, readInteger, readNested, varint } from "./fields";

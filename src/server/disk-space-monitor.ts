@@ -4,7 +4,7 @@
 // happens. What remains of the disk is needed for deletions, and by the compactions that turn them into free space.
 import { statfs } from "node:fs/promises";
 import type { Scheduler } from "../base/index";
-import type { DiskSpace, LiveSettings } from "../redis/index";
+import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
 
 const READING_INTERVAL_MS = 1000;
 /** The interval while less than `NEAR` times the minimum is free. A fast disk takes a gigabyte in a second. */

@@ -8,8 +8,20 @@ import { BasaltError, errorText } from "../base/index";
 import { membersKind, optionName, rewriteConfigFile, serverOptions } from "../config/index";
 import type { LogLevel, ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
-import { immutableParameter, settingsWith, shownText, textOfBytes, wordParameter } from "../redis/index";
-import type { ChangedParameter, ConfigRewriter, LiveSettings, Parameter, RedisServer } from "../redis/index";
+import {
+  immutableParameter,
+  settingsWith,
+  shownText,
+  textOfBytes,
+  wordParameter,
+} from "../adapters/redis/index";
+import type {
+  ChangedParameter,
+  ConfigRewriter,
+  LiveSettings,
+  Parameter,
+  RedisServer,
+} from "../adapters/redis/index";
 
 export function settingsOf(config: ServerConfig): LiveSettings {
   return settingsWith({
@@ -32,7 +44,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   warning: "warn",
 };
 const LOG_LEVELS: readonly string[] = ["trace", "debug", "info", "warn", "error", "fatal", "silent"];
-/** Options that `redis/` already exposes as parameters, and the cluster secret, which no client may read. */
+/** Options that `adapters/redis/` already exposes as parameters, and the cluster secret, which no client may read. */
 const WITH_PARAMETER: ReadonlySet<string> = new Set([
   "maxClients",
   "outputLimitBytes",

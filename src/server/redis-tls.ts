@@ -4,7 +4,7 @@ import type { Clock } from "../base/index";
 import { readAuthority, readOwnCertificate } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
-import type { TlsCertificates } from "../redis/index";
+import type { TlsCertificates } from "../adapters/redis/index";
 import { renewed } from "./certificate-renewal";
 
 /** Returns undefined if the port is off. Throws BasaltError BAD_OPTION if the files cannot work now. */

@@ -5,7 +5,8 @@ import * as path from "node:path";
 import { BasaltError, errorText } from "../base/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
-import type { RedisServer, UserFile, UserSource } from "../redis/index";
+import type { RedisServer } from "../adapters/redis/index";
+import type { UserFile, UserSource } from "../access/index";
 
 export interface ConfiguredUsers {
   /** The file of ACL LOAD and ACL SAVE. */

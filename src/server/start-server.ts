@@ -10,30 +10,34 @@ import { Evaluator, EvaluatorStatistics, NodeMemory, Sweeper, SweeperStatistics 
 import { startMetricsServer } from "../observability/index";
 import type { Logger, MetricsServer } from "../observability/index";
 import { NodeHost } from "../raft/host/index";
-import { ALL_COMMANDS, CommandTable, RedisServer } from "../redis/index";
+import { ALL_COMMANDS, CommandTable, RedisServer } from "../adapters/redis/index";
 import { OutputBlockPool } from "../resp/index";
-import { RoutePlacement, ShardCatalog, SlotOffers } from "../sharding/control/index";
-import { loadAddon, openNativeStorage } from "../storage/index";
+import {
+  NodeLevel,
+  RoutePlacement,
+  ShardCatalog,
+  ShardGroups,
+  SlotOffers,
+  TransactionGroups,
+  clusterStart,
+  completeRestoring,
+  foundShards,
+  routesPage,
+  snapshotLog,
+} from "../cluster/index";
+import { loadAddon } from "../addon/index";
+import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
 import { Cluster } from "./cluster/cluster";
-import { clusterStart } from "./cluster/start/cluster-start";
-import type { ClusterStart } from "./cluster/start/cluster-start";
-import { checkBeforeJoining } from "./cluster/start/join-check";
-import { completeRestoring } from "./cluster/start/restoring";
+import type { ClusterStart, Replica } from "../cluster/index";
+import { checkBeforeJoining } from "./cluster/join-check";
 import { loadAskToJoin } from "./cluster/grpc-network";
-import { snapshotLog } from "./cluster/snapshot-log";
 import { DiskSpaceMonitor, readDisk } from "./disk-space-monitor";
 import { clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
-import { NodeLevel } from "./level/node-level";
 import { memoryShares } from "./memory-budget";
 import { nodeMetrics } from "./metrics/node-metrics";
 import { whyNotReady } from "./readiness";
-import { foundShards } from "./shards/shard-founding";
-import { ShardGroups } from "./shards/shard-groups";
-import type { Replica } from "./shards/shard-groups";
-import { TransactionGroups } from "./shards/transaction-groups";
-import { routesPage } from "./shards/routes-page";
 import {
   configRewriter,
   loadRedisTable,

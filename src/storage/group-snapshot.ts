@@ -12,7 +12,7 @@
 // Callbacks follow the rules of `Storage`: they never run during the call, and not at all after `close` or a failure of
 // the storage. A `BasaltError` that a callback receives concerns only that transfer, and the storage goes on.
 import { BasaltError, ByteReader, crc32c, putU16, putU32, putU48, putU64 } from "../base/index";
-import type { AppliedRecord, HardStateRecord } from "./group-records";
+import type { AppliedRecord, HardStateRecord } from "../addon/index";
 
 export const SNAPSHOT_FORMAT = 1;
 const MAX_SNAPSHOT_FILES = 0xffff;

@@ -119,10 +119,4 @@ export {
 export type { ValueHeader } from "./value-header";
 export { NativeStorage, openNativeStorage } from "./native/native-storage";
 export type { NativeStorageOptions } from "./native/native-engine";
-export { loadAddon } from "./native/native-addon";
-export type { RunningFaults, TestFaults } from "./native/native-addon";
-export { ScriptRequest } from "./native/native-scripts";
-export type { NativeScriptState } from "./native/native-scripts";
-export { SocketEventKind, SocketSetLimit } from "./native/native-socket-set";
-export type { NativeSocketSet } from "./native/native-socket-set";
 export { MemoryDisk, MemoryStorage } from "./memory/index";

@@ -11,11 +11,11 @@
 // - You may reuse a buffer when the call has returned. Entry payloads are the exception: do not change them until the
 //   entry is applied.
 import type { BasaltError, ByteString } from "../base/index";
-import type { AppliedRecord, GroupLogState } from "./group-records";
+import type { AppliedRecord, GroupLogState } from "../addon/index";
 import type { GroupSnapshots } from "./group-snapshot";
 import type { LogBatch } from "./log-batch";
 
-export type { AppliedRecord, GroupLogState, HardStateRecord } from "./group-records";
+export type { AppliedRecord, GroupLogState, HardStateRecord } from "../addon/index";
 
 /** The types of log entries. The numbers are stored, and the raft core uses the same ones. */
 export const EntryKind = { normal: 0, configurationChange: 1, configurationChangeV2: 2 } as const;

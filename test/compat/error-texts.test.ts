@@ -3,10 +3,10 @@
 // - Basalt answers each request in error-texts/ with exactly the text that is given there, and changes nothing.
 // - redis-server, if it is installed, gives the same answer, unless differences.json explains the difference.
 // - No error text of the sources is left out. Some errors cannot be provoked by a single request: a lost leader, a full
-//   disk, limits of half a gigabyte. test/unit/redis/connection/rare-errors.test.ts asserts these.
+//   disk, limits of half a gigabyte. test/unit/adapters/redis/connection/rare-errors.test.ts asserts these.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ALL_COMMANDS, CommandTable } from "../../src/redis/index";
+import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
 import { ACCESS_ERRORS } from "./error-texts/access";
 import { CONNECTION_ERRORS } from "./error-texts/connections";
 import { ErrorClient, errorIn } from "./error-texts/error-client";
@@ -177,10 +177,14 @@ test("redis-server gives the same errors, except for the differences that differ
 }, 120_000);
 
 test("every error text of the sources is asserted", () => {
-  const sources = errorTextsOf([join(REPOSITORY, "src", "redis"), join(REPOSITORY, "src", "resp")]);
+  const sources = errorTextsOf([
+    join(REPOSITORY, "src", "adapters", "redis"),
+    join(REPOSITORY, "src", "access"),
+    join(REPOSITORY, "src", "resp"),
+  ]);
   expect(sources.length).toBeGreaterThan(80);
   // These tests assert the texts that no single request provokes.
-  const units = join(REPOSITORY, "test", "unit", "redis");
+  const units = join(REPOSITORY, "test", "unit", "adapters", "redis");
   const rareTests = [
     ...[
       "access/users",

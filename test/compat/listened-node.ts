@@ -3,10 +3,10 @@
 // effects only once.
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
-import { NotificationClass } from "../../src/redis/commands/key-events";
+import { NotificationClass } from "../../src/adapters/redis/commands/key-events";
 import { ReplyParser, TypedReply, encodeCommand } from "../../src/resp/index";
-import { ConnectionNode } from "../unit/redis/connection-node";
-import type { TestClient } from "../unit/redis/connection-node";
+import { ConnectionNode } from "../unit/adapters/redis/connection-node";
+import type { TestClient } from "../unit/adapters/redis/connection-node";
 import { render } from "./typed-client";
 
 const ROUNDS_MAX = 100_000;

@@ -9,8 +9,8 @@ import { promisify } from "node:util";
 import { BasaltError, SeededRandom } from "../../src/base/index";
 import { Opcode, RdbFileReader, RdbInput, RdbType, fileHead, readLibraries } from "../../src/rdb/index";
 import { redisValues } from "../unit/rdb/redis-values";
-import { RedisNode } from "../unit/redis/redis-node";
-import type { CommandClient } from "../unit/redis/redis-node";
+import { RedisNode } from "../unit/adapters/redis/redis-node";
+import type { CommandClient } from "../unit/adapters/redis/redis-node";
 import { bombs, crowdedStream, mutated, sealed, unsealed, written } from "./rdb-inputs";
 
 const MAX_HEAP_MIB = 256;

@@ -1,6 +1,6 @@
 // A node that spreads its keys over several Raft groups, as a real process.
 import { slotOfString } from "../../src/base/index";
-import { FIRST_CATALOG, slotsOnRing } from "../../src/sharding/routing/index";
+import { FIRST_CATALOG, slotsOnRing } from "../../src/routing/index";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { RedisClient } from "./support/redis-client";
 

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defaultOf, optionName, serverOptions } from "../../src/config/index";
 import type { OptionTable } from "../../src/config/index";
-import { ALL_COMMANDS, settingsWith } from "../../src/redis/index";
-import { redisParameters } from "../../src/redis/parameters/redis-parameters";
+import { ALL_COMMANDS, settingsWith } from "../../src/adapters/redis/index";
+import { redisParameters } from "../../src/adapters/redis/parameters/redis-parameters";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 
 const STORAGE = "basalt_storage_";

@@ -2,9 +2,9 @@
 // readers accept any size. In some runs, names of two bytes count as long. The limits apply to all nodes of a run.
 import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
-import * as treeEditor from "../../src/redis/commands/collections/counted-tree/tree-editor";
-import * as listEnds from "../../src/redis/commands/lists/list-ends";
-import * as partedRows from "../../src/redis/commands/sorted-sets/parted-rows";
+import * as treeEditor from "../../src/adapters/redis/commands/collections/counted-tree/tree-editor";
+import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
+import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
 import * as storage from "../../src/storage/index";
 import * as namedRows from "../../src/storage/named-rows";
 

@@ -2,8 +2,8 @@
 // both directions, cut at random places, and the operations that they carry. Nothing moves unless the world moves it.
 import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
-import { Connection } from "../../src/redis/connection/connection";
-import type { ClientSocket, RedisServer } from "../../src/redis/index";
+import { Connection } from "../../src/adapters/redis/connection/connection";
+import type { ClientSocket, RedisServer } from "../../src/adapters/redis/index";
 import { ReplyParser, encodeCommand } from "../../src/resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../src/resp/index";
 import type { Operation } from "./checks/history";

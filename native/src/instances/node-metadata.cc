@@ -12,7 +12,7 @@ namespace basalt {
 namespace {
 
 constexpr char kFormatVersion[] = "format-version";
-/** The server changes a directory to this format when its level rises above 1 (src/server/level/README.md). */
+/** The server changes a directory to this format when its level rises above 1 (src/cluster/level/README.md). */
 constexpr uint32_t kFormatWithLevels = 2;
 constexpr char kNodeId[] = "node-id";
 constexpr char kIncarnation[] = "incarnation";

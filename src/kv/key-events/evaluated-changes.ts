@@ -3,7 +3,7 @@
 import type { ByteString } from "../../base/index";
 import type { ChangeListener } from "../batches/batch";
 import { physicalDatabases } from "../databases";
-import type { KeyLocks } from "../transactions/group/key-locks";
+import type { KeyLocks } from "../locks/key-locks";
 import type { KeyWaits } from "./key-waits";
 import type { RecentChanges } from "./recent-changes";
 import type { Watches } from "./watches";

@@ -21,7 +21,7 @@ import type { Session } from "../session";
 import { StepRunner } from "./step-runner";
 import type { StepScope } from "./step-runner";
 import type { Steps } from "../steps";
-import type { KeyLocks } from "../transactions/group/key-locks";
+import type { KeyLocks } from "../locks/key-locks";
 
 /** The part of the evaluator that long writes use. */
 export interface LongWriteScope {

@@ -4,7 +4,7 @@ import type { Awaiting } from "../batches/awaiting";
 import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import type { RowStorage } from "../../storage/index";
-import type { KeyLocks } from "../transactions/group/key-locks";
+import type { KeyLocks } from "../locks/key-locks";
 import { AppliedWaits } from "./applied-waits";
 import { PinnedView } from "./pinned-view";
 

@@ -2,30 +2,27 @@
 import { BasaltError } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
-import type { AdministeredNode, Introduction } from "../../grpc/index";
+import type { AdministeredNode } from "../../adapters/grpc/index";
+import type { Introduction } from "../../peers/index";
+import type { ForwardOutcome, ForwardedRequest, ForwardingTransport } from "../../dispatch/index";
 import type {
-  ForwardOutcome,
-  ForwardedRequest,
-  ForwardingTransport,
+  ClusterStart,
+  MemberLogs,
+  Membership,
   NodeDirectory,
+  NodeLevel,
   NodeRow,
-  TransactionRouter,
-} from "../../kv/index";
+  PeerLevels,
+} from "../../cluster/index";
+import type { TransactionRouter } from "../../transactions/index";
 import type { Logger } from "../../observability/index";
 import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
-import { Forwarder, StandIns } from "../../redis/index";
-import type { RedisServer } from "../../redis/index";
+import { Forwarder, StandIns } from "../../adapters/redis/index";
+import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
-import type { NodeLevel } from "../level/node-level";
-import { toldLevels } from "../level/peer-levels";
-import type { PeerLevels } from "../level/peer-levels";
-import { addressOf } from "./addresses";
+import { FirstMeeting, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { ClusterSpace } from "./cluster-space";
-import type { ClusterStart } from "./start/cluster-start";
-import { FirstMeeting, messageOf } from "./start/first-meeting";
 import type { CreateLinks, Links, LinksOptions } from "./grpc-network";
-import type { MemberLogs } from "./membership/member-logs";
-import type { Membership } from "./membership/membership";
 
 export interface ClusterNetworkOptions {
   readonly config: ServerConfig;

@@ -14,10 +14,10 @@
 import type { Clock } from "../../base/index";
 import { jointCommitted } from "../../raft/core/index";
 import type { DiskRoom, RaftGroup } from "../../raft/host/index";
-import type { DiskSpace } from "../../redis/index";
+import type { DiskSpace } from "../../adapters/redis/index";
 import type { DiskSpaceLog } from "../disk-space-monitor";
-import { decodeDiskReport, encodeDiskReport } from "./disk-report";
-import type { DiskReport } from "./disk-report";
+import { decodeDiskReport, encodeDiskReport } from "../../cluster/index";
+import type { DiskReport } from "../../cluster/index";
 
 /** A leader whose disk is short still accepts data for this time, while it hands over. So clients notice nothing. */
 const HANDOVER_MS = 3000;

@@ -1,8 +1,8 @@
 // The cluster as this node sees it, for the Redis commands that describe it (CLUSTER, SENTINEL, ROLE, WAIT, INFO).
-import type { NodeDirectory } from "../../kv/index";
+import type { NodeDirectory } from "../../cluster/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { ClusterMember, ClusterView, LedGroup } from "../../redis/index";
-import { endpointOf, redisEndpointOf } from "./addresses";
+import type { ClusterMember, ClusterView, LedGroup } from "../../adapters/redis/index";
+import { endpointOf, redisEndpointOf } from "../../cluster/index";
 
 export interface ServerClusterViewOptions {
   readonly self: number;

@@ -1,34 +1,35 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
 import { BasaltError } from "../../base/index";
-import { NodeDirectory } from "../../kv/index";
+import {
+  ClusterLog,
+  GroupAdministration,
+  LeadershipBalance,
+  LogTimes,
+  MemberLogs,
+  Membership,
+  MembershipUpkeep,
+  NodeDirectory,
+  PeerLevels,
+  ReplicaDigests,
+  ShardAdministration,
+  ShardDistribution,
+  Upgrade,
+  closedPort,
+  grpcPortOf,
+  leave,
+  listReplicas,
+  notLeading,
+  redisAddressOf,
+} from "../../cluster/index";
 import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index";
-import type { ClusterBus, ClusterView, DiskSpace, Forwarder, RedisServer } from "../../redis/index";
-import type { ShardCatalog, SlotOffers } from "../../sharding/control/index";
-import { PeerLevels } from "../level/peer-levels";
-import { Upgrade } from "../level/upgrade";
-import type { Replica } from "../shards/shard-groups";
-import { ClusterLog } from "./cluster-log";
+import type { ClusterBus, ClusterView, DiskSpace, Forwarder, RedisServer } from "../../adapters/redis/index";
+import type { RedisPorts, Replica, ShardCatalog, SlotOffers } from "../../cluster/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
-import { closedPort, grpcPortOf } from "./start/cluster-start";
 import { loadLinks } from "./grpc-network";
 import type { Links } from "./grpc-network";
 import { ServerClusterView } from "./cluster-view";
-import { LeadershipBalance } from "./shards/leadership-balance";
-import { leave } from "./membership/leaving";
-import { LogTimes } from "./log-times";
-import { MemberLogs } from "./membership/member-logs";
-import { Membership } from "./membership/membership";
-import { MembershipUpkeep } from "./membership/membership-upkeep";
-import { GroupAdministration } from "./administration/raft-administration";
-import { ReplicaDigests } from "./administration/replica-digests";
-import { listReplicas } from "./administration/replica-list";
-import { notLeading } from "./administration/refusals";
-import { ShardAdministration } from "./shards/shard-administration";
-import { ShardDistribution } from "./shards/shard-distribution";
-import { redisAddressOf } from "./addresses";
-import type { RedisPorts } from "./addresses";
 
 type Given =
   "directory" | "group" | "memberLogs" | "otherLogs" | "membership" | "administered" | "space" | "peerLevels";

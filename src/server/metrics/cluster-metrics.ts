@@ -1,8 +1,8 @@
 // Prometheus metrics of a node as a member of its cluster: elections, lag, connections and forwarded commands.
-import type { NodeLinks } from "../../grpc/index";
+import type { NodeLinks } from "../../peers/index";
 import type { Metrics } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { ClusterView, Forwarder, RedisServer } from "../../redis/index";
+import type { ClusterView, Forwarder, RedisServer } from "../../adapters/redis/index";
 
 /** The part of `Cluster` that the metrics read. */
 export interface MeasuredCluster {

@@ -3,8 +3,8 @@
 import type { Evaluator, Sweeper } from "../../kv/index";
 import { Metrics } from "../../observability/index";
 import type { NodeHost, RaftGroup } from "../../raft/host/index";
-import { groupFigures } from "../../redis/index";
-import type { GroupFigures, RedisServer } from "../../redis/index";
+import { groupFigures } from "../../adapters/redis/index";
+import type { GroupFigures, RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import { addClusterMetrics, addElectionMetrics } from "./cluster-metrics";
 import type { MeasuredCluster } from "./cluster-metrics";

@@ -1,8 +1,8 @@
 // Defines the Prometheus metrics of the Redis adapter. Commands and error codes appear once they have occurred, because
 // hundreds of empty histograms would slow down every scrape.
 import type { Metrics, SeriesReader } from "../../observability/index";
-import { memoryFigures } from "../../redis/index";
-import type { Command, RedisServer } from "../../redis/index";
+import { memoryFigures } from "../../adapters/redis/index";
+import type { Command, RedisServer } from "../../adapters/redis/index";
 
 export function addRedisMetrics(metrics: Metrics, redis: RedisServer): void {
   addCommandMetrics(metrics, redis);

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { BasaltError, assert } from "../../base/index";
-import type { NativeEngine } from "./native-addon";
+import type { NativeEngine } from "../../addon/index";
 
 const NAME = /^[A-Za-z0-9-]+$/;
 

@@ -1,7 +1,7 @@
 // Opens the addon's engine for a data directory.
 import { assert } from "../../base/index";
-import { asBasaltError, loadAddon } from "./native-addon";
-import type { NativeEngine, TestFaults } from "./native-addon";
+import { asBasaltError, loadAddon } from "../../addon/index";
+import type { NativeEngine, TestFaults } from "../../addon/index";
 
 export interface NativeStorageOptions {
   readonly directory: string;

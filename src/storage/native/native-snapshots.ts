@@ -4,10 +4,9 @@
 // message (native/src/addon/engine-object-snapshots.cc).
 import { assert, getU64 } from "../../base/index";
 import type { BasaltError } from "../../base/index";
-import type { AppliedRecord } from "../group-records";
+import type { AppliedRecord, NativeEngine } from "../../addon/index";
 import { decodeSnapshotDescription, encodeSnapshotDescription, snapshotError } from "../group-snapshot";
 import type { ExportOptions, GroupSnapshots, RestoredState, SnapshotDescription } from "../group-snapshot";
-import type { NativeEngine } from "./native-addon";
 
 /** Registers a load and returns its number. undefined after a failure of the storage: the load is never answered. */
 export type AddLoad = (unpack: (packed: Buffer) => void) => number | undefined;

@@ -11,7 +11,7 @@
 import { BasaltError, BusyMap, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { LogBatch } from "../log-batch";
-import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "./native-addon";
+import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "../../addon/index";
 import type {
   NativeEngine,
   NativeGet,
@@ -19,7 +19,7 @@ import type {
   PackedAnswer,
   RunningFaults,
   ScanArguments,
-} from "./native-addon";
+} from "../../addon/index";
 import { NativeCheckpoints } from "./native-checkpoints";
 import { openEngine } from "./native-engine";
 import type { NativeStorageOptions } from "./native-engine";

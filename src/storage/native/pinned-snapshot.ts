@@ -1,6 +1,6 @@
 // A snapshot of RocksDB that JavaScript holds.
 import type { Snapshot } from "../types";
-import type { NativeEngine } from "./native-addon";
+import type { NativeEngine } from "../../addon/index";
 
 export class PinnedSnapshot implements Snapshot {
   constructor(

@@ -1,6 +1,6 @@
 // Transfers between accounts while nodes fail, and the checks afterwards.
 import { SeededRandom, slotOfString } from "../../../src/base/index";
-import { FIRST_CATALOG, slotsOnRing } from "../../../src/sharding/routing/index";
+import { FIRST_CATALOG, slotsOnRing } from "../../../src/routing/index";
 import { AccountsLoad, FIRST_BALANCE, balanceKey, brokenTransfers, transfersKey } from "./accounts";
 import { eventually, within } from "../deadlines";
 import type { ProcessCluster } from "../process-cluster";

@@ -9,7 +9,7 @@ import { TypedClient, render } from "../../compat/typed-client";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
 
 const run = promisify(execFile);
-const file = (name: string): string => join(REPOSITORY, "test/unit/grpc/certificates", `${name}.pem`);
+const file = (name: string): string => join(REPOSITORY, "test/unit/peers/certificates", `${name}.pem`);
 const SERVER = [
   "--redis-tls-port",
   "0",

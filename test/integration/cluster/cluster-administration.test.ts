@@ -5,7 +5,7 @@ import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt
 import { freePorts } from "../support/free-ports";
 import { RedisClient } from "../support/redis-client";
 
-const CERTIFICATES = join(REPOSITORY, "test", "unit", "grpc", "certificates");
+const CERTIFICATES = join(REPOSITORY, "test", "unit", "peers", "certificates");
 const TLS = [
   ...["--tls-cert", join(CERTIFICATES, "node.pem")],
   ...["--tls-key", join(CERTIFICATES, "node-key.pem")],

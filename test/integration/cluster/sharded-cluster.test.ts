@@ -1,7 +1,7 @@
 // Three nodes that spread their keys over three Raft groups, as real processes.
 import { slotOfString } from "../../../src/base/index";
-import { FIRST_CATALOG, slotsOnRing } from "../../../src/sharding/routing/index";
-import { spanningCases } from "../../unit/redis/several-groups/spanning-cases";
+import { FIRST_CATALOG, slotsOnRing } from "../../../src/routing/index";
+import { spanningCases } from "../../unit/adapters/redis/several-groups/spanning-cases";
 import { RedisClient } from "../support/redis-client";
 import { IDS, ShardedNodes, persistently } from "../support/sharded-nodes";
 

@@ -8,7 +8,7 @@ import { runCommandLine, serve } from "../../../src/cli/index";
 import { createLogger } from "../../../src/observability/index";
 import { startServer } from "../../../src/server/index";
 import { NativeStorage } from "../../../src/storage/index";
-import type { RunningFaults, TestFaults } from "../../../src/storage/index";
+import type { RunningFaults, TestFaults } from "../../../src/addon/index";
 
 interface Steering extends TestFaults {
   readonly runningFaults?: RunningFaults;

@@ -1,7 +1,7 @@
 // Three nodes in this process that serve Redis clients at real ports. Their Raft groups, disks and network are those of the
 // unit tests, and time passes for them as it does for the test.
-import { RedisCluster } from "../../unit/redis/redis-cluster";
-import type { RedisClusterOptions } from "../../unit/redis/redis-cluster";
+import { RedisCluster } from "../../unit/adapters/redis/redis-cluster";
+import type { RedisClusterOptions } from "../../unit/adapters/redis/redis-cluster";
 
 const STEP_MS = 2;
 const HOST = "127.0.0.1";

@@ -6,10 +6,10 @@
 import type { SeededRandom } from "../../../src/base/index";
 import { notReady } from "../../../src/kv/index";
 import type { Evaluator, Steps } from "../../../src/kv/index";
-import type { CommandSpec } from "../../../src/redis/index";
-import type { CommandContext, EvaluatedFunction } from "../../../src/redis/table/context";
-import type { KeyLock } from "../../../src/kv/transactions/group/key-locks";
-import type { Connection } from "../../../src/redis/connection/connection";
+import type { CommandSpec } from "../../../src/adapters/redis/index";
+import type { CommandContext, EvaluatedFunction } from "../../../src/adapters/redis/table/context";
+import type { KeyLock } from "../../../src/kv/locks/key-locks";
+import type { Connection } from "../../../src/adapters/redis/connection/connection";
 import { compareOrder } from "./history";
 import type { Operation, Order } from "./history";
 

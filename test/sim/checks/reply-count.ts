@@ -1,6 +1,6 @@
 // Counts the replies that a connection has written. They come in the order of the commands, so the count tells which command
 // is running. Commands that were refused by another node, and are repeated, have no reply yet.
-import type { Connection } from "../../../src/redis/connection/connection";
+import type { Connection } from "../../../src/adapters/redis/connection/connection";
 
 export class ReplyCount {
   value = 0;

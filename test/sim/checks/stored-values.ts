@@ -2,7 +2,7 @@
 // src/. Every count and every order that the rows repeat is checked.
 import { assert } from "../../../src/base/index";
 import type { ByteString } from "../../../src/base/index";
-import { PART_BYTES } from "../../../src/redis/commands/sorted-sets/parted-rows";
+import { PART_BYTES } from "../../../src/adapters/redis/commands/sorted-sets/parted-rows";
 import {
   ValueEncoding,
   ValueType,

@@ -2,7 +2,7 @@
 // each of them within a bounded number of ordinary seeds. A canary that is not found is a hole in the simulator.
 import { assert } from "../../../src/base/index";
 import { MessageType } from "../../../src/raft/core/index";
-import { MemberLogs } from "../../../src/server/cluster/membership/member-logs";
+import { MemberLogs } from "../../../src/cluster/membership/member-logs";
 import { Space, u32String } from "../../../src/storage/keys";
 import { OrderedMap } from "../../../src/storage/memory/ordered-map";
 import { keepLostRows } from "../canaries";

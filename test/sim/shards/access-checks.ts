@@ -3,7 +3,7 @@
 // - When a change is acknowledged, it holds on every node that the others could reach and hear all the time since it was sent.
 // - At rest, every node has the values of the reference model.
 import { assert } from "../../../src/base/index";
-import { lineOfUser } from "../../../src/redis/access/user-file";
+import { lineOfUser } from "../../../src/access/user-file";
 import type { Reply } from "../../../src/resp/index";
 import type { Operation } from "../checks/history";
 import type { Network } from "../cluster/network";

@@ -1,9 +1,9 @@
 // Canaries of transactions over several groups: bugs that are put into every process on purpose. Each breaks one rule of the protocol
-// (src/kv/transactions/README.md), and ordinary seeds must find it.
+// (src/transactions/README.md), and ordinary seeds must find it.
 import { slotOfString } from "../../../src/base/index";
-import type { TransactionOutcome } from "../../../src/kv/index";
-import { decodeBusMessage } from "../../../src/redis/cluster/bus-message";
-import { Connection } from "../../../src/redis/connection/connection";
+import type { TransactionOutcome } from "../../../src/transactions/index";
+import { decodeBusMessage } from "../../../src/adapters/redis/cluster/bus-message";
+import { Connection } from "../../../src/adapters/redis/connection/connection";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { STRINGS } from "./shard-keys";
 import { participantOf } from "./transaction-notes";

@@ -2,8 +2,8 @@
 // history and the rows of all groups are checked together.
 import { assert } from "../../../src/base/index";
 import { MetaField, metaKey } from "../../../src/storage/index";
-import { FIRST_MOMENT } from "../../../src/kv/transactions/moments";
-import { floorRow } from "../../../src/kv/transactions/group/records";
+import { FIRST_MOMENT } from "../../../src/transactions/moments";
+import { floorRow } from "../../../src/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { allRows, rowsDifference, stateDifference, stateOfRows } from "../checks/final-checks";

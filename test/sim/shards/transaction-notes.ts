@@ -1,21 +1,23 @@
 // Notes the evaluations of commands over several groups, and the moment at which each transaction is decided: when its coordinator
 // knows that all groups have prepared, or when its home finds out.
 import { assert, slotOfString } from "../../../src/base/index";
-import { AllKeysLock, notReady } from "../../../src/kv/index";
-import type { ShortForm, Steps } from "../../../src/kv/index";
-import { Participant } from "../../../src/kv/transactions/group/participant";
-import type { Attempt } from "../../../src/kv/transactions/protocol";
-import { nameOf } from "../../../src/kv/transactions/group/records";
-import type { TransactionCommand } from "../../../src/kv/transactions/coordinator/transaction-command";
-import type { WatchedKeys } from "../../../src/kv/transactions/coordinator/watched-keys";
+import { AllKeysLock } from "../../../src/transactions/index";
+import { notReady } from "../../../src/kv/index";
+import type { ShortForm } from "../../../src/transactions/index";
+import type { Steps } from "../../../src/kv/index";
+import { Participant } from "../../../src/transactions/group/participant";
+import type { Attempt } from "../../../src/transactions/protocol";
+import { nameOf } from "../../../src/transactions/group/records";
+import type { TransactionCommand } from "../../../src/transactions/coordinator/transaction-command";
+import type { WatchedKeys } from "../../../src/transactions/coordinator/watched-keys";
 import { headerKey } from "../../../src/storage/index";
-import type { Connection } from "../../../src/redis/connection/connection";
-import { SpanningCommand } from "../../../src/redis/forwarding/spanning-command";
-import type { CommandSpec } from "../../../src/redis/index";
-import type { CommandContext } from "../../../src/redis/table/context";
+import type { Connection } from "../../../src/adapters/redis/connection/connection";
+import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning-command";
+import type { CommandSpec } from "../../../src/adapters/redis/index";
+import type { CommandContext } from "../../../src/adapters/redis/table/context";
 import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
 import { ClusterLink } from "../cluster/clients/cluster-link";
-import { SlotGuard } from "../../../src/server/shards/slot-guard";
+import { SlotGuard } from "../../../src/cluster/shards/slot-guard";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
 import type { Operation, Order } from "../checks/history";

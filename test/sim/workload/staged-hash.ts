@@ -5,8 +5,8 @@
 // It stands for all commands that write more than memory should hold, and tests their staging with little data.
 import { loaded } from "../../../src/kv/index";
 import type { Steps } from "../../../src/kv/index";
-import type { CommandContext } from "../../../src/redis/table/context";
-import type { CommandSpec } from "../../../src/redis/index";
+import type { CommandContext } from "../../../src/adapters/redis/table/context";
+import type { CommandSpec } from "../../../src/adapters/redis/index";
 import {
   ValueEncoding,
   ValueType,

@@ -2,7 +2,7 @@
 // written value is unique, so that a read tells which write it saw. `replyText` turns replies into the notation of the
 // reference model.
 import type { SeededRandom } from "../../../src/base/index";
-import { ERR_TOO_LARGE } from "../../../src/redis/dispatch-errors";
+import { ERR_TOO_LARGE } from "../../../src/adapters/redis/dispatch-errors";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
 import type { Operation } from "../checks/history";

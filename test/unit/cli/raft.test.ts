@@ -1,8 +1,8 @@
 // `basalt raft` against real gRPC ports. Behind them are fake nodes.
 import { runRaft } from "../../../src/cli/raft";
-import type { Answer, GroupStatus } from "../../../src/grpc/index";
-import { FakeAdministration, FakeReplicas, startAdminNode } from "../grpc/admin/admin-node";
-import { stopNodes } from "../grpc/linked-node";
+import type { Answer, GroupStatus } from "../../../src/peers/index";
+import { FakeAdministration, FakeReplicas, startAdminNode } from "../adapters/grpc/admin-node";
+import { stopNodes } from "../peers/linked-node";
 
 const SECRET = "hush";
 

@@ -6,8 +6,8 @@ import {
   FakeReplicas,
   distributionOf,
   startAdminNode,
-} from "../grpc/admin/admin-node";
-import { stopNodes } from "../grpc/linked-node";
+} from "../adapters/grpc/admin-node";
+import { stopNodes } from "../peers/linked-node";
 import { KvNode } from "../kv/kv-node";
 
 let address: string;

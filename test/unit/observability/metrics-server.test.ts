@@ -3,7 +3,7 @@ import { connect, createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { Metrics, startMetricsServer } from "../../../src/observability/index";
 import type { MetricsServer } from "../../../src/observability/index";
-import { eventually } from "../grpc/linked-node";
+import { eventually } from "../peers/linked-node";
 
 const pages = { "/routes": () => ({ version: 1 }) };
 let server: MetricsServer;

@@ -50,23 +50,21 @@ test("a checker that reports nothing, or a violation everywhere, fails the canar
 test("a violation names the file, the line and the forbidden import", () => {
   const [violation] = violationsOf(
     "src/kv/session.ts",
-    "// one\n\nimport {\n  x,\n} from '../redis/index';\n",
+    "// one\n\nimport {\n  x,\n} from '../adapters/redis/index';\n",
   );
   expect(violation).toEqual({
     rule: "order",
     file: "src/kv/session.ts",
     line: 3,
-    sentence: "imports redis/, which is not above kv/ in the table",
+    sentence: "imports adapters/redis/, which is not above kv/ in the table",
   });
 });
 
 test("every room stands once in the table, and all protocol adapters share one line", () => {
   expect(new Set(ROOMS.map(({ folder }) => folder)).size).toBe(ROOMS.length);
-  const line = ROOMS.find(({ folder }) => folder === "redis")?.line;
+  const line = ROOMS.find(({ folder }) => folder === "adapters/redis")?.line;
   expect(ROOMS.filter((room) => room.line === line).map(({ folder }) => folder)).toEqual([
-    "redis",
-    "dynamodb",
-    "grpc",
-    "http",
+    "adapters/redis",
+    "adapters/grpc",
   ]);
 });

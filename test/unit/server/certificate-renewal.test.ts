@@ -6,11 +6,11 @@ import type { TLSSocket } from "node:tls";
 import { pino } from "pino";
 import type { OwnCertificate, TlsFiles } from "../../../src/config/index";
 import { OutputBlockPool } from "../../../src/resp/index";
-import { listenTls } from "../../../src/redis/sockets/net-sockets";
+import { listenTls } from "../../../src/adapters/redis/sockets/net-sockets";
 import { renewed } from "../../../src/server/certificate-renewal";
-import { eventually, startNode, stopNodes } from "../grpc/linked-node";
+import { eventually, startNode, stopNodes } from "../peers/linked-node";
 
-const CERTIFICATES = join(__dirname, "../../../../test/unit/grpc/certificates");
+const CERTIFICATES = join(__dirname, "../../../../test/unit/peers/certificates");
 const LOOK_MS = 5;
 const pem = (name: string): Buffer => readFileSync(join(CERTIFICATES, `${name}.pem`));
 const ownOf = (name: string): OwnCertificate => ({ certificate: pem(name), key: pem(`${name}-key`) });

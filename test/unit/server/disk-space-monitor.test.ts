@@ -1,6 +1,6 @@
 // Tests when a disk counts as short of space, with readings that the test provides.
 import { DiskSpaceMonitor, readDisk } from "../../../src/server/disk-space-monitor";
-import { settingsWith } from "../../../src/redis/index";
+import { settingsWith } from "../../../src/adapters/redis/index";
 import { TestScheduler } from "../kv/kv-node";
 
 const GiB = 2 ** 30;

@@ -1,9 +1,9 @@
 // Finds the clients' operations for forwarded commands, and remembers where they ran. An outcome may be unknown because of the
 // path between the nodes, or because the node that ran the command lost its leadership.
 import { assert } from "../../../../src/base/index";
-import type { ClientName, ForwardedRequest } from "../../../../src/kv/index";
-import type { StandIn } from "../../../../src/redis/forwarding/stand-in";
-import { READPOINT } from "../../../../src/redis/keyspace/read-points";
+import type { ClientName, ForwardedRequest } from "../../../../src/dispatch/index";
+import type { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
+import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { ReplyCount } from "../../checks/reply-count";

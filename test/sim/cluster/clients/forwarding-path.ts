@@ -2,7 +2,7 @@
 // in order, once or not at all. Their outcome is unknown if the connection breaks after they
 // have left: when a cut loses a message, or the other process ends.
 import type { SeededRandom } from "../../../../src/base/index";
-import type { ForwardOutcome, ForwardedRequest, ForwardingTransport } from "../../../../src/kv/index";
+import type { ForwardOutcome, ForwardedRequest, ForwardingTransport } from "../../../../src/dispatch/index";
 import type { ClusterNode } from "../nodes/cluster-node";
 import type { ClusterProcess } from "../nodes/cluster-process";
 import type { ForwardedOperations } from "./forwarded-operations";

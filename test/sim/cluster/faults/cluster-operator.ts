@@ -6,8 +6,8 @@
 //   the node              gets a snapshot or the log as a learner, and then a vote
 import { assert } from "../../../../src/base/index";
 import type { BasaltError, SeededRandom } from "../../../../src/base/index";
-import { decodeLogEnds } from "../../../../src/kv/nodes/log-ends";
-import type { LogEnd } from "../../../../src/kv/nodes/log-ends";
+import { decodeLogEnds } from "../../../../src/cluster/nodes/log-ends";
+import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
 import type { ConfState } from "../../../../src/raft/core/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
 import { MetaField, metaKey, u32String } from "../../../../src/storage/index";

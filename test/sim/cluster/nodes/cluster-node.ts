@@ -4,7 +4,7 @@ import type { SeededRandom } from "../../../../src/base/index";
 import { serverConfigWith } from "../../../../src/config/index";
 import type { ServerConfig } from "../../../../src/config/index";
 import { createLogger } from "../../../../src/observability/index";
-import { clusterStart } from "../../../../src/server/cluster/start/cluster-start";
+import { clusterStart } from "../../../../src/cluster/start/cluster-start";
 import { MemoryDisk } from "../../../../src/storage/memory/index";
 import type { Agenda } from "../agenda";
 import { ClusterProcess } from "./cluster-process";

@@ -1,4 +1,4 @@
-// The connections of a process to the other nodes, in place of src/grpc. The real handshake decides whether two processes may
+// The connections of a process to the other nodes, in place of src/peers. The real handshake decides whether two processes may
 // connect:
 //
 //   node 2                          node 1
@@ -10,21 +10,20 @@
 // processes. It ends with one of them, and sometimes when a message meets a cut. Only the messages of a connection arrive.
 import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
-import type { AdministeredNode, Introduction } from "../../../../src/grpc/index";
-import { greetingOf, helloTo } from "../../../../src/grpc/handshake";
-import type { Identity } from "../../../../src/grpc/handshake";
-import type { IntroductionPurpose } from "../../../../src/grpc/introductions";
-import { LaneStatistics } from "../../../../src/grpc/lane";
+import type { AdministeredNode } from "../../../../src/adapters/grpc/index";
+import type { Introduction } from "../../../../src/peers/index";
+import { greetingOf, helloTo } from "../../../../src/peers/handshake";
+import type { Identity } from "../../../../src/peers/handshake";
+import type { IntroductionPurpose } from "../../../../src/peers/introductions";
+import { LaneStatistics } from "../../../../src/peers/lane";
+import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../../../src/dispatch/index";
 import type {
-  ClientName,
-  ForwardOutcome,
-  ForwardedRequest,
   TransactionAnswer,
   TransactionOutcome,
   TransactionRequest,
-} from "../../../../src/kv/index";
+} from "../../../../src/transactions/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
-import { endpointOf } from "../../../../src/server/cluster/addresses";
+import { endpointOf } from "../../../../src/cluster/addresses";
 import type { Links, LinksOptions } from "../../../../src/server/cluster/grpc-network";
 import type { Agenda } from "../agenda";
 import type { ForwardingPath } from "../clients/forwarding-path";

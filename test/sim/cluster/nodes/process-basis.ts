@@ -1,7 +1,7 @@
 // The parts of a process that exist before it knows its cluster: its life, its storage, and the threads of that storage.
 import type { SeededRandom } from "../../../../src/base/index";
 import { createLogger } from "../../../../src/observability/index";
-import { NodeLevel } from "../../../../src/server/level/node-level";
+import { NodeLevel } from "../../../../src/cluster/level/node-level";
 import { MemoryStorage } from "../../../../src/storage/memory/index";
 import type { Agenda } from "../agenda";
 import type { ClusterNode } from "./cluster-node";

@@ -2,9 +2,9 @@
 import type { SeededRandom } from "../../../../src/base/index";
 import { Sweeper } from "../../../../src/kv/index";
 import type { Evaluator } from "../../../../src/kv/index";
-import type { CommandSpec } from "../../../../src/redis/index";
-import type { Connection } from "../../../../src/redis/connection/connection";
-import type { CommandContext, EvaluatedFunction } from "../../../../src/redis/table/context";
+import type { CommandSpec } from "../../../../src/adapters/redis/index";
+import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import type { CommandContext, EvaluatedFunction } from "../../../../src/adapters/redis/table/context";
 import type { StoredEntry } from "../../../../src/storage/index";
 import { EvaluationNotes } from "../../checks/evaluation-notes";
 import type { EvaluationNumbers, NotedProcess } from "../../checks/evaluation-notes";

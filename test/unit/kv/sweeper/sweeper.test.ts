@@ -3,7 +3,7 @@
 import { PACKED_MAX_BYTES } from "../../../../src/storage/index";
 import { ElementTable } from "../../../../src/kv/rows/element-table";
 import { RecordTable } from "../../../../src/kv/rows/record-table";
-import { KeyLock } from "../../../../src/kv/transactions/group/key-locks";
+import { KeyLock } from "../../../../src/kv/locks/key-locks";
 import { endlessLongWrites } from "../endless-long-writes";
 import { SweptNode } from "./swept-node";
 

@@ -1,6 +1,6 @@
 // A node whose sweeper runs only when the test lets time pass. It is shared by the sweeper's tests and holds no test.
-import { ConnectionNode } from "../../redis/connection-node";
-import type { ConnectionNodeOptions } from "../../redis/connection-node";
+import { ConnectionNode } from "../../adapters/redis/connection-node";
+import type { ConnectionNodeOptions } from "../../adapters/redis/connection-node";
 import type { ByteString } from "../../../../src/base/index";
 import { Sweeper } from "../../../../src/kv/index";
 import { Space, notInMemory, userKeyOfHeader } from "../../../../src/storage/index";

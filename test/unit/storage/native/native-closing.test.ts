@@ -2,7 +2,7 @@
 // at the start or at the end.
 import { payloadOf, put } from "../log-builder";
 import { GROUP, NativeNode, TEST_ADDON, TemporaryDirectory } from "./native-node";
-import type { TestFaults } from "../../../../src/storage/index";
+import type { TestFaults } from "../../../../src/addon/index";
 
 let directory: TemporaryDirectory;
 let node: NativeNode;

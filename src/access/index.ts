@@ -1,0 +1,14 @@
+// The door of access/: users, their passwords and their rights.
+export { CATEGORIES } from "./command-catalog";
+export type { TableCommand } from "./command-catalog";
+export { KnownUsers } from "./known-users";
+export { hasSpaces } from "./selector";
+export { Selector } from "./selector";
+export { lineOfUser, readUsers, writeUsers } from "./user-file";
+export type { UserFile, UserSource } from "./user-file";
+export { USERS_VERSION, encodeUser, readAllUsers, storeUsers, storedNames, storedUser } from "./user-rows";
+export type { UserChanges } from "./user-rows";
+export { UserRules, joinSelectors } from "./user-rules";
+export { DEFAULT_USER, User } from "./user";
+export { Users } from "./users";
+export type { UsersListener } from "./users";

@@ -1,0 +1,182 @@
+// A selector: commands, keys and channels that belong together. A command may run if one selector of its user allows all
+// of it. Every user has a root selector, and rules in parentheses add others:
+//
+//   +get ~cache:* (+set ~own:*)      GET of cache:1 and SET of own:1, but no SET of cache:1
+import type { ByteString } from "../base/index";
+import { Glob } from "../base/index";
+import type { CommandCatalog } from "./command-catalog";
+import { CommandRights } from "./command-rights";
+import {
+  RULE_ALL_CHANNELS,
+  RULE_ALL_KEYS,
+  RULE_FIRST_ARGUMENT,
+  RULE_SYNTAX,
+  RULE_UNKNOWN,
+} from "./rule-errors";
+
+export interface KeyPattern {
+  readonly pattern: ByteString;
+  readonly glob: Glob;
+  readonly mayRead: boolean;
+  readonly mayWrite: boolean;
+}
+
+export interface ChannelPattern {
+  readonly pattern: ByteString;
+  readonly glob: Glob;
+}
+
+export class Selector {
+  private rights: CommandRights;
+  allowsAllKeys = false;
+  keys: readonly KeyPattern[] = [];
+  allowsAllChannels = false;
+  channels: readonly ChannelPattern[] = [];
+
+  constructor(private readonly catalog: CommandCatalog) {
+    this.rights = new CommandRights(catalog);
+  }
+
+  get commands(): CommandRights {
+    return this.rights;
+  }
+
+  get allowsAll(): boolean {
+    return this.rights.allowsAll && this.allowsAllKeys && this.allowsAllChannels;
+  }
+
+  copy(): Selector {
+    const copy = new Selector(this.catalog);
+    copy.rights = this.rights.copy();
+    copy.allowsAllKeys = this.allowsAllKeys;
+    copy.keys = this.keys;
+    copy.allowsAllChannels = this.allowsAllChannels;
+    copy.channels = this.channels;
+    return copy;
+  }
+
+  /** Applies a rule. Returns the reason if it is refused. */
+  apply(rule: ByteString): string | undefined {
+    switch (rule.toLowerCase()) {
+      case "allkeys":
+      case "~*":
+        return this.setKeys(true);
+      case "resetkeys":
+        return this.setKeys(false);
+      case "allchannels":
+      case "&*":
+        return this.setChannels(true);
+      case "resetchannels":
+        return this.setChannels(false);
+      case "allcommands":
+      case "+@all":
+        return void this.rights.setAll(true);
+      case "nocommands":
+      case "-@all":
+        return void this.rights.setAll(false);
+    }
+    const sign = rule[0];
+    if (sign === "~" || sign === "%") return this.addKeys(rule);
+    if (sign === "&") return this.addChannel(rule.slice(1));
+    if (sign !== "+" && sign !== "-") return RULE_SYNTAX;
+    if (rule[1] === "@") {
+      return this.rights.setCategory(rule.slice(2), sign === "+") ? undefined : RULE_UNKNOWN;
+    }
+    return sign === "+" ? this.allow(rule.slice(1)) : this.forbid(rule.slice(1));
+  }
+
+  private setKeys(allowsAll: boolean): undefined {
+    this.allowsAllKeys = allowsAll;
+    this.keys = [];
+  }
+
+  private setChannels(allowsAll: boolean): undefined {
+    this.allowsAllChannels = allowsAll;
+    this.channels = [];
+  }
+
+  /** ~pattern, %R~pattern, %W~pattern, %RW~pattern. */
+  private addKeys(rule: ByteString): string | undefined {
+    if (this.allowsAllKeys) return RULE_ALL_KEYS;
+    const [, access = "", pattern = ""] = /^([^~]*)~?(.*)$/s.exec(rule)!;
+    if (access !== "" && !/^%(?:r?w?|wr)$/i.test(access)) return RULE_SYNTAX;
+    if (access === "%" || hasSpaces(pattern)) return RULE_SYNTAX;
+    const known = this.keys.find((key) => key.pattern === pattern);
+    const mayRead = access === "" || /r/i.test(access) || known?.mayRead === true;
+    const mayWrite = access === "" || /w/i.test(access) || known?.mayWrite === true;
+    const added = { pattern, glob: new Glob(pattern), mayRead, mayWrite };
+    this.keys =
+      known === undefined ? [...this.keys, added] : this.keys.map((key) => (key === known ? added : key));
+    return undefined;
+  }
+
+  private addChannel(pattern: ByteString): string | undefined {
+    if (this.allowsAllChannels) return RULE_ALL_CHANNELS;
+    if (hasSpaces(pattern)) return RULE_SYNTAX;
+    if (!this.channels.some((channel) => channel.pattern === pattern)) {
+      this.channels = [...this.channels, { pattern, glob: new Glob(pattern) }];
+    }
+    return undefined;
+  }
+
+  /** +command, +command|subcommand, or +command|argument. */
+  private allow(name: ByteString): string | undefined {
+    const bar = name.lastIndexOf("|");
+    const command = this.catalog.find(bar < 0 ? name : name.slice(0, bar));
+    if (command === undefined) return RULE_UNKNOWN;
+    if (bar < 0) return void this.rights.set(command, true);
+    if (command.isSubcommand) return RULE_FIRST_ARGUMENT;
+    if (bar + 1 === name.length) return RULE_SYNTAX;
+    if (command.subcommands.length === 0) {
+      return void this.rights.allowFirstArgument(command, name.slice(bar + 1));
+    }
+    const subcommand = this.catalog.find(name);
+    if (subcommand === undefined) return RULE_UNKNOWN;
+    return void this.rights.set(subcommand, true);
+  }
+
+  private forbid(name: ByteString): string | undefined {
+    const command = this.catalog.find(name);
+    if (command === undefined) return RULE_UNKNOWN;
+    return void this.rights.set(command, false);
+  }
+
+  describeKeys(): ByteString {
+    return this.allowsAllKeys ? "~*" : this.keys.map(ruleOfKeys).join(" ");
+  }
+
+  describeChannels(): ByteString {
+    return this.allowsAllChannels ? "&*" : this.channels.map(({ pattern }) => `&${pattern}`).join(" ");
+  }
+
+  /** Rules that make an equal selector out of a new one. */
+  describe(): ByteString {
+    return this.describeWith(this.describeKeys());
+  }
+
+  /**
+   * The same for the database. "~*" can be a pattern among others (%RW~*), but the rule "~*" allows all keys and replaces the
+   * patterns.
+   */
+  describeForStorage(): ByteString {
+    if (this.allowsAllKeys) return this.describe();
+    const rules = this.keys.map((key) => ruleOfKeys(key).replace(/^~\*$/, "%RW~*"));
+    return this.describeWith(rules.join(" "));
+  }
+
+  private describeWith(keys: ByteString): ByteString {
+    const reset = this.allowsAllChannels ? "" : "resetchannels";
+    const parts = [keys, reset, this.describeChannels(), this.rights.describe()];
+    return parts.filter((part) => part !== "").join(" ");
+  }
+}
+
+function ruleOfKeys({ pattern, mayRead, mayWrite }: KeyPattern): ByteString {
+  const access = mayRead && mayWrite ? "" : mayRead ? "%R" : "%W";
+  return `${access}~${pattern}`;
+}
+
+/** Names and patterns with spaces could not be written to a line of rules. */
+export function hasSpaces(text: ByteString): boolean {
+  return /[ \t\n\v\f\r]/.test(text) || text.includes("\0");
+}

@@ -1,0 +1,47 @@
+// The services of the gRPC port besides the streams between nodes.
+import {
+  DISTRIBUTION_SCHEMA,
+  RAFT_ADMIN_SCHEMA,
+  REPLICAS_SCHEMA,
+  raftAdminService,
+  readSchema,
+  replicasService,
+  shardsService,
+  upgradesService,
+} from "../../peers/index";
+import { distributionService } from "./distribution/distribution-service";
+import type { Distribution } from "./distribution/distribution-service";
+import type {
+  NodeReplicas,
+  PortService,
+  RaftAdministration,
+  Replicas,
+  Shards,
+  Upgrades,
+} from "../../peers/index";
+import { reflectionServices } from "./reflection-service";
+
+export interface AdministeredNode {
+  readonly administration: RaftAdministration;
+  readonly replicas: Replicas;
+  /** All groups of the node. */
+  readonly listReplicas: () => NodeReplicas;
+  readonly distribution: Distribution;
+  readonly shards: Shards;
+  readonly upgrades: Upgrades;
+}
+
+/** Pass the result to `NodeLinks`. Callers need the secret, unless it is empty. */
+export function adminServices(node: AdministeredNode, secret: string): readonly PortService[] {
+  const raftAdmin = readSchema(RAFT_ADMIN_SCHEMA);
+  const replicas = readSchema(REPLICAS_SCHEMA);
+  const distribution = readSchema(DISTRIBUTION_SCHEMA);
+  return [
+    raftAdminService(raftAdmin, node.administration, secret),
+    replicasService(replicas, node.replicas, node.listReplicas, secret),
+    shardsService(replicas, node.shards, secret),
+    upgradesService(replicas, node.upgrades, secret),
+    distributionService(distribution, node.distribution, secret),
+    ...reflectionServices([raftAdmin, replicas, distribution]),
+  ];
+}

@@ -1,0 +1,157 @@
+// Records every command when its reply is written: calls, failures, time, the slow log and latency spikes.
+//
+// A command's time runs from its turn on its connection to its written reply. Waiting behind other commands of a
+// pipeline does not count.
+//
+// Reading the clock costs a tenth of a GET, so short commands of a pipeline are timed together and share the time
+// equally. Example: 16 GETs that take 32 µs together are recorded as 2 µs each. If the slow log or the latency monitor
+// needs finer figures, every command is timed alone.
+import type { Clock } from "../../../base/index";
+import type { Arguments, ReplyWriter } from "../../../resp/index";
+import type { Command } from "../table/command";
+import type { LiveSettings } from "../parameters/live-settings";
+import type { CommandRuns } from "./command-runs";
+import { ErrorCounts } from "./error-counts";
+import { LatencyMonitor } from "./latency-monitor";
+import type { LatencyEvent } from "./latency-monitor";
+import { SlowLog, loggedWords } from "./slow-log";
+
+/** A client as accounting sees it. Connections implement this. */
+export interface AccountedClient {
+  readonly args: Arguments;
+  readonly reply: ReplyWriter;
+  readonly name: string;
+  readonly socket: { readonly remoteAddress: string };
+  /** When the current command began, or the first of the commands that are timed together. */
+  commandStartedMs: number;
+  /** Commands that were answered but not timed yet. */
+  readonly timedTogether: CommandRuns;
+}
+
+/** A command that a script has called. */
+export interface InnerCall {
+  readonly command: Command;
+  readonly elapsedUs: number;
+  readonly hasFailed: boolean;
+}
+
+/** With a slow log threshold below this, every command is timed alone. */
+const TOGETHER_FROM_US = 1000;
+
+const MINUS = 0x2d;
+
+export class CommandAccounting {
+  readonly errors = new ErrorCounts();
+  readonly slowLog: SlowLog;
+  readonly latency = new LatencyMonitor();
+  private readonly settings: LiveSettings;
+  private readonly clock: Clock;
+
+  constructor(settings: LiveSettings, clock: Clock) {
+    this.settings = settings;
+    this.clock = clock;
+    this.slowLog = new SlowLog(settings.slowlogMaxEntries);
+  }
+
+  /**
+   * Records an answered command. Its reply begins at `replyAt` in the writer; a negative value means that a part of it
+   * was sent already. `goesOn` says that the next command of the pipeline may follow immediately.
+   */
+  answered(client: AccountedClient, command: Command, replyAt: number, goesOn: boolean): void {
+    const { timedTogether } = client;
+    if (goesOn && command.isShort && !this.timesEach) {
+      this.noteReply(client, command, replyAt);
+      timedTogether.add(command);
+      return;
+    }
+    const nowMs = this.clock.monotonicMs();
+    const elapsedUs = ((nowMs - client.commandStartedMs) * 1000) / (timedTogether.total + 1);
+    client.commandStartedMs = nowMs;
+    if (timedTogether.total > 0) this.timed(timedTogether, elapsedUs);
+    this.note(client, command, client.args, replyAt, elapsedUs);
+  }
+
+  /** Times the commands collected so far, so that the next command is timed alone. */
+  settle(client: AccountedClient): void {
+    const { timedTogether } = client;
+    if (timedTogether.total === 0) return;
+    const nowMs = this.clock.monotonicMs();
+    const elapsedMs = nowMs - client.commandStartedMs;
+    client.commandStartedMs = nowMs;
+    this.timed(timedTogether, (elapsedMs * 1000) / timedTogether.total);
+  }
+
+  /** Records a command whose time is known. EXEC calls this for each queued command, with that command's `args`. */
+  note(client: AccountedClient, command: Command, args: Arguments, replyAt: number, elapsedUs: number): void {
+    const { settings } = this;
+    this.noteReply(client, command, replyAt);
+    this.noteTime(command, elapsedUs);
+    if (command.isStandIn) return;
+    if (settings.slowlogSlowerThanUs >= 0 && elapsedUs >= settings.slowlogSlowerThanUs) {
+      this.noteSlow(client, command, args, elapsedUs);
+    }
+    if (settings.latencyThresholdMs > 0) {
+      this.noteLatency(command.isFast ? "fast-command" : "command", elapsedUs / 1000);
+    }
+  }
+
+  /** Records the commands that a script has called. */
+  noteCalls(calls: readonly InnerCall[]): void {
+    for (const { command, elapsedUs, hasFailed } of calls) {
+      command.callsTotal++;
+      if (hasFailed) command.failedTotal++;
+      this.noteTime(command, elapsedUs);
+    }
+  }
+
+  /** Records a command that the leader has run. The leader's slow log has it if it was slow. */
+  forwarded(client: AccountedClient, command: Command, replyAt: number, elapsedUs: number): void {
+    this.noteReply(client, command, replyAt);
+    this.noteTime(command, elapsedUs);
+  }
+
+  private get timesEach(): boolean {
+    const { slowlogSlowerThanUs, latencyThresholdMs } = this.settings;
+    return latencyThresholdMs > 0 || (slowlogSlowerThanUs >= 0 && slowlogSlowerThanUs < TOGETHER_FROM_US);
+  }
+
+  private timed(runs: CommandRuns, elapsedUs: number): void {
+    for (let i = 0; i < runs.length; i++) this.noteTime(runs.commandAt(i), elapsedUs, runs.timesAt(i));
+    runs.clear();
+  }
+
+  private noteReply(client: AccountedClient, command: Command, replyAt: number): void {
+    command.callsTotal++;
+    if (replyAt < 0 || client.reply.byteAt(replyAt) !== MINUS) return;
+    this.errors.count(client.reply.written, replyAt + 1);
+    command.failedTotal++;
+  }
+
+  private noteTime(command: Command, elapsedUs: number, times = 1): void {
+    command.executionUsTotal += elapsedUs * times;
+    if (this.settings.latencyTracking) command.executionUs.record(elapsedUs, times);
+  }
+
+  /** Counts an error that replaced a reply because the outcome of its command was lost. */
+  lost(error: string): void {
+    this.errors.add(error.slice(0, error.indexOf(" ")));
+  }
+
+  /** Records an event if it took long enough to count as a spike. */
+  noteLatency(event: LatencyEvent, ms: number): void {
+    const { latencyThresholdMs } = this.settings;
+    if (latencyThresholdMs === 0 || ms < latencyThresholdMs) return;
+    this.latency.add(event, Math.floor(this.clock.wallMs() / 1000), Math.floor(ms));
+  }
+
+  private noteSlow(client: AccountedClient, command: Command, args: Arguments, elapsedUs: number): void {
+    if (command.spec.flags.includes("skip_slowlog")) return;
+    this.slowLog.add({
+      atSeconds: Math.floor(this.clock.wallMs() / 1000),
+      durationUs: Math.round(elapsedUs),
+      words: loggedWords(args),
+      client: client.socket.remoteAddress,
+      clientName: client.name,
+    });
+  }
+}

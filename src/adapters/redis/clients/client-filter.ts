@@ -1,0 +1,60 @@
+// The filters of CLIENT KILL. A client is selected if it passes all given filters.
+import type { Arguments } from "../../../resp/index";
+import type { ByteString } from "../../../base/index";
+import type { User, Users } from "../../../access/index";
+import type { ClientContext } from "../table/context";
+import { ERR_KILL_ID, ERR_SYNTAX, noSuchUser, unknownClientType } from "../errors";
+import { clientTypeNamed, typeOf } from "./client-listing";
+import type { ClientType } from "./client-listing";
+
+export interface ClientFilter {
+  id?: number;
+  type?: ClientType;
+  address?: ByteString;
+  localAddress?: ByteString;
+  user?: User;
+  /** Spares the client that sent the command. */
+  skipsMe: boolean;
+}
+
+/** Reads the filters, beginning at argument `from`. Returns a string, the error reply, if they are malformed. */
+export function parseFilter(args: Arguments, from: number, users: Users): ClientFilter | string {
+  const filter: ClientFilter = { skipsMe: true };
+  for (let i = from; i < args.count; i += 2) {
+    if (i + 1 === args.count) return ERR_SYNTAX;
+    const value = i + 1;
+    if (args.isWord(i, "ID")) {
+      const id = args.safeInteger(value);
+      if (id === undefined || id < 1) return ERR_KILL_ID;
+      filter.id = id;
+    } else if (args.isWord(i, "TYPE")) {
+      const type = clientTypeNamed(args.string(value));
+      if (type === undefined) return unknownClientType(args.string(value));
+      filter.type = type;
+    } else if (args.isWord(i, "ADDR")) {
+      filter.address = args.string(value);
+    } else if (args.isWord(i, "LADDR")) {
+      filter.localAddress = args.string(value);
+    } else if (args.isWord(i, "USER")) {
+      const user = users.get(args.string(value));
+      if (user === undefined) return noSuchUser(args.string(value));
+      filter.user = user;
+    } else if (args.isWord(i, "SKIPME") && args.isWord(value, "YES")) {
+      filter.skipsMe = true;
+    } else if (args.isWord(i, "SKIPME") && args.isWord(value, "NO")) {
+      filter.skipsMe = false;
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  return filter;
+}
+
+export function isMeant(connection: ClientContext, filter: ClientFilter, me: ClientContext): boolean {
+  if (filter.skipsMe && connection === me) return false;
+  if (filter.id !== undefined && connection.id !== filter.id) return false;
+  if (filter.user !== undefined && connection.user !== filter.user) return false;
+  if (filter.type !== undefined && typeOf(connection) !== filter.type) return false;
+  if (filter.address !== undefined && connection.socket.remoteAddress !== filter.address) return false;
+  return filter.localAddress === undefined || connection.socket.localAddress === filter.localAddress;
+}

@@ -1,0 +1,13 @@
+// Protected mode refuses clients from other machines while the default user needs no password.
+import type { Users } from "../../../access/index";
+import type { LiveSettings } from "../parameters/live-settings";
+
+/** The address is "host:port". */
+export function isDenied(settings: LiveSettings, users: Users, remoteAddress: string): boolean {
+  if (!settings.protectedMode || !users.defaultUser.rules.needsNoPassword) return false;
+  return !isLoopback(remoteAddress);
+}
+
+function isLoopback(address: string): boolean {
+  return /^(127\.|\[::1\]:|\[::ffff:127\.)/.test(address);
+}

@@ -1,0 +1,64 @@
+// Sends this server's messages to the other members when they are true: when the batch on which they depend is committed.
+// Memory is limited. Messages beyond the limits reach only the clients of this node, and are counted.
+import { Level } from "../../../base/index";
+import type { ClusterLevel } from "../../../base/index";
+import { isReleased } from "../../../kv/index";
+import type { AwaitedBatch } from "../../../kv/index";
+import type { ClusterBus } from "./cluster-bus";
+
+const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
+/** All messages that wait for a commit. */
+const MAX_WAITING_BYTES = 64 * 1024 * 1024;
+
+export class Broadcasts {
+  readonly statistics = { sentTotal: 0, receivedTotal: 0, droppedTotal: 0 };
+  private waitingBytes = 0;
+
+  constructor(
+    private readonly bus: ClusterBus | undefined,
+    private readonly level: ClusterLevel,
+  ) {}
+
+  /** Whether there are other members to tell. */
+  get areWanted(): boolean {
+    return this.bus !== undefined;
+  }
+
+  get connectedNodes(): readonly number[] {
+    return this.bus?.connectedNodes ?? [];
+  }
+
+  /** The connected members with which this node shares its state. There are none below that level. */
+  get peers(): readonly number[] {
+    return this.level.current >= Level.sharedState ? this.connectedNodes : [];
+  }
+
+  /** Sends a message to one member at once. Returns false if it is lost. */
+  tell(node: number, message: Buffer): boolean {
+    return this.bus?.tell(node, message) === true;
+  }
+
+  /** Sends a message once the awaited batch is committed. If that batch is lost, the message is dropped. */
+  send(message: Buffer, awaited?: AwaitedBatch): void {
+    const { length } = message;
+    if (length > MAX_MESSAGE_BYTES) this.statistics.droppedTotal++;
+    else if (awaited === undefined || isReleased(awaited)) this.pass(message);
+    else if (this.waitingBytes + length > MAX_WAITING_BYTES) this.statistics.droppedTotal++;
+    else {
+      this.waitingBytes += length;
+      awaited.source.waitFor(awaited.sequence, {
+        released: () => {
+          this.waitingBytes -= length;
+          this.pass(message);
+        },
+        lost: () => void (this.waitingBytes -= length),
+      });
+    }
+  }
+
+  private pass(message: Buffer): void {
+    if (this.bus === undefined) return;
+    this.statistics.sentTotal++;
+    this.statistics.droppedTotal += this.bus.broadcast(message);
+  }
+}

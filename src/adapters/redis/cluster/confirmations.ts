@@ -1,0 +1,139 @@
+// Holds a reply back until the other nodes know what its command has changed. Otherwise the client could go to another node, and
+// arrive there before the news.
+//
+//   node 1   SUBSCRIBE news ──▶ "one subscriber of news", "confirm round 7" ──▶ nodes 2 and 3
+//            reply ◀──────────────────────────────────────── "round 7" ◀──────
+//
+// Messages to a node arrive in order, so its answer covers everything that was sent before. All commands of a turn share a round. A node
+// without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
+// every second, because its question may have been lost.
+import type { Scheduler } from "../../../base/index";
+import { isReleased } from "../../../kv/index";
+import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../../kv/index";
+import type { Broadcasts } from "./broadcasts";
+import { encodeRound } from "./bus-message";
+
+const POLL_MS = 100;
+const POLLS_UNTIL_SILENT = 10;
+
+interface Round {
+  readonly number: number;
+  readonly nodes: readonly number[];
+  readonly waiters: readonly (() => void)[];
+  polls: number;
+}
+
+export class Confirmations {
+  /** Waiters for the round that begins at the end of this turn. */
+  private next: (() => void)[] = [];
+  private readonly open: Round[] = [];
+  private lastRound = 0;
+  /** The last round that each node has confirmed. */
+  private readonly confirmed = new Map<number, number>();
+  private readonly silent = new Set<number>();
+  private isPolling = false;
+  private polls = 0;
+
+  constructor(
+    private readonly self: number,
+    private readonly broadcasts: Broadcasts,
+    private readonly scheduler: Scheduler,
+  ) {}
+
+  /**
+   * A source for the gate of a reply, with the one sequence 1. It is released when `batch` is committed, and all nodes have received the
+   * messages that were sent until then. Undefined if there is no node to wait for.
+   */
+  after(batch: AwaitedBatch): ReleaseSource | undefined {
+    if (this.broadcasts.peers.length === 0) return undefined;
+    const outcome = new Outcome();
+    const ask = (): void => this.ask(() => outcome.release());
+    if (isReleased(batch)) ask();
+    else {
+      batch.source.waitFor(batch.sequence, {
+        released: ask,
+        lost: (_firstUnknown, firstNotProposed) => outcome.lose(batch.sequence < firstNotProposed),
+      });
+    }
+    return outcome;
+  }
+
+  /** Another node wants a confirmation. */
+  asked(node: number, round: number): void {
+    this.broadcasts.tell(node, encodeRound("confirmed", this.self, round));
+  }
+
+  answered(node: number, round: number): void {
+    this.confirmed.set(node, Math.max(round, this.confirmed.get(node) ?? 0));
+    this.silent.delete(node);
+    this.endRounds();
+  }
+
+  private ask(done: () => void): void {
+    // Other messages of this turn leave in the earlier phases.
+    if (this.next.push(done) === 1) this.scheduler.atTurnEnd("send", () => this.beginRound());
+  }
+
+  private beginRound(): void {
+    const number = ++this.lastRound;
+    const question = encodeRound("confirm", this.self, number);
+    const nodes = this.broadcasts.peers.filter((node) => this.broadcasts.tell(node, question));
+    this.open.push({ number, nodes, waiters: this.next, polls: 0 });
+    this.next = [];
+    this.endRounds();
+  }
+
+  private missingIn({ number, nodes }: Round): readonly number[] {
+    const { peers } = this.broadcasts;
+    return nodes.filter((node) => {
+      return (this.confirmed.get(node) ?? 0) < number && !this.silent.has(node) && peers.includes(node);
+    });
+  }
+
+  private endRounds(): void {
+    while (this.open[0] !== undefined && this.missingIn(this.open[0]).length === 0) {
+      for (const done of this.open.shift()!.waiters) done();
+    }
+    if (this.open.length + this.silent.size === 0 || this.isPolling) return;
+    this.isPolling = true;
+    this.scheduler.after(POLL_MS, () => this.poll());
+  }
+
+  private poll(): void {
+    this.isPolling = false;
+    for (const round of this.open) {
+      if (++round.polls < POLLS_UNTIL_SILENT) continue;
+      for (const node of this.missingIn(round)) this.silent.add(node);
+    }
+    this.askSilent(++this.polls % POLLS_UNTIL_SILENT === 0);
+    this.endRounds();
+  }
+
+  /** A node that connects again gets a new chance. */
+  private askSilent(isDue: boolean): void {
+    const { broadcasts, lastRound, self } = this;
+    for (const node of this.silent) {
+      if (!broadcasts.peers.includes(node)) this.silent.delete(node);
+      else if (isDue) broadcasts.tell(node, encodeRound("confirm", self, lastRound));
+    }
+  }
+}
+
+/** The outcome of one command. */
+class Outcome implements ReleaseSource {
+  releasedSequence = 0;
+  private readonly waiters: ReleaseWaiter[] = [];
+
+  waitFor(_sequence: number, waiter: ReleaseWaiter): void {
+    this.waiters.push(waiter);
+  }
+
+  release(): void {
+    this.releasedSequence = 1;
+    for (const waiter of this.waiters.splice(0)) waiter.released();
+  }
+
+  lose(wasProposed: boolean): void {
+    for (const waiter of this.waiters.splice(0)) waiter.lost(1, wasProposed ? Infinity : 1, this);
+  }
+}

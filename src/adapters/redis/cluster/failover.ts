@@ -1,0 +1,109 @@
+// The work behind FAILOVER: this node hands the leadership of its groups to another voter.
+//
+//   waiting-for-sync        looks for a voter that has nearly the whole log of a group
+//   failover-in-progress    hands over, which takes a few round trips. Meanwhile, commands wait
+//
+// If the other voter does not take over, this node goes on leading and tries again, until the time is over. No write can get
+// lost, because only a node with all committed entries can be elected.
+//
+// With several groups, each one goes to the best voter for it. Leadership is spread evenly over the nodes, so this node gets some groups
+// back after a few seconds (cluster/shards/leadership-balance.ts).
+import type { Clock, Scheduler } from "../../../base/index";
+import type { Placement } from "../../../kv/index";
+import type { LedGroup } from "./cluster-view";
+import type { Topology } from "./topology";
+
+/** The names are those of `master_failover_state` in INFO. */
+export type FailoverState = "no-failover" | "waiting-for-sync" | "failover-in-progress";
+
+export interface FailoverRequest {
+  /** The next leader; undefined for the voter with the longest log. */
+  readonly to: number | undefined;
+  /** undefined: there is no limit. */
+  readonly timeoutMs: number | undefined;
+  /** When the time is over, tries once more, although the next leader still lacks entries. */
+  readonly isForced: boolean;
+}
+
+interface Run {
+  readonly to: number | undefined;
+  readonly endMs: number;
+  isForced: boolean;
+}
+
+const LOOK_MS = 20;
+/** Clients wait while the next leader gets its last entries, so there must be few. */
+const MAX_MISSING_ENTRIES = 1000;
+
+export class Failover {
+  private run: Run | undefined;
+
+  constructor(
+    private readonly options: {
+      readonly topology: Topology;
+      readonly placement: Pick<Placement, "all">;
+      readonly clock: Clock;
+      readonly scheduler: Scheduler;
+    },
+  ) {}
+
+  get state(): FailoverState {
+    if (this.run === undefined) return "no-failover";
+    return this.leads ? "waiting-for-sync" : "failover-in-progress";
+  }
+
+  /** Whether this node leads a group, and is not handing it over at this moment. */
+  get leads(): boolean {
+    return this.options.placement.all.some(({ evaluator }) => evaluator?.available === true);
+  }
+
+  /** This node must lead, and no failover may be under way. */
+  begin({ to, timeoutMs = Infinity, isForced }: FailoverRequest): void {
+    this.run = { to, isForced, endMs: this.options.clock.monotonicMs() + timeoutMs };
+    this.advance(this.run);
+  }
+
+  /** Returns false if there was nothing to abort. If the other voter campaigns already, it may still win. */
+  abort(): boolean {
+    const wasRunning = this.run !== undefined;
+    this.run = undefined;
+    return wasRunning;
+  }
+
+  private advance(run: Run): void {
+    if (run !== this.run) return;
+    const { topology, placement, clock, scheduler } = this.options;
+    const { ledGroups, self } = topology.view;
+    const isDone = placement.all.every(({ leader }) => leader !== 0 && leader !== self);
+    const isLate = clock.monotonicMs() >= run.endMs;
+    const isLastAttempt = isLate && run.isForced && this.leads;
+    if (isDone || (isLate && !isLastAttempt)) return void (this.run = undefined);
+    if (isLastAttempt) run.isForced = false;
+    for (const { group, evaluator } of placement.all) {
+      const led = ledGroups.find((each) => each.group === group);
+      if (led === undefined || evaluator?.available !== true) continue;
+      const next = this.nextLeader(led, run, isLastAttempt);
+      if (next !== undefined) topology.view.handOver(group, next);
+    }
+    scheduler.after(LOOK_MS, () => this.advance(run));
+  }
+
+  private nextLeader(
+    { lastIndex, syncedIndexes }: LedGroup,
+    { to }: Run,
+    mayLag: boolean,
+  ): number | undefined {
+    const { topology } = this.options;
+    const leastIndex = mayLag ? 0 : lastIndex - MAX_MISSING_ENTRIES;
+    const syncedBy = (node: number): number => syncedIndexes.get(node) ?? 0;
+    const [best] = topology
+      .others(topology.view.self)
+      .filter(({ id, role, isConnected }) => {
+        return (
+          role === "voter" && isConnected && syncedBy(id) >= leastIndex && (to === undefined || id === to)
+        );
+      })
+      .sort((one, other) => syncedBy(other.id) - syncedBy(one.id));
+    return best?.id;
+  }
+}

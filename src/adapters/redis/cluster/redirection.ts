@@ -1,0 +1,60 @@
+// Cluster mode: a node sends clients to the leader of a key's group with -MOVED, instead of forwarding their commands.
+// The rules are those of Redis Cluster:
+//
+// - All keys of a command, or of a transaction, must have the same slot, unless `--cross-slot yes` allows others.
+// - Commands without keys run anywhere.
+// - A connection in READONLY mode may read on every node.
+// - Every node accepts messages to shard channels.
+import { assert, slotOf } from "../../../base/index";
+import type { Arguments } from "../../../resp/index";
+import { ERR_CLUSTER_DOWN, ERR_CROSS_SLOT } from "../errors";
+import { keyPositions } from "../table/command-keys";
+import type { ClientContext, Command } from "../table/context";
+import type { Endpoint } from "./topology";
+
+const NO_SLOT = -1;
+const SEVERAL_SLOTS = -2;
+
+/** The error for a command that may not run on this node; undefined if it may. */
+export function redirectionOf(client: ClientContext, command: Command, args: Arguments): string | undefined {
+  const { server, transaction } = client;
+  const { allowsCrossSlot } = server.settings;
+  // Only EXEC knows all keys.
+  if (allowsCrossSlot && transaction.isOpen) return undefined;
+  const isExec = command.spec.name === "exec";
+  let slot = NO_SLOT;
+  if (isExec)
+    for (const { command: queued, args: words } of transaction.queued) slot = joined(slot, queued, words);
+  else slot = joined(slot, command, args);
+
+  if (slot === NO_SLOT) return undefined;
+  const isPubSub = command.spec.flags.includes("pubsub");
+  if (slot === SEVERAL_SLOTS) return allowsCrossSlot && !isPubSub ? undefined : ERR_CROSS_SLOT;
+  const site = server.placement.siteOf(slot);
+  if (site.evaluator?.available === true || isPubSub) return undefined;
+  if (client.acceptsStaleReads && command.isRead && !transaction.isOpen) return undefined;
+
+  const { topology, slotMap } = server;
+  const leader = slotMap.leaderOf(site);
+  if (leader === 0) return ERR_CLUSTER_DOWN;
+  const master = topology.member(leader);
+  // This node has just been elected, or clients cannot connect to the leader. Then the command is forwarded or refused.
+  if (leader === topology.view.self || master === undefined || !topology.serves(master, client.socket))
+    return undefined;
+  return moved(slot, topology.endpointOf(master, client.socket));
+}
+
+/** The common slot of `slot` and the command's keys. */
+function joined(slot: number, command: Command, args: Arguments): number {
+  for (const at of keyPositions(command.spec, args)) {
+    const own = slotOf(args.buffer, args.start(at), args.end(at));
+    if (slot !== NO_SLOT && slot !== own) return SEVERAL_SLOTS;
+    slot = own;
+  }
+  return slot;
+}
+
+function moved(slot: number, { host, port }: Endpoint): string {
+  assert(slot >= 0, "a client is redirected because of a slot");
+  return `MOVED ${slot} ${host}:${port}`;
+}

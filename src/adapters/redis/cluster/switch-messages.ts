@@ -1,0 +1,52 @@
+// Tells Sentinel clients about a new leader, by the messages that Redis Sentinel publishes after a failover:
+//
+//     +switch-master mymaster 10.0.0.1 6379 10.0.0.2 6379        old and new master
+//     +slave slave 10.0.0.1:6379 10.0.0.1 6379 @ mymaster …      one for each replica
+//
+// Every node sends them to its own clients as soon as it knows the leader. ioredis and Jedis wait for the first message,
+// and node-redis for the second.
+import type { ByteString } from "../../../base/index";
+import type { MasterNames } from "./master-names";
+import type { Endpoint, Topology } from "./topology";
+
+interface MessagePublisher {
+  deliver(kind: "channel", channel: ByteString, payload: ByteString): void;
+}
+
+export class SwitchMessages {
+  private readonly topology: Topology;
+  private readonly names: MasterNames;
+  private readonly publisher: MessagePublisher;
+  /** The last leader that clients know. */
+  private announced: Endpoint | undefined;
+
+  constructor(topology: Topology, names: MasterNames, publisher: MessagePublisher) {
+    this.topology = topology;
+    this.names = names;
+    this.publisher = publisher;
+  }
+
+  /** The leader, or what is known about it, may have changed. */
+  leaderChanged(): void {
+    const { topology } = this;
+    const { master } = topology;
+    if (!topology.hasLeader || master === undefined) return;
+    // All subscribers get the same message. It names ports with TLS only if there are no others.
+    const subscriber = { localAddress: "", isEncrypted: master.redisPort === 0 };
+    if (!topology.serves(master, subscriber)) return;
+    const before = this.announced;
+    const now = (this.announced = topology.endpointOf(master, subscriber));
+    if (before === undefined || (before.host === now.host && before.port === now.port)) return;
+    const replicas = topology.replicas.map((member) => topology.endpointOf(member, subscriber));
+    for (const name of this.names.all) {
+      this.publish("+switch-master", `${name} ${before.host} ${before.port} ${now.host} ${now.port}`);
+      for (const { host, port } of replicas) {
+        this.publish("+slave", `slave ${host}:${port} ${host} ${port} @ ${name} ${now.host} ${now.port}`);
+      }
+    }
+  }
+
+  private publish(channel: string, message: ByteString): void {
+    this.publisher.deliver("channel", channel, message);
+  }
+}

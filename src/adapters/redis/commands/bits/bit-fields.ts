@@ -1,0 +1,238 @@
+// BITFIELD and BITFIELD_RO read and change several integers within a string. Of a long string, they read only the
+// chunks that hold these integers, a few at a time.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { ValueType } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import { fitted, readField, writeField } from "./bit-field";
+import type { FieldType, FieldValue, Overflow } from "./bit-field";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import {
+  ERR_BITFIELD_OVERFLOW,
+  ERR_BITFIELD_RO,
+  ERR_BITFIELD_TYPE,
+  ERR_BIT_OFFSET,
+  ERR_NOT_INTEGER,
+  ERR_SYNTAX,
+} from "../../errors";
+import { NotificationClass, notify } from "../key-events";
+import { countLookup, isWrongType } from "../lookup";
+import { StringPatch } from "../strings/string-patch";
+import { CHUNK_BYTES } from "../strings/string-values";
+
+/** Chunks that are read and changed together. */
+const CHUNKS_A_STEP = 16;
+const OPERATIONS_A_STEP = 1000;
+
+interface Operation {
+  readonly kind: "get" | "set" | "incrby";
+  readonly type: FieldType;
+  /** The number of its first bit. */
+  readonly offset: number;
+  /** 0 for a GET. */
+  readonly amount: FieldValue;
+  readonly overflow: Overflow;
+}
+
+// ── Arguments ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** The operations in order, or the error to reply with. */
+function* operationsOf({ args, server }: CommandContext): Steps<Operation[] | string> {
+  const maxBits = server.settings.maxBulkBytes * 8;
+  const operations: Operation[] = [];
+  let overflow: Overflow = "wrap";
+  for (let i = 2; i < args.count; i++) {
+    const following = args.count - i - 1;
+    if (args.isWord(i, "OVERFLOW") && following >= 1) {
+      const chosen = overflowOf(args, ++i);
+      if (chosen === undefined) return ERR_BITFIELD_OVERFLOW;
+      overflow = chosen;
+      continue;
+    }
+    const kind = kindOf(args, i, following);
+    if (kind === undefined) return ERR_SYNTAX;
+    const type = typeOf(args.string(i + 1));
+    if (type === undefined) return ERR_BITFIELD_TYPE;
+    const offset = offsetOf(args, i + 2, type.bits, maxBits);
+    if (offset === undefined) return ERR_BIT_OFFSET;
+    let amount: FieldValue | undefined = 0;
+    if (kind !== "get") amount = args.safeInteger(i + 3) ?? args.bigInteger(i + 3);
+    if (amount === undefined) return ERR_NOT_INTEGER;
+    operations.push({ kind, type, offset, amount, overflow });
+    i += kind === "get" ? 2 : 3;
+    if (operations.length % OPERATIONS_A_STEP === 0) yield "pause";
+  }
+  return operations;
+}
+
+function kindOf(args: Arguments, index: number, following: number): Operation["kind"] | undefined {
+  if (args.isWord(index, "GET") && following >= 2) return "get";
+  if (args.isWord(index, "SET") && following >= 3) return "set";
+  return args.isWord(index, "INCRBY") && following >= 3 ? "incrby" : undefined;
+}
+
+function overflowOf(args: Arguments, index: number): Overflow | undefined {
+  if (args.isWord(index, "WRAP")) return "wrap";
+  if (args.isWord(index, "SAT")) return "saturate";
+  return args.isWord(index, "FAIL") ? "fail" : undefined;
+}
+
+/** A type is "i" or "u" and a number of bits. Like Redis, ignore everything after a zero byte. */
+function typeOf(text: ByteString): FieldType | undefined {
+  const match = /^([iu])([1-9][0-9]?)(?:\0|$)/.exec(text);
+  if (match === null) return undefined;
+  const isSigned = match[1] === "i";
+  const bits = Number(match[2]);
+  return bits <= (isSigned ? 64 : 63) ? { isSigned, bits } : undefined;
+}
+
+/** An offset is the number of a bit. After "#" it is the number of a field of this width. */
+function offsetOf(args: Arguments, index: number, bits: number, maxBits: number): number | undefined {
+  const text = args.string(index);
+  let offset = args.safeInteger(index);
+  if (text.startsWith("#")) offset = multipliedOffset(text.slice(1), bits);
+  return offset !== undefined && offset >= 0 && offset < maxBits ? offset : undefined;
+}
+
+/** Like Redis, multiply in 64 bits and ignore an overflow. */
+function multipliedOffset(text: ByteString, bits: number): number | undefined {
+  if (!/^(?:0|-?[1-9][0-9]{0,18})$/.test(text)) return undefined;
+  const number = BigInt(text);
+  if (BigInt.asIntN(64, number) !== number) return undefined;
+  return Number(BigInt.asIntN(64, number * BigInt(bits)));
+}
+
+// ── Commands ────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+function* run(context: CommandContext, isReadOnly: boolean): Steps {
+  const { args, connection, reader, reply, session } = context;
+  const operations = checked(yield* operationsOf(context), isReadOnly);
+  if (typeof operations === "string") return reply.error(operations);
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => reader.header(database, key));
+  if (isWrongType(context, header, ValueType.string)) return;
+  const hasWrites = operations.some(writes);
+  if (!hasWrites) countLookup(context, header !== null);
+
+  const patch = new StringPatch(reader, database, key, header);
+  const length = bytesOf(operations);
+  let isChanged = false;
+  reply.array(operations.length);
+  for (let from = 0, to = 0; from < operations.length; from = to) {
+    to = endOfStep(operations, from);
+    const step = operations.slice(from, to);
+    yield* loaded(() => areOpen(patch, step) || notReady);
+    for (const operation of step) {
+      if (execute(context, patch, operation, isLonger(header, length))) isChanged = true;
+    }
+    if (hasWrites) {
+      yield* loaded(() => session.beforePut(database, key));
+      patch.flush(session, length);
+    } else {
+      patch.close();
+    }
+    if (to < operations.length) yield "pause";
+  }
+  if (isChanged) notify(context, NotificationClass.string, "setbit", key);
+}
+
+/** Whether writing makes the string longer. */
+function isLonger(header: ValueHeader | null, length: number): boolean {
+  return length > (header === null ? 0 : header.length);
+}
+
+/** The operations, or the error to reply with. */
+function checked(operations: Operation[] | string, isReadOnly: boolean): Operation[] | string {
+  if (typeof operations === "string" || !isReadOnly) return operations;
+  return operations.some(writes) ? ERR_BITFIELD_RO : operations;
+}
+
+function writes({ kind }: Operation): boolean {
+  return kind !== "get";
+}
+
+/** The end of the group of operations that begins at `from` and runs in one step. They lie in few chunks. */
+function endOfStep(operations: readonly Operation[], from: number): number {
+  const chunks = new Set<number>();
+  let to = from;
+  for (; to < operations.length && to - from < OPERATIONS_A_STEP; to++) {
+    const { offset, type } = operations[to]!;
+    chunks.add(Math.floor(offset / 8 / CHUNK_BYTES));
+    chunks.add(Math.floor((offset + type.bits - 1) / 8 / CHUNK_BYTES));
+    if (chunks.size > CHUNKS_A_STEP) break;
+  }
+  return Math.max(to, from + 1);
+}
+
+function areOpen(patch: StringPatch, operations: readonly Operation[]): boolean {
+  let areAll = true;
+  for (const { offset, type } of operations) {
+    if (patch.open(Math.floor(offset / 8), Math.ceil((offset + type.bits) / 8)) === notReady) areAll = false;
+  }
+  return areAll;
+}
+
+/** The least length of the string after all writing operations; 0 if there are none. */
+function bytesOf(operations: readonly Operation[]): number {
+  let bytes = 0;
+  for (const operation of operations) {
+    const { offset, type } = operation;
+    if (writes(operation)) bytes = Math.max(bytes, Math.ceil((offset + type.bits) / 8));
+  }
+  return bytes;
+}
+
+/**
+ * Executes an operation and replies. Returns true if it changed the string. Every write counts as a change if the
+ * string becomes longer.
+ */
+function execute(
+  { reply }: CommandContext,
+  patch: StringPatch,
+  operation: Operation,
+  isLonger: boolean,
+): boolean {
+  const { kind, type, offset, amount, overflow } = operation;
+  const old = readField(patch, type, offset);
+  if (kind === "get") {
+    reply.integer(old);
+    return false;
+  }
+  const value = kind === "set" ? fitted(type, amount, 0, overflow) : fitted(type, old, amount, overflow);
+  if (value === undefined) {
+    reply.null();
+    return false;
+  }
+  writeField(patch, type, offset, value);
+  reply.integer(kind === "set" ? old : value);
+  return isLonger || BigInt(value) !== BigInt(old);
+}
+
+export const BIT_FIELD_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "bitfield",
+    arity: -2,
+    flags: ["write", "denyoom"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "access", "update", "variable_flags"],
+    keyNotes: "This command allows both access and modification of the key",
+    categories: ["write", "bitmap", "slow"],
+    since: "3.2.0",
+    group: "bitmap",
+    function: { kind: "evaluated", run: (context) => run(context, false) },
+  },
+  {
+    name: "bitfield_ro",
+    arity: -2,
+    flags: ["readonly", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "bitmap", "fast"],
+    since: "6.0.0",
+    group: "bitmap",
+    function: { kind: "evaluated", run: (context) => run(context, true) },
+  },
+];

@@ -1,0 +1,241 @@
+// SETBIT, GETBIT, BITCOUNT and BITPOS treat a string as an array of bits. Bit 0 is the highest bit of the first byte.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { ValueEncoding, ValueType, u32String } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import { BitScanner, BitSearch } from "./bit-scanner";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { ERR_BIT_ARGUMENT, ERR_BIT_OFFSET, ERR_BIT_VALUE, ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
+import { NotificationClass, notify } from "../key-events";
+import { integerWithin, isAbove } from "../integer-arguments";
+import { countLookup, isWrongType } from "../lookup";
+import { eachChunk } from "../strings/string-chunks";
+import { CHUNK_BYTES, elementsOf, writeString } from "../strings/string-values";
+
+// ── Single bits ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** Parses the number of a bit. Returns undefined if it is invalid or beyond the longest string (proto-max-bulk-len). */
+function bitOffset({ args, server }: CommandContext, index: number): number | undefined {
+  const offset = args.safeInteger(index);
+  const bits = server.settings.maxBulkBytes * 8;
+  return offset !== undefined && offset >= 0 && offset < bits ? offset : undefined;
+}
+
+/** The byte at `at`; 0 beyond the end of the string. */
+function byteAt(
+  reader: Reader,
+  database: number,
+  key: ByteString,
+  header: ValueHeader | null,
+  at: number,
+): number | NotReady {
+  if (header === null || at >= header.length) return 0;
+  if (header.encoding === ValueEncoding.inline) return header.rest.charCodeAt(at);
+  const chunk = reader.get(elementsOf(database, key, header) + u32String(Math.floor(at / CHUNK_BYTES)));
+  if (chunk === notReady) return notReady;
+  const within = at % CHUNK_BYTES;
+  return chunk === null || within >= chunk.length ? 0 : chunk.charCodeAt(within);
+}
+
+function setbit(context: CommandContext): void | NotReady {
+  const { args, reply, session } = context;
+  const offset = bitOffset(context, 2);
+  if (offset === undefined) return reply.error(ERR_BIT_OFFSET);
+  const bit = args.safeInteger(3);
+  if (bit !== 0 && bit !== 1) return reply.error(ERR_BIT_VALUE);
+  const database = session.database(context.connection.database);
+  const key = args.string(1);
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.string)) return;
+  const at = Math.floor(offset / 8);
+  const byte = byteAt(session, database, key, header, at);
+  if (byte === notReady) return notReady;
+  const mask = 0x80 >> (offset % 8);
+  const old = (byte & mask) === 0 ? 0 : 1;
+  if (old !== bit || header === null || at >= header.length) {
+    const changed = String.fromCharCode(bit === 1 ? byte | mask : byte & ~mask);
+    if (writeString(session, database, key, header, at, changed) === notReady) return notReady;
+    notify(context, NotificationClass.string, "setbit", key);
+  }
+  reply.integer(old);
+}
+
+function getbit(context: CommandContext): void | NotReady {
+  const { args, reader, reply } = context;
+  const offset = bitOffset(context, 2);
+  if (offset === undefined) return reply.error(ERR_BIT_OFFSET);
+  const database = reader.database(context.connection.database);
+  const key = args.string(1);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.string)) return;
+  const byte = byteAt(reader, database, key, header, Math.floor(offset / 8));
+  if (byte === notReady) return notReady;
+  countLookup(context, header !== null);
+  reply.integer((byte & (0x80 >> (offset % 8))) === 0 ? 0 : 1);
+}
+
+// ── Ranges of bits ──────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** Bits [from, to) of a string. */
+interface BitRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+const NO_BITS: BitRange = { from: 0, to: 0 };
+
+/**
+ * Converts the bounds of a command to a range of bits. Both bounds are inclusive, and count bytes or bits. Negative
+ * ones count from the end.
+ */
+function bitRange(start: number, end: number, length: number, isBits: boolean): BitRange {
+  const total = isBits ? length * 8 : length;
+  const from = Math.max(0, start < 0 ? total + start : start);
+  const last = Math.min(total - 1, Math.max(0, end < 0 ? total + end : end));
+  if (from > last) return NO_BITS;
+  return isBits ? { from, to: last + 1 } : { from: from * 8, to: (last + 1) * 8 };
+}
+
+/** True for BIT, false for BYTE, undefined for any other word. */
+function countsBits(args: Arguments, index: number): boolean | undefined {
+  if (args.isWord(index, "BIT")) return true;
+  return args.isWord(index, "BYTE") ? false : undefined;
+}
+
+/** The bits that BITCOUNT counts in a string of `length` bytes, or the error to reply with. */
+function countedRange(args: Arguments, length: number): BitRange | string {
+  if (args.count === 2) return { from: 0, to: length * 8 };
+  if (args.count !== 4 && args.count !== 5) return ERR_SYNTAX;
+  const start = integerWithin(args, 2);
+  const end = integerWithin(args, 3);
+  if (start === undefined || end === undefined) return ERR_NOT_INTEGER;
+  if (start < 0 && end < 0 && isAbove(args, 2, 3)) return NO_BITS;
+  const isBits = args.count === 5 ? countsBits(args, 4) : false;
+  return isBits === undefined ? ERR_SYNTAX : bitRange(start, end, length, isBits);
+}
+
+/** The bits that BITPOS searches in a string of `length` bytes, or the error to reply with. */
+function searchedRange(args: Arguments, length: number): BitRange | string {
+  if (args.count === 3) return { from: 0, to: length * 8 };
+  if (args.count > 6) return ERR_SYNTAX;
+  const start = integerWithin(args, 3);
+  if (start === undefined) return ERR_NOT_INTEGER;
+  const isBits = args.count === 6 ? countsBits(args, 5) : false;
+  if (isBits === undefined) return ERR_SYNTAX;
+  const end = args.count >= 5 ? integerWithin(args, 4) : Infinity;
+  if (end === undefined) return ERR_NOT_INTEGER;
+  return bitRange(start, end, length, isBits);
+}
+
+/** The reply of BITPOS if no bit of the range matches. */
+function notFound(args: Arguments, bit: number, length: number, range: BitRange): number {
+  // The string counts as followed by endless zeros, unless the client has given an end. An empty range contains
+  // nothing.
+  return bit === 0 && args.count < 5 && range.from < range.to ? length * 8 : -1;
+}
+
+function* bitcount(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => reader.header(database, key));
+  countLookup(context, header !== null);
+  if (header === null) return reply.integer(0);
+  if (isWrongType(context, header, ValueType.string)) return;
+  const range = countedRange(args, header.length);
+  if (typeof range === "string") return reply.error(range);
+  const { from, to } = range;
+  const scanner = new BitScanner();
+  let count = 0;
+  yield* eachChunk(
+    reader,
+    { database, key, header },
+    Math.floor(from / 8),
+    Math.ceil(to / 8),
+    (start, bytes) => {
+      const startBit = start * 8;
+      count += scanner.count(bytes, Math.max(0, from - startBit), Math.min(bytes.length * 8, to - startBit));
+    },
+  );
+  reply.integer(count);
+}
+
+function* bitpos(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const bit = integerWithin(args, 2);
+  if (bit === undefined) return reply.error(ERR_NOT_INTEGER);
+  if (bit !== 0 && bit !== 1) return reply.error(ERR_BIT_ARGUMENT);
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => reader.header(database, key));
+  countLookup(context, header !== null);
+  if (header === null) return reply.integer(bit === 1 ? -1 : 0);
+  if (isWrongType(context, header, ValueType.string)) return;
+  const range = searchedRange(args, header.length);
+  if (typeof range === "string") return reply.error(range);
+
+  const string = { database, key, header };
+  const search = new BitSearch(bit, range.from, range.to);
+  let found = -1;
+  const look = (start: number, bytes: ByteString): boolean => {
+    found = search.look(start * 8, bytes);
+    return found < 0;
+  };
+  // The bit is often near the beginning, however long the range is.
+  const first = Math.floor(range.from / 8);
+  const end = Math.ceil(range.to / 8);
+  const nearEnd = Math.min(end, (Math.floor(first / CHUNK_BYTES) + 1) * CHUNK_BYTES);
+  yield* eachChunk(reader, string, first, nearEnd, look);
+  if (found < 0) yield* eachChunk(reader, string, nearEnd, end, look);
+  if (found < 0) found = search.end();
+  reply.integer(found < 0 ? notFound(args, bit, header.length, range) : found);
+}
+
+const BITMAP = { keys: [1, 1, 1], group: "bitmap" } as const;
+
+export const BITMAP_COMMANDS: readonly CommandSpec[] = [
+  {
+    ...BITMAP,
+    name: "setbit",
+    arity: 4,
+    flags: ["write", "denyoom"],
+    keyAccess: ["RW", "access", "update"],
+    categories: ["write", "bitmap", "slow"],
+    since: "2.2.0",
+    function: { kind: "evaluated", run: setbit },
+  },
+  {
+    ...BITMAP,
+    name: "getbit",
+    arity: 3,
+    flags: ["readonly", "fast"],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "bitmap", "fast"],
+    since: "2.2.0",
+    function: { kind: "evaluated", run: getbit },
+  },
+  {
+    ...BITMAP,
+    name: "bitcount",
+    arity: -2,
+    flags: ["readonly"],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "bitmap", "slow"],
+    since: "2.6.0",
+    function: { kind: "evaluated", run: bitcount },
+  },
+  {
+    ...BITMAP,
+    name: "bitpos",
+    arity: -3,
+    flags: ["readonly"],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "bitmap", "slow"],
+    since: "2.8.7",
+    function: { kind: "evaluated", run: bitpos },
+  },
+];

@@ -1,0 +1,155 @@
+// AUTH, HELLO, RESET and QUIT.
+import { DEFAULT_USER } from "../../../../access/index";
+import { noteFailedLogin } from "../../clients/denials";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { isMaster } from "../cluster/replication";
+import {
+  ERR_CLIENT_NAME,
+  ERR_HELLO_NO_AUTHENTICATION,
+  ERR_NO_PASSWORD,
+  ERR_PROTOCOL_INTEGER,
+  ERR_PROTOCOL_VERSION,
+  ERR_SYNTAX,
+  ERR_WRONG_PASSWORD,
+  helloSyntaxError,
+} from "../../errors";
+import { REDIS_VERSION } from "../../redis-version";
+import { isPrintable } from "./connection-commands";
+
+/** Longer names and passwords are refused without looking at them. */
+const MAX_WORD_BYTES = 1024 * 1024;
+
+function authenticate(context: CommandContext, userAt: number, passwordAt: number): boolean {
+  const { args, connection, server } = context;
+  if (Math.max(args.length(userAt), args.length(passwordAt)) > MAX_WORD_BYTES) return false;
+  const name = userAt === 0 ? DEFAULT_USER : args.string(userAt);
+  const user = server.access.users.get(name);
+  if (user?.rules.accepts(args.string(passwordAt)) !== true) {
+    noteFailedLogin(connection, name);
+    return false;
+  }
+  connection.user = user;
+  connection.authenticated = true;
+  connection.parser.setAuthenticated(true);
+  return true;
+}
+
+/** AUTH password | user password. */
+function auth(context: CommandContext): void {
+  const { args, reply, server } = context;
+  if (args.count > 3) return reply.error(ERR_SYNTAX);
+  const hasUser = args.count === 3;
+  if (!hasUser && server.access.users.defaultUser.rules.needsNoPassword) return reply.error(ERR_NO_PASSWORD);
+  if (authenticate(context, hasUser ? 1 : 0, args.count - 1)) reply.ok();
+  else reply.error(ERR_WRONG_PASSWORD);
+}
+
+/** HELLO [protover [AUTH username password] [SETNAME clientname]]. */
+function hello(context: CommandContext): void {
+  const { args, reply, connection, server } = context;
+  let protocol: 2 | 3 = reply.protocol;
+  if (args.count > 1) {
+    const wanted = args.safeInteger(1);
+    if (wanted === undefined && args.bigInteger(1) === undefined) return reply.error(ERR_PROTOCOL_INTEGER);
+    if (wanted !== 2 && wanted !== 3) return reply.error(ERR_PROTOCOL_VERSION);
+    protocol = wanted;
+  }
+  let userAt = 0;
+  let nameAt = 0;
+  for (let i = 2; i < args.count; i++) {
+    const following = args.count - 1 - i;
+    if (following >= 2 && args.isWord(i, "AUTH")) {
+      userAt = i + 1;
+      i += 2;
+    } else if (following >= 1 && args.isWord(i, "SETNAME")) {
+      nameAt = ++i;
+    } else {
+      return reply.error(helloSyntaxError(args.string(i)));
+    }
+  }
+  if (userAt > 0 && !authenticate(context, userAt, userAt + 1)) return reply.error(ERR_WRONG_PASSWORD);
+  if (connection.mustAuthenticate) return reply.error(ERR_HELLO_NO_AUTHENTICATION);
+  if (nameAt > 0) {
+    const name = args.string(nameAt);
+    if (!isPrintable(name)) return reply.error(ERR_CLIENT_NAME);
+    connection.name = name;
+  }
+  reply.protocol = protocol;
+  reply.map(7);
+  reply.bulk("server");
+  reply.bulk("redis");
+  reply.bulk("version");
+  reply.bulk(REDIS_VERSION);
+  reply.bulk("proto");
+  reply.integer(protocol);
+  reply.bulk("id");
+  reply.integer(connection.id);
+  reply.bulk("mode");
+  reply.bulk(server.settings.clusterMode ? "cluster" : "standalone");
+  reply.bulk("role");
+  reply.bulk(isMaster(server) ? "master" : "slave");
+  reply.bulk("modules");
+  reply.array(0);
+}
+
+/** RESET: puts the connection into the state of a new one. */
+function reset({ reply, connection, server }: CommandContext): void {
+  connection.transaction.discard();
+  server.subscriptions.removeAll(connection);
+  connection.isSubscribed = false;
+  server.monitors.remove(connection);
+  server.tracking.disable(connection);
+  connection.isMonitor = connection.noEvict = connection.noTouch = false;
+  connection.acceptsStaleReads = connection.wantsDumpFile = false;
+  connection.dumpFileParts = undefined;
+  connection.replies.mode.set("on");
+  connection.database = 0;
+  connection.name = "";
+  connection.user = server.access.users.defaultUser;
+  connection.authenticated = server.access.users.areOptional;
+  reply.protocol = 2;
+  reply.simple("RESET");
+}
+
+function quit({ reply, connection }: CommandContext): void {
+  reply.ok();
+  connection.closeAfterReply();
+}
+
+const CONNECTION = {
+  keys: [0, 0, 0],
+  categories: ["fast", "connection"],
+  group: "connection",
+  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
+} as const;
+
+export const AUTHENTICATION_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "auth",
+    arity: -2,
+    ...CONNECTION,
+    since: "1.0.0",
+    function: { kind: "local", run: auth },
+  },
+  {
+    name: "hello",
+    arity: -1,
+    ...CONNECTION,
+    since: "6.0.0",
+    function: { kind: "local", run: hello },
+  },
+  {
+    name: "reset",
+    arity: 1,
+    ...CONNECTION,
+    since: "6.2.0",
+    function: { kind: "local", run: reset },
+  },
+  {
+    name: "quit",
+    arity: -1,
+    ...CONNECTION,
+    since: "1.0.0",
+    function: { kind: "local", run: quit },
+  },
+];

@@ -1,0 +1,197 @@
+// CLUSTER NODES, SLOTS, SHARDS and LINKS: descriptions of the members. Cluster-aware clients find the leader here.
+import type { ReplyWriter } from "../../../../resp/index";
+import type { ClusterMember } from "../../cluster/cluster-view";
+import type { SlotRange } from "../../cluster/slot-map";
+import type { ClientEnd, Topology } from "../../cluster/topology";
+import type { CommandContext, ServerContext } from "../../table/context";
+
+/** The members as masters and replicas. */
+class MasterMap {
+  readonly ranges: readonly SlotRange[];
+  private readonly topology: Topology;
+
+  constructor({ topology, slotMap }: ServerContext) {
+    this.topology = topology;
+    this.ranges = slotMap.ranges;
+  }
+
+  rangesOf(member: ClusterMember): readonly SlotRange[] {
+    return this.ranges.filter(({ master }) => master.id === member.id);
+  }
+
+  isMaster(member: ClusterMember): boolean {
+    return member.id === this.topology.master?.id || this.rangesOf(member).length > 0;
+  }
+
+  /** A master is healthy while it leads. */
+  isHealthy(member: ClusterMember): boolean {
+    const ranges = this.rangesOf(member);
+    return ranges.length === 0 ? this.topology.isHealthy(member) : ranges.some(({ isServed }) => isServed);
+  }
+
+  /** A member without slots copies all groups. To clients, it is a replica of the master that leads group 1. */
+  replicasOf(master: ClusterMember): readonly ClusterMember[] {
+    if (master.id !== this.topology.master?.id) return [];
+    return this.topology.replicas.filter((member) => !this.isMaster(member));
+  }
+}
+
+/**
+ * A member in the format of CLUSTER NODES:
+ *
+ *     id host:port@port-for-nodes flags master ping-sent pong-received epoch link slots
+ */
+function nodeLine(
+  { topology }: ServerContext,
+  map: MasterMap,
+  member: ClusterMember,
+  client: ClientEnd,
+): string {
+  const { master, view } = topology;
+  const isMaster = map.isMaster(member);
+  const flags = [
+    ...(member.id === view.self ? ["myself"] : []),
+    isMaster ? "master" : "slave",
+    ...(map.isHealthy(member) ? [] : ["fail"]),
+    ...(member.role === "learner" ? ["nofailover"] : []),
+  ];
+  const { host, port } = topology.endpointOf(member, client);
+  const words = [
+    topology.idOf(member.id),
+    `${host}:${port}@${member.grpcPort}`,
+    flags.join(","),
+    isMaster || master === undefined ? "-" : topology.idOf(master.id),
+    "0",
+    String(member.lastHeardMs ?? 0),
+    String(view.term),
+    member.isConnected ? "connected" : "disconnected",
+    ...map.rangesOf(member).map(({ first, last }) => (first === last ? String(first) : `${first}-${last}`)),
+  ];
+  return words.join(" ");
+}
+
+export function nodes({ connection, reply, server }: CommandContext): void {
+  const map = new MasterMap(server);
+  const lines = server.topology
+    .others(0)
+    .map((member) => `${nodeLine(server, map, member, connection.socket)}\n`);
+  reply.verbatim("txt", lines.join(""));
+}
+
+/** The replicas of a master, as lines of CLUSTER NODES. Undefined if the member is no master. */
+export function replicaLines(
+  server: ServerContext,
+  member: ClusterMember,
+  client: ClientEnd,
+): readonly string[] | undefined {
+  const map = new MasterMap(server);
+  if (!map.isMaster(member)) return undefined;
+  return map.replicasOf(member).map((replica) => nodeLine(server, map, replica, client));
+}
+
+/** CLUSTER SLOTS: each range with its master, and with the other members that clients can use. */
+export function slots({ connection, reply, server }: CommandContext): void {
+  const { topology } = server;
+  const map = new MasterMap(server);
+  const client = connection.socket;
+  const ranges = map.ranges.filter(({ master }) => topology.serves(master, client));
+  const usable = topology
+    .others(0)
+    .filter((member) => map.isHealthy(member) && topology.serves(member, client));
+  reply.array(ranges.length);
+  for (const { first, last, master } of ranges) {
+    const replicas = usable.filter(({ id }) => id !== master.id);
+    reply.array(3 + replicas.length);
+    reply.integer(first);
+    reply.integer(last);
+    for (const member of [master, ...replicas]) {
+      const { host, port } = topology.endpointOf(member, client);
+      reply.array(4);
+      reply.bulk(host);
+      reply.integer(port);
+      reply.bulk(topology.idOf(member.id));
+      reply.array(0);
+    }
+  }
+}
+
+/** CLUSTER SHARDS: each master with its slots and replicas. */
+export function shards({ connection, reply, server }: CommandContext): void {
+  const map = new MasterMap(server);
+  const members = server.topology.others(0);
+  const masters = members.filter((member) => map.isMaster(member));
+  // Before the first election, there are only members.
+  const shardsOf = masters.length === 0 ? [members] : masters.map((each) => [each, ...map.replicasOf(each)]);
+  reply.array(shardsOf.length);
+  for (const shard of shardsOf) {
+    const ranges = masters.length === 0 ? [] : map.rangesOf(shard[0]!);
+    reply.map(2);
+    reply.bulk("slots");
+    reply.array(2 * ranges.length);
+    for (const { first, last } of ranges) {
+      reply.integer(first);
+      reply.integer(last);
+    }
+    reply.bulk("nodes");
+    reply.array(shard.length);
+    const ordered = [...shard].sort((one, other) => one.id - other.id);
+    for (const member of ordered) describe(reply, server.topology, map, member, connection.socket);
+  }
+}
+
+function describe(
+  reply: ReplyWriter,
+  topology: Topology,
+  map: MasterMap,
+  member: ClusterMember,
+  client: ClientEnd,
+): void {
+  const { host } = topology.endpointOf(member, client);
+  const { redisPort, redisTlsPort = 0 } = member;
+  const ports = (
+    [
+      ["port", redisPort],
+      ["tls-port", redisTlsPort],
+    ] as const
+  ).filter(([name, port]) => port !== 0 || (name === "port" && redisTlsPort === 0));
+  reply.map(6 + ports.length);
+  reply.bulk("id");
+  reply.bulk(topology.idOf(member.id));
+  for (const [name, port] of ports) {
+    reply.bulk(name);
+    reply.integer(port);
+  }
+  reply.bulk("ip");
+  reply.bulk(host);
+  reply.bulk("endpoint");
+  reply.bulk(host);
+  reply.bulk("role");
+  reply.bulk(map.isMaster(member) ? "master" : "replica");
+  reply.bulk("replication-offset");
+  reply.integer(member.syncedIndex);
+  reply.bulk("health");
+  reply.bulk(map.isHealthy(member) ? "online" : "fail");
+}
+
+/** CLUSTER LINKS: the connections on which this node sends to other members. */
+export function links({ reply, server }: CommandContext): void {
+  const { topology } = server;
+  const connected = topology.others(topology.view.self).filter(({ isConnected }) => isConnected);
+  reply.array(connected.length);
+  for (const member of connected) {
+    const queuedBytes = member.queuedBytes ?? 0;
+    reply.map(6);
+    reply.bulk("direction");
+    reply.bulk("to");
+    reply.bulk("node");
+    reply.bulk(topology.idOf(member.id));
+    reply.bulk("create-time");
+    reply.integer(member.connectedSinceMs ?? 0);
+    reply.bulk("events");
+    reply.bulk(queuedBytes > 0 ? "rw" : "r");
+    reply.bulk("send-buffer-allocated");
+    reply.integer(queuedBytes);
+    reply.bulk("send-buffer-used");
+    reply.integer(queuedBytes);
+  }
+}

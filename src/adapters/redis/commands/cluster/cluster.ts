@@ -1,0 +1,265 @@
+// CLUSTER, except for the descriptions of the members, which are in cluster-map.ts.
+//
+// Basalt decides itself which node serves which slot, so the subcommands that do this by hand in Redis are refused. All
+// others work in every cluster, whether or not its nodes redirect clients.
+import { SLOT_COUNT, slotOf } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { eachPage } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
+import { slotPrefix } from "../../../../storage/index";
+import type { ClusterMember } from "../../cluster/cluster-view";
+import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
+import {
+  ERR_NOT_A_MASTER,
+  ERR_NOT_INTEGER,
+  ERR_SLOT,
+  ERR_SLOT_OR_COUNT,
+  unknownNode,
+  unknownSubcommand,
+  unsupportedCommand,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { helpOf } from "../introspection/containers";
+import { HEADER_PAGE, keysOf } from "../keyspace/header-page";
+import { readSteps } from "../read-steps";
+import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
+
+const BY_LEADER = "the leader always serves all slots";
+const BY_RAFT = "use `basalt raft` to add, remove or promote nodes and to choose the leader";
+
+/** Subcommands that would change the cluster by hand. */
+const UNSUPPORTED: Readonly<Record<string, string>> = {
+  addslots: BY_LEADER,
+  addslotsrange: BY_LEADER,
+  bumpepoch: BY_LEADER,
+  delslots: BY_LEADER,
+  delslotsrange: BY_LEADER,
+  flushslots: BY_LEADER,
+  "set-config-epoch": BY_LEADER,
+  setslot: BY_LEADER,
+  failover: BY_RAFT,
+  forget: BY_RAFT,
+  meet: BY_RAFT,
+  replicate: BY_RAFT,
+  reset: BY_RAFT,
+};
+
+function container({ args, reply }: CommandContext): void {
+  const word = args.string(1);
+  const reason = UNSUPPORTED[word.toLowerCase()];
+  if (reason === undefined) reply.error(unknownSubcommand("cluster", word));
+  else reply.error(unsupportedCommand(`CLUSTER ${word.toUpperCase()}`, reason));
+}
+
+function info({ reply, server }: CommandContext): void {
+  const { members, term } = server.topology.view;
+  const { droppedTotal, receivedTotal, sentTotal } = server.broadcasts.statistics;
+  const ranges = server.slotMap.ranges.filter(({ isServed }) => isServed);
+  const served = ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  const masters = new Set(ranges.map(({ master }) => master.id));
+  const lines = [
+    `cluster_state:${served === SLOT_COUNT ? "ok" : "fail"}`,
+    `cluster_slots_assigned:${SLOT_COUNT}`,
+    `cluster_slots_ok:${served}`,
+    "cluster_slots_pfail:0",
+    `cluster_slots_fail:${SLOT_COUNT - served}`,
+    `cluster_known_nodes:${members.length}`,
+    `cluster_size:${Math.max(1, masters.size)}`,
+    `cluster_current_epoch:${term}`,
+    `cluster_my_epoch:${term}`,
+    `cluster_stats_messages_sent:${sentTotal}`,
+    `cluster_stats_messages_received:${receivedTotal}`,
+    `cluster_stats_messages_dropped:${droppedTotal}`,
+    "total_cluster_links_buffer_limit_exceeded:0",
+  ];
+  reply.verbatim("txt", lines.map((line) => `${line}\r\n`).join(""));
+}
+
+function myid({ reply, server }: CommandContext): void {
+  reply.bulk(server.topology.idOf(server.topology.view.self));
+}
+
+function myshardid({ reply, server }: CommandContext): void {
+  reply.bulk(server.topology.shardId);
+}
+
+function keyslot({ args, reply }: CommandContext): void {
+  reply.integer(slotOf(args.buffer, args.start(2), args.end(2)));
+}
+
+/** The member that argument 2 names. Replies with an error if there is none. */
+function memberOf({ args, reply, server }: CommandContext): ClusterMember | undefined {
+  const member = server.topology.memberWith(args.string(2));
+  if (member === undefined) reply.error(unknownNode(args.string(2)));
+  return member;
+}
+
+/** CLUSTER REPLICAS node-id */
+function replicas(context: CommandContext): void {
+  const { connection, reply, server } = context;
+  const member = memberOf(context);
+  if (member === undefined) return;
+  const lines = replicaLines(server, member, connection.socket);
+  if (lines === undefined) return reply.error(ERR_NOT_A_MASTER);
+  reply.array(lines.length);
+  for (const line of lines) reply.bulk(line);
+}
+
+/** Nodes report no failures to each other: the voters elect a leader instead. */
+function countFailureReports(context: CommandContext): void {
+  if (memberOf(context) !== undefined) context.reply.integer(0);
+}
+
+/** Every change of the cluster is saved before it takes effect. */
+function saveconfig({ reply }: CommandContext): void {
+  reply.ok();
+}
+
+/** Passes the live keys of a slot to `visit`, which returns false to end early. */
+function* keysIn(
+  { connection }: CommandContext,
+  reader: Reader,
+  slot: number,
+  visit: (keys: readonly ByteString[]) => boolean | void,
+): Steps {
+  const database = reader.database(connection.database);
+  const upper = slotPrefix(database, slot + 1);
+  yield* eachPage(reader, slotPrefix(database, slot), upper, HEADER_PAGE, (page) =>
+    visit(keysOf(reader, page, undefined, undefined)),
+  );
+}
+
+/** CLUSTER COUNTKEYSINSLOT slot: counts this node's own copies, as Redis does. */
+function* countkeysinslot(context: CommandContext): Steps {
+  const { args, reply, server } = context;
+  const slot = args.safeInteger(2);
+  if (slot === undefined) return reply.error(ERR_NOT_INTEGER);
+  if (slot < 0 || slot >= SLOT_COUNT) return reply.error(ERR_SLOT);
+  const count = yield* readSteps(
+    context,
+    function* (reader): Steps<number> {
+      let found = 0;
+      yield* keysIn(context, reader, slot, (keys) => void (found += keys.length));
+      return found;
+    },
+    server.placement.siteOf(slot).evaluator,
+  );
+  if (count === undefined) reply.error(ERR_NOT_PROPOSED);
+  else reply.integer(count);
+}
+
+/** CLUSTER GETKEYSINSLOT slot count */
+function* getkeysinslot(context: CommandContext): Steps {
+  const { args, reply, server } = context;
+  const slot = args.safeInteger(2);
+  const limit = args.safeInteger(3);
+  if (slot === undefined || limit === undefined) return reply.error(ERR_NOT_INTEGER);
+  if (slot < 0 || slot >= SLOT_COUNT || limit < 0) return reply.error(ERR_SLOT_OR_COUNT);
+  const found = yield* readSteps(
+    context,
+    function* (reader): Steps<ByteString[]> {
+      const all: ByteString[] = [];
+      yield* keysIn(context, reader, slot, (keys) => {
+        all.push(...keys.slice(0, limit - all.length));
+        return all.length < limit;
+      });
+      return all;
+    },
+    server.placement.siteOf(slot).evaluator,
+  );
+  if (found === undefined) return reply.error(ERR_NOT_PROPOSED);
+  reply.array(found.length);
+  for (const key of found) reply.bulk(key);
+}
+
+const OF_CLUSTER = {
+  flags: ["stale"],
+  keys: [0, 0, 0],
+  categories: ["slow"],
+  since: "3.0.0",
+  group: "cluster",
+} as const;
+const OF_ADMINISTRATORS = {
+  ...OF_CLUSTER,
+  flags: ["admin", "stale"],
+  categories: ["admin", "slow", "dangerous"],
+} as const;
+const UNSTEADY = { tips: ["nondeterministic_output"] } as const;
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  { name: "info", arity: 2, ...OF_CLUSTER, ...UNSTEADY, function: { kind: "local", run: info } },
+  { name: "nodes", arity: 2, ...OF_CLUSTER, ...UNSTEADY, function: { kind: "local", run: nodes } },
+  { name: "slots", arity: 2, ...OF_CLUSTER, ...UNSTEADY, function: { kind: "local", run: slots } },
+  {
+    name: "shards",
+    arity: 2,
+    ...OF_CLUSTER,
+    ...UNSTEADY,
+    since: "7.0.0",
+    function: { kind: "local", run: shards },
+  },
+  {
+    name: "links",
+    arity: 2,
+    ...OF_CLUSTER,
+    ...UNSTEADY,
+    since: "7.0.0",
+    function: { kind: "local", run: links },
+  },
+  { name: "myid", arity: 2, ...OF_CLUSTER, function: { kind: "local", run: myid } },
+  {
+    name: "myshardid",
+    arity: 2,
+    ...OF_CLUSTER,
+    ...UNSTEADY,
+    since: "7.2.0",
+    function: { kind: "local", run: myshardid },
+  },
+  { name: "keyslot", arity: 3, ...OF_CLUSTER, function: { kind: "local", run: keyslot } },
+  { name: "countkeysinslot", arity: 3, ...OF_CLUSTER, function: { kind: "local", run: countkeysinslot } },
+  {
+    name: "getkeysinslot",
+    arity: 4,
+    ...OF_CLUSTER,
+    ...UNSTEADY,
+    function: { kind: "local", run: getkeysinslot },
+  },
+  {
+    name: "replicas",
+    arity: 3,
+    ...OF_ADMINISTRATORS,
+    ...UNSTEADY,
+    since: "5.0.0",
+    function: { kind: "local", run: replicas },
+  },
+  { name: "slaves", arity: 3, ...OF_ADMINISTRATORS, ...UNSTEADY, function: { kind: "local", run: replicas } },
+  {
+    name: "count-failure-reports",
+    arity: 3,
+    ...OF_ADMINISTRATORS,
+    ...UNSTEADY,
+    function: { kind: "local", run: countFailureReports },
+  },
+  {
+    name: "saveconfig",
+    arity: 2,
+    ...OF_ADMINISTRATORS,
+    flags: ["admin", "stale", "no_async_loading"],
+    function: { kind: "local", run: saveconfig },
+  },
+];
+const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("cluster", SUBCOMMANDS, ["slow"], { group: "cluster" })];
+
+export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "cluster",
+    arity: -2,
+    flags: [],
+    keys: [0, 0, 0],
+    categories: ["slow"],
+    since: "3.0.0",
+    group: "cluster",
+    function: { kind: "local", run: container },
+    subcommands: ALL_SUBCOMMANDS,
+  },
+];

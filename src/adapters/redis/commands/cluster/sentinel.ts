@@ -1,0 +1,192 @@
+// SENTINEL: lets applications that are configured for Redis Sentinel use Basalt unchanged. Every node answers at its Redis
+// port as a Sentinel would, with the leader as the master. Voters elect the leader, so each of them counts as a Sentinel.
+import type { ByteString } from "../../../../base/index";
+import type { ReplyWriter } from "../../../../resp/index";
+import type { ClusterMember } from "../../cluster/cluster-view";
+import { ERR_NO_SUCH_MASTER, noQuorum, unknownSubcommand, unsupportedCommand } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { helpOf } from "../introspection/containers";
+
+type Fields = readonly (readonly [name: string, value: string | number])[];
+
+const BY_RAFT = "Raft elects the leader. Use `basalt raft` to choose it or to change the members";
+
+/** Subcommands of Redis Sentinel that have nothing to act on. */
+const UNSUPPORTED: ReadonlySet<string> = new Set([
+  ...["config", "debug", "failover", "flushconfig", "info-cache", "is-master-down-by-addr", "monitor"],
+  ...["pending-scripts", "remove", "reset", "set", "simulate-failure"],
+]);
+
+function container({ args, reply }: CommandContext): void {
+  const word = args.string(1);
+  if (!UNSUPPORTED.has(word.toLowerCase())) reply.error(unknownSubcommand("sentinel", word));
+  else reply.error(unsupportedCommand(`SENTINEL ${word.toUpperCase()}`, BY_RAFT));
+}
+
+function writeFields(reply: ReplyWriter, fields: Fields): void {
+  reply.map(fields.length);
+  for (const [name, value] of fields) {
+    reply.bulk(name);
+    reply.bulk(String(value));
+  }
+}
+
+/** The fields that masters, replicas and Sentinels share. */
+function addressFields({ connection, server }: CommandContext, member: ClusterMember, name?: string): Fields {
+  const { topology } = server;
+  const { host, port } = topology.endpointOf(member, connection.socket);
+  return [
+    ["name", name ?? `${host}:${port}`],
+    ["ip", host],
+    ["port", port],
+    ["runid", topology.idOf(member.id)],
+  ];
+}
+
+function voters({ server }: CommandContext): readonly ClusterMember[] {
+  return server.topology.others(0).filter(({ role }) => role === "voter");
+}
+
+function majority(context: CommandContext): number {
+  return Math.floor(voters(context).length / 2) + 1;
+}
+
+function masterFields(context: CommandContext, master: ClusterMember, name: ByteString): Fields {
+  const { topology } = context.server;
+  return [
+    ...addressFields(context, master, name),
+    ["flags", topology.hasLeader ? "master" : "master,s_down,o_down"],
+    ["role-reported", "master"],
+    ["config-epoch", topology.view.term],
+    ["num-slaves", topology.replicas.length],
+    ["num-other-sentinels", voters(context).filter(({ id }) => id !== topology.view.self).length],
+    ["quorum", majority(context)],
+  ];
+}
+
+/** Whether argument 2 names the master. If not, replies with the error. */
+function isKnown({ args, connection, reply, server }: CommandContext): boolean {
+  const isKnownName =
+    server.masterNames.accepts(args.string(2)) && server.topology.masterFor(connection.socket) !== undefined;
+  if (!isKnownName) reply.error(ERR_NO_SUCH_MASTER);
+  return isKnownName;
+}
+
+/** SENTINEL GET-MASTER-ADDR-BY-NAME name. While no node leads, this is the last leader, as with Redis Sentinel. */
+function getMasterAddress({ args, connection, reply, server }: CommandContext): void {
+  const { topology } = server;
+  const master = topology.masterFor(connection.socket);
+  if (!server.masterNames.accepts(args.string(2)) || master === undefined) return reply.nullArray();
+  // From now on, the client must hear of any other leader.
+  server.leaderChanged();
+  const { host, port } = topology.endpointOf(master, connection.socket);
+  reply.array(2);
+  reply.bulk(host);
+  reply.bulk(String(port));
+}
+
+function masters(context: CommandContext): void {
+  const { connection, reply, server } = context;
+  const master = server.topology.masterFor(connection.socket);
+  reply.array(master === undefined ? 0 : 1);
+  if (master !== undefined) writeFields(reply, masterFields(context, master, server.masterNames.first));
+}
+
+function master(context: CommandContext): void {
+  const { args, reply, server } = context;
+  const member = server.topology.master;
+  if (isKnown(context) && member !== undefined) {
+    writeFields(reply, masterFields(context, member, args.string(2)));
+  }
+}
+
+function replicas(context: CommandContext): void {
+  if (!isKnown(context)) return;
+  const { connection, reply, server } = context;
+  const { topology } = server;
+  const leader = topology.master;
+  const { host, port } =
+    leader === undefined ? { host: "", port: 0 } : topology.endpointOf(leader, connection.socket);
+  const members = topology.replicas.filter((member) => topology.serves(member, connection.socket));
+  reply.array(members.length);
+  for (const member of members) {
+    const isUp = topology.isHealthy(member);
+    writeFields(reply, [
+      ...addressFields(context, member),
+      ["flags", isUp ? "slave" : "slave,s_down,disconnected"],
+      ["role-reported", "slave"],
+      ["master-link-status", isUp && topology.hasLeader ? "ok" : "err"],
+      ["master-host", host],
+      ["master-port", port],
+      ["slave-priority", member.role === "voter" ? 100 : 0],
+      ["slave-repl-offset", member.syncedIndex],
+      ["replica-announced", 1],
+    ]);
+  }
+}
+
+/** SENTINEL SENTINELS name: the other voters. */
+function sentinels(context: CommandContext): void {
+  if (!isKnown(context)) return;
+  const { connection, reply, server } = context;
+  const { topology } = server;
+  const others = voters(context).filter(
+    (member) => member.id !== topology.view.self && topology.serves(member, connection.socket),
+  );
+  reply.array(others.length);
+  for (const member of others) {
+    writeFields(reply, [
+      ...addressFields(context, member, server.topology.idOf(member.id)),
+      ["flags", member.isConnected ? "sentinel" : "sentinel,s_down,disconnected"],
+    ]);
+  }
+}
+
+function ckquorum(context: CommandContext): void {
+  if (!isKnown(context)) return;
+  const usable = voters(context).filter(({ isConnected }) => isConnected).length;
+  if (usable < majority(context)) return context.reply.error(noQuorum(usable));
+  context.reply.simple(`OK ${usable} usable Sentinels. Quorum and failover authorization can be reached`);
+}
+
+function myid({ reply, server }: CommandContext): void {
+  reply.bulk(server.topology.idOf(server.topology.view.self));
+}
+
+const OF_SENTINEL = {
+  flags: ["admin"],
+  keys: [0, 0, 0],
+  categories: ["admin", "slow", "dangerous"],
+  since: "2.8.4",
+  group: "sentinel",
+} as const;
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  {
+    name: "get-master-addr-by-name",
+    arity: 3,
+    ...OF_SENTINEL,
+    function: { kind: "local", run: getMasterAddress },
+  },
+  { name: "masters", arity: 2, ...OF_SENTINEL, function: { kind: "local", run: masters } },
+  { name: "master", arity: 3, ...OF_SENTINEL, function: { kind: "local", run: master } },
+  { name: "replicas", arity: 3, ...OF_SENTINEL, since: "5.0.0", function: { kind: "local", run: replicas } },
+  { name: "slaves", arity: 3, ...OF_SENTINEL, since: "2.8.0", function: { kind: "local", run: replicas } },
+  { name: "sentinels", arity: 3, ...OF_SENTINEL, function: { kind: "local", run: sentinels } },
+  { name: "ckquorum", arity: 3, ...OF_SENTINEL, function: { kind: "local", run: ckquorum } },
+  { name: "myid", arity: 2, ...OF_SENTINEL, since: "6.2.0", function: { kind: "local", run: myid } },
+];
+const ALL_SUBCOMMANDS = [
+  ...SUBCOMMANDS,
+  helpOf("sentinel", SUBCOMMANDS, ["slow"], { since: "6.2.0", group: "sentinel" }),
+];
+
+export const SENTINEL_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "sentinel",
+    arity: -2,
+    ...OF_SENTINEL,
+    function: { kind: "local", run: container },
+    subcommands: ALL_SUBCOMMANDS,
+  },
+];

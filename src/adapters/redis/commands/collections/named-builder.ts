@@ -1,0 +1,63 @@
+// Writes a new hash or set from its elements. A small one goes into its header row. The rows of a larger one belong to an
+// incarnation that no header names yet, so they can be staged.
+import type { ByteString } from "../../../../base/index";
+import type { Session } from "../../../../kv/index";
+import {
+  PACKED_MAX_BYTES,
+  PACKED_MAX_ELEMENTS,
+  PackedCursor,
+  ValueEncoding,
+  ValueType,
+  nameSubKey,
+  namedValue,
+  packString,
+} from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+
+export class NamedBuilder {
+  length = 0;
+  private packed = "";
+  private hasRows = false;
+
+  constructor(
+    private readonly session: Session,
+    private readonly type: number,
+    /** Begins the keys of all element rows. */
+    private readonly prefix: ByteString,
+  ) {}
+
+  /** Adds an element that the collection does not have yet. A set's member has no content. */
+  add(name: ByteString, content: ByteString = ""): void {
+    this.length++;
+    if (!this.hasRows) {
+      const text = this.type === ValueType.hash ? packString(name) + packString(content) : packString(name);
+      const isSmall =
+        this.length <= PACKED_MAX_ELEMENTS && this.packed.length + text.length <= PACKED_MAX_BYTES;
+      if (isSmall) {
+        this.packed += text;
+        return;
+      }
+      this.unpack();
+    }
+    this.putRow(name, content);
+  }
+
+  private putRow(name: ByteString, content: ByteString): void {
+    this.session.put(this.prefix + nameSubKey(name), namedValue(name, content));
+  }
+
+  private unpack(): void {
+    this.hasRows = true;
+    const cursor = new PackedCursor(this.packed);
+    while (cursor.next()) {
+      const name = cursor.text;
+      this.putRow(name, this.type === ValueType.hash && cursor.next() ? cursor.text : "");
+    }
+  }
+
+  /** Returns the parts of the header that say where the elements are. */
+  finish(): Pick<ValueHeader, "encoding" | "rest"> {
+    if (this.hasRows) return { encoding: ValueEncoding.elements, rest: "" };
+    return { encoding: ValueEncoding.packed, rest: this.packed };
+  }
+}

@@ -1,0 +1,190 @@
+// GEOSEARCH, GEOSEARCHSTORE, GEORADIUS and GEORADIUSBYMEMBER. A search reads the places of up to nine cells of the grid, and
+// keeps those inside its area.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import type { Arguments, ReplyWriter } from "../../../../resp/index";
+import { resultTooLarge } from "../../errors";
+import { positionsAt } from "../../table/command-keys";
+import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import { sorted, sortedElements } from "../sorted-sets/result-order";
+import { ResultSize } from "../sorted-sets/result-size";
+import { memberOf, scoreOf, storedScore } from "../sorted-sets/scores";
+import { storeSortedSet } from "../sorted-sets/sorted-set-builder";
+import { ELEMENTS_A_TURN, readSortedSet } from "../sorted-sets/sorted-set-view";
+import type { SortedSetView } from "../sorted-sets/sorted-set-view";
+import type { Position } from "./distances";
+import { positionOf, scoresOf } from "./grid";
+import { replyDistance, replyPosition } from "./places";
+import { coveringCells, distanceInside } from "./search-area";
+import type { SearchArea } from "./search-area";
+import { searchOf } from "./search-options";
+import type { Search, SearchForm } from "./search-options";
+
+interface FoundPlace {
+  readonly member: ByteString;
+  readonly score: number;
+  readonly position: Position;
+  readonly distanceM: number;
+}
+
+function search(form: SearchForm, event: string): CommandFunction {
+  return {
+    kind: "evaluated",
+    *run(context): Steps {
+      const { args, reply, server } = context;
+      const set = yield* loaded(() => readSortedSet(context, form.keyAt));
+      if (set === undefined) return;
+      const options = yield* loaded(() => searchOf(args, form, set));
+      if (typeof options === "string") return reply.error(options);
+      const { maxResultBytes } = server.settings;
+      const size = new ResultSize(maxResultBytes);
+      const found = set === null ? [] : yield* placesInside(set, options.area!, options, size);
+      if (found === undefined) return reply.error(resultTooLarge(maxResultBytes));
+      const places = (yield* inOrder(found, options.order)).slice(0, options.count);
+      if (options.targetAt === undefined) yield* replyPlaces(reply, places, options);
+      else yield* storePlaces(context, args.string(options.targetAt), event, places, options);
+    },
+  };
+}
+
+/** Returns undefined if the result is too large. */
+function* placesInside(
+  set: SortedSetView,
+  area: SearchArea,
+  { any, count }: Search,
+  size: ResultSize,
+): Steps<FoundPlace[] | undefined> {
+  const ranges = yield* loaded(() => {
+    const ranks = coveringCells(area).map((cell) => {
+      const { from, to } = scoresOf(cell);
+      return [set.countBefore(storedScore(from)), set.countBefore(storedScore(to))] as const;
+    });
+    return ranks.some((pair) => pair.includes(notReady)) ? notReady : (ranks as [number, number][]);
+  });
+  if (ranges.reduce((sum, [from, to]) => sum + to - from, 0) > ELEMENTS_A_TURN) yield "long";
+  const found: FoundPlace[] = [];
+  const wanted = any ? count : Infinity;
+  let isTooLarge = false;
+  const visit = (elements: readonly ByteString[]): boolean => {
+    for (const element of elements) {
+      const score = scoreOf(element);
+      const position = positionOf(score);
+      const distanceM = distanceInside(area, position);
+      if (distanceM === undefined) continue;
+      const member = memberOf(element);
+      found.push({ member, score, position, distanceM });
+      isTooLarge = !size.add(member);
+      if (isTooLarge || found.length >= wanted) return false;
+    }
+    return true;
+  };
+  for (const [from, to] of ranges) {
+    if (isTooLarge || found.length >= wanted) break;
+    yield* set.eachPage(from, to, false, visit);
+  }
+  return isTooLarge ? undefined : found;
+}
+
+function* inOrder(places: readonly FoundPlace[], order: Search["order"]): Steps<readonly FoundPlace[]> {
+  if (order === undefined) return places;
+  const sign = order === "asc" ? 1 : -1;
+  return yield* sorted(places, (a, b) => sign * (a.distanceM - b.distanceM));
+}
+
+function* replyPlaces(reply: ReplyWriter, places: readonly FoundPlace[], options: Search): Steps {
+  const { metersPerUnit, withPosition, withDistance, withHash } = options;
+  const fields = [withPosition, withDistance, withHash].filter(Boolean).length;
+  reply.array(places.length);
+  for (let i = 0; i < places.length; i++) {
+    const { member, score, position, distanceM } = places[i]!;
+    if (fields > 0) reply.array(1 + fields);
+    reply.bulk(member);
+    if (withDistance) replyDistance(reply, distanceM / metersPerUnit);
+    if (withHash) reply.integer(BigInt(Math.trunc(score)));
+    if (withPosition) replyPosition(reply, position);
+    if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+}
+
+/** Stores the places, or their distances instead of their scores. */
+function* storePlaces(
+  context: CommandContext,
+  target: ByteString,
+  event: string,
+  places: readonly FoundPlace[],
+  { metersPerUnit, storesDistances }: Search,
+): Steps {
+  const members = places.map(({ member, score, distanceM }) => ({
+    member,
+    score: storesDistances ? distanceM / metersPerUnit : score,
+  }));
+  const elements = yield* sortedElements(members, storedScore);
+  yield* storeSortedSet(context, target, event, function* (builder) {
+    for (let i = 0; i < elements.length; i++) {
+      builder.add(elements[i]!);
+      if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+    }
+  });
+}
+
+const READS = {
+  flags: ["readonly"],
+  keys: [1, 1, 1],
+  keyAccess: ["RO", "access"],
+  categories: ["read", "geo", "slow"],
+  group: "geo",
+} as const;
+
+/** The older searches that may store. Their target is behind an option, at the position `optionsAt` or later. */
+function storing(optionsAt: number) {
+  const keySpecifications = [
+    { keys: [1, 1, 1], access: ["RO", "access"] },
+    { keys: { keyword: "STORE", from: optionsAt }, access: ["OW", "update"] },
+    { keys: { keyword: "STOREDIST", from: optionsAt }, access: ["OW", "update"] },
+  ] as const;
+  return {
+    arity: -optionsAt,
+    flags: ["write", "denyoom", "movablekeys"],
+    keys: [1, 1, 1],
+    findKeys: (args: Arguments, nameAt: number) =>
+      keySpecifications.flatMap(({ keys }) => positionsAt(keys, args, nameAt)),
+    keySpecifications,
+    categories: ["write", "geo", "slow"],
+    since: "3.2.0",
+    group: "geo",
+  } as const;
+}
+
+const AROUND_POSITION = { keyAt: 1, center: "position" } as const;
+const AROUND_MEMBER = { keyAt: 1, center: "member" } as const;
+
+export const GEO_SEARCHES: readonly CommandSpec[] = [
+  { name: "geosearch", arity: -7, ...READS, since: "6.2.0", function: search({ keyAt: 1 }, "") },
+  {
+    name: "geosearchstore",
+    arity: -8,
+    flags: ["write", "denyoom"],
+    keys: [1, 2, 1],
+    keySpecifications: [
+      { keys: [1, 1, 1], access: ["OW", "update"] },
+      { keys: [2, 2, 1], access: ["RO", "access"] },
+    ],
+    categories: ["write", "geo", "slow"],
+    since: "6.2.0",
+    group: "geo",
+    function: search({ keyAt: 2, targetAt: 1 }, "geosearchstore"),
+  },
+  {
+    name: "georadius",
+    ...storing(6),
+    function: search({ ...AROUND_POSITION, mayStore: true }, "georadiusstore"),
+  },
+  { name: "georadius_ro", arity: -6, ...READS, since: "3.2.10", function: search(AROUND_POSITION, "") },
+  {
+    name: "georadiusbymember",
+    ...storing(5),
+    function: search({ ...AROUND_MEMBER, mayStore: true }, "georadiusstore"),
+  },
+  { name: "georadiusbymember_ro", arity: -5, ...READS, since: "3.2.10", function: search(AROUND_MEMBER, "") },
+];

@@ -1,0 +1,104 @@
+// HINCRBY and HINCRBYFLOAT. They compute like INCRBY and INCRBYFLOAT.
+import type { ByteString } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { NotReady } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import {
+  ERR_HASH_VALUE_NOT_FLOAT,
+  ERR_HASH_VALUE_NOT_INTEGER,
+  ERR_INCREMENT_NOT_FINITE,
+  ERR_INCREMENT_OVERFLOW,
+  ERR_NOT_FINITE,
+  ERR_NOT_FLOAT,
+  ERR_NOT_INTEGER,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { refusesNames } from "../collections/long-names";
+import { contentOf, putElements } from "../collections/named-elements";
+import { NotificationClass, notify } from "../key-events";
+import { isWrongType } from "../lookup";
+import { integerOf, sumOf } from "../strings/counters";
+import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "../strings/long-double";
+
+/**
+ * Replaces the value of the field by the result of `change`, which gets null for a missing field. It returns undefined if
+ * it has replied with an error. Otherwise this returns the new value.
+ */
+function changeField(
+  context: CommandContext,
+  event: string,
+  change: (old: ByteString | null) => ByteString | undefined,
+): ByteString | undefined | NotReady {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const key = args.string(1);
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return undefined;
+  const field = args.string(2);
+  const old = header === null ? null : contentOf(session, { database, key, header }, field);
+  if (old === notReady) return notReady;
+  const value = change(old);
+  if (value === undefined) return undefined;
+  if (putElements(session, ValueType.hash, { database, key, header }, [field], [value]) === notReady)
+    return notReady;
+  notify(context, NotificationClass.hash, event, key);
+  return value;
+}
+
+function hincrby(context: CommandContext): void | NotReady {
+  const { args, reply } = context;
+  const amount = args.safeInteger(3) ?? args.bigInteger(3);
+  if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
+  let sum: number | bigint | undefined;
+  const outcome = changeField(context, "hincrby", (old) => {
+    const value = old === null ? 0 : integerOf(old);
+    sum = value === undefined ? undefined : sumOf(value, amount);
+    if (sum === undefined)
+      reply.error(value === undefined ? ERR_HASH_VALUE_NOT_INTEGER : ERR_INCREMENT_OVERFLOW);
+    return sum?.toString();
+  });
+  if (outcome === notReady) return notReady;
+  if (sum !== undefined) reply.integer(sum);
+}
+
+function hincrbyfloat(context: CommandContext): void | NotReady {
+  const { args, reply } = context;
+  const amount = longDoubleOf(args.string(3));
+  if (amount === undefined) return reply.error(ERR_NOT_FLOAT);
+  if (amount.infinite) return reply.error(ERR_INCREMENT_NOT_FINITE);
+  const outcome = changeField(context, "hincrbyfloat", (old) => {
+    const value = old === null ? LONG_DOUBLE_ZERO : longDoubleOf(old);
+    const sum = value === undefined ? undefined : sumOfLongDoubles(value, amount);
+    if (sum !== undefined && !sum.infinite) return formatLongDouble(sum);
+    reply.error(value === undefined ? ERR_HASH_VALUE_NOT_FLOAT : ERR_NOT_FINITE);
+    return undefined;
+  });
+  if (outcome === notReady) return notReady;
+  if (outcome !== undefined) reply.bulk(outcome);
+}
+
+export const HASH_COUNTER_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "hincrby",
+    arity: 4,
+    flags: ["write", "denyoom", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "access", "update"],
+    categories: ["write", "hash", "fast"],
+    since: "2.0.0",
+    group: "hash",
+    function: { kind: "evaluated", run: hincrby },
+  },
+  {
+    name: "hincrbyfloat",
+    arity: 4,
+    flags: ["write", "denyoom", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "access", "update"],
+    categories: ["write", "hash", "fast"],
+    since: "2.6.0",
+    group: "hash",
+    function: { kind: "evaluated", run: hincrbyfloat },
+  },
+];

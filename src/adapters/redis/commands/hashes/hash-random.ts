@@ -1,0 +1,67 @@
+// HRANDFIELD returns random fields. With a count they are different, and with a negative count they may repeat.
+import type { ByteString } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import { ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { contentOf } from "../collections/named-elements";
+import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
+import { randomCountOf } from "../collections/random-count";
+import { lookUpCollection } from "../lookup";
+
+/** Redis refuses more pairs than this, because a reply could not count them. */
+const MAX_PAIRS = 2n ** 62n - 1n;
+/** A reply with more fields takes several turns. */
+const FIELDS_A_TURN = 1000;
+
+function* hrandfield(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  if (args.count === 2) {
+    const hash = yield* loaded(() => lookUpCollection(context, ValueType.hash, (to) => to.null()));
+    if (hash !== undefined) reply.bulk(yield* new ElementLottery(reader, hash, connection.random).draw());
+    return;
+  }
+  const count = randomCountOf(args);
+  if (typeof count === "string") return reply.error(count);
+  const withValues = args.count === 4 && args.isWord(3, "WITHVALUES");
+  if (args.count > 4 || (args.count === 4 && !withValues)) return reply.error(ERR_SYNTAX);
+  const given = args.bigInteger(2) ?? 0n;
+  if (withValues && (given > MAX_PAIRS || given < -MAX_PAIRS)) return reply.error(ERR_OUT_OF_RANGE);
+  const hash = yield* loaded(() => lookUpCollection(context, ValueType.hash, (to) => to.array(0)));
+  if (hash === undefined) return;
+
+  const { length } = hash.header;
+  const fields = count < 0 ? -count : Math.min(count, length);
+  if (fields > FIELDS_A_TURN) yield "long";
+  const isFlat = connection.protocol === 2;
+  reply.array(withValues && isFlat ? 2 * fields : fields);
+  const write = (field: ByteString, value: ByteString): void => {
+    if (withValues && !isFlat) reply.array(2);
+    reply.bulk(field);
+    if (withValues) reply.bulk(value);
+  };
+  if (count >= 0) return yield* eachOfRandomElements(reader, hash, fields, connection.random, write);
+  const lottery = new ElementLottery(reader, hash, connection.random);
+  for (let i = 1; i <= fields; i++) {
+    const field = yield* lottery.draw();
+    const value = withValues ? yield* loaded(() => contentOf(reader, hash, field)) : "";
+    write(field, value ?? "");
+    if (i % FIELDS_A_TURN === 0) yield "pause";
+  }
+}
+
+export const HASH_RANDOM_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "hrandfield",
+    arity: -2,
+    flags: ["readonly"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "hash", "slow"],
+    tips: ["nondeterministic_output"],
+    since: "6.2.0",
+    group: "hash",
+    function: { kind: "evaluated", run: hrandfield },
+  },
+];

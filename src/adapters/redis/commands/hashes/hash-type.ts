@@ -1,0 +1,17 @@
+// The facts about hashes that commands for all types (RENAME, COPY, OBJECT …) need.
+import { notReady } from "../../../../kv/index";
+import type { CollectionType } from "../collections/collection-type";
+import { eachNamedElement, smallElements } from "../collections/named-elements";
+
+export const HASH_TYPE: CollectionType = {
+  isOrdered: false,
+
+  rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
+  eachElement: eachNamedElement,
+
+  encodingName(reader, value, { hashMaxListpackEntries, hashMaxListpackValue }) {
+    const elements = smallElements(reader, value, hashMaxListpackEntries, hashMaxListpackValue);
+    if (elements === notReady) return notReady;
+    return elements === undefined ? "hashtable" : "listpack";
+  },
+};

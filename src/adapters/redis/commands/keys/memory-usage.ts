@@ -1,0 +1,95 @@
+// MEMORY USAGE: the approximate size of a value's rows in storage, before compression. It counts the header and the
+// elements, each with its whole key. Of a large value, SAMPLES rows of each kind are measured (default 5, 0 for all), and their
+// average stands for the others. The hot rows and RocksDB's own overhead are not counted.
+import { prefixEnd } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { eachPage, loaded } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import {
+  HEADER_KEY_PREFIX_BYTES,
+  ValueEncoding,
+  hasElementRows,
+  valueHeaderLength,
+} from "../../../../storage/index";
+import { ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import type { RowKind, StoredValue } from "../collections/collection-type";
+import { collectionTypeOf } from "../collections/collection-types";
+import { CHUNK_BYTES, elementsOf } from "../strings/string-values";
+
+const DEFAULT_SAMPLES = 5;
+const PAGE = { maxRows: 1000, maxBytes: 1024 * 1024 } as const;
+
+/** The number of rows to measure, or the error to reply with. */
+function samplesOf(args: Arguments): number | string {
+  let samples = DEFAULT_SAMPLES;
+  for (let i = 3; i < args.count; i += 2) {
+    if (!args.isWord(i, "SAMPLES") || i + 1 === args.count) return ERR_SYNTAX;
+    const wanted = args.safeInteger(i + 1) ?? args.bigInteger(i + 1);
+    if (wanted === undefined) return ERR_NOT_INTEGER;
+    if (wanted < 0) return ERR_SYNTAX;
+    samples = wanted === 0 ? Infinity : Number(wanted);
+  }
+  return samples;
+}
+
+/** The rows of a value besides its header. Chunks of a string count even if they were never written. */
+function rowKindsOf(reader: Reader, value: StoredValue): readonly RowKind[] {
+  const { header } = value;
+  if (!hasElementRows(header)) return [];
+  if (header.encoding === ValueEncoding.chunked) {
+    return [{ prefix: "", count: Math.ceil(header.length / CHUNK_BYTES) }];
+  }
+  return collectionTypeOf(header.type).rowKinds(reader, value);
+}
+
+/** The bytes of all rows of a kind. If there are more than `samples`, they are estimated. `elements` begins all keys. */
+function* bytesOfRows(
+  reader: Reader,
+  elements: ByteString,
+  { prefix: kind, count, samplesFrom = "" }: RowKind,
+  samples: number,
+): Steps<number> {
+  const prefix = elements + kind;
+  const from = count > samples ? prefix + samplesFrom : prefix;
+  const limits = { ...PAGE, maxRows: Math.min(PAGE.maxRows, samples) };
+  let [seen, bytes, sawAll] = [0, 0, false];
+  yield* eachPage(reader, from, prefixEnd(prefix)!, limits, ({ keys, values, next }) => {
+    seen += keys.length;
+    for (const key of keys) bytes += key.length;
+    for (const value of values) bytes += value.length;
+    sawAll = next === undefined && from === prefix;
+    return seen < samples;
+  });
+  return sawAll || seen === 0 ? bytes : Math.round((bytes / seen) * count);
+}
+
+function* usage(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const samples = samplesOf(args);
+  if (typeof samples === "string") return reply.error(samples);
+  const database = reader.database(connection.database);
+  const key = args.string(2);
+  const header = yield* loaded(() => reader.header(database, key));
+  if (header === null) return reply.null();
+  const { expiryMs, length, rest } = header;
+  let total = HEADER_KEY_PREFIX_BYTES + key.length + valueHeaderLength(expiryMs, length) + rest.length;
+  const kinds = rowKindsOf(reader, { database, key, header });
+  if (kinds.some(({ count }) => Math.min(count, samples) > PAGE.maxRows)) yield "long";
+  const elements = elementsOf(database, key, header);
+  for (const kind of kinds) total += yield* bytesOfRows(reader, elements, kind, samples);
+  reply.integer(total);
+}
+
+export const MEMORY_USAGE: CommandSpec = {
+  name: "usage",
+  arity: -3,
+  flags: ["readonly"],
+  keys: [2, 2, 1],
+  keyAccess: ["RO"],
+  categories: ["read", "slow"],
+  since: "4.0.0",
+  group: "server",
+  function: { kind: "evaluated", run: usage },
+};

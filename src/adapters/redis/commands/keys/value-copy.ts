@@ -1,0 +1,62 @@
+// Copies a value of any type to another key. First the elements are copied under the version of a new incarnation. Then
+// the caller puts the header that names this version. Element keys contain the database, the slot and the user key, so
+// every row gets a new key. Its value stays as it is.
+//
+// The rows of a large value are staged, so the copy becomes visible only when it is complete. If leadership is lost
+// before that, the sweeper reclaims them.
+import { prefixEnd } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
+import type { Page, Reader, Steps } from "../../../../kv/index";
+import { ValueEncoding, hasElementRows } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import { STEP_BYTES } from "../pace";
+import { readPinned } from "../pinned-read";
+import { elementsOf } from "../strings/string-values";
+
+export interface KeyPlace {
+  /** The physical id. */
+  readonly database: number;
+  readonly key: ByteString;
+}
+
+const ROWS_A_TURN = 1000;
+const PAGE = { maxRows: ROWS_A_TURN, maxBytes: STEP_BYTES } as const;
+
+/** Puts copies of a value's elements, and returns the header that will name them. */
+export function* copyElements(
+  context: CommandContext,
+  from: KeyPlace,
+  source: ValueHeader,
+  to: KeyPlace,
+): Steps<ValueHeader> {
+  const { session } = context;
+  const { type, encoding, expiryMs, length, rest } = source;
+  if (!hasElementRows(source)) return { type, encoding, expiryMs, length, rest, ...session.newVersion() };
+  const isLarge = length > (encoding === ValueEncoding.chunked ? STEP_BYTES : ROWS_A_TURN);
+  if (isLarge) yield "long";
+  const copy = { type, encoding, expiryMs, length, rest, ...session.newVersion() };
+  const prefix = elementsOf(from.database, from.key, source);
+  const target = elementsOf(to.database, to.key, copy);
+  const rows = (reader: Reader): Steps => copyRows(context, reader, prefix, target);
+  yield* isLarge ? readPinned(context, rows) : rows(session);
+  return copy;
+}
+
+function* copyRows(
+  { session }: CommandContext,
+  reader: Reader,
+  prefix: ByteString,
+  target: ByteString,
+): Steps {
+  const upper = prefixEnd(prefix)!;
+  let lower: ByteString | undefined = prefix;
+  while (lower !== undefined) {
+    const from: ByteString = lower;
+    const page: Page = yield* loaded(() => reader.scan(from, upper, PAGE));
+    page.keys.forEach((row, i) => session.put(target + row.slice(prefix.length), page.values[i]!));
+    lower = page.next;
+    if (lower !== undefined) yield "stage";
+  }
+}

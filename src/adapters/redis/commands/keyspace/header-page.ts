@@ -1,0 +1,30 @@
+// Pages of a database's header rows, as SCAN and KEYS read them. Of each value, only the header is read, not the
+// string.
+import type { ByteString, Glob } from "../../../../base/index";
+import { isLive } from "../../../../kv/index";
+import type { Page, Reader } from "../../../../kv/index";
+import { VALUE_HEADER_MAX_BYTES, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
+import { typeName } from "../keys/keys";
+
+export const HEADER_PAGE = {
+  maxRows: 1000,
+  maxBytes: 256 * 1024,
+  valuePrefixBytes: VALUE_HEADER_MAX_BYTES,
+} as const;
+
+/** The live keys of a page that match a pattern and a type. */
+export function keysOf(
+  reader: Reader,
+  page: Page,
+  glob: Glob | undefined,
+  type: ByteString | undefined,
+): ByteString[] {
+  const keys: ByteString[] = [];
+  for (let i = 0; i < page.keys.length; i++) {
+    const key = userKeyOfHeader(page.keys[i]!);
+    if (glob !== undefined && !glob.matches(key)) continue;
+    const header = decodeValueHeader(page.values[i]!);
+    if (isLive(reader, header) && (type === undefined || typeName(header.type) === type)) keys.push(key);
+  }
+  return keys;
+}

@@ -1,0 +1,193 @@
+// RANDOMKEY. key-sampler.ts explains how a key is drawn.
+import { SLOT_COUNT } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { eachPage } from "../../../../kv/index";
+import type { Page, Steps } from "../../../../kv/index";
+import { Space, databaseRange, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
+import type { SlotSample } from "../../../../storage/index";
+import type { GroupView } from "../../keyspace/group-view";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { overAllKeys } from "./all-keys-function";
+import { partsOf, scanParts } from "./database-parts";
+import type { DatabasePart } from "./database-parts";
+import { HEADER_PAGE } from "./header-page";
+import { HASHES_A_SLOT, RANGE_MAX_KEYS } from "./key-density";
+import type { PlaceRange } from "./key-density";
+import type { KeySampler, KnownDatabase } from "./key-sampler";
+import { CURSOR_END } from "./scan-cursor";
+
+/** After this many tries, the draw reads the whole database. */
+const MAX_TRIES = 1000;
+/**
+ * After this many outgrown ranges, all slots are measured again. After twice as many, the draw reads the whole
+ * database.
+ */
+const MAX_OUTGROWN = 16;
+/** Keys that are read of each slot to estimate how many it has, within about a quarter. */
+const MEASURED_KEYS = 16;
+/** A page with all keys of a range, however long they are. */
+const RANGE = { ...HEADER_PAGE, maxRows: RANGE_MAX_KEYS + 1, maxBytes: 8 * 1024 * 1024 };
+
+class Draw {
+  private readonly known: KnownDatabase;
+  /** Unknown if the view has the keys of several groups. Then measurements would not tell when they are outdated. */
+  private readonly operationsTotal: number | undefined;
+  private outgrown = 0;
+
+  constructor(
+    private readonly parts: readonly DatabasePart[],
+    views: readonly GroupView[],
+    private readonly sampler: KeySampler,
+  ) {
+    this.known = sampler.of(parts, views);
+    this.operationsTotal = views.reduce<number | undefined>(
+      (sum, view) =>
+        sum === undefined || view.operationsTotal === undefined ? undefined : sum + view.operationsTotal,
+      0,
+    );
+  }
+
+  /** The header key of a random live key; undefined if there is none. */
+  *run(): Steps<ByteString | undefined> {
+    const { known, operationsTotal, parts, sampler } = this;
+    if (known.operationsSeen === undefined || known.keys <= HEADER_PAGE.maxRows) {
+      const pages = yield* scanParts(parts, 0, CURSOR_END, HEADER_PAGE);
+      if (pages.every(({ next }) => next === undefined)) return this.pickFrom(pages);
+    }
+    if (operationsTotal === undefined) return yield* this.readAll();
+    yield* this.bringUpToDate(operationsTotal);
+    for (let tries = 0; tries < MAX_TRIES; tries++) {
+      const range = known.range(sampler.random.below(known.rangeCount));
+      const pages = yield* scanParts(parts, range.from, range.to, RANGE);
+      const rows = pages.reduce((sum, { keys }) => sum + keys.length, 0);
+      if (rows > RANGE_MAX_KEYS || pages.some(({ next }) => next !== undefined)) {
+        if (++this.outgrown === 2 * MAX_OUTGROWN) break;
+        yield* this.measureOutgrown(range, operationsTotal);
+        continue;
+      }
+      const key = this.liveKeyAt(pages, sampler.random.below(RANGE_MAX_KEYS));
+      if (key !== undefined) return key;
+    }
+    return yield* this.readAll();
+  }
+
+  /** The key with this number among the rows of all pages, if it is live. */
+  private liveKeyAt(pages: readonly Page[], number: number): ByteString | undefined {
+    for (const [part, page] of pages.entries()) {
+      const { length } = page.keys;
+      if (number < length) return this.isLive(part, page, number) ? page.keys[number] : undefined;
+      number -= length;
+    }
+    return undefined;
+  }
+
+  private pickFrom(pages: readonly Page[]): ByteString | undefined {
+    const live = pages.flatMap((page, part) => page.keys.filter((_, row) => this.isLive(part, page, row)));
+    if (live.length > 0) return this.sampler.random.pick(live);
+    // There are only expired keys, so this reply depends on the time.
+    if (pages.some(({ keys }) => keys.length > 0)) this.fixTime();
+    return undefined;
+  }
+
+  /** Measures the slots that are due. One draw measures at a time, and others wait for it. */
+  private *bringUpToDate(operationsTotal: number): Steps {
+    const { known } = this;
+    while (known.waiting !== undefined) {
+      const { waiting } = known;
+      yield (resume) => void waiting.push(resume);
+    }
+    const due = known.slotsDue(operationsTotal);
+    if (due === 0) return;
+    const from = known.slot;
+    const ranges = [
+      [from, Math.min(from + due, SLOT_COUNT)],
+      [0, Math.max(from + due - SLOT_COUNT, 0)],
+    ] as const;
+    yield* this.measure(ranges, () => {
+      known.slot = (from + due) % SLOT_COUNT;
+      known.operationsSeen = operationsTotal;
+    });
+  }
+
+  private *measureOutgrown({ from, to }: PlaceRange, operationsTotal: number): Steps {
+    const { known } = this;
+    if (this.outgrown === MAX_OUTGROWN) known.operationsSeen = undefined;
+    if (known.waiting === undefined && known.operationsSeen !== undefined) {
+      yield* this.measure([[Math.floor(from / HASHES_A_SLOT), Math.ceil(to / HASHES_A_SLOT)]]);
+    }
+    yield* this.bringUpToDate(operationsTotal);
+  }
+
+  /** Estimates the number of keys in ranges of slots. */
+  private *measure(ranges: readonly (readonly [from: number, to: number])[], measured?: () => void): Steps {
+    const { known, parts } = this;
+    const waiting: (() => void)[] = (known.waiting = []);
+    try {
+      for (const [fromSlot, toSlot] of ranges) {
+        if (fromSlot >= toSlot) continue;
+        const samples: SlotSample[] = [];
+        for (const { database, reader } of parts) {
+          const range = { database, fromSlot, toSlot, maxRows: MEASURED_KEYS };
+          samples.push(...(yield* reader.sampleSlots(range)));
+        }
+        known.clearSlots(fromSlot, toSlot);
+        for (const { slot, rows, lastHash } of samples) {
+          const part = (lastHash + 1) / HASHES_A_SLOT;
+          known.setSlot(slot, rows < MEASURED_KEYS ? rows : Math.max(rows, rows / part));
+        }
+      }
+      measured?.();
+    } finally {
+      // This also runs if the client leaves during the measurement.
+      known.divide();
+      known.waiting = undefined;
+      for (const resume of waiting) resume();
+    }
+  }
+
+  /** Reads every key. The n-th live one replaces the present choice with probability 1/n. */
+  private *readAll(): Steps<ByteString | undefined> {
+    let live = 0;
+    const drawn: { key?: ByteString } = {};
+    for (const [part, { database, reader }] of this.parts.entries()) {
+      const { lower, upper } = databaseRange(Space.header, database);
+      yield* eachPage(reader, lower, upper, HEADER_PAGE, (page) => {
+        page.keys.forEach((key, row) => {
+          if (this.isLive(part, page, row) && this.sampler.random.below(++live) === 0) drawn.key = key;
+        });
+      });
+    }
+    if (drawn.key === undefined) this.fixTime();
+    return drawn.key;
+  }
+
+  private fixTime(): void {
+    for (const { reader } of this.parts) reader.fixTime();
+  }
+
+  /** Does not fix the time: a reply with a live key does not depend on expired ones. */
+  private isLive(part: number, page: Page, row: number): boolean {
+    const { expiryMs } = decodeValueHeader(page.values[row]!);
+    return expiryMs === 0 || expiryMs > this.parts[part]!.reader.nowMs;
+  }
+}
+
+function* randomkey({ connection, reply, server }: CommandContext, views: readonly GroupView[]): Steps {
+  const key = yield* new Draw(partsOf(views, connection.database), views, server.keySampler).run();
+  if (key === undefined) reply.null();
+  else reply.bulk(userKeyOfHeader(key));
+}
+
+export const RANDOM_KEY_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "randomkey",
+    arity: 1,
+    flags: ["readonly"],
+    keys: [0, 0, 0],
+    categories: ["keyspace", "read", "slow"],
+    tips: ["request_policy:all_shards", "nondeterministic_output"],
+    since: "1.0.0",
+    group: "generic",
+    function: overAllKeys(randomkey),
+  },
+];

@@ -1,0 +1,37 @@
+// Parses the options of SCAN and HSCAN: MATCH, COUNT, and TYPE for SCAN alone.
+import type { ByteString } from "../../../../base/index";
+import type { Arguments } from "../../../../resp/index";
+import { ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
+import { Glob } from "../../../../base/index";
+
+const DEFAULT_COUNT = 10;
+
+export interface ScanOptions {
+  readonly count: number;
+  readonly glob: Glob | undefined;
+  /** The name of a type in lower case. Unknown names are allowed, and match no key. */
+  readonly type: ByteString | undefined;
+}
+
+/** The options from argument `from` on, or the error to reply with. */
+export function scanOptionsOf(args: Arguments, from: number, takesType: boolean): ScanOptions | string {
+  let count = DEFAULT_COUNT;
+  let glob: Glob | undefined;
+  let type: ByteString | undefined;
+  for (let i = from; i < args.count; i += 2) {
+    if (i + 1 === args.count) return ERR_SYNTAX;
+    if (args.isWord(i, "COUNT")) {
+      const wanted = args.safeInteger(i + 1) ?? args.bigInteger(i + 1);
+      if (wanted === undefined) return ERR_NOT_INTEGER;
+      if (wanted < 1) return ERR_SYNTAX;
+      count = Number(wanted);
+    } else if (args.isWord(i, "MATCH")) {
+      glob = new Glob(args.string(i + 1));
+    } else if (takesType && args.isWord(i, "TYPE")) {
+      type = args.string(i + 1).toLowerCase();
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  return { count, glob, type };
+}

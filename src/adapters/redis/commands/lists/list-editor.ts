@@ -1,0 +1,86 @@
+// Changes a list within one evaluation. Nothing is written before `save`.
+import type { ByteString } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { HeldValue, NotReady, RowWriter, Session, Steps } from "../../../../kv/index";
+import { ValueType, changedHeader } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import { TreeBuilder } from "../collections/counted-tree/tree-builder";
+import { TreeEditor } from "../collections/counted-tree/tree-editor";
+import { NotificationClass, notify } from "../key-events";
+import { isWrongType } from "../lookup";
+import { elementsOf } from "../strings/string-values";
+import { partsOf } from "./list-view";
+import { SequenceEditor } from "./sequence-editor";
+
+export class ListEditor extends SequenceEditor implements HeldValue {
+  constructor(
+    private readonly session: Session,
+    readonly database: number,
+    readonly key: ByteString,
+    /** null if the key does not exist yet. */
+    private header: ValueHeader | null,
+  ) {
+    super(
+      header?.length ?? 0,
+      partsOf(header, (root) => new TreeEditor(session, elementsOf(database, key, header!), root, false)),
+    );
+  }
+
+  get exists(): boolean {
+    return this.header !== null;
+  }
+
+  /** Removes the elements from index `from` up to, but not including, `to`. */
+  override *removeRange(from: number, to: number): Steps {
+    // If nothing is left, `save` deletes the key, and no element has to be read.
+    if (to - from === this.length) this.length = 0;
+    else yield* super.removeRange(from, to);
+  }
+
+  get expiryMs(): number {
+    return this.header === null ? 0 : this.header.expiryMs;
+  }
+
+  /** Writes the changes, or deletes the key if no element is left. A long list may be held instead. */
+  save(): void {
+    const { session, database, key, header, length } = this;
+    if (length === 0) {
+      if (header !== null) session.removeHeader(database, key, header);
+    } else if (this.isLong && header !== null && session.hold(this)) {
+      // The header's row may go when this turn has ended.
+      this.header = changedHeader(header, { rest: "" });
+    } else {
+      this.writeRows(session);
+    }
+  }
+
+  writeRows(rows: RowWriter): void {
+    const { session, database, key, header, length, expiryMs } = this;
+    const { versionMs, versionCounter } = header ?? session.newVersion();
+    const version = { versionMs, versionCounter };
+    const build = (): TreeBuilder => new TreeBuilder(session, elementsOf(database, key, version), false);
+    const where = this.whereAfter(rows, build);
+    rows.putHeader(database, key, { type: ValueType.list, expiryMs, ...version, length, ...where });
+  }
+}
+
+/** Opens the list in argument `keyAt`. Returns undefined after replying that the key holds another type. */
+export function openList(context: CommandContext, keyAt = 1): ListEditor | undefined | NotReady {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const key = args.string(keyAt);
+  const held = session.held(database, key);
+  if (held instanceof ListEditor) return held;
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.list)) return undefined;
+  return new ListEditor(session, database, key, header);
+}
+
+/** Saves a list from which elements were removed, and publishes the events. */
+export function saveShortened(context: CommandContext, list: ListEditor, event: string): void {
+  list.save();
+  notify(context, NotificationClass.list, event, list.key);
+  if (list.length === 0) notify(context, NotificationClass.generic, "del", list.key);
+}

@@ -1,0 +1,157 @@
+// Commands that read elements of a list: LRANGE, LINDEX and LPOS.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { ValueType } from "../../../../storage/index";
+import {
+  ERR_COUNT_NEGATIVE,
+  ERR_MAXLEN_NEGATIVE,
+  ERR_NOT_INTEGER,
+  ERR_NOT_NEGATABLE,
+  ERR_RANK_ZERO,
+  ERR_SYNTAX,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { integerWithin } from "../integer-arguments";
+import { countLookup, isWrongType } from "../lookup";
+import { indexesOf, rangeWithin } from "./list-search";
+import { ELEMENTS_A_TURN, viewOf } from "./list-view";
+import type { ListView } from "./list-view";
+
+/** The parts in which a short range is written. */
+const FIRST_PART_ELEMENTS = 16;
+const PART_ELEMENTS = 128;
+
+/** The list in argument 1; null if there is none. Returns undefined after replying that the key holds another type. */
+function viewedList(context: CommandContext): ListView | null | undefined | NotReady {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null);
+  if (isWrongType(context, header, ValueType.list)) return undefined;
+  return header === null ? null : viewOf(reader, { database, key, header });
+}
+
+/** LRANGE key start stop */
+function lrange(context: CommandContext): void | NotReady | Steps {
+  const { args, reply } = context;
+  const first = integerWithin(args, 2);
+  const last = integerWithin(args, 3);
+  if (first === undefined || last === undefined) return reply.error(ERR_NOT_INTEGER);
+  const list = viewedList(context);
+  if (list === notReady) return notReady;
+  if (list === undefined) return;
+  if (list === null) return reply.array(0);
+  const { from, to } = rangeWithin(list.length, first, last);
+  if (to - from > ELEMENTS_A_TURN) return longRange(context, list, from, to);
+  reply.array(to - from);
+  // The first part is short, because the elements may be long.
+  for (let at = from, size = FIRST_PART_ELEMENTS; at < to; at += size, size = PART_ELEMENTS) {
+    if (list.write(reply, at, Math.min(to, at + size)) === notReady)
+      return restOfRange(context, list, at, to);
+  }
+}
+
+function* longRange(context: CommandContext, list: ListView, from: number, to: number): Steps {
+  yield "long";
+  context.reply.array(to - from);
+  yield* restOfRange(context, list, from, to);
+}
+
+function restOfRange({ reply }: CommandContext, list: ListView, from: number, to: number): Steps {
+  return list.eachPage(from, to, false, (elements) => {
+    for (const element of elements) reply.bulk(element);
+  });
+}
+
+/** LINDEX key index */
+function lindex(context: CommandContext): void | NotReady {
+  const { args, reply } = context;
+  const list = viewedList(context);
+  if (list === notReady) return notReady;
+  if (list === undefined) return;
+  if (list === null) return reply.null();
+  const index = integerWithin(args, 2);
+  if (index === undefined) return reply.error(ERR_NOT_INTEGER);
+  const at = index < 0 ? index + list.length : index;
+  if (at < 0 || at >= list.length) return reply.null();
+  const element = list.at(at);
+  if (element === notReady) return notReady;
+  reply.bulk(element);
+}
+
+interface PositionOptions {
+  /** Matches to skip before the first one that counts. */
+  readonly skipped: number;
+  readonly isReversed: boolean;
+  /** Undefined if the reply is a single index. */
+  readonly count: number | undefined;
+  /** How many elements are compared. */
+  readonly maxCompared: number;
+}
+
+/** The options of LPOS, or the error to reply with. */
+function positionOptionsOf(args: Arguments): PositionOptions | string {
+  let rank = 1n;
+  let count: number | undefined;
+  let maxCompared = Infinity;
+  for (let i = 3; i < args.count; i += 2) {
+    if (i + 1 === args.count) return ERR_SYNTAX;
+    const value = args.bigInteger(i + 1);
+    if (args.isWord(i, "RANK")) {
+      if (value === undefined) return ERR_NOT_INTEGER;
+      if (value === -(2n ** 63n)) return ERR_NOT_NEGATABLE;
+      if (value === 0n) return ERR_RANK_ZERO;
+      rank = value;
+    } else if (args.isWord(i, "COUNT")) {
+      if (value === undefined || value < 0n) return ERR_COUNT_NEGATIVE;
+      count = value === 0n ? Infinity : Number(value);
+    } else if (args.isWord(i, "MAXLEN")) {
+      if (value === undefined || value < 0n) return ERR_MAXLEN_NEGATIVE;
+      maxCompared = value === 0n ? Infinity : Number(value);
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  const isReversed = rank < 0n;
+  return { skipped: Number(isReversed ? -rank : rank) - 1, isReversed, count, maxCompared };
+}
+
+/** LPOS key element [RANK rank] [COUNT matches] [MAXLEN elements] */
+function* lpos(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const options = positionOptionsOf(args);
+  if (typeof options === "string") return reply.error(options);
+  const list = yield* loaded(() => viewedList(context));
+  if (list === undefined) return;
+  const { count, maxCompared } = options;
+  let found: readonly number[] = [];
+  if (list !== null) {
+    if (Math.min(list.length, maxCompared) > ELEMENTS_A_TURN) yield "long";
+    found = yield* indexesOf(list, args.string(2), { ...options, limit: count ?? 1 });
+  }
+  if (count !== undefined) {
+    reply.array(found.length);
+    for (const index of found) reply.integer(index);
+  } else if (found.length > 0) {
+    reply.integer(found[0]!);
+  } else {
+    reply.null();
+  }
+}
+
+const READS = {
+  flags: ["readonly"],
+  keys: [1, 1, 1],
+  keyAccess: ["RO", "access"],
+  categories: ["read", "list", "slow"],
+  group: "list",
+} as const;
+
+export const LIST_RANGE_COMMANDS: readonly CommandSpec[] = [
+  { name: "lrange", arity: 4, ...READS, since: "1.0.0", function: { kind: "evaluated", run: lrange } },
+  { name: "lindex", arity: 3, ...READS, since: "1.0.0", function: { kind: "evaluated", run: lindex } },
+  { name: "lpos", arity: -3, ...READS, since: "6.0.6", function: { kind: "evaluated", run: lpos } },
+];

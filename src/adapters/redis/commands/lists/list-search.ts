@@ -1,0 +1,48 @@
+// Finds elements by their index or their bytes.
+import type { ByteString } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
+import type { ListView } from "./list-view";
+
+/** The elements from index `from` up to, but not including, `to`. */
+export interface IndexRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Converts the first and the last index of a range, as LRANGE takes them, for a list of `length` elements. */
+export function rangeWithin(length: number, first: number, last: number): IndexRange {
+  const from = Math.max(0, first < 0 ? first + length : first);
+  const to = Math.min(length, (last < 0 ? last + length : last) + 1);
+  return from < to ? { from, to } : { from: 0, to: 0 };
+}
+
+export interface Search {
+  /** How many indexes are wanted. */
+  readonly limit: number;
+  /** Searches from the last element to the first. */
+  readonly isReversed?: boolean;
+  /** How many matches are passed over first. */
+  readonly skipped?: number;
+  /** How many elements are compared. */
+  readonly maxCompared?: number;
+}
+
+/** The indexes of elements that equal `element`, in the order of the search. */
+export function* indexesOf(list: ListView, element: ByteString, search: Search): Steps<number[]> {
+  const { length } = list;
+  const { limit, isReversed = false, maxCompared = length } = search;
+  let { skipped = 0 } = search;
+  const found: number[] = [];
+  const from = isReversed ? Math.max(0, length - maxCompared) : 0;
+  const to = isReversed ? length : Math.min(length, maxCompared);
+  let passed = 0;
+  yield* list.eachPage(from, to, isReversed, (elements) => {
+    for (const each of elements) {
+      if (each === element && skipped-- <= 0) found.push(isReversed ? to - 1 - passed : passed);
+      if (found.length >= limit) return false;
+      passed++;
+    }
+    return true;
+  });
+  return found;
+}

@@ -1,0 +1,67 @@
+// The facts about lists that commands for all types (RENAME, COPY, OBJECT …) need.
+import type { ByteString } from "../../../../base/index";
+import { bytesOf } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import { bigIntegerOf } from "../../../../resp/index";
+import { treeRows } from "../collections/collection-type";
+import type { CollectionType } from "../collections/collection-type";
+import { viewOf } from "./list-view";
+
+/** The limits that the values -1 to -5 of list-max-listpack-size stand for. */
+const BYTE_LIMITS = [4, 8, 16, 32, 64].map((kibibytes) => kibibytes * 1024);
+/** Applies if the parameter limits the number of elements. */
+const COUNTED_MAX_BYTES = 8192;
+/** A listpack's total length, its number of elements, and the byte at its end. */
+const LISTPACK_FRAME_BYTES = 7;
+/** An element of one byte, and the length of its entry. */
+const SHORTEST_ENTRY = 2;
+const LONGEST_INTEGER = 20;
+
+/** The lengths of integers in a listpack, with their type: 0 to 127 take one byte, 13 bits two, and so on. */
+function integerBytes(value: bigint): number {
+  if (value >= 0n && value <= 127n) return 1;
+  const bits = [13, 16, 24, 32].findIndex((each) => BigInt.asIntN(each, value) === value);
+  return bits < 0 ? 9 : bits + 2;
+}
+
+/** The bytes that an element takes in a listpack of Redis. */
+function listpackBytes(element: ByteString): number {
+  const { length } = element;
+  const integer =
+    length > 0 && length <= LONGEST_INTEGER ? bigIntegerOf(bytesOf(element), 0, length) : undefined;
+  let bytes = length + (length < 64 ? 1 : length < 4096 ? 2 : 5);
+  if (integer !== undefined) bytes = integerBytes(integer);
+  // The entry ends with its own length, in 7 bits per byte.
+  let backwards = 1;
+  for (let left = bytes >>> 7; left > 0; left >>>= 7) backwards++;
+  return bytes + backwards;
+}
+
+function isListpack(elements: readonly ByteString[], maxBytes: number): boolean {
+  let bytes = LISTPACK_FRAME_BYTES;
+  for (const element of elements) bytes += listpackBytes(element);
+  return bytes <= maxBytes;
+}
+
+export const LIST_TYPE: CollectionType = {
+  isOrdered: true,
+
+  rowKinds: (reader, value) => [treeRows("", viewOf(reader, value).nodeCount)],
+
+  *eachElement(reader, value, visit) {
+    const list = viewOf(reader, value);
+    yield* list.eachPage(0, list.length, false, (elements) => {
+      for (const element of elements) visit("", element);
+    });
+  },
+
+  encodingName(reader, value, { listMaxListpackSize }) {
+    const list = viewOf(reader, value);
+    const maxBytes = listMaxListpackSize >= 0 ? COUNTED_MAX_BYTES : BYTE_LIMITS[-listMaxListpackSize - 1]!;
+    const maxElements = listMaxListpackSize >= 0 ? listMaxListpackSize : maxBytes / SHORTEST_ENTRY;
+    if (list.length > maxElements) return "quicklist";
+    const elements = list.slice(0, list.length);
+    if (elements === notReady) return notReady;
+    return isListpack(elements, maxBytes) ? "listpack" : "quicklist";
+  },
+};

@@ -1,0 +1,129 @@
+// Commands on the ends of a list: LPUSH, LPOP and their mirror images. They cost the same for any length.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import { wrongArity } from "../../dispatch-errors";
+import { ERR_NOT_POSITIVE } from "../../errors";
+import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import { NotificationClass, notify } from "../key-events";
+import { countLookup, isWrongType } from "../lookup";
+import { openList, saveShortened } from "./list-editor";
+import type { ListEditor } from "./list-editor";
+import { POP_EVENT, PUSH_EVENT } from "./list-end";
+import type { ListEnd } from "./list-end";
+import { ELEMENTS_A_TURN } from "./list-view";
+
+/** LPUSH key element [element …], or LPUSHX, which adds nothing to a key that does not exist. */
+function push(end: ListEnd, needsList: boolean): CommandFunction {
+  return {
+    kind: "evaluated",
+    mayChangeHeld: ({ count }) => count === 3,
+    run(context): void | NotReady | Steps {
+      const { args, reply } = context;
+      const list = openList(context);
+      if (list === notReady) return notReady;
+      if (list === undefined) return;
+      if (needsList && !list.exists) return reply.integer(0);
+      if (args.count > ELEMENTS_A_TURN) return pushMany(context, list, end);
+      for (let i = 2; i < args.count; i++) if (list.push(end, args.string(i)) === notReady) return notReady;
+      pushed(context, list, end);
+    },
+  };
+}
+
+function* pushMany(context: CommandContext, list: ListEditor, end: ListEnd): Steps {
+  const { args } = context;
+  for (let i = 2; i < args.count; i++) {
+    yield* loaded(() => list.push(end, args.string(i)));
+    if (i % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  pushed(context, list, end);
+}
+
+function pushed(context: CommandContext, list: ListEditor, end: ListEnd): void {
+  list.save();
+  notify(context, NotificationClass.list, PUSH_EVENT[end], list.key);
+  context.reply.integer(list.length);
+}
+
+/** LPOP key [count] */
+function pop(end: ListEnd): CommandFunction {
+  return {
+    kind: "evaluated",
+    mayChangeHeld: ({ count }) => count === 2,
+    run(context): void | NotReady | Steps {
+      const { args, reply } = context;
+      if (args.count > 3) return reply.error(wrongArity(end === "left" ? "lpop" : "rpop"));
+      const hasCount = args.count === 3;
+      const count = hasCount ? args.bigInteger(2) : 1n;
+      if (count === undefined || count < 0n) return reply.error(ERR_NOT_POSITIVE);
+      const list = openList(context);
+      if (list === notReady) return notReady;
+      if (list === undefined) return;
+      if (!list.exists) return hasCount ? reply.nullArray() : reply.null();
+      if (hasCount) return popMany(context, list, end, Number(count));
+      const element = list.pop(end);
+      if (element === notReady) return notReady;
+      reply.bulk(element);
+      saveShortened(context, list, POP_EVENT[end]);
+    },
+  };
+}
+
+/** Removes up to `count` elements from an end, and replies with them. */
+export function* popMany(context: CommandContext, list: ListEditor, end: ListEnd, count: number): Steps {
+  const { reply } = context;
+  const taken = Math.min(count, list.length);
+  if (taken > ELEMENTS_A_TURN) yield "long";
+  reply.array(taken);
+  if (taken === 0) return;
+  const [from, to] = end === "left" ? [0, taken] : [list.length - taken, list.length];
+  yield* list.eachPage(from, to, end === "right", (elements) => {
+    for (const element of elements) reply.bulk(element);
+  });
+  yield* list.removeRange(from, to);
+  saveShortened(context, list, POP_EVENT[end]);
+}
+
+function llen(context: CommandContext): void | NotReady {
+  const { args, connection, reader, reply } = context;
+  const header = reader.header(reader.database(connection.database), args.string(1));
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null);
+  if (!isWrongType(context, header, ValueType.list)) reply.integer(header === null ? 0 : header.length);
+}
+
+const FAST = { keys: [1, 1, 1], group: "list" } as const;
+const ADDS = {
+  ...FAST,
+  arity: -3,
+  flags: ["write", "denyoom", "fast"],
+  keyAccess: ["RW", "insert"],
+  categories: ["write", "list", "fast"],
+} as const;
+const TAKES = {
+  ...FAST,
+  arity: -2,
+  flags: ["write", "fast"],
+  keyAccess: ["RW", "access", "delete"],
+  categories: ["write", "list", "fast"],
+} as const;
+
+export const LIST_COMMANDS: readonly CommandSpec[] = [
+  { name: "lpush", ...ADDS, since: "1.0.0", function: push("left", false) },
+  { name: "rpush", ...ADDS, since: "1.0.0", function: push("right", false) },
+  { name: "lpushx", ...ADDS, since: "2.2.0", function: push("left", true) },
+  { name: "rpushx", ...ADDS, since: "2.2.0", function: push("right", true) },
+  { name: "lpop", ...TAKES, since: "1.0.0", function: pop("left") },
+  { name: "rpop", ...TAKES, since: "1.0.0", function: pop("right") },
+  {
+    name: "llen",
+    ...FAST,
+    arity: 2,
+    flags: ["readonly", "fast"],
+    keyAccess: ["RO"],
+    categories: ["read", "list", "fast"],
+    since: "1.0.0",
+    function: { kind: "evaluated", run: llen },
+  },
+];

@@ -1,0 +1,75 @@
+// Shared by commands on single keys: the check of the type, and the statistics and events of lookups.
+import type { ByteString } from "../../../base/index";
+import { notReady } from "../../../kv/index";
+import type { NotReady } from "../../../kv/index";
+import type { ReplyWriter } from "../../../resp/index";
+import type { ValueHeader } from "../../../storage/index";
+import { ERR_WRONG_TYPE } from "../errors";
+import { NotificationClass, notify } from "./key-events";
+import type { CommandContext } from "../table/context";
+import type { StoredValue } from "./collections/collection-type";
+
+/** Counts a read of the key in argument `keyAt` as a hit or a miss, and publishes the event of a miss. */
+export function countLookup(context: CommandContext, found: boolean, keyAt = 1): void {
+  countQuietLookup(context, found);
+  if (!found && tellsMisses(context)) notifyMiss(context, context.args.string(keyAt));
+}
+
+/** Counts a hit or a miss for which Redis publishes no event. */
+export function countQuietLookup({ server }: CommandContext, found: boolean): void {
+  if (found) server.statistics.keyspaceHitsTotal++;
+  else server.statistics.keyspaceMissesTotal++;
+}
+
+/**
+ * Whether the headers of the keys in arguments [from, to) are in memory. Asking for all of them first loads the missing
+ * ones together, and keeps the events of expired keys in order.
+ */
+export function areHeadersReady(
+  { args, reader }: CommandContext,
+  database: number,
+  from: number,
+  to: number,
+): boolean {
+  let isReady = true;
+  for (let i = from; i < to; i++) if (!reader.isHeaderReady(database, args.string(i))) isReady = false;
+  return isReady;
+}
+
+/** Whether clients have subscribed to events of missing keys. */
+export function tellsMisses({ server }: CommandContext): boolean {
+  return (server.settings.keyspaceEvents & NotificationClass.keyMiss) !== 0;
+}
+
+export function notifyMiss(context: CommandContext, key: ByteString): void {
+  notify(context, NotificationClass.keyMiss, "keymiss", key);
+}
+
+/** Whether the key holds a value of another type. If so, replies with the error. */
+export function isWrongType(context: CommandContext, header: ValueHeader | null, type: number): boolean {
+  if (header === null || header.type === type) return false;
+  context.reply.error(ERR_WRONG_TYPE);
+  return true;
+}
+
+/**
+ * Finds the collection in argument 1 for a command that only reads. If there is none, replies by `absent`, and if the
+ * value has another type, with the error. Then the result is undefined, and the command ends.
+ */
+export function lookUpCollection(
+  context: CommandContext,
+  type: number,
+  absent: (reply: ReplyWriter) => void,
+): StoredValue | undefined | NotReady {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null);
+  if (header === null) {
+    absent(reply);
+    return undefined;
+  }
+  return isWrongType(context, header, type) ? undefined : { database, key, header };
+}

@@ -1,0 +1,44 @@
+// Commands such as DEL and HMGET take any number of keys or names. Half a million would stop the node for a second, and the other
+// nodes would elect a new leader. So a very long list is worked through in parts.
+import { loaded, notReady } from "../../../kv/index";
+import type { NotReady, Steps } from "../../../kv/index";
+import type { CommandContext } from "../table/context";
+
+/** Up to this many arguments are handled in one turn. Reading in parts is slower (perf-reports/rows.md). */
+export const MAX_ARGUMENTS_AT_ONCE = 10_000;
+const ARGUMENTS_A_PART = 250;
+
+/** Handles the arguments [from, to). After `notReady`, its part of the reply is dropped, and it may be called again with the same range. */
+type Part = (from: number, to: number) => void | NotReady;
+
+/** Handles the arguments from `first` on, then calls `finish`. */
+export function eachPart(
+  context: CommandContext,
+  first: number,
+  part: Part,
+  finish?: () => void,
+): void | NotReady | Steps {
+  const { count } = context.args;
+  if (count - first > MAX_ARGUMENTS_AT_ONCE) return overSeveralTurns(context, first, part, finish);
+  if (part(first, count) === notReady) return notReady;
+  finish?.();
+}
+
+function* overSeveralTurns(
+  { args, reply }: CommandContext,
+  first: number,
+  part: Part,
+  finish?: () => void,
+): Steps {
+  yield "long";
+  for (let from = first; from < args.count; from += ARGUMENTS_A_PART) {
+    yield* loaded(() => {
+      const mark = reply.length;
+      if (part(from, Math.min(args.count, from + ARGUMENTS_A_PART)) !== notReady) return;
+      reply.rollback(mark);
+      return notReady;
+    });
+    yield "pause";
+  }
+  finish?.();
+}

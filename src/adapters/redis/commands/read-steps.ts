@@ -1,0 +1,102 @@
+// Lets a local command (INFO, DEBUG) read data.
+import { answerOf } from "../../../kv/index";
+import type { Evaluator, Reader, Steps } from "../../../kv/index";
+import type { ReadScope } from "../keyspace/group-reads";
+import type { CommandContext } from "../table/context";
+
+/**
+ * Runs a generator as a long read, or within the transaction that the command is part of. If this node does not lead, it
+ * reads the data that it has applied.
+ *
+ * If leadership is lost during the read, the command's reply is taken back, and the generator runs again. The result is
+ * undefined if the client has left, or has already got a part of the reply.
+ */
+export function* readSteps<T>(
+  context: CommandContext,
+  run: (reader: Reader) => Steps<T>,
+  evaluator: Evaluator = context.connection.evaluator,
+): Steps<T | undefined> {
+  const { connection, reader } = context;
+  if (connection.transaction.isRunning) return yield* run(reader);
+  let result: T | undefined;
+  const steps = function* (reader: Reader): Steps {
+    result = yield* run(reader);
+  };
+  const readBy = (way: "run" | "runStale"): Steps<number> =>
+    answerOf<number>((done) => {
+      const read = evaluator.longReads[way](connection, steps, done);
+      connection.callOff = () => read.callOff();
+    });
+  if (evaluator.available) {
+    if ((yield* readBy("run")) >= 0) return result;
+    if (!connection.replies.takeBack()) return undefined;
+  }
+  yield* readBy("runStale");
+  return result;
+}
+
+/**
+ * Runs a generator with current views of all groups. Returns undefined if a group has no leader, and within a transaction over one
+ * of several groups. If there is only one group, this is the same as `readSteps`.
+ */
+export function* readCurrent<T>(
+  context: CommandContext,
+  run: (readers: readonly Reader[]) => Steps<T>,
+): Steps<T | undefined> {
+  if (context.server.placement.only !== undefined)
+    return yield* readSteps(context, (reader) => run([reader]));
+  return yield* readOverGroups(context, run, "all");
+}
+
+/**
+ * Runs a generator with views of all groups at one moment, which show all acknowledged writes. Returns undefined if that is impossible for
+ * lack of leaders. The only group of a cluster without a leader is read as this node has applied it, so that data can still be saved.
+ */
+export function* readOneMoment<T>(
+  context: CommandContext,
+  run: (readers: readonly Reader[]) => Steps<T>,
+): Steps<T | undefined> {
+  const { connection, server } = context;
+  const { only } = server.placement;
+  if (only?.evaluator?.available !== true) {
+    const result = yield* readOverGroups(context, run, "oneMoment");
+    if (result !== undefined || only === undefined || !connection.replies.takeBack()) return result;
+  }
+  return yield* readSteps(context, (reader) => run([reader]));
+}
+
+function* readOverGroups<T>(
+  { connection, server }: CommandContext,
+  run: (readers: readonly Reader[]) => Steps<T>,
+  scope: ReadScope,
+): Steps<T | undefined> {
+  if (connection.transaction.isRunning) return undefined;
+  let result: T | undefined;
+  const isComplete = yield* server.groupReads.run(
+    connection,
+    function* (views): Steps {
+      result = yield* run(views.map(({ reader }) => reader));
+    },
+    scope,
+  );
+  return isComplete ? result : undefined;
+}
+
+/**
+ * Runs a generator in each group, one after another, and returns all results. Returns undefined if a group has no replica here.
+ * A transaction sees only its own group, so within one the result is undefined, too, unless there is only one group.
+ */
+export function* readAllGroups<T>(
+  context: CommandContext,
+  run: (reader: Reader) => Steps<T>,
+): Steps<readonly T[] | undefined> {
+  const { all, only } = context.server.placement;
+  if (only === undefined && context.connection.transaction.isRunning) return undefined;
+  const results: T[] = [];
+  for (const { evaluator } of all) {
+    const result = evaluator === undefined ? undefined : yield* readSteps(context, run, evaluator);
+    if (result === undefined) return undefined;
+    results.push(result);
+  }
+  return results;
+}

@@ -1,0 +1,165 @@
+// EVAL, EVALSHA, FCALL and their read-only forms.
+import type { Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { encodeScript } from "../../cluster/bus-message";
+import { ERR_DISK_IS_SHORT } from "../../dispatch-errors";
+import {
+  ERR_KEYS_ABOVE_ARGUMENTS,
+  ERR_KEYS_NEGATIVE,
+  ERR_KEYS_NOT_INTEGER,
+  ERR_NOT_INTEGER,
+  ERR_NO_FUNCTION,
+  ERR_NO_SCRIPT,
+  ERR_SCRIPT_MAY_WRITE,
+} from "../../errors";
+import type { Script } from "../../scripting/script-engine";
+import { announce, runScript } from "../../scripting/script-run";
+import type { ScriptRun } from "../../scripting/script-run";
+import { storedScript } from "../../scripting/stored-scripts";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { loadLibrary } from "./libraries";
+
+/** The first word behind the number of keys. */
+const KEYS_AT = 3;
+const DIGEST_BYTES = 40;
+
+/** The number of keys, or the text of an error. */
+function keyCountOf(args: Arguments, notInteger: string): number | string {
+  const count = args.safeInteger(KEYS_AT - 1);
+  if (count === undefined) return notInteger;
+  if (count > args.count - KEYS_AT) return ERR_KEYS_ABOVE_ARGUMENTS;
+  return count < 0 ? ERR_KEYS_NEGATIVE : count;
+}
+
+/** MONITOR shows a script before the commands that it calls, and like them only if the evaluation is not taken back. */
+function tellMonitors(context: CommandContext): void {
+  const { args, connection, server } = context;
+  const line = server.monitors.lineOfScript(connection, args);
+  announce(context, (awaited) => server.monitors.tell(line, awaited));
+}
+
+function evaluating(isReadOnly: boolean, byDigest: boolean): (context: CommandContext) => Steps {
+  return function* (context) {
+    const { args, reply, server } = context;
+    if (!server.monitors.isEmpty) tellMonitors(context);
+    if (byDigest && args.length(1) !== DIGEST_BYTES) return reply.error(ERR_NO_SCRIPT);
+    const keys = keyCountOf(args, ERR_NOT_INTEGER);
+    if (typeof keys === "string") return reply.error(keys);
+    const script = byDigest ? yield* scriptByDigest(context) : server.scripts.scriptOf(args.string(1));
+    if (typeof script === "string") return reply.error(script);
+    const refusal = refusalOf(context, script, isReadOnly);
+    if (refusal !== undefined) return reply.error(refusal);
+    const task = {
+      kind: "script",
+      name: script.name,
+      isReadOnly: isReadOnly || !script.mayWrite,
+      ignoresSpace: script.flags.includes("allow-oom"),
+    } as const;
+    yield* runScript(context, task, (run) => evaluate(context, run, script, keys));
+  };
+}
+
+function* evaluate(context: CommandContext, run: ScriptRun, script: Script, keys: number): Steps {
+  const { args, reply } = context;
+  const error = run.state.compile(script);
+  if (error !== "") return reply.error(`ERR Error compiling script (new function): ${error}`);
+  remember(context, script);
+  yield* run.untilDone(run.state.run(script.name, args, KEYS_AT, keys, reply.protocol));
+  run.state.copyReply(reply);
+}
+
+/** After one EVAL, clients use EVALSHA for keys of any shard. So all nodes must know the script. */
+function remember({ connection, server }: CommandContext, script: Script): void {
+  if (server.scripts.known(script.name) !== undefined) return;
+  server.scripts.remember(script);
+  if (server.broadcasts.peers.length === 0) return;
+  server.broadcasts.send(encodeScript(script.code));
+  connection.awaitsAllNodes = true;
+}
+
+/** The script of EVALSHA, or the text of an error. */
+function* scriptByDigest({ args, reader, server }: CommandContext): Steps<Script | string> {
+  const digest = args.string(1).toLowerCase();
+  const known = server.scripts.known(digest);
+  if (known !== undefined) return known;
+  const code = yield* storedScript(reader, digest);
+  return code === undefined ? ERR_NO_SCRIPT : server.scripts.scriptOf(code);
+}
+
+/** Checks a script whose first line says what it does. Others are checked command by command. */
+function refusalOf(
+  { server }: CommandContext,
+  script: { readonly areGiven: boolean; readonly mayWrite: boolean; readonly flags: readonly string[] },
+  isReadOnly: boolean,
+): string | undefined {
+  if (!script.areGiven || !script.mayWrite) return undefined;
+  if (isReadOnly) return ERR_SCRIPT_MAY_WRITE;
+  const ignoresSpace = script.flags.includes("allow-oom");
+  return server.diskSpace.isShort && !ignoresSpace ? ERR_DISK_IS_SHORT : undefined;
+}
+
+function calling(isReadOnly: boolean): (context: CommandContext) => Steps {
+  return function* (context) {
+    const { args, reader, reply, server } = context;
+    if (!server.monitors.isEmpty) tellMonitors(context);
+    const found = yield* server.scripts.libraries.find(reader, args.string(1));
+    if (found === undefined) return reply.error(ERR_NO_FUNCTION);
+    const keys = keyCountOf(args, ERR_KEYS_NOT_INTEGER);
+    if (typeof keys === "string") return reply.error(keys);
+    const { flags, name } = found.function;
+    const mayWrite = !flags.includes("no-writes");
+    const refusal = refusalOf(context, { areGiven: true, mayWrite, flags }, isReadOnly);
+    if (refusal !== undefined) return reply.error(refusal);
+    const task = {
+      kind: "function",
+      name,
+      isReadOnly: isReadOnly || !mayWrite,
+      ignoresSpace: flags.includes("allow-oom"),
+    } as const;
+    yield* runScript(context, task, function* (run) {
+      const { state } = run;
+      if (!state.hasLibrary(found.library)) {
+        const loaded = yield* loadLibrary(run, found.library, "accepted");
+        if (loaded.startsWith("-")) return reply.raw(loaded);
+      }
+      yield* run.untilDone(state.callFunction(found.library, name, args, keys, reply.protocol));
+      state.copyReply(reply);
+    });
+  };
+}
+
+const NOTES = "We cannot tell how the keys will be used so we assume the worst, ";
+
+function row(
+  name: string,
+  since: string,
+  isReadOnly: boolean,
+  run: (context: CommandContext) => Steps,
+): CommandSpec {
+  const hasNotes = !name.startsWith("evalsha");
+  return {
+    name,
+    arity: -3,
+    flags: [
+      ...(isReadOnly ? (["readonly"] as const) : []),
+      ...(["noscript", "stale", "skip_monitor", "no_mandatory_keys", "movablekeys"] as const),
+    ],
+    keys: [0, 0, 0],
+    keyCountAt: 2,
+    keyAccess: isReadOnly ? ["RO", "access"] : ["RW", "access", "update"],
+    ...(hasNotes ? { keyNotes: `${NOTES}${isReadOnly ? "RO and ACCESS" : "RW and UPDATE"}` } : {}),
+    categories: ["slow", "scripting"],
+    since,
+    group: "scripting",
+    function: { kind: "evaluated", run },
+  };
+}
+
+export const SCRIPT_EVALUATION_COMMANDS: readonly CommandSpec[] = [
+  row("eval", "2.6.0", false, evaluating(false, false)),
+  row("evalsha", "2.6.0", false, evaluating(false, true)),
+  row("eval_ro", "7.0.0", true, evaluating(true, false)),
+  row("evalsha_ro", "7.0.0", true, evaluating(true, true)),
+  row("fcall", "7.0.0", false, calling(false)),
+  row("fcall_ro", "7.0.0", true, calling(true)),
+];

@@ -1,0 +1,37 @@
+// SCRIPT KILL and FUNCTION KILL. A script may run on any node, so the client's node asks all others.
+import { answersOf } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { ERR_NO_SCRIPT_RUNS, busyWith } from "../../errors";
+import { encodeArguments } from "../../forwarding/forwarder";
+import type { CommandContext } from "../../table/context";
+
+type Kind = "script" | "function";
+
+const OK = "+OK\r\n";
+
+/** Ends the scripts of one kind that run at present. */
+export function killing(kind: Kind, error: string): (context: CommandContext) => Steps {
+  return function* (context) {
+    const { reply, server } = context;
+    const here = [...server.scripts.running];
+    const killed = here.filter((script) => script.kind === kind);
+    for (const script of killed) script.killedBy = error;
+    const answers = yield* askOtherNodes(context);
+    if (killed.length > 0 || answers.includes(OK)) return reply.ok();
+    const busy = busyWith(kind === "script" ? "function" : "script");
+    reply.error(here.length > 0 || answers.includes(`-${busy}\r\n`) ? busy : ERR_NO_SCRIPT_RUNS);
+  };
+}
+
+function askOtherNodes({ args, connection, server }: CommandContext): Steps<readonly (string | undefined)[]> {
+  const { forwarder, topology, nodeId } = server;
+  const asksOthers = !connection.isStandIn && !connection.transaction.isRunning;
+  const others = asksOthers ? topology.others(nodeId).filter(({ isConnected }) => isConnected) : [];
+  const command = encodeArguments(args);
+  return answersOf<string | undefined>(
+    others.map(({ id }) => (done) => {
+      if (forwarder === undefined) done(undefined);
+      else forwarder.ask(id, connection, command, (answer) => done(answer?.toString("latin1")));
+    }),
+  );
+}

@@ -1,0 +1,78 @@
+// DUMP returns a value in the form in which Redis serializes it. Redis 7.0 and later can restore it.
+//
+// The reply begins with the length of the whole. So a value of more than 16 MiB is serialized twice: first to measure it, and
+// then to send it. The first pass sees the same value as the second, because a long read uses a snapshot.
+import { loaded } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
+import { Crc64, PAYLOAD_END_BYTES, RdbOutput, payloadEnd } from "../../../../rdb/index";
+import { hasElementRows } from "../../../../storage/index";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import type { StoredValue } from "../collections/collection-type";
+import { ELEMENTS_A_TURN } from "../collections/named-elements";
+import { FOUND_MAX_BYTES } from "../keyspace/found-items";
+import { countLookup } from "../lookup";
+import { rdbTypeOf, writeValue } from "./value-writer";
+
+/** The output is passed on when it has this size. */
+const PART_BYTES = 64 * 1024;
+
+function* dump(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => reader.header(database, key));
+  countLookup(context, header !== null);
+  if (header === null) return reply.null();
+  const value = { database, key, header };
+  if (hasElementRows(header) && header.length > ELEMENTS_A_TURN) yield "long";
+
+  const { rdbCompression } = context.server.settings;
+  let parts: Buffer[] = [];
+  let length = PAYLOAD_END_BYTES;
+  yield* eachPart(reader, value, rdbCompression, (part) => {
+    length += part.length;
+    if (length <= FOUND_MAX_BYTES) parts.push(part);
+    else parts = [];
+  });
+  reply.raw(`$${length}\r\n`);
+  const sum = new Crc64();
+  const send = (part: Buffer): void => {
+    sum.add(part);
+    reply.bytesFrom(part, 0, part.length);
+  };
+  if (length > FOUND_MAX_BYTES) yield* eachPart(reader, value, rdbCompression, send);
+  else for (const part of parts) send(part);
+  const end = payloadEnd(sum);
+  reply.bytesFrom(end, 0, end.length);
+  reply.raw("\r\n");
+}
+
+/** Serializes a value and visits the result in parts. */
+function* eachPart(
+  reader: Reader,
+  value: StoredValue,
+  compresses: boolean,
+  visit: (part: Buffer) => void,
+): Steps {
+  const output = new RdbOutput(compresses);
+  output.byte(rdbTypeOf(value));
+  yield* writeValue(reader, value, output, () => {
+    if (output.size >= PART_BYTES) visit(output.take());
+  });
+  visit(output.take());
+}
+
+export const DUMP_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "dump",
+    arity: 2,
+    flags: ["readonly"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["keyspace", "read", "slow"],
+    tips: ["nondeterministic_output"],
+    since: "2.6.0",
+    group: "generic",
+    function: { kind: "evaluated", run: dump },
+  },
+];

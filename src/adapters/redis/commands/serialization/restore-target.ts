@@ -1,0 +1,17 @@
+// Where RESTORE writes a value, and what it learns of it.
+import type { ByteString } from "../../../../base/index";
+import type { Session } from "../../../../kv/index";
+import type { ValueHeader } from "../../../../storage/index";
+
+export interface RestoreTarget {
+  readonly session: Session;
+  /** Begins the keys of all rows of the new incarnation. */
+  readonly prefix: ByteString;
+  /** The most memory for parts of a value that have to be sorted. */
+  readonly maxResultBytes: number;
+  /** The error for a field or member of this length; undefined if it may be stored. */
+  readonly nameRefusal: (bytes: number) => string | undefined;
+}
+
+/** The parts of a header that depend on the value. */
+export type RestoredValue = Pick<ValueHeader, "type" | "encoding" | "length" | "rest">;

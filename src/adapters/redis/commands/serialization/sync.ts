@@ -1,0 +1,114 @@
+// SYNC sends all data as a dump file, for `redis-cli --rdb` and `basalt export`. Both first say, by REPLCONF rdb-only,
+// that they do not want to follow later changes. Real replicas are refused, because Raft replicates the data.
+//
+//   $EOF:<40 characters>\r\n  the file  <the same 40 characters>
+import { Level } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
+import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
+import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { belowLevel } from "../level";
+import { readOneMoment } from "../read-steps";
+import { writeDumpFile } from "./dump-file";
+
+const MARK_WORDS = 5;
+/** The version of Redis that can load the file. */
+const FOR_REDIS = "7.0.0";
+
+/** The part of a dump file that can be requested alone. */
+const FUNCTIONS = "functions";
+
+/** The facts that replicas send about themselves. Only rdb-only and rdb-filter-only have a meaning here. With one-moment, `basalt export` asks
+ * whether the file will be of one moment. */
+const OPTIONS = new Set([
+  "listening-port",
+  "ip-address",
+  "capa",
+  "ack",
+  "getack",
+  "rdb-only",
+  "rdb-filter-only",
+  "one-moment",
+]);
+
+/** REPLCONF option value … */
+function replconf({ args, connection, reply, server }: CommandContext): void {
+  if (args.count % 2 === 0) return reply.error(ERR_SYNTAX);
+  for (let at = 1; at < args.count; at += 2) {
+    const option = args.string(at);
+    if (!OPTIONS.has(option.toLowerCase())) return reply.error(unrecognizedReplconf(option));
+    if (args.isWord(at, "RDB-FILTER-ONLY")) {
+      const parts = args
+        .string(at + 1)
+        .split(/\s+/)
+        .filter(Boolean);
+      const unknown = parts.find((part) => part.toLowerCase() !== FUNCTIONS);
+      if (unknown !== undefined) return reply.error(unsupportedDumpPart(unknown));
+      connection.dumpFileParts = new Set(parts.map((part) => part.toLowerCase()));
+    }
+    if (
+      args.isWord(at, "ONE-MOMENT") &&
+      server.placement.only === undefined &&
+      !server.level.understands(Level.commonMoment)
+    ) {
+      return reply.error(belowLevel(Level.commonMoment, "A dump of one moment of several shards"));
+    }
+    if (args.isWord(at, "RDB-ONLY")) connection.wantsDumpFile = args.safeInteger(at + 1) === 1;
+  }
+  reply.ok();
+}
+
+function* sync(context: CommandContext): Steps {
+  const { connection, reply, server } = context;
+  const parts = connection.dumpFileParts;
+  if (!connection.wantsDumpFile) return reply.error(ERR_NO_REPLICAS);
+  let mark = "";
+  for (let word = 0; word < MARK_WORDS; word++) {
+    mark += server.random.next32().toString(16).padStart(8, "0");
+  }
+  const outcome = yield* readOneMoment(context, function* (readers): Steps<true> {
+    reply.raw(`$EOF:${mark}\r\n`);
+    const hasLibraries = parts === undefined || parts.has(FUNCTIONS);
+    // Group 1 has the libraries.
+    const first = readers[0]!;
+    const libraries = hasLibraries ? [...(yield* server.scripts.libraries.all(first)).values()] : [];
+    yield* writeDumpFile(readers, {
+      libraries: libraries.map(({ code }) => code),
+      hasKeys: parts === undefined,
+      compresses: server.settings.rdbCompression,
+      facts: [
+        ["redis-ver", FOR_REDIS],
+        ["redis-bits", "64"],
+        ["ctime", String(Math.floor(first.nowMs / 1000))],
+        ["basalt-ver", server.version],
+      ],
+      write: (part) => reply.bytesFrom(part, 0, part.length),
+    });
+    return true;
+  });
+  // If a part of the file has been sent, taking it back ends the connection.
+  if (outcome !== undefined) reply.raw(mark);
+  else if (connection.replies.takeBack()) reply.error(ERR_NOT_PROPOSED);
+  connection.closeAfterReply();
+}
+
+const OF_REPLICAS = { keys: [0, 0, 0], categories: ["admin", "slow", "dangerous"], group: "server" } as const;
+
+export const SYNC_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "sync",
+    arity: 1,
+    flags: ["admin", "noscript", "no_async_loading", "no_multi"],
+    ...OF_REPLICAS,
+    since: "1.0.0",
+    function: { kind: "local", run: sync },
+  },
+  {
+    name: "replconf",
+    arity: -1,
+    flags: ["admin", "noscript", "loading", "stale", "allow_busy"],
+    ...OF_REPLICAS,
+    since: "3.0.0",
+    function: { kind: "local", run: replconf },
+  },
+];

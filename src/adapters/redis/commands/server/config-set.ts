@@ -1,0 +1,81 @@
+// CONFIG SET name value [name value …]: sets all parameters or none. In a cluster, the leader of group 1 stores those that all nodes
+// share (parameters/shared-settings.ts). The others belong to the node to which the client is connected.
+import { Level } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { versionBytes } from "../../../../storage/index";
+import { encodeOwnSettings } from "../../cluster/bus-message";
+import { ERR_SYNTAX, refusedParameter, unknownParameter } from "../../errors";
+import type { SetFailure } from "../../parameters/parameter-registry";
+import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../../parameters/stored-settings";
+import type { CommandContext, EvaluatedFunction } from "../../table/context";
+import { beforeUnkeyedChange } from "../unkeyed-rows";
+
+type Pair = readonly [name: ByteString, value: ByteString];
+
+function pairsOf({ args }: CommandContext): readonly Pair[] {
+  const pairs: Pair[] = [];
+  for (let i = 2; i + 1 < args.count; i += 2) pairs.push([args.string(i), args.string(i + 1)]);
+  return pairs;
+}
+
+function isStored({ server }: CommandContext, [name]: Pair): boolean {
+  return server.sharedSettings.areStored && server.parameters.find(name)?.isShared === true;
+}
+
+function errorOf({ name, problem }: SetFailure): string {
+  return problem === undefined ? unknownParameter(name) : refusedParameter(name, problem);
+}
+
+/** Runs the command unless it stores a value. Errors need no leader either. */
+function withoutLeader(context: CommandContext): boolean {
+  const { args, reply, server } = context;
+  const pairs = pairsOf(context);
+  const failure = args.count % 2 === 1 ? undefined : server.parameters.check(pairs);
+  if (args.count % 2 === 1) reply.error(ERR_SYNTAX);
+  else if (failure !== undefined) reply.error(errorOf(failure));
+  else if (pairs.some((pair) => isStored(context, pair))) return false;
+  else {
+    setOnHomeNode(context, pairs);
+    reply.ok();
+  }
+  return true;
+}
+
+function* store(context: CommandContext): Steps {
+  if (withoutLeader(context)) return;
+  const { connection, reply, server, session } = context;
+  server.level.use(Level.sharedState);
+  yield* beforeUnkeyedChange(context);
+  const before = decodeSettings(yield* loaded(() => session.get(SETTINGS_KEY)));
+  const pairs = pairsOf(context);
+  const changed = pairs
+    .filter((pair) => isStored(context, pair))
+    .map(([given, text]) => {
+      const parameter = server.parameters.find(given)!;
+      const { versionMs, versionCounter } = session.newVersion();
+      const value = parameter.complete?.(text) ?? text;
+      return { name: parameter.name, value, version: versionBytes(versionMs, versionCounter) };
+    });
+  const kept = before.filter((setting) => !changed.some(({ name }) => name === setting.name));
+  session.put(SETTINGS_KEY, encodeSettings([...kept, ...changed]));
+  const own = pairs.filter((pair) => !isStored(context, pair));
+  session.announce((awaited) => {
+    server.sharedSettings.changed(changed, awaited);
+    if (own.length > 0) setOnHomeNode(context, own);
+    connection.awaitsAllNodes = true;
+  });
+  reply.ok();
+}
+
+/** The values have been checked. */
+function setOnHomeNode({ connection, server }: CommandContext, pairs: readonly Pair[]): void {
+  const { homeNode } = connection;
+  if (homeNode !== undefined && server.broadcasts.peers.includes(homeNode)) {
+    server.broadcasts.tell(homeNode, encodeOwnSettings(pairs));
+    connection.awaitsAllNodes = true;
+  } else server.parameters.set(pairs);
+}
+
+export const CONFIG_SET: EvaluatedFunction = { kind: "evaluated", run: store, withoutLeader };

@@ -1,0 +1,75 @@
+// CONFIG: reads and sets parameters, writes changes to the configuration file, and resets the
+// counters.
+import { answerOf } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { ERR_NO_FILE, failedRewrite } from "../../errors";
+import { ADMINISTRATION, CONTAINER, TO_ALL_NODES } from "./administration";
+import { CONFIG_SET } from "./config-set";
+import { containerOf, helpOf } from "../introspection/containers";
+
+/** CONFIG GET pattern [pattern …]. */
+function get({ args, reply, server }: CommandContext): void {
+  const patterns = Array.from({ length: args.count - 2 }, (_, i) => args.string(i + 2));
+  const found = server.parameters.matching(patterns);
+  reply.map(found.length);
+  for (const { name, value } of found) {
+    reply.bulk(name);
+    reply.bulk(value);
+  }
+}
+
+function resetstat({ reply, server }: CommandContext): void {
+  server.resetStatistics();
+  reply.ok();
+}
+
+/** CONFIG REWRITE: writes the values that CONFIG SET has changed, and leaves the rest of the file as it is. */
+function* rewrite({ reply, server }: CommandContext): Steps {
+  const { parameters } = server;
+  const { rewriter } = parameters;
+  if (rewriter === undefined) return reply.error(ERR_NO_FILE);
+  server.sharedSettings.rewriting();
+  const problem = yield* answerOf<string | undefined>(
+    (done) => void rewriter(parameters.changed()).then(done),
+  );
+  if (problem === undefined) reply.ok();
+  else reply.error(failedRewrite(problem));
+}
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  { name: "get", arity: -3, since: "2.0.0", ...ADMINISTRATION, function: { kind: "local", run: get } },
+  {
+    name: "set",
+    arity: -4,
+    since: "2.0.0",
+    ...ADMINISTRATION,
+    ...TO_ALL_NODES,
+    function: CONFIG_SET,
+  },
+  {
+    name: "resetstat",
+    arity: 2,
+    since: "2.0.0",
+    ...ADMINISTRATION,
+    function: { kind: "local", run: resetstat },
+  },
+  {
+    name: "rewrite",
+    arity: 2,
+    since: "2.8.0",
+    ...ADMINISTRATION,
+    function: { kind: "local", run: rewrite },
+  },
+];
+const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("config", SUBCOMMANDS, ["slow"])];
+
+export const CONFIG_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "config",
+    ...CONTAINER,
+    since: "2.0.0",
+    function: containerOf("config"),
+    subcommands: ALL_SUBCOMMANDS,
+  },
+];

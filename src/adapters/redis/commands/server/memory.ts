@@ -1,0 +1,154 @@
+// MEMORY: reports the memory of the process (see src/adapters/redis/accounting/memory-figures.ts) and releases unused memory.
+import { getHeapSpaceStatistics } from "node:v8";
+import type { Steps } from "../../../../kv/index";
+import { memoryFigures } from "../../accounting/memory-figures";
+import type { MemoryFigures } from "../../accounting/memory-figures";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { CONTAINER } from "./administration";
+import { containerOf, helpOf } from "../introspection/containers";
+import { human } from "./info-state";
+import { MEMORY_USAGE } from "../keys/memory-usage";
+import { countAllKeys, refreshLibraries } from "./server-commands";
+
+/** MEMORY STATS: uses Redis's names for figures that mean the same, and adds Basalt's own. */
+function* stats(context: CommandContext): Steps {
+  const keyspace = (yield* countAllKeys(context)) ?? [];
+  const keys = keyspace.reduce((sum, figures) => sum + figures.keys, 0);
+  yield* refreshLibraries(context);
+  writeStats(context, memoryFigures(context.server), keys);
+}
+
+function writeStats({ reply }: CommandContext, memory: MemoryFigures, keys: number): void {
+  const { usedBytes, peakBytes, residentBytes, hotRowsBytes, blockCacheBytes, memtableBytes } = memory;
+  const datasetBytes = hotRowsBytes + blockCacheBytes + memtableBytes;
+  const integers: readonly (readonly [string, number])[] = [
+    ["peak.allocated", peakBytes],
+    ["total.allocated", usedBytes],
+    ["replication.backlog", 0],
+    ["clients.slaves", 0],
+    ["clients.normal", memory.clientBytes],
+    ["cluster.links", 0],
+    ["aof.buffer", memory.inFlightBytes],
+    ["lua.caches", memory.scriptBytes],
+    ["functions.caches", memory.libraryBytes],
+    ["overhead.total", usedBytes - datasetBytes],
+    ["keys.count", keys],
+    ["keys.bytes-per-key", keys === 0 ? 0 : Math.floor(datasetBytes / keys)],
+    ["dataset.bytes", datasetBytes],
+    ["heap.used", memory.heapBytes],
+    ["heap.committed", memory.heapCommittedBytes],
+    ["external", memory.externalBytes],
+    ["block.cache", blockCacheBytes],
+    ["memtables", memtableBytes],
+    ["table.readers", memory.tableReaderBytes],
+    ["hot.rows", hotRowsBytes],
+    ["lua", memory.luaBytes],
+    ["in.flight", memory.inFlightBytes],
+    ["held.log", memory.heldLogBytes],
+    ["resident", residentBytes],
+    ["fragmentation.bytes", residentBytes - usedBytes],
+  ];
+  const doubles: readonly (readonly [string, number])[] = [
+    ["dataset.percentage", (datasetBytes / usedBytes) * 100],
+    ["peak.percentage", (usedBytes / peakBytes) * 100],
+    ["fragmentation", residentBytes / usedBytes],
+  ];
+  reply.map(integers.length + doubles.length);
+  for (const [name, value] of integers) {
+    reply.bulk(name);
+    reply.integer(value);
+  }
+  for (const [name, value] of doubles) {
+    reply.bulk(name);
+    reply.double(value);
+  }
+}
+
+function doctor({ reply, server }: CommandContext): void {
+  const memory = memoryFigures(server);
+  const findings: string[] = [];
+  const { usedBytes, peakBytes, residentBytes, heapBytes, heapCommittedBytes, clientBytes } = memory;
+  if (usedBytes * 1.5 < peakBytes) {
+    findings.push(
+      `Peak usage was ${human(peakBytes)}, present usage is ${human(usedBytes)}. The process may still hold the difference. MEMORY PURGE returns unused memory to the operating system.`,
+    );
+  }
+  if (residentBytes > usedBytes * 1.6 && residentBytes - usedBytes > 256 * 1024 * 1024) {
+    findings.push(
+      `${human(residentBytes - usedBytes)} of resident memory belong to no known use. They are fragmentation, stacks and code.`,
+    );
+  }
+  if (heapBytes > heapCommittedBytes * 0.95 && heapBytes > 256 * 1024 * 1024) {
+    findings.push(`The JavaScript heap is nearly full (${human(heapBytes)}). Reduce --hot-rows-bytes.`);
+  }
+  if (clientBytes > usedBytes * 0.3) {
+    findings.push(
+      `Client buffers use ${human(clientBytes)}. Some clients do not read their replies, or send very long commands.`,
+    );
+  }
+  const head = `Basalt uses ${human(usedBytes)}. Resident memory is ${human(residentBytes)}.`;
+  const text = findings.length === 0 ? "No problems found." : findings.join("\n");
+  reply.verbatim("txt", `${head}\n${text}\n`);
+}
+
+/** MEMORY MALLOC-STATS: the memory of V8's heap spaces, and the memory outside the heap. */
+function mallocStats({ reply, server }: CommandContext): void {
+  const line = (name: string, used: number, committed: number): string =>
+    `${name.padEnd(28)} ${String(used).padStart(14)} ${String(committed).padStart(14)}\n`;
+  const spaces = getHeapSpaceStatistics().map((space) =>
+    line(space.space_name, space.space_used_size, space.space_size),
+  );
+  const memory = memoryFigures(server);
+  const owners: readonly (readonly [string, number])[] = [
+    ["external", memory.externalBytes],
+    ["block_cache", memory.blockCacheBytes],
+    ["memtables", memory.memtableBytes],
+    ["table_readers", memory.tableReaderBytes],
+    ["held_log", memory.heldLogBytes],
+    ["lua", memory.luaBytes],
+  ];
+  const head = `${"owner".padEnd(28)} ${"used".padStart(14)} ${"committed".padStart(14)}\n`;
+  reply.verbatim(
+    "txt",
+    [head, ...spaces, ...owners.map(([name, bytes]) => line(name, bytes, bytes))].join(""),
+  );
+}
+
+function* purge({ reply, server }: CommandContext): Steps {
+  yield (resume) => server.storage.releaseMemory(resume);
+  reply.ok();
+}
+
+const OF_MEMORY = {
+  flags: [],
+  keys: [0, 0, 0],
+  categories: ["slow"],
+  since: "4.0.0",
+  group: "server",
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+} as const;
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  { name: "stats", arity: 2, ...OF_MEMORY, function: { kind: "local", run: stats } },
+  { name: "doctor", arity: 2, ...OF_MEMORY, function: { kind: "local", run: doctor } },
+  { name: "malloc-stats", arity: 2, ...OF_MEMORY, function: { kind: "local", run: mallocStats } },
+  {
+    name: "purge",
+    arity: 2,
+    ...OF_MEMORY,
+    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+    function: { kind: "local", run: purge },
+  },
+  MEMORY_USAGE,
+];
+const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("memory", SUBCOMMANDS, ["slow"], { since: "4.0.0" })];
+
+export const MEMORY_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "memory",
+    ...CONTAINER,
+    since: "4.0.0",
+    function: containerOf("memory"),
+    subcommands: ALL_SUBCOMMANDS,
+  },
+];

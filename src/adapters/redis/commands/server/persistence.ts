@@ -1,0 +1,117 @@
+// SAVE, BGSAVE, LASTSAVE, BGREWRITEAOF and SHUTDOWN.
+//
+// Acknowledged writes are on disk without these commands. SAVE and BGSAVE make a checkpoint, a copy of all data at one
+// moment (see src/adapters/redis/accounting/checkpoints.ts).
+import { answerOf } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { ERR_NO_SHUTDOWN, ERR_SAVE_RUNS, ERR_SHUTDOWN, ERR_SYNTAX } from "../../errors";
+import { ADMINISTRATION } from "./administration";
+
+/** SAVE: replies when the checkpoint is complete. Other connections are served meanwhile. */
+function* save({ reply, server }: CommandContext): Steps {
+  if (server.checkpoints.isRunning) return reply.error(ERR_SAVE_RUNS);
+  const failure = yield* answerOf<Error | undefined>((done) => server.checkpoints.begin(done));
+  if (failure === undefined) reply.ok();
+  else reply.error(`ERR ${failure.message}`);
+}
+
+/** BGSAVE [SCHEDULE]. */
+function bgsave({ args, reply, server }: CommandContext): void {
+  if (args.count > 2 || (args.count === 2 && !args.isWord(1, "SCHEDULE"))) return reply.error(ERR_SYNTAX);
+  if (server.checkpoints.isRunning) {
+    if (args.count === 1) return reply.error(ERR_SAVE_RUNS);
+    server.checkpoints.whenIdle();
+    return reply.simple("Background saving scheduled");
+  }
+  server.checkpoints.begin();
+  reply.simple("Background saving started");
+}
+
+function lastsave({ reply, server }: CommandContext): void {
+  reply.integer(server.checkpoints.lastSavedAtSeconds);
+}
+
+/** BGREWRITEAOF: flushes the applied data, so that the log, Basalt's append-only file, can be truncated. */
+function bgrewriteaof({ reply, server }: CommandContext): void {
+  server.storage.flush();
+  reply.simple("Background append only file rewriting started");
+}
+
+/**
+ * SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT].
+ *
+ * SAVE makes a checkpoint first. Until it is complete, ABORT can stop the shutdown. If the checkpoint fails, the server
+ * keeps running unless FORCE was given. NOW changes nothing, because there are no replicas to wait for.
+ */
+function* shutdown(context: CommandContext): Steps {
+  const { args, reply, connection, server } = context;
+  const given = new Set<string>();
+  for (let i = 1; i < args.count; i++) {
+    const word = SHUTDOWN_WORDS.find((candidate) => args.isWord(i, candidate));
+    if (word === undefined) return reply.error(ERR_SYNTAX);
+    given.add(word);
+  }
+  if ((given.has("ABORT") && given.size > 1) || (given.has("SAVE") && given.has("NOSAVE"))) {
+    return reply.error(ERR_SYNTAX);
+  }
+  if (given.has("ABORT")) return server.abortShutdown() ? reply.ok() : reply.error(ERR_NO_SHUTDOWN);
+
+  const force = given.has("FORCE");
+  const stop = (): void => {
+    connection.closeAfterReply();
+    server.shutdown({ force });
+  };
+  if (!given.has("SAVE")) return stop();
+  // The server stops even if this client does not wait for it.
+  const hasStopped = yield* answerOf<boolean>((done) => {
+    let isAborted = false;
+    const abort = (): void => void (isAborted = true);
+    server.pendingShutdowns.add(abort);
+    server.checkpoints.whenIdle((failure) => {
+      server.pendingShutdowns.delete(abort);
+      const stops = !isAborted && (failure === undefined || force);
+      if (stops) stop();
+      done(stops);
+    });
+  });
+  if (!hasStopped) reply.error(ERR_SHUTDOWN);
+}
+
+const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"];
+
+const SAVING = {
+  ...ADMINISTRATION,
+  flags: ["admin", "noscript", "no_async_loading"],
+  since: "1.0.0",
+} as const;
+
+export const PERSISTENCE_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "save",
+    arity: 1,
+    ...SAVING,
+    flags: ["admin", "noscript", "no_async_loading", "no_multi"],
+    function: { kind: "local", run: save },
+  },
+  { name: "bgsave", arity: -1, ...SAVING, function: { kind: "local", run: bgsave } },
+  {
+    name: "lastsave",
+    arity: 1,
+    ...ADMINISTRATION,
+    flags: ["loading", "stale", "fast"],
+    categories: ["admin", "fast", "dangerous"],
+    tips: ["nondeterministic_output"],
+    since: "1.0.0",
+    function: { kind: "local", run: lastsave },
+  },
+  { name: "bgrewriteaof", arity: 1, ...SAVING, function: { kind: "local", run: bgrewriteaof } },
+  {
+    name: "shutdown",
+    arity: -1,
+    ...ADMINISTRATION,
+    flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
+    since: "1.0.0",
+    function: { kind: "local", run: shutdown },
+  },
+];

@@ -1,0 +1,103 @@
+// INFO, TIME and LOLWUT.
+import { LOGICAL_DATABASES } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { ERR_NOT_INTEGER } from "../../errors";
+import { readAllGroups, readSteps } from "../read-steps";
+import { infoText, sectionsOf } from "./info-report";
+import type { KeyspaceFigures } from "./info-report";
+import { drawing } from "./lolwut";
+
+function* info(context: CommandContext): Steps {
+  const { args, reply, server } = context;
+  const words = Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1).toLowerCase());
+  const sections = sectionsOf(words);
+  const keyspace = sections.has("keyspace") ? yield* countAllKeys(context) : undefined;
+  if (sections.has("memory")) yield* refreshLibraries(context);
+  reply.verbatim("txt", infoText(server, sections, keyspace));
+}
+
+/** Another node may have changed the function libraries. The figures of memory describe the copy of this node. */
+export function* refreshLibraries(context: CommandContext): Steps {
+  yield* readSteps(context, (reader) => context.server.scripts.libraries.all(reader));
+}
+
+/** Counts the keys of all databases that have any. Returns undefined if they cannot be counted now. */
+export function* countAllKeys(context: CommandContext): Steps<readonly KeyspaceFigures[] | undefined> {
+  const counts = yield* readAllGroups(context, countKeyspace);
+  if (counts === undefined || counts.length === 1) return counts?.[0];
+  const keyspace: KeyspaceFigures[] = [];
+  for (let database = 0; database < LOGICAL_DATABASES; database++) {
+    const parts = counts.flat().filter((figures) => figures.database === database);
+    const sumOf = (name: "keys" | "expires"): number => parts.reduce((sum, part) => sum + part[name], 0);
+    if (parts.length > 0) keyspace.push({ database, keys: sumOf("keys"), expires: sumOf("expires") });
+  }
+  return keyspace;
+}
+
+function* countKeyspace(reader: Reader): Steps<readonly KeyspaceFigures[]> {
+  const keyspace: KeyspaceFigures[] = [];
+  for (let database = 0; database < LOGICAL_DATABASES; database++) {
+    const keys = yield* reader.countKeys(database, "live");
+    if (keys === 0) continue;
+    const lasting = yield* reader.countKeys(database, "lasting");
+    keyspace.push({ database, keys, expires: keys - lasting });
+  }
+  return keyspace;
+}
+
+/** TIME: seconds and microseconds, from a clock that counts milliseconds. */
+function time({ reply, server }: CommandContext): void {
+  const nowMs = server.clock.wallMs();
+  reply.array(2);
+  reply.bulk(String(Math.floor(nowMs / 1000)));
+  reply.bulk(String(Math.floor((nowMs % 1000) * 1000)));
+}
+
+/** LOLWUT [VERSION version] [columns [rows]]: all versions draw the same. Without VERSION, other words are ignored. */
+function lolwut({ args, reply, server }: CommandContext): void {
+  const isVersioned = args.count >= 3 && args.isWord(1, "VERSION");
+  const numbers: (number | undefined)[] = [];
+  for (let i = isVersioned ? 2 : 1; i < args.count; i++) {
+    const number = args.safeInteger(i);
+    if (isVersioned && number === undefined) return reply.error(ERR_NOT_INTEGER);
+    numbers.push(number);
+  }
+  const [columns, rows] = isVersioned ? numbers.slice(1) : numbers;
+  reply.verbatim("txt", drawing(server.version, columns, rows));
+}
+
+const SERVER = { keys: [0, 0, 0], group: "server" } as const;
+const UNSTEADY = { tips: ["nondeterministic_output"] } as const;
+
+export const SERVER_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "info",
+    arity: -1,
+    flags: ["loading", "stale"],
+    ...SERVER,
+    categories: ["slow", "dangerous"],
+    tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+    since: "1.0.0",
+    function: { kind: "local", run: info },
+  },
+  {
+    name: "time",
+    arity: 1,
+    flags: ["loading", "stale", "fast"],
+    ...SERVER,
+    ...UNSTEADY,
+    categories: ["fast"],
+    since: "2.6.0",
+    function: { kind: "local", run: time },
+  },
+  {
+    name: "lolwut",
+    arity: -1,
+    flags: ["readonly", "fast"],
+    ...SERVER,
+    categories: ["read", "fast"],
+    since: "5.0.0",
+    function: { kind: "local", run: lolwut },
+  },
+];

@@ -1,0 +1,88 @@
+// Computes intersections, unions and differences of sets without holding a large set in memory.
+//
+// Each operation visits the members of some sets page by page, and keeps those that the other sets have, or do not have:
+//
+//   intersection of A, B, C    the members of the smallest set that both others have
+//   difference A - B - C       the members of A that neither B nor C has
+//   union of A, B, C           the members of A, then those of B that A does not have, then those of C that are new
+//
+// Small sets are unpacked once. In large ones, the members of a page are looked up together.
+import type { ByteString } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
+import { hasElementRows } from "../../../../storage/index";
+import type { StoredValue } from "../collections/collection-type";
+import { contentsOf, eachPageOfNames } from "../collections/named-elements";
+import { unpackElements } from "../collections/packed-elements";
+
+/** `visit` receives different members with each call. It returns false to end early. */
+export type SetOperation = (
+  reader: Reader,
+  sets: readonly (StoredValue | undefined)[],
+  visit: (members: readonly ByteString[]) => Steps<boolean | void>,
+) => Steps;
+
+/** A set with rows, or the members of small sets. */
+type Members = StoredValue | ReadonlySet<ByteString>;
+
+function membersOf(set: StoredValue): Members {
+  if (hasElementRows(set.header)) return set;
+  return new Set(unpackElements(set.header.type, set.header.rest).keys());
+}
+
+/** Those of the names that all `others` have, or that none of them has. */
+function* selected(
+  reader: Reader,
+  names: readonly ByteString[],
+  others: readonly Members[],
+  isWanted: boolean,
+): Steps<readonly ByteString[]> {
+  let left = names;
+  for (const other of others) {
+    if (left.length === 0) break;
+    if (other instanceof Set) left = left.filter((name) => other.has(name) === isWanted);
+    else {
+      const asked = left;
+      const contents = yield* loaded(() => contentsOf(reader, other as StoredValue, asked));
+      left = asked.filter((_, at) => (contents[at] !== null) === isWanted);
+      yield "pause";
+    }
+  }
+  return left;
+}
+
+export const intersection: SetOperation = function* (reader, sets, visit) {
+  const present = sets.filter((set) => set !== undefined);
+  if (present.length < sets.length) return;
+  const [smallest, ...others] = present.sort((a, b) => a.header.length - b.header.length);
+  const members = others.map(membersOf);
+  yield* eachPageOfNames(reader, smallest!, function* (names) {
+    return yield* visit(yield* selected(reader, names, members, true));
+  });
+};
+
+export const difference: SetOperation = function* (reader, [first, ...others], visit) {
+  if (first === undefined) return;
+  const members = others.filter((set) => set !== undefined).map(membersOf);
+  yield* eachPageOfNames(reader, first, function* (names) {
+    return yield* visit(yield* selected(reader, names, members, false));
+  });
+};
+
+export const union: SetOperation = function* (reader, sets, visit) {
+  const present = sets.filter((set) => set !== undefined);
+  const small = new Set<ByteString>();
+  for (const { header } of present) {
+    if (hasElementRows(header)) continue;
+    for (const name of unpackElements(header.type, header.rest).keys()) small.add(name);
+  }
+  if (small.size > 0) yield* visit([...small]);
+  const visited: Members[] = [small];
+  for (const set of present) {
+    if (!hasElementRows(set.header)) continue;
+    yield* eachPageOfNames(reader, set, function* (names) {
+      return yield* visit(yield* selected(reader, names, visited, false));
+    });
+    visited.push(set);
+  }
+};

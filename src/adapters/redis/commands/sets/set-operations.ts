@@ -1,0 +1,186 @@
+// SINTER, SUNION and SDIFF, their STORE forms, and SINTERCARD. set-algebra.ts computes the results.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { ValueType, isLongName } from "../../../../storage/index";
+import { ERR_KEY_COUNT, ERR_KEY_COUNT_TOO_HIGH, ERR_LIMIT_NEGATIVE, ERR_SYNTAX } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import type { StoredValue } from "../collections/collection-type";
+import { NamedBuilder } from "../collections/named-builder";
+import { ELEMENTS_A_TURN } from "../collections/named-elements";
+import { NotificationClass, notify } from "../key-events";
+import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "../keyspace/found-items";
+import { areHeadersReady, countLookup, isWrongType } from "../lookup";
+import { readPinned } from "../pinned-read";
+import { elementsOf } from "../strings/string-values";
+import { difference, intersection, union } from "./set-algebra";
+import type { SetOperation } from "./set-algebra";
+
+type Sets = readonly (StoredValue | undefined)[];
+
+/** The sets in arguments [from, to). A missing key is undefined. If a key has another type, replies with the error. */
+function setsIn(context: CommandContext, from: number, to: number): Sets | undefined | NotReady {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  if (!areHeadersReady(context, database, from, to)) return notReady;
+  const sets: (StoredValue | undefined)[] = [];
+  for (let i = from; i < to; i++) {
+    const key = args.string(i);
+    const header = reader.header(database, key);
+    if (header === notReady) return notReady;
+    countLookup(context, header !== null, i);
+    if (isWrongType(context, header, ValueType.set)) return undefined;
+    sets.push(header === null ? undefined : { database, key, header });
+  }
+  return sets;
+}
+
+function haveManyMembers(sets: Sets): boolean {
+  return sets.some((set) => set !== undefined && set.header.length > ELEMENTS_A_TURN);
+}
+
+/**
+ * The reply begins with the number of members, so they stay in memory until all are found. If they take too much memory,
+ * they are dropped, counted, and found a second time.
+ */
+function showing(operation: SetOperation): (context: CommandContext) => Steps {
+  return function* (context) {
+    const { args, reader, reply } = context;
+    const sets = yield* loaded(() => setsIn(context, 1, args.count));
+    if (sets === undefined) return;
+    if (haveManyMembers(sets)) yield "long";
+    const found = new FoundItems();
+    yield* operation(reader, sets, function* (members) {
+      found.add(members);
+      if (found.bytes > FOUND_MAX_BYTES) found.drop();
+    });
+    if (!found.areDropped) return yield* found.replyWith(reply, "set");
+    reply.set(found.count);
+    yield* operation(reader, sets, function* (members) {
+      reply.raw(bulksOf(members));
+    });
+  };
+}
+
+function storing(operation: SetOperation, event: string): (context: CommandContext) => Steps {
+  return function* (context) {
+    const { args, connection, reply } = context;
+    const sets = yield* loaded(() => setsIn(context, 2, args.count));
+    if (sets === undefined) return;
+    const isLong = haveManyMembers(sets);
+    if (isLong) yield "long";
+    const { session } = context;
+    const database = session.database(connection.database);
+    const key = args.string(1);
+    const version = session.newVersion();
+    const builder = new NamedBuilder(session, ValueType.set, elementsOf(database, key, version));
+    const build = (reader: Reader): Steps =>
+      operation(reader, sets, function* (members) {
+        for (const member of members) builder.add(member);
+        if (builder.length > ELEMENTS_A_TURN || members.some(({ length }) => isLongName(length)))
+          yield "stage";
+      });
+    yield* isLong ? readPinned(context, build) : build(session);
+
+    const replaced = yield* loaded(() => session.header(database, key));
+    const { length } = builder;
+    if (length > 0) {
+      if (replaced !== null) session.abandonElements(database, key, replaced);
+      const type = ValueType.set;
+      session.putHeader(database, key, { type, expiryMs: 0, ...version, length, ...builder.finish() });
+      notify(context, NotificationClass.set, event, key);
+    } else if (replaced !== null) {
+      session.removeHeader(database, key, replaced);
+      notify(context, NotificationClass.generic, "del", key);
+    }
+    reply.integer(length);
+  };
+}
+
+interface CardinalityRequest {
+  readonly keys: number;
+  readonly limit: number;
+}
+
+/** The arguments of SINTERCARD, or the error to reply with. */
+function cardinalityRequestOf(args: Arguments): CardinalityRequest | string {
+  const keys = args.safeInteger(1) ?? args.bigInteger(1);
+  if (keys === undefined || keys < 1) return ERR_KEY_COUNT;
+  if (keys > args.count - 2) return ERR_KEY_COUNT_TOO_HIGH;
+  let limit = 0;
+  for (let i = 2 + Number(keys); i < args.count; i += 2) {
+    if (!args.isWord(i, "LIMIT") || i + 1 === args.count) return ERR_SYNTAX;
+    const wanted = args.safeInteger(i + 1) ?? args.bigInteger(i + 1);
+    if (wanted === undefined || wanted < 0) return ERR_LIMIT_NEGATIVE;
+    limit = Number(wanted);
+  }
+  return { keys: Number(keys), limit: limit === 0 ? Infinity : limit };
+}
+
+function* sintercard(context: CommandContext): Steps {
+  const { args, reader, reply } = context;
+  const request = cardinalityRequestOf(args);
+  if (typeof request === "string") return reply.error(request);
+  const { keys, limit } = request;
+  const sets = yield* loaded(() => setsIn(context, 2, 2 + keys));
+  if (sets === undefined) return;
+  let count = 0;
+  yield* intersection(reader, sets, function* (members) {
+    count += members.length;
+    return count < limit;
+  });
+  reply.integer(Math.min(count, limit));
+}
+
+function showingSpec(name: string, operation: SetOperation): CommandSpec {
+  return {
+    name,
+    arity: -2,
+    flags: ["readonly"],
+    keys: [1, -1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "set", "slow"],
+    tips: ["nondeterministic_output_order"],
+    since: "1.0.0",
+    group: "set",
+    function: { kind: "evaluated", run: showing(operation) },
+  };
+}
+
+function storingSpec(name: string, operation: SetOperation, targetAccess: string): CommandSpec {
+  return {
+    name,
+    arity: -3,
+    flags: ["write", "denyoom"],
+    keys: [1, -1, 1],
+    keySpecifications: [
+      { keys: [1, 1, 1], access: [targetAccess, "update"] },
+      { keys: [2, -1, 1], access: ["RO", "access"] },
+    ],
+    categories: ["write", "set", "slow"],
+    since: "1.0.0",
+    group: "set",
+    function: { kind: "evaluated", run: storing(operation, name) },
+  };
+}
+
+export const SET_OPERATION_COMMANDS: readonly CommandSpec[] = [
+  showingSpec("sinter", intersection),
+  showingSpec("sunion", union),
+  showingSpec("sdiff", difference),
+  storingSpec("sinterstore", intersection, "RW"),
+  storingSpec("sunionstore", union, "OW"),
+  storingSpec("sdiffstore", difference, "OW"),
+  {
+    name: "sintercard",
+    arity: -3,
+    flags: ["readonly", "movablekeys"],
+    keys: [0, 0, 0],
+    keyCountAt: 1,
+    keyAccess: ["RO", "access"],
+    categories: ["read", "set", "slow"],
+    since: "7.0.0",
+    group: "set",
+    function: { kind: "evaluated", run: sintercard },
+  },
+];

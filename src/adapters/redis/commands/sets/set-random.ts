@@ -1,0 +1,148 @@
+// SRANDMEMBER returns random members, and SPOP removes them, too. collections/random-elements.ts explains the choice, and
+// collections/random-pools.ts how SPOP prepares it.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import { ValueEncoding, ValueType } from "../../../../storage/index";
+import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
+import { useSteps } from "../../table/context";
+import type { CommandContext, CommandSpec, UseSteps } from "../../table/context";
+import type { StoredValue } from "../collections/collection-type";
+import { headerToChange } from "../collections/held-length";
+import { ELEMENTS_A_TURN, removePresent } from "../collections/named-elements";
+import { randomCountOf } from "../collections/random-count";
+import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
+import { NotificationClass, notify } from "../key-events";
+import { isWrongType, lookUpCollection } from "../lookup";
+
+/** SPOP takes up to this many members from a prepared pool. */
+const MEMBERS_FROM_POOL = 100;
+
+function* srandmember(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  if (args.count > 3) return reply.error(ERR_SYNTAX);
+  if (args.count === 2) {
+    const set = yield* loaded(() => lookUpCollection(context, ValueType.set, (to) => to.null()));
+    if (set !== undefined) reply.bulk(yield* new ElementLottery(reader, set, connection.random).draw());
+    return;
+  }
+  const count = randomCountOf(args);
+  if (typeof count === "string") return reply.error(count);
+  const set = yield* loaded(() => lookUpCollection(context, ValueType.set, (to) => to.array(0)));
+  if (set === undefined) return;
+  const members = count < 0 ? -count : Math.min(count, set.header.length);
+  if (members > ELEMENTS_A_TURN) yield "long";
+  reply.array(members);
+  if (count >= 0) {
+    return yield* eachOfRandomElements(reader, set, members, connection.random, (member) =>
+      reply.bulk(member),
+    );
+  }
+  const lottery = new ElementLottery(reader, set, connection.random);
+  for (let i = 1; i <= members; i++) {
+    reply.bulk(yield* lottery.draw());
+    if (i % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+}
+
+/** The set that SPOP takes from. If there is none, replies by `absent`. */
+function* poppedSet(context: CommandContext, absent: () => void): Steps<StoredValue | undefined> {
+  const { args, connection } = context;
+  const database = context.session.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => headerToChange(context.session, database, key));
+  if (header === null) absent();
+  return header === null || isWrongType(context, header, ValueType.set)
+    ? undefined
+    : { database, key, header };
+}
+
+/** Chooses members that SPOP will remove. */
+function* chosenMembers(context: CommandContext, set: StoredValue, count: number): Steps<ByteString[]> {
+  const { connection, server, session } = context;
+  const { random } = connection;
+  if (set.header.encoding === ValueEncoding.elements && count <= MEMBERS_FROM_POOL) {
+    const { leadershipTerm } = connection.evaluator;
+    const members = yield* server.randomPools.take(session, set, count, leadershipTerm, random);
+    if (members !== undefined) return members;
+  }
+  const members: ByteString[] = [];
+  yield* eachOfRandomElements(session, set, count, random, (member) => void members.push(member));
+  return members;
+}
+
+/** The usual case: one member of a large set whose pool is prepared. */
+function spopShort(context: CommandContext): void | NotReady | UseSteps {
+  const { args, connection, reply, server, session } = context;
+  if (args.count !== 2) return useSteps;
+  const database = session.database(connection.database);
+  const key = args.string(1);
+  const header = headerToChange(session, database, key);
+  if (header === notReady) return notReady;
+  if (header?.type !== ValueType.set || header.encoding !== ValueEncoding.elements) return useSteps;
+  const set = { database, key, header };
+  const members = server.randomPools.takePrepared(session, set, 1, connection.evaluator.leadershipTerm);
+  if (members === notReady) return notReady;
+  if (members === undefined) return useSteps;
+  reply.bulk(members[0]!);
+  take(context, set, members);
+}
+
+function* spop(context: CommandContext): Steps {
+  const { args, reply } = context;
+  if (args.count > 3) return reply.error(ERR_SYNTAX);
+  if (args.count === 2) {
+    const set = yield* poppedSet(context, () => reply.null());
+    if (set === undefined) return;
+    const members = yield* chosenMembers(context, set, 1);
+    reply.bulk(members[0]!);
+    return take(context, set, members);
+  }
+  const wanted = args.safeInteger(2) ?? args.bigInteger(2);
+  if (wanted === undefined || wanted < 0) return reply.error(ERR_NOT_POSITIVE);
+  const set = yield* poppedSet(context, () => reply.set(0));
+  if (set === undefined) return;
+  const count = Math.min(Number(wanted), set.header.length);
+  if (count > ELEMENTS_A_TURN) yield "long";
+  reply.set(count);
+  if (count === 0) return;
+  const members = yield* chosenMembers(context, set, count);
+  for (const member of members) reply.bulk(member);
+  take(context, set, members);
+}
+
+/** Removes the members that the reply shows. */
+function take(context: CommandContext, set: StoredValue, members: readonly ByteString[]): void {
+  const { key, header } = set;
+  const isEmpty = members.length === header.length;
+  removePresent(context.session, set, new Set(members));
+  notify(context, NotificationClass.set, "spop", key);
+  if (isEmpty) notify(context, NotificationClass.generic, "del", key);
+}
+
+export const SET_RANDOM_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "spop",
+    arity: -2,
+    flags: ["write", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "access", "delete"],
+    categories: ["write", "set", "fast"],
+    tips: ["nondeterministic_output"],
+    since: "1.0.0",
+    group: "set",
+    function: { kind: "evaluated", mayChangeHeld: ({ count }) => count === 2, short: spopShort, run: spop },
+  },
+  {
+    name: "srandmember",
+    arity: -2,
+    flags: ["readonly"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "set", "slow"],
+    tips: ["nondeterministic_output"],
+    since: "1.0.0",
+    group: "set",
+    function: { kind: "evaluated", run: srandmember },
+  },
+];

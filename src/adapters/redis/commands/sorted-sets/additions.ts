@@ -1,0 +1,231 @@
+// ZADD, ZINCRBY and ZREM. They cost O(log N) for each given member.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import {
+  ERR_NOT_FLOAT,
+  ERR_SCORE_NAN,
+  ERR_SYNTAX,
+  ERR_ZADD_GT_LT,
+  ERR_ZADD_INCR,
+  ERR_ZADD_NX_XX,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { refusesNames } from "../collections/long-names";
+import { NotificationClass, notify } from "../key-events";
+import { scoreOf } from "./scores";
+import { openSortedSet, saveShortened } from "./sorted-set-editor";
+import type { SortedSetEditor } from "./sorted-set-editor";
+import { ELEMENTS_A_TURN } from "./sorted-set-view";
+
+const OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"] as const;
+const OPTION_MAX_BYTES = 4;
+export type Option = (typeof OPTIONS)[number];
+
+/** The elements that a command adds to a sorted set. */
+export interface Additions {
+  readonly options: ReadonlySet<Option>;
+  /** The position of the first member. */
+  readonly membersAt: number;
+  /** The distance from one member to the next. */
+  readonly memberStep: number;
+  readonly scores: readonly number[];
+}
+
+const ZADD: ReadonlySet<Option> = new Set();
+const ZINCRBY: ReadonlySet<Option> = new Set(["INCR"]);
+
+/** The arguments behind the key, or the error to reply with. Like Redis, ZINCRBY takes the options of ZADD. */
+function additionsOf(args: Arguments, implied: ReadonlySet<Option>): Additions | string {
+  let options = implied;
+  let at = 2;
+  for (; at < args.count && args.length(at) <= OPTION_MAX_BYTES; at++) {
+    const option = OPTIONS.find((word) => args.isWord(at, word));
+    if (option === undefined) break;
+    options = new Set([...options, option]);
+  }
+  const words = args.count - at;
+  if (words === 0 || words % 2 !== 0) return ERR_SYNTAX;
+  if (options.size > 0) {
+    const [nx, gt, lt] = [options.has("NX"), options.has("GT"), options.has("LT")];
+    if (nx && options.has("XX")) return ERR_ZADD_NX_XX;
+    if ((nx && (gt || lt)) || (gt && lt)) return ERR_ZADD_GT_LT;
+    if (options.has("INCR") && words > 2) return ERR_ZADD_INCR;
+  }
+  const scores: number[] = [];
+  for (let i = at; i < args.count; i += 2) {
+    const score = args.safeInteger(i) ?? args.float(i);
+    if (score === undefined) return ERR_NOT_FLOAT;
+    scores.push(score);
+  }
+  return { options, membersAt: at + 1, memberStep: 2, scores };
+}
+
+/** The new score of a member; undefined if the options leave it alone. `old` is null for a new member. */
+function resultOf(options: ReadonlySet<Option>, old: number | null, given: number): number | undefined {
+  if (options.size === 0) return given;
+  if (old === null) return options.has("XX") ? undefined : given;
+  const score = options.has("INCR") ? old + given : given;
+  const isLeftAlone =
+    options.has("NX") || (options.has("GT") && score <= old) || (options.has("LT") && score >= old);
+  return isLeftAlone ? undefined : score;
+}
+
+/** One run of ZADD. */
+class Adding {
+  private added = 0;
+  private changed = 0;
+  private last: number | undefined;
+
+  constructor(
+    private readonly context: CommandContext,
+    private readonly set: SortedSetEditor,
+    private readonly additions: Additions,
+  ) {}
+
+  /** Adds the member with this number. */
+  add(index: number): void | NotReady {
+    const { set, additions } = this;
+    const member = this.member(index);
+    const oldBytes = set.scoreOf(member);
+    if (oldBytes === notReady) return notReady;
+    const old = oldBytes === null ? null : scoreOf(oldBytes);
+    const score = resultOf(additions.options, old, additions.scores[index]!);
+    // A member alone can become NaN, because INCR takes one. `reply` reports it.
+    if (score !== undefined && score !== old && !Number.isNaN(score)) {
+      if (set.put(member, oldBytes, score) === notReady) return notReady;
+      if (old === null) this.added++;
+      else this.changed++;
+    }
+    this.last = score;
+  }
+
+  private member(index: number): ByteString {
+    const { membersAt, memberStep } = this.additions;
+    return this.context.args.string(membersAt + memberStep * index);
+  }
+
+  /** Asks for the rows of the members from `index` on, so that missing ones are loaded together. */
+  request(index: number): NotReady {
+    const end = Math.min(this.additions.scores.length, index + ELEMENTS_A_TURN);
+    for (let i = index; i < end; i++) this.set.scoreOf(this.member(i));
+    return notReady;
+  }
+
+  reply(): void {
+    const { added, changed, context, last, set } = this;
+    const { options } = this.additions;
+    const { reply } = context;
+    const increments = options.has("INCR");
+    if (last !== undefined && Number.isNaN(last)) return reply.error(ERR_SCORE_NAN);
+    if (added + changed > 0) {
+      set.save();
+      notify(context, NotificationClass.sortedSet, increments ? "zincr" : "zadd", set.key);
+    }
+    if (!increments) reply.integer(options.has("CH") ? added + changed : added);
+    else if (last === undefined) reply.null();
+    else reply.double(last);
+  }
+}
+
+function adding(implied: ReadonlySet<Option>): (context: CommandContext) => void | NotReady | Steps {
+  return (context) => {
+    const additions = additionsOf(context.args, implied);
+    return typeof additions === "string" ? context.reply.error(additions) : addMembers(context, additions);
+  };
+}
+
+/** Adds members to the sorted set in argument 1, and replies. */
+export function addMembers(context: CommandContext, additions: Additions): void | NotReady | Steps {
+  const { length } = additions.scores;
+  const set = openSortedSet(context);
+  if (set === notReady) return notReady;
+  if (set === undefined || refusesNames(context, additions.membersAt, additions.memberStep)) return;
+  const run = new Adding(context, set, additions);
+  if (length > ELEMENTS_A_TURN) return addMany(run, length);
+  for (let i = 0; i < length; i++) if (run.add(i) === notReady) return run.request(i);
+  run.reply();
+}
+
+function* addMany(run: Adding, length: number): Steps {
+  yield "long";
+  for (let i = 0; i < length; i++) {
+    yield* loaded(() => (run.add(i) === notReady ? run.request(i) : undefined));
+    if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  run.reply();
+}
+
+function zrem(context: CommandContext): void | NotReady | Steps {
+  const { args, reply } = context;
+  const set = openSortedSet(context);
+  if (set === notReady) return notReady;
+  if (set === undefined) return;
+  if (!set.exists) return reply.integer(0);
+  if (args.count > ELEMENTS_A_TURN) return removeMany(context, set);
+  const { length } = set;
+  for (let i = 2; i < args.count && set.length > 0; i++) {
+    if (removeOne(set, args.string(i)) === notReady) {
+      for (let later = i; later < args.count; later++) set.scoreOf(args.string(later));
+      return notReady;
+    }
+  }
+  removed(context, set, length);
+}
+
+function* removeMany(context: CommandContext, set: SortedSetEditor): Steps {
+  const { args } = context;
+  yield "long";
+  const { length } = set;
+  for (let i = 2; i < args.count && set.length > 0; i++) {
+    yield* loaded(() => removeOne(set, args.string(i)));
+    if (i % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  removed(context, set, length);
+}
+
+function removeOne(set: SortedSetEditor, member: ByteString): void | NotReady {
+  const score = set.scoreOf(member);
+  if (score === notReady) return notReady;
+  if (score !== null) return set.remove(member, score);
+}
+
+function removed(context: CommandContext, set: SortedSetEditor, lengthBefore: number): void {
+  const count = lengthBefore - set.length;
+  if (count > 0) saveShortened(context, set, "zrem");
+  context.reply.integer(count);
+}
+
+function addsOne({ count }: Arguments): boolean {
+  return count === 4;
+}
+
+const ADDS = {
+  arity: -4,
+  flags: ["write", "denyoom", "fast"],
+  keys: [1, 1, 1],
+  keyAccess: ["RW", "update"],
+  categories: ["write", "sortedset", "fast"],
+  since: "1.2.0",
+  group: "sorted-set",
+} as const;
+
+export const SORTED_SET_ADDITIONS: readonly CommandSpec[] = [
+  { name: "zadd", ...ADDS, function: { kind: "evaluated", mayChangeHeld: addsOne, run: adding(ZADD) } },
+  {
+    name: "zincrby",
+    ...ADDS,
+    arity: 4,
+    keyAccess: ["RW", "access", "update"],
+    function: { kind: "evaluated", mayChangeHeld: addsOne, run: adding(ZINCRBY) },
+  },
+  {
+    name: "zrem",
+    ...ADDS,
+    arity: -3,
+    flags: ["write", "fast"],
+    keyAccess: ["RW", "delete"],
+    function: { kind: "evaluated", run: zrem },
+  },
+];

@@ -1,0 +1,312 @@
+// ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD.
+//
+// ZINTER and ZDIFF read one input and look its members up in the others. ZUNION reads all of them. The result is sorted in
+// memory before it is sent or stored, so its size is limited.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { ValueType } from "../../../../storage/index";
+import {
+  ERR_LIMIT_NEGATIVE,
+  ERR_NOT_INTEGER,
+  ERR_SYNTAX,
+  ERR_WEIGHT,
+  ERR_WRONG_TYPE,
+  noInputKeys,
+  resultTooLarge,
+} from "../../errors";
+import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import { areHeadersReady, countLookup } from "../lookup";
+import { NO_MEMBERS, sourceOf } from "./member-source";
+import type { MemberSource, ScoredMember } from "./member-source";
+import { replyCount, replyElements } from "./ranges";
+import { MemberPace, sortedElements } from "./result-order";
+import { ResultSize } from "./result-size";
+import { scoreBytes, storedScore } from "./scores";
+import { storeSortedSet } from "./sorted-set-builder";
+import { ELEMENTS_A_TURN } from "./sorted-set-view";
+
+type Operation = "union" | "inter" | "diff";
+type Aggregate = (total: number, score: number) => number;
+
+/** How a command replies with its result. */
+type Outcome = "reply" | "store" | "count";
+
+const AGGREGATES: Readonly<Record<string, Aggregate>> = {
+  // Like Redis, the sum of both infinities is 0.
+  SUM: (total, score) => numberOr0(total + score),
+  MIN: (total, score) => (score < total ? score : total),
+  MAX: (total, score) => (score > total ? score : total),
+};
+
+function numberOr0(score: number): number {
+  return Number.isNaN(score) ? 0 : score;
+}
+
+interface Input {
+  readonly source: MemberSource;
+  weight: number;
+}
+
+interface Options {
+  aggregate: Aggregate;
+  withScores: boolean;
+  /** ZINTERCARD stops counting here. */
+  limit: number;
+}
+
+/** Reads the headers of the keys in [from, to). Returns undefined after replying that one holds another type. */
+function* inputsOf(context: CommandContext, from: number, to: number): Steps<Input[] | undefined> {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  yield* loaded(() => areHeadersReady(context, database, from, to) || notReady);
+  const inputs: Input[] = [];
+  for (let i = from; i < to; i++) {
+    const key = args.string(i);
+    const header = yield* loaded(() => reader.header(database, key));
+    countLookup(context, header !== null, i);
+    if (header !== null && header.type !== ValueType.sortedSet && header.type !== ValueType.set) {
+      reply.error(ERR_WRONG_TYPE);
+      return undefined;
+    }
+    const source = header === null ? NO_MEMBERS : sourceOf(reader, { database, key, header });
+    inputs.push({ source, weight: 1 });
+  }
+  return inputs;
+}
+
+/** Parses the arguments behind the keys, and sets the weights. Returns the error if they are wrong. */
+function optionsOf(
+  args: Arguments,
+  from: number,
+  inputs: readonly Input[],
+  operation: Operation,
+  outcome: Outcome,
+): Options | string {
+  const options: Options = { aggregate: AGGREGATES["SUM"]!, withScores: false, limit: 0 };
+  const combinesScores = operation !== "diff" && outcome !== "count";
+  for (let i = from; i < args.count; i++) {
+    const left = args.count - i - 1;
+    if (combinesScores && left >= inputs.length && args.isWord(i, "WEIGHTS")) {
+      for (const input of inputs) {
+        const weight = args.float(++i);
+        if (weight === undefined) return ERR_WEIGHT;
+        input.weight = weight;
+      }
+    } else if (combinesScores && left >= 1 && args.isWord(i, "AGGREGATE")) {
+      const aggregate = AGGREGATES[args.string(++i).toUpperCase()];
+      if (aggregate === undefined) return ERR_SYNTAX;
+      options.aggregate = aggregate;
+    } else if (outcome === "reply" && args.isWord(i, "WITHSCORES")) {
+      options.withScores = true;
+    } else if (outcome === "count" && left >= 1 && args.isWord(i, "LIMIT")) {
+      const limit = args.bigInteger(++i);
+      if (limit === undefined || limit < 0n) return ERR_LIMIT_NEGATIVE;
+      options.limit = Number(limit);
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  return options;
+}
+
+/** Returns undefined if the result is too large. */
+function* unionOf(
+  inputs: readonly Input[],
+  aggregate: Aggregate,
+  size: ResultSize,
+): Steps<ScoredMember[] | undefined> {
+  let isTooLarge = false;
+  const found = new Map<ByteString, { member: ByteString; score: number }>();
+  const pace = new MemberPace();
+  for (const { source, weight } of inputs) {
+    if (isTooLarge) return undefined;
+    yield* source.eachPage(function* (members) {
+      for (const { member, score } of members) {
+        const weighted = numberOr0(weight * score);
+        const known = found.get(member);
+        if (known !== undefined) known.score = aggregate(known.score, weighted);
+        else found.set(member, { member, score: weighted });
+        if (known === undefined && !size.add(member)) isTooLarge = true;
+      }
+      if (isTooLarge) return false;
+      if (pace.isSpent(members.length)) yield "pause";
+      return true;
+    });
+  }
+  return isTooLarge ? undefined : [...found.values()];
+}
+
+/** Visits the members of the first input that `judge` accepts, with the score that it returns. */
+function* eachAccepted(
+  first: MemberSource,
+  judge: (candidate: ScoredMember) => number | undefined | NotReady,
+  visit: (member: ByteString, score: number) => boolean | void,
+): Steps {
+  const pace = new MemberPace();
+  yield* first.eachPage(function* (members) {
+    const scores = yield* loaded(() => {
+      const judged = members.map(judge);
+      return judged.includes(notReady) ? notReady : (judged as (number | undefined)[]);
+    });
+    for (let i = 0; i < members.length; i++) {
+      const score = scores[i];
+      if (score !== undefined && visit(members[i]!.member, score) === false) return false;
+    }
+    if (pace.isSpent(members.length)) yield "pause";
+    return true;
+  });
+}
+
+/** The score of a member that all inputs have; undefined if one lacks it. */
+function commonScore(
+  { member, score }: ScoredMember,
+  [first, ...others]: readonly Input[],
+  aggregate: Aggregate,
+): number | undefined | NotReady {
+  let total = numberOr0(first!.weight * score);
+  for (const { source, weight } of others) {
+    const other = source.scoreOf(member);
+    if (other === notReady) return notReady;
+    if (other === null) return undefined;
+    total = aggregate(total, weight * other);
+  }
+  return total;
+}
+
+/** The score of a member that no other input has. */
+function ownScore({ member, score }: ScoredMember, others: readonly Input[]): number | undefined | NotReady {
+  for (const { source } of others) {
+    const other = source.scoreOf(member);
+    if (other === notReady) return notReady;
+    if (other !== null) return undefined;
+  }
+  return score;
+}
+
+/** Returns undefined if the result is too large. */
+function* resultOf(
+  operation: Operation,
+  inputs: readonly Input[],
+  { aggregate }: Options,
+  size: ResultSize,
+): Steps<ScoredMember[] | undefined> {
+  const sorted = byLength(inputs);
+  if (operation === "union") return yield* unionOf(sorted, aggregate, size);
+  const result: ScoredMember[] = [];
+  let isTooLarge = false;
+  const add = (member: ByteString, score: number): boolean => {
+    result.push({ member, score });
+    isTooLarge = !size.add(member);
+    return !isTooLarge;
+  };
+  if (operation === "inter") {
+    yield* eachAccepted(sorted[0]!.source, (each) => commonScore(each, sorted, aggregate), add);
+  } else {
+    const others = inputs.slice(1);
+    yield* eachAccepted(inputs[0]!.source, (each) => ownScore(each, others), add);
+  }
+  return isTooLarge ? undefined : result;
+}
+
+/** Like Redis, add scores in the order of the inputs' lengths, because sums of floating-point numbers depend on it. */
+function byLength(inputs: readonly Input[]): Input[] {
+  return [...inputs].sort((a, b) => a.source.length - b.source.length);
+}
+
+function* replyWithCount(
+  { reply }: CommandContext,
+  inputs: readonly Input[],
+  { limit, aggregate }: Options,
+): Steps {
+  const sorted = byLength(inputs);
+  let count = 0;
+  yield* eachAccepted(
+    sorted[0]!.source,
+    (each) => commonScore(each, sorted, aggregate),
+    () => ++count !== limit,
+  );
+  reply.integer(count);
+}
+
+function* replyWith({ reply }: CommandContext, elements: readonly ByteString[], withScores: boolean): Steps {
+  replyCount(reply, elements.length, withScores);
+  for (let from = 0; from < elements.length; from += ELEMENTS_A_TURN) {
+    if (from > 0) yield "pause";
+    replyElements(reply, elements.slice(from, from + ELEMENTS_A_TURN), withScores);
+  }
+}
+
+/** The work that decides whether the command takes several turns. */
+function workOf(operation: Operation, inputs: readonly Input[]): number {
+  const lengths = inputs.map(({ source }) => source.length);
+  if (operation === "union") return lengths.reduce((sum, length) => sum + length, 0);
+  return inputs.length * (operation === "inter" ? Math.min(...lengths) : lengths[0]!);
+}
+
+function combination(name: string, operation: Operation, outcome: Outcome): CommandFunction {
+  const countAt = outcome === "store" ? 2 : 1;
+  return {
+    kind: "evaluated",
+    *run(context): Steps {
+      const { args, reply } = context;
+      const keys = args.bigInteger(countAt);
+      if (keys === undefined) return reply.error(ERR_NOT_INTEGER);
+      if (keys < 1n) return reply.error(noInputKeys(name));
+      if (keys >= args.count - countAt) return reply.error(ERR_SYNTAX);
+      const optionsAt = countAt + 1 + Number(keys);
+      const inputs = yield* inputsOf(context, countAt + 1, optionsAt);
+      if (inputs === undefined) return;
+      const options = optionsOf(args, optionsAt, inputs, operation, outcome);
+      if (typeof options === "string") return reply.error(options);
+      if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";
+      if (outcome === "count") return yield* replyWithCount(context, inputs, options);
+      const { maxResultBytes } = context.server.settings;
+      const result = yield* resultOf(operation, inputs, options, new ResultSize(maxResultBytes));
+      if (result === undefined) return reply.error(resultTooLarge(maxResultBytes));
+      const elements = yield* sortedElements(result, outcome === "store" ? storedScore : scoreBytes);
+      if (outcome === "reply") return yield* replyWith(context, elements, options.withScores);
+      yield* storeSortedSet(context, args.string(1), name, function* (builder) {
+        for (let i = 0; i < elements.length; i++) {
+          builder.add(elements[i]!);
+          if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+        }
+      });
+    },
+  };
+}
+
+const READS = {
+  arity: -3,
+  flags: ["readonly", "movablekeys"],
+  keys: [0, 0, 0],
+  keyCountAt: 1,
+  keyAccess: ["RO", "access"],
+  categories: ["read", "sortedset", "slow"],
+  since: "6.2.0",
+  group: "sorted-set",
+} as const;
+const STORES = {
+  arity: -4,
+  flags: ["write", "denyoom", "movablekeys"],
+  keys: [1, 1, 1],
+  keyCountAt: 2,
+  keySpecifications: [
+    { keys: [1, 1, 1], access: ["OW", "update"] },
+    { keys: 2, access: ["RO", "access"] },
+  ],
+  categories: ["write", "sortedset", "slow"],
+  since: "2.0.0",
+  group: "sorted-set",
+} as const;
+
+export const SORTED_SET_COMBINATIONS: readonly CommandSpec[] = [
+  { name: "zunion", ...READS, function: combination("zunion", "union", "reply") },
+  { name: "zinter", ...READS, function: combination("zinter", "inter", "reply") },
+  { name: "zdiff", ...READS, function: combination("zdiff", "diff", "reply") },
+  { name: "zintercard", ...READS, since: "7.0.0", function: combination("zintercard", "inter", "count") },
+  { name: "zunionstore", ...STORES, function: combination("zunionstore", "union", "store") },
+  { name: "zinterstore", ...STORES, function: combination("zinterstore", "inter", "store") },
+  { name: "zdiffstore", ...STORES, since: "6.2.0", function: combination("zdiffstore", "diff", "store") },
+];

@@ -1,0 +1,128 @@
+// ZRANDMEMBER draws ranks, so it costs O(log N) for each member of a large set.
+//
+// A large set is read as a long read. A short command starts again when rows are not in memory. It would then draw other
+// members, and those in memory would come up more often.
+import type { ByteString, SeededRandom } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
+import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { replyCount, replyElements } from "./ranges";
+import { memberOf } from "./scores";
+import { ELEMENTS_A_TURN, readSortedSet } from "./sorted-set-view";
+import type { SortedSetView } from "./sorted-set-view";
+
+const INT64_MIN = -(2n ** 63n);
+/** Redis refuses counts beyond this if there are scores, too. */
+const PAIRS_MAX = 2n ** 62n - 1n;
+/** Draws with repetition. A reply cannot have more than 2^31 items. */
+const DRAWS_MAX = 2 ** 30;
+/** More different ranks than this are not drawn one by one. */
+const DRAWN_RANKS_MAX = 10_000;
+
+/** ZRANDMEMBER key [count [WITHSCORES]]. A negative count allows repetition. */
+function* zrandmember(context: CommandContext): Steps {
+  const { args, connection, reply } = context;
+  const { random } = connection;
+  const hasCount = args.count > 2;
+  const withScores = args.count > 3;
+  const given = hasCount ? args.bigInteger(2) : 1n;
+  if (given === undefined) return reply.error(ERR_NOT_INTEGER);
+  if (given === INT64_MIN) return reply.error(ERR_NOT_NEGATABLE);
+  if (args.count > 4 || (withScores && !args.isWord(3, "WITHSCORES"))) return reply.error(ERR_SYNTAX);
+  if (withScores && (given > PAIRS_MAX || given < -PAIRS_MAX)) return reply.error(ERR_OUT_OF_RANGE);
+  const count = Number(given);
+  if (-count > DRAWS_MAX) return reply.error(ERR_OUT_OF_RANGE);
+
+  const set = yield* loaded(() => readSortedSet(context));
+  if (set === undefined) return;
+  if (set === null) return hasCount ? reply.array(0) : reply.null();
+  if (set.length > PACKED_MAX_ELEMENTS || Math.abs(count) > ELEMENTS_A_TURN) yield "long";
+  if (!hasCount) {
+    const rank = random.below(set.length);
+    const [element] = yield* loaded(() => set.slice(rank, rank + 1));
+    return reply.bulk(memberOf(element!));
+  }
+  replyCount(reply, count < 0 ? -count : Math.min(count, set.length), withScores);
+  const answer = (elements: readonly ByteString[]): void => replyElements(reply, elements, withScores);
+  if (count < 0) yield* drawn(set, -count, random, answer);
+  else if (count >= set.length) yield* set.eachPage(0, set.length, false, answer);
+  else if (count > DRAWN_RANKS_MAX) yield* sampled(set, count, random, answer);
+  else yield* eachAt(set, differentRanks(set.length, count, random), answer);
+}
+
+type Visitor = (elements: readonly ByteString[]) => void;
+
+/** Draws elements that may repeat. */
+function* drawn(set: SortedSetView, count: number, random: SeededRandom, visit: Visitor): Steps {
+  for (let left = count; left > 0; left -= ELEMENTS_A_TURN) {
+    const length = Math.min(left, ELEMENTS_A_TURN);
+    yield* eachAt(
+      set,
+      Array.from({ length }, () => random.below(set.length)),
+      visit,
+    );
+  }
+}
+
+/** Draws `count` different ranks below `length`: Floyd's algorithm. */
+function differentRanks(length: number, count: number, random: SeededRandom): number[] {
+  const ranks = new Set<number>();
+  for (let highest = length - count; highest < length; highest++) {
+    const rank = random.below(highest + 1);
+    ranks.add(ranks.has(rank) ? highest : rank);
+  }
+  return [...ranks];
+}
+
+/** Visits the elements with these ranks. */
+function* eachAt(set: SortedSetView, ranks: readonly number[], visit: Visitor): Steps {
+  for (let from = 0; from < ranks.length; from += ELEMENTS_A_TURN) {
+    if (from > 0) yield "pause";
+    const some = ranks.slice(from, from + ELEMENTS_A_TURN);
+    visit(yield* loaded(() => elementsAt(set, some)));
+  }
+}
+
+function elementsAt(set: SortedSetView, ranks: readonly number[]): ByteString[] | NotReady {
+  const elements: ByteString[] = [];
+  let isReady = true;
+  for (const rank of ranks) {
+    const found = set.slice(rank, rank + 1);
+    if (found === notReady) isReady = false;
+    else elements.push(found[0]!);
+  }
+  return isReady ? elements : notReady;
+}
+
+/** Draws a large part of the set: takes each element with the probability that gives `count` in the end. */
+function* sampled(set: SortedSetView, count: number, random: SeededRandom, visit: Visitor): Steps {
+  let wanted = count;
+  let left = set.length;
+  yield* set.eachPage(0, set.length, false, (elements) => {
+    visit(
+      elements.filter(() => {
+        const isTaken = random.below(left--) < wanted;
+        if (isTaken) wanted--;
+        return isTaken;
+      }),
+    );
+    return wanted > 0;
+  });
+}
+
+export const SORTED_SET_RANDOM: readonly CommandSpec[] = [
+  {
+    name: "zrandmember",
+    arity: -2,
+    flags: ["readonly"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "sortedset", "slow"],
+    tips: ["nondeterministic_output"],
+    since: "6.2.0",
+    group: "sorted-set",
+    function: { kind: "evaluated", run: zrandmember },
+  },
+];

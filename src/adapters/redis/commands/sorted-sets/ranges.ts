@@ -1,0 +1,260 @@
+// ZRANGE and its older forms, ZRANGESTORE, and the commands that remove a range. A range in the middle of a large set is
+// found in O(log N).
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import type { Arguments, ReplyWriter } from "../../../../resp/index";
+import { ERR_BYLEX_SCORES, ERR_NOT_INTEGER, ERR_RANK_LIMIT, ERR_SYNTAX } from "../../errors";
+import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import { replyWithPart } from "../collections/packed-part";
+import { integerWithin } from "../integer-arguments";
+import { rangeOf } from "./element-ranges";
+import type { ElementRange, RangeKind, Ranks } from "./element-ranges";
+import { SCORE_BYTES, memberOf, scoreOf } from "./scores";
+import { storeSortedSet } from "./sorted-set-builder";
+import { openSortedSet, saveShortened } from "./sorted-set-editor";
+import { ELEMENTS_A_TURN, readSortedSet } from "./sorted-set-view";
+import type { SortedSetView } from "./sorted-set-view";
+
+/** The options that follow from the name of a command. ZRANGE and ZRANGESTORE take them as arguments. */
+interface Form {
+  readonly kind?: RangeKind;
+  readonly isReversed?: boolean;
+}
+
+interface Selection {
+  readonly range: ElementRange;
+  readonly isReversed: boolean;
+  readonly withScores: boolean;
+  readonly offset: number;
+  /** Negative for all. */
+  readonly limit: number;
+}
+
+/** The arguments behind the key at `keyAt`, or the error to reply with. */
+function selectionOf(
+  args: Arguments,
+  keyAt: number,
+  form: Form,
+  mayReplyScores: boolean,
+): Selection | string {
+  let { kind, isReversed } = form;
+  let [withScores, offset, limit] = [false, 0, -1];
+  for (let i = keyAt + 3; i < args.count; i++) {
+    if (mayReplyScores && args.isWord(i, "WITHSCORES")) {
+      withScores = true;
+    } else if (args.isWord(i, "LIMIT") && i + 2 < args.count) {
+      const [first, count] = [integerWithin(args, i + 1), integerWithin(args, i + 2)];
+      if (first === undefined || count === undefined) return ERR_NOT_INTEGER;
+      [offset, limit] = [first, count];
+      i += 2;
+    } else if (isReversed === undefined && args.isWord(i, "REV")) {
+      isReversed = true;
+    } else if (kind === undefined && args.isWord(i, "BYLEX")) {
+      kind = "member";
+    } else if (kind === undefined && args.isWord(i, "BYSCORE")) {
+      kind = "score";
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  kind ??= "rank";
+  isReversed ??= false;
+  if (limit !== -1 && kind === "rank") return ERR_RANK_LIMIT;
+  if (withScores && kind === "member") return ERR_BYLEX_SCORES;
+  const swaps = isReversed && kind !== "rank";
+  const range = rangeOf(kind, args, keyAt + (swaps ? 2 : 1), keyAt + (swaps ? 1 : 2), isReversed);
+  if (typeof range === "string") return range;
+  if (kind !== "rank") return { range, isReversed, withScores, offset, limit };
+  return { range: isReversed ? mirrored(range) : range, isReversed, withScores, offset: 0, limit };
+}
+
+/** Ranks that count from the highest score. */
+function mirrored(range: ElementRange): ElementRange {
+  return (set) => {
+    const ranks = range(set);
+    return ranks === notReady ? notReady : { from: set.length - ranks.to, to: set.length - ranks.from };
+  };
+}
+
+/** The ranks of the selected elements. */
+function selectedRanks(
+  set: SortedSetView,
+  { range, isReversed, offset, limit }: Selection,
+): Ranks | NotReady {
+  const ranks = range(set);
+  if (ranks === notReady) return notReady;
+  const { from, to } = ranks;
+  const count = offset < 0 ? 0 : Math.max(0, to - from - offset);
+  const taken = limit < 0 ? count : Math.min(count, limit);
+  const start = isReversed ? to - offset - taken : from + offset;
+  return taken === 0 ? { from: 0, to: 0 } : { from: start, to: start + taken };
+}
+
+/** Announces `count` elements. In RESP3, each element with its score is an array of two. */
+export function replyCount(reply: ReplyWriter, count: number, withScores: boolean): void {
+  reply.array(withScores && reply.protocol === 2 ? 2 * count : count);
+}
+
+export function replyElements(
+  reply: ReplyWriter,
+  elements: readonly ByteString[],
+  withScores: boolean,
+): void {
+  const isNested = withScores && reply.protocol === 3;
+  for (const element of elements) {
+    if (isNested) reply.array(2);
+    reply.bulk(memberOf(element));
+    if (withScores) reply.double(scoreOf(element));
+  }
+}
+
+/** Replies with the members alone, in their order. */
+function replyMembers(reply: ReplyWriter, set: SortedSetView, { from, to }: Ranks): void | NotReady {
+  if (from >= to) return reply.array(0);
+  const parts = set.parts(from, to);
+  if (parts === notReady) return notReady;
+  reply.array(to - from);
+  for (const part of parts) replyWithPart(reply, part, SCORE_BYTES);
+}
+
+function range(form: Form): CommandFunction {
+  return {
+    kind: "evaluated",
+    run(context): void | NotReady | Steps {
+      const { args, reply } = context;
+      const selection = selectionOf(args, 1, form, true);
+      if (typeof selection === "string") return reply.error(selection);
+      const set = readSortedSet(context);
+      if (set === notReady) return notReady;
+      if (set === undefined) return;
+      if (set === null) return reply.array(0);
+      const ranks = selectedRanks(set, selection);
+      if (ranks === notReady) return notReady;
+      const { from, to } = ranks;
+      const { isReversed, withScores } = selection;
+      if (to - from > ELEMENTS_A_TURN) return replyLong(context, set, ranks, selection);
+      if (!isReversed && !withScores) return replyMembers(reply, set, ranks);
+      const elements = set.slice(from, to);
+      if (elements === notReady) return notReady;
+      replyCount(reply, to - from, withScores);
+      replyElements(reply, isReversed ? elements.reverse() : elements, withScores);
+    },
+  };
+}
+
+function* replyLong(
+  { reply }: CommandContext,
+  set: SortedSetView,
+  { from, to }: Ranks,
+  { isReversed, withScores }: Selection,
+): Steps {
+  yield "long";
+  replyCount(reply, to - from, withScores);
+  yield* set.eachPage(from, to, isReversed, (elements) => replyElements(reply, elements, withScores));
+}
+
+/** ZRANGESTORE destination source min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
+function* zrangestore(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const selection = selectionOf(args, 2, {}, false);
+  if (typeof selection === "string") return reply.error(selection);
+  const set = yield* loaded(() => readSortedSet(context, 2));
+  if (set === undefined) return;
+  const ranks = set === null ? { from: 0, to: 0 } : yield* loaded(() => selectedRanks(set, selection));
+  if (ranks.to - ranks.from > ELEMENTS_A_TURN) yield "long";
+  yield* storeSortedSet(context, args.string(1), "zrangestore", function* (builder) {
+    if (set === null) return;
+    yield* set.eachPage(ranks.from, ranks.to, false, (elements) => {
+      for (const element of elements) builder.add(element);
+    });
+  });
+}
+
+/** ZREMRANGEBYRANK, ZREMRANGEBYSCORE and ZREMRANGEBYLEX */
+function removeRange(kind: RangeKind, event: string): CommandFunction {
+  return {
+    kind: "evaluated",
+    *run(context): Steps {
+      const { args, reply } = context;
+      const elementRange = rangeOf(kind, args, 2, 3);
+      if (typeof elementRange === "string") return reply.error(elementRange);
+      const set = yield* loaded(() => openSortedSet(context));
+      if (set === undefined) return;
+      const { from, to } = set.exists ? yield* loaded(() => elementRange(set)) : { from: 0, to: 0 };
+      if (from >= to) return reply.integer(0);
+      if (Math.min(to - from, set.length - to + from) > ELEMENTS_A_TURN) yield "long";
+      yield* set.removeRange(from, to);
+      saveShortened(context, set, event);
+      reply.integer(to - from);
+    },
+  };
+}
+
+const READS = {
+  arity: -4,
+  flags: ["readonly"],
+  keys: [1, 1, 1],
+  keyAccess: ["RO", "access"],
+  categories: ["read", "sortedset", "slow"],
+  group: "sorted-set",
+} as const;
+const REMOVES = {
+  arity: 4,
+  flags: ["write"],
+  keys: [1, 1, 1],
+  keyAccess: ["RW", "delete"],
+  categories: ["write", "sortedset", "slow"],
+  group: "sorted-set",
+} as const;
+
+export const SORTED_SET_RANGES: readonly CommandSpec[] = [
+  { name: "zrange", ...READS, since: "1.2.0", function: range({}) },
+  { name: "zrevrange", ...READS, since: "1.2.0", function: range({ kind: "rank", isReversed: true }) },
+  {
+    name: "zrangebyscore",
+    ...READS,
+    since: "1.0.5",
+    function: range({ kind: "score", isReversed: false }),
+  },
+  {
+    name: "zrevrangebyscore",
+    ...READS,
+    since: "2.2.0",
+    function: range({ kind: "score", isReversed: true }),
+  },
+  { name: "zrangebylex", ...READS, since: "2.8.9", function: range({ kind: "member", isReversed: false }) },
+  {
+    name: "zrevrangebylex",
+    ...READS,
+    since: "2.8.9",
+    function: range({ kind: "member", isReversed: true }),
+  },
+  {
+    name: "zrangestore",
+    arity: -5,
+    flags: ["write", "denyoom"],
+    keys: [1, 2, 1],
+    keySpecifications: [
+      { keys: [1, 1, 1], access: ["OW", "update"] },
+      { keys: [2, 2, 1], access: ["RO", "access"] },
+    ],
+    categories: ["write", "sortedset", "slow"],
+    since: "6.2.0",
+    group: "sorted-set",
+    function: { kind: "evaluated", run: zrangestore },
+  },
+  {
+    name: "zremrangebyrank",
+    ...REMOVES,
+    since: "2.0.0",
+    function: removeRange("rank", "zremrangebyrank"),
+  },
+  {
+    name: "zremrangebyscore",
+    ...REMOVES,
+    since: "1.2.0",
+    function: removeRange("score", "zremrangebyscore"),
+  },
+  { name: "zremrangebylex", ...REMOVES, since: "2.8.9", function: removeRange("member", "zremrangebylex") },
+];

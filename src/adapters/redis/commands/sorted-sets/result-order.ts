@@ -1,0 +1,73 @@
+// Sorts a result, usually by score and then by member. A large result is sorted in many short steps: first runs of a thousand
+// items, then each two neighbouring runs are merged, and so on.
+import type { ByteString } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
+import type { ScoredMember } from "./member-source";
+import { ELEMENTS_A_TURN } from "./sorted-set-view";
+
+/** Counts members, so that a long command pauses after about a millisecond. */
+export class MemberPace {
+  private members = 0;
+
+  /** Returns true when it is time to pause, and then counts from zero again. */
+  isSpent(members: number): boolean {
+    this.members += members;
+    if (this.members < ELEMENTS_A_TURN) return false;
+    this.members = 0;
+    return true;
+  }
+}
+
+/** Equal infinities have no difference, but NaN, which then leaves the decision to the members. */
+function compare(a: ScoredMember, b: ScoredMember): number {
+  return a.score - b.score || (a.member < b.member ? -1 : 1);
+}
+
+/** The elements of a sorted set with these members, each as score ‖ member. */
+export function* sortedElements(
+  members: readonly ScoredMember[],
+  bytesOf: (score: number) => ByteString,
+): Steps<ByteString[]> {
+  const elements: ByteString[] = [];
+  for (const { member, score } of yield* sorted(members, compare)) {
+    elements.push(bytesOf(score) + member);
+    if (elements.length % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  return elements;
+}
+
+/** Equal items keep their order. */
+export function* sorted<Item>(
+  items: readonly Item[],
+  compareItems: (a: Item, b: Item) => number,
+): Steps<readonly Item[]> {
+  let runs: Item[][] = [];
+  for (let from = 0; from < items.length; from += ELEMENTS_A_TURN) {
+    if (from > 0) yield "pause";
+    runs.push(items.slice(from, from + ELEMENTS_A_TURN).sort(compareItems));
+  }
+  while (runs.length > 1) {
+    const merged: Item[][] = [];
+    for (let at = 0; at < runs.length; at += 2) {
+      const [run, next] = [runs[at]!, runs[at + 1]];
+      merged.push(next === undefined ? run : yield* mergeOf(run, next, compareItems));
+    }
+    runs = merged;
+  }
+  return runs[0] ?? [];
+}
+
+function* mergeOf<Item>(
+  a: readonly Item[],
+  b: readonly Item[],
+  compareItems: (a: Item, b: Item) => number,
+): Steps<Item[]> {
+  const merged: Item[] = [];
+  let [atA, atB] = [0, 0];
+  while (atA < a.length || atB < b.length) {
+    const isA = atB === b.length || (atA < a.length && compareItems(a[atA]!, b[atB]!) <= 0);
+    merged.push(isA ? a[atA++]! : b[atB++]!);
+    if (merged.length % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  return merged;
+}

@@ -1,0 +1,113 @@
+// Writes a sorted set from elements in their final order. It stays packed as long as it is small. The rows of a large one
+// belong to an incarnation that no header names yet, so they can be staged.
+import type { ByteString } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
+import type { Session, Steps } from "../../../../kv/index";
+import {
+  PACKED_MAX_BYTES,
+  PACKED_MAX_ELEMENTS,
+  PackedCursor,
+  ValueEncoding,
+  ValueType,
+  nameSubKey,
+  namedValue,
+  packString,
+} from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import { TreeBuilder } from "../collections/counted-tree/tree-builder";
+import { NotificationClass, notify } from "../key-events";
+import { elementsOf } from "../strings/string-values";
+import { PartedRows } from "./parted-rows";
+import { SCORE_BYTES, memberOf } from "./scores";
+import { MEMBER_ROWS, TREE_ROWS } from "./sorted-set-view";
+
+export type Version = Pick<ValueHeader, "versionMs" | "versionCounter">;
+
+export class SortedSetBuilder {
+  length = 0;
+  private packed = "";
+  /** Undefined while the set is small. */
+  private tree: TreeBuilder | undefined;
+
+  constructor(
+    private readonly session: Session,
+    readonly prefix: ByteString,
+  ) {}
+
+  /** Adds an element: score ‖ member. */
+  add(element: ByteString): void {
+    if (this.tree === undefined) {
+      const text = packString(element);
+      const isSmall =
+        this.length < PACKED_MAX_ELEMENTS && this.packed.length + text.length <= PACKED_MAX_BYTES;
+      if (isSmall) {
+        this.packed += text;
+        this.length++;
+        return;
+      }
+      this.tree = new TreeBuilder(new PartedRows(this.session), this.prefix + TREE_ROWS, true);
+      const cursor = new PackedCursor(this.packed);
+      while (cursor.next()) this.addRows(this.tree, cursor.text);
+    }
+    this.addRows(this.tree, element);
+    this.length++;
+  }
+
+  private addRows(tree: TreeBuilder, element: ByteString): void {
+    tree.add(element);
+    const score = element.slice(0, SCORE_BYTES);
+    const member = memberOf(element);
+    this.session.put(this.prefix + MEMBER_ROWS + nameSubKey(member), namedValue(member, score));
+  }
+
+  /** Returns the parts of the header that say where the elements are. */
+  finish(): Pick<ValueHeader, "encoding" | "rest"> {
+    if (this.tree === undefined) return { encoding: ValueEncoding.packed, rest: this.packed };
+    return { encoding: ValueEncoding.elements, rest: this.tree.finish() };
+  }
+}
+
+/** Runs steps that write nothing but rows of new incarnations. */
+export function* staged(steps: Steps): Steps {
+  for (const request of steps) yield request === "pause" ? "stage" : request;
+}
+
+/**
+ * Replaces the value of `key` by a sorted set, and replies with its length. `addAll` passes the elements to the builder. If
+ * there are none, the key is deleted.
+ */
+export function* storeSortedSet(
+  context: CommandContext,
+  key: ByteString,
+  event: string,
+  addAll: (builder: SortedSetBuilder) => Steps,
+): Steps {
+  const { connection, reply, session } = context;
+  const database = session.database(connection.database);
+  const old = yield* loaded(() => session.header(database, key));
+  const version = session.newVersion();
+  const builder = new SortedSetBuilder(session, elementsOf(database, key, version));
+  yield* staged(addAll(builder));
+  const { length } = builder;
+  if (length === 0) {
+    if (old !== null) {
+      session.removeHeader(database, key, old);
+      notify(context, NotificationClass.generic, "del", key);
+    }
+    return reply.integer(0);
+  }
+  if (old !== null) session.abandonElements(database, key, old);
+  const { versionMs, versionCounter } = version;
+  const where = builder.finish();
+  session.putHeader(database, key, {
+    type: ValueType.sortedSet,
+    expiryMs: 0,
+    versionMs,
+    versionCounter,
+    length,
+    ...where,
+  });
+  notify(context, NotificationClass.sortedSet, event, key);
+  reply.integer(length);
+}

@@ -1,0 +1,136 @@
+// Reads the elements of a sorted set, each as score ‖ member (scores.ts). A small set is packed in its header row. A larger
+// one has two kinds of rows, so that an element is found by its member, by its score and by its rank:
+//
+//   01 ‖ hash of the member ‖ member        → its score (src/storage/named-rows.ts)
+//   02 ‖ node                                 a counted tree over all elements (parted-rows.ts)
+//
+// The header's `rest` is then the root of the tree.
+import type { ByteString } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../kv/index";
+import { PackedCursor, ValueEncoding, ValueType, contentOfName, nameSubKey } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import type { StoredValue } from "../collections/collection-type";
+import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
+import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
+import { comparePart } from "../collections/counted-tree/tree-nodes";
+import { countLookup, isWrongType } from "../lookup";
+import { elementsOf } from "../strings/string-values";
+import { PartedReader } from "./parted-rows";
+import { SCORE_BYTES } from "./scores";
+
+/** A command that visits more elements than this begins as a long one. */
+export const ELEMENTS_A_TURN = 1000;
+export const MEMBER_ROWS = "\x01";
+export const TREE_ROWS = "\x02";
+
+export class SortedSetView<Tree extends CountedTree = CountedTree> {
+  length: number;
+  /** The elements of a small set, in their order. */
+  protected packed: ByteString;
+  /** The member whose row was named last. */
+  private named: { readonly member: ByteString; readonly row: ByteString } | undefined;
+
+  constructor(
+    protected readonly rows: Pick<Reader, "get">,
+    header: ValueHeader | null,
+    /** Begins the keys of all rows of a large set. */
+    protected prefix: ByteString,
+    /** Undefined if the set is packed. */
+    protected tree: Tree | undefined,
+  ) {
+    this.length = header === null ? 0 : header.length;
+    this.packed = header === null || tree !== undefined ? "" : header.rest;
+  }
+
+  /** The key of the row with the score of a member. A command often needs it twice. */
+  protected rowOf(member: ByteString): ByteString {
+    const { named } = this;
+    if (named?.member !== member) {
+      return (this.named = { member, row: this.prefix + MEMBER_ROWS + nameSubKey(member) }).row;
+    }
+    return named.row;
+  }
+
+  /** The score of a member as bytes; null if it is not in the set. */
+  scoreOf(member: ByteString): ByteString | null | NotReady {
+    if (this.tree !== undefined) {
+      const value = this.rows.get(this.rowOf(member));
+      return typeof value === "string" ? contentOfName(member, value) : value;
+    }
+    const cursor = this.packedMember(member);
+    return cursor === undefined ? null : cursor.packed.slice(cursor.start, cursor.start + SCORE_BYTES);
+  }
+
+  /** The place of a member in a packed set. */
+  protected packedMember(member: ByteString): PackedCursor | undefined {
+    const cursor = new PackedCursor(this.packed);
+    const bytes = SCORE_BYTES + member.length;
+    while (cursor.next()) {
+      if (cursor.end - cursor.start !== bytes) continue;
+      if (cursor.packed.startsWith(member, cursor.start + SCORE_BYTES)) return cursor;
+    }
+    return undefined;
+  }
+
+  /** The number of elements that sort before `bound`. */
+  countBefore(bound: ByteString): number | NotReady {
+    if (this.tree !== undefined) {
+      const place = this.tree.find(bound);
+      return place === notReady ? notReady : place.rank;
+    }
+    const cursor = new PackedCursor(this.packed);
+    let count = 0;
+    while (cursor.next() && comparePart(this.packed, cursor.start, cursor.end, bound) < 0) count++;
+    return count;
+  }
+
+  /** The elements with the ranks [from, to). */
+  slice(from: number, to: number): ByteString[] | NotReady {
+    if (this.tree === undefined) {
+      const elements: ByteString[] = [];
+      const cursor = new PackedCursor(this.packed);
+      for (let rank = 0; rank < to && cursor.next(); rank++) if (rank >= from) elements.push(cursor.text);
+      return elements;
+    }
+    return this.tree.slice(from, to);
+  }
+
+  /** The same elements as `slice`, packed. Reading them this way creates no strings. */
+  parts(from: number, to: number): readonly LeafPart[] | NotReady {
+    if (this.tree === undefined) return [{ packed: this.packed, skipped: from, taken: to - from }];
+    return this.tree.parts(from, to);
+  }
+
+  /** Visits the elements with the ranks [from, to), the last one first if `isReversed`. */
+  eachPage(from: number, to: number, isReversed: boolean, visit: PageVisitor): Steps {
+    return eachSlice((start, end) => this.slice(start, end), from, to, isReversed, visit);
+  }
+}
+
+export function viewOf(reader: Reader, { database, key, header }: StoredValue): SortedSetView {
+  const { encoding, rest } = header;
+  if (encoding === ValueEncoding.packed) return new SortedSetView(reader, header, "", undefined);
+  const prefix = elementsOf(database, key, header);
+  const tree = new CountedTree(new PartedReader(reader), prefix + TREE_ROWS, rest);
+  return new SortedSetView(reader, header, prefix, tree);
+}
+
+/**
+ * The sorted set in argument `keyAt`; null if the key does not exist. Returns undefined after replying that it holds another
+ * type.
+ */
+export function readSortedSet(
+  context: CommandContext,
+  keyAt = 1,
+): SortedSetView | null | undefined | NotReady {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(keyAt);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null, keyAt);
+  if (isWrongType(context, header, ValueType.sortedSet)) return undefined;
+  return header === null ? null : viewOf(reader, { database, key, header });
+}

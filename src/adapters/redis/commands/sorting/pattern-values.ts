@@ -1,0 +1,77 @@
+// Looks up the values that the patterns of SORT name.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import { ValueEncoding, ValueType } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import { contentOf } from "../collections/named-elements";
+import { countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
+import { eachChunk } from "../strings/string-chunks";
+import type { StoredString } from "../strings/string-chunks";
+import { CHUNK_BYTES } from "../strings/string-values";
+import type { KeyPattern } from "./key-pattern";
+
+/** A value, null if there is none, or a string that lies in chunks. */
+export type PatternValue = ByteString | null | StoredString;
+
+/** The values for some elements. Asks for all rows first, so that those on disk are loaded together. */
+export function* valuesOf(
+  context: CommandContext,
+  pattern: KeyPattern,
+  elements: readonly ByteString[],
+): Steps<readonly PatternValue[]> {
+  if (pattern.isElement) return elements;
+  if (!pattern.hasAsterisk) return elements.map(() => null);
+  const missing = new Set<ByteString>();
+  const values = yield* loaded(() => {
+    missing.clear();
+    let isReady = true;
+    const found: PatternValue[] = [];
+    for (const element of elements) {
+      const value = valueOf(context, pattern, element, missing);
+      if (value === notReady) isReady = false;
+      else found.push(value);
+    }
+    return isReady ? found : notReady;
+  });
+  for (const element of elements) {
+    const key = pattern.keyOf(element);
+    countQuietLookup(context, !missing.has(key));
+    if (missing.has(key) && tellsMisses(context)) notifyMiss(context, key);
+  }
+  return values;
+}
+
+function valueOf(
+  { connection, reader }: CommandContext,
+  pattern: KeyPattern,
+  element: ByteString,
+  missing: Set<ByteString>,
+): PatternValue | NotReady {
+  const database = reader.database(connection.database);
+  const key = pattern.keyOf(element);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  if (header === null) {
+    missing.add(key);
+    return null;
+  }
+  if (pattern.field !== undefined) {
+    return header.type === ValueType.hash
+      ? contentOf(reader, { database, key, header }, pattern.field)
+      : null;
+  }
+  if (header.type !== ValueType.string) return null;
+  return header.encoding === ValueEncoding.inline ? header.rest : { database, key, header };
+}
+
+/** The whole text of a value; null if there is none. */
+export function* textOfValue({ reader }: CommandContext, value: PatternValue): Steps<ByteString | null> {
+  if (value === null || typeof value === "string") return value;
+  const { length } = value.header;
+  const parts: ByteString[] = [];
+  yield* eachChunk(reader, value, 0, length, (start, bytes) => {
+    parts.push(bytes.padEnd(Math.min(CHUNK_BYTES, length - start), "\0"));
+  });
+  return parts.join("");
+}

@@ -1,0 +1,183 @@
+// SORT and SORT_RO. The elements are sorted in memory, so their size is limited.
+import type { ByteString } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import { mayReadAllKeys } from "../../access/permission";
+import { reachFar } from "../../connection/command-site";
+import {
+  ERR_SORT_BY_DENIED,
+  ERR_SORT_BY_IN_CLUSTER,
+  ERR_SORT_GET_DENIED,
+  ERR_SORT_GET_IN_CLUSTER,
+  ERR_SORT_NUMBERS,
+  ERR_WRONG_TYPE,
+  resultTooLarge,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import type { StoredValue } from "../collections/collection-type";
+import { ELEMENTS_A_TURN } from "../collections/named-elements";
+import { storeList } from "../lists/list-builder";
+import { countLookup } from "../lookup";
+import { ResultSize } from "../sorted-sets/result-size";
+import { replyWithString } from "../strings/string-chunks";
+import { textOfValue, valuesOf } from "./pattern-values";
+import { sortKeys, sortOptionsOf } from "./sort-options";
+import type { DeniedLookups, SortOptions } from "./sort-options";
+import { inOrder } from "./sort-order";
+import { eachElementBetween, isSortable } from "./sort-source";
+
+/** Looks up the values of this many elements at once. */
+const ELEMENTS_AT_ONCE = 100;
+
+const IN_CLUSTER_MODE = { by: ERR_SORT_BY_IN_CLUSTER, get: ERR_SORT_GET_IN_CLUSTER } as const;
+const WITHOUT_RIGHTS = { by: ERR_SORT_BY_DENIED, get: ERR_SORT_GET_DENIED } as const;
+
+/** BY and GET can name any key. So they need the right to read all of them, and all of them in the same group. */
+function deniedLookups({ connection, server }: CommandContext, name: string): DeniedLookups | undefined {
+  const isFar = connection.placement.only === undefined;
+  if (server.settings.clusterMode || (isFar && !reachFar(connection))) return IN_CLUSTER_MODE;
+  return mayReadAllKeys(connection.user, name) ? undefined : WITHOUT_RIGHTS;
+}
+
+function sorting(mayStore: boolean): (context: CommandContext) => Steps {
+  const name = mayStore ? "sort" : "sort_ro";
+  return function* (context) {
+    const { args, connection, reader, reply } = context;
+    const options = sortOptionsOf(args, mayStore, deniedLookups(context, name));
+    if (typeof options === "string") return reply.error(options);
+    const database = reader.database(connection.database);
+    const key = args.string(1);
+    const header = yield* loaded(() => reader.header(database, key));
+    countLookup(context, header !== null);
+    if (header !== null && !isSortable(header.type)) return reply.error(ERR_WRONG_TYPE);
+    if (header !== null && header.length > ELEMENTS_A_TURN) yield "long";
+    const elements =
+      header === null ? [] : yield* sortedElements(context, { database, key, header }, options);
+    if (elements === undefined) return;
+    if (options.storeAt === undefined) yield* show(context, elements, options);
+    else yield* store(context, elements, options, args.string(options.storeAt));
+  };
+}
+
+/** The elements that the result shows, in order. Returns undefined after replying with an error. */
+function* sortedElements(
+  context: CommandContext,
+  value: StoredValue,
+  options: SortOptions,
+): Steps<readonly ByteString[] | undefined> {
+  const { reader, reply, server } = context;
+  const { length, type } = value.header;
+  const from = Math.min(Math.max(options.offset, 0), length);
+  const to = options.count < 0 ? length : Math.min(length, from + options.count);
+  // The order of a set has no meaning. If the result is stored or a script gets it, it must at least be a certain order.
+  const needsOrder = options.storeAt !== undefined || context.connection.transaction.isInScript;
+  const isForced = options.keepsOrder && type === ValueType.set && needsOrder;
+  const keepsOrder = options.keepsOrder && !isForced;
+
+  const { maxResultBytes } = server.settings;
+  const size = new ResultSize(maxResultBytes);
+  const elements: ByteString[] = [];
+  let isTooLarge = false;
+  const [first, end] = keepsOrder ? [from, to] : [0, length];
+  const isReversed = keepsOrder && options.isDescending;
+  yield* eachElementBetween(reader, value, first, end, isReversed, (page) => {
+    for (const element of page) {
+      if (!size.add(element)) isTooLarge = true;
+      else elements.push(element);
+    }
+    return !isTooLarge;
+  });
+  if (!isTooLarge && keepsOrder) return elements;
+  const rules = isForced ? { ...options, isAlphabetic: true, by: undefined } : options;
+  const result = isTooLarge ? "too large" : yield* inOrder(context, elements, rules, size);
+  if (typeof result !== "string") return result.slice(from, to);
+  reply.error(result === "too large" ? resultTooLarge(maxResultBytes) : ERR_SORT_NUMBERS);
+  return undefined;
+}
+
+function* show(context: CommandContext, elements: readonly ByteString[], { get }: SortOptions): Steps {
+  const { reader, reply } = context;
+  reply.array(elements.length * Math.max(get.length, 1));
+  for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
+    if (from > 0) yield "pause";
+    const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
+    if (get.length === 0) {
+      for (const element of some) reply.bulk(element);
+      continue;
+    }
+    const columns = [];
+    for (const pattern of get) columns.push(yield* valuesOf(context, pattern, some));
+    for (let i = 0; i < some.length; i++) {
+      for (const values of columns) {
+        const value = values[i]!;
+        if (value === null) reply.null();
+        else if (typeof value === "string") reply.bulk(value);
+        else yield* replyWithString(reader, reply, value, 0, value.header.length);
+      }
+    }
+  }
+}
+
+function store(
+  context: CommandContext,
+  elements: readonly ByteString[],
+  { get }: SortOptions,
+  target: ByteString,
+): Steps {
+  return storeList(context, target, "sortstore", function* (builder) {
+    for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
+      const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
+      if (get.length === 0) for (const element of some) builder.add(element);
+      const columns = [];
+      for (const pattern of get) columns.push(yield* valuesOf(context, pattern, some));
+      for (let i = 0; i < some.length; i++) {
+        for (const values of columns) builder.add((yield* textOfValue(context, values[i]!)) ?? "");
+      }
+      if (builder.length > ELEMENTS_A_TURN) yield "stage";
+    }
+  });
+}
+
+const OTHER_KEYS = {
+  keys: "unknown",
+  access: ["RO", "access"],
+  notes:
+    "For the optional BY/GET keyword. It is marked 'unknown' because the key names derive from the content of the key we sort",
+} as const;
+
+export const SORT_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "sort",
+    arity: -2,
+    flags: ["write", "denyoom", "movablekeys"],
+    keys: [1, 1, 1],
+    findKeys: sortKeys,
+    keyAccess: ["OW", "update"],
+    keySpecifications: [
+      { keys: [1, 1, 1], access: ["RO", "access"] },
+      OTHER_KEYS,
+      {
+        keys: "unknown",
+        access: ["OW", "update"],
+        notes:
+          "For the optional STORE keyword. It is marked 'unknown' because the keyword can appear anywhere in the argument array",
+      },
+    ],
+    categories: ["write", "set", "sortedset", "list", "slow", "dangerous"],
+    since: "1.0.0",
+    group: "generic",
+    function: { kind: "evaluated", run: sorting(true) },
+  },
+  {
+    name: "sort_ro",
+    arity: -2,
+    flags: ["readonly", "movablekeys"],
+    keys: [1, 1, 1],
+    keySpecifications: [{ keys: [1, 1, 1], access: ["RO", "access"] }, OTHER_KEYS],
+    categories: ["read", "set", "sortedset", "list", "slow", "dangerous"],
+    since: "7.0.0",
+    group: "generic",
+    function: { kind: "evaluated", run: sorting(false) },
+  },
+];

@@ -1,0 +1,129 @@
+// XADD, and the ids of new entries.
+import { notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { packString } from "../../../../storage/index";
+import {
+  ERR_STREAM_ENTRY_TOO_LARGE,
+  ERR_STREAM_FULL,
+  ERR_STREAM_ID,
+  ERR_STREAM_ID_NOT_ABOVE,
+  ERR_STREAM_ID_ZERO,
+} from "../../errors";
+import { wrongArity } from "../../dispatch-errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { NotificationClass, notify } from "../key-events";
+import { openStream } from "./stream-editor";
+import type { StreamEditor } from "./stream-editor";
+import {
+  HIGHEST_ID,
+  LOWEST_ID,
+  idAfter,
+  idAt,
+  idOf,
+  idText,
+  isSameMillisecond,
+  millisecondOf,
+  nextInMillisecond,
+} from "./stream-ids";
+import type { StreamId } from "./stream-ids";
+import { Trimming } from "./trimming";
+
+interface Addition {
+  readonly trimming: Trimming;
+  readonly mayCreate: boolean;
+  /** The id that the client has chosen. Only its milliseconds count if `isWithoutNumber`. Undefined for "*". */
+  readonly id: StreamId | undefined;
+  readonly isWithoutNumber: boolean;
+  /** The position of the first field. */
+  readonly fieldsAt: number;
+}
+
+/** The arguments of XADD, or the error to reply with. */
+function additionOf(args: Arguments): Addition | string {
+  const trimming = new Trimming();
+  let mayCreate = true;
+  let idAt = 2;
+  for (;;) {
+    if (args.isWord(idAt, "*")) break;
+    const next = trimming.read(args, idAt);
+    if (typeof next === "string") return next;
+    if (next === idAt && !args.isWord(idAt, "NOMKSTREAM")) break;
+    if (next === idAt) mayCreate = false;
+    idAt = next === idAt ? idAt + 1 : next;
+    if (idAt >= args.count) return trimming.error(false) ?? wrongArity("xadd");
+  }
+  const text = args.string(idAt);
+  const millisecond = millisecondOf(text);
+  const id = text === "*" ? undefined : (millisecond ?? idOf(text));
+  if (text !== "*" && id === undefined) return ERR_STREAM_ID;
+  const fieldsAt = idAt + 1;
+  const words = args.count - fieldsAt;
+  const error = trimming.error(false);
+  if (error !== undefined) return error;
+  if (words < 2 || words % 2 === 1) return wrongArity("xadd");
+  const isWithoutNumber = millisecond !== undefined;
+  if (id === LOWEST_ID && !isWithoutNumber) return ERR_STREAM_ID_ZERO;
+  return { trimming, mayCreate, id, isWithoutNumber, fieldsAt };
+}
+
+type NewId = { readonly id: StreamId } | { readonly error: string };
+
+/**
+ * The id of a new entry. It is always above `lastId`, which is part of the data. So ids keep rising when another node leads,
+ * even if its clock is behind.
+ */
+function newId({ id, isWithoutNumber }: Addition, lastId: StreamId, nowMs: number): NewId {
+  if (lastId === HIGHEST_ID) return { error: ERR_STREAM_FULL };
+  const wanted = id ?? idAt(nowMs);
+  if (wanted > lastId) return { id: wanted };
+  if (id === undefined) return { id: idAfter(lastId) };
+  if (!isWithoutNumber || !isSameMillisecond(lastId, id)) return { error: ERR_STREAM_ID_NOT_ABOVE };
+  const next = nextInMillisecond(lastId);
+  return next === undefined ? { error: ERR_STREAM_ENTRY_TOO_LARGE } : { id: next };
+}
+
+/** XADD key [NOMKSTREAM] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */
+function xadd(context: CommandContext): void | NotReady | Steps {
+  const { args, reply, session } = context;
+  const addition = additionOf(args);
+  if (typeof addition === "string") return reply.error(addition);
+  const stream = openStream(context);
+  if (stream === notReady) return notReady;
+  if (stream === undefined) return;
+  if (!stream.exists && !addition.mayCreate) return reply.null();
+  const added = newId(addition, stream.lastId, session.nowMs);
+  if ("error" in added) return reply.error(added.error);
+  let entry = added.id;
+  for (let at = addition.fieldsAt; at < args.count; at++) entry += packString(args.string(at));
+  if (stream.append(entry) === notReady) return notReady;
+  if (addition.trimming.isWanted) return trimmed(context, stream, addition.trimming, added.id);
+  stream.saveOrHold();
+  notify(context, NotificationClass.stream, "xadd", stream.key);
+  reply.bulk(idText(added.id));
+}
+
+function* trimmed(context: CommandContext, stream: StreamEditor, trimming: Trimming, id: StreamId): Steps {
+  const removed = yield* trimming.run(stream, context.server.settings);
+  stream.save();
+  notify(context, NotificationClass.stream, "xadd", stream.key);
+  if (removed > 0) notify(context, NotificationClass.stream, "xtrim", stream.key);
+  context.reply.bulk(idText(id));
+}
+
+export const STREAM_ADDITIONS: readonly CommandSpec[] = [
+  {
+    name: "xadd",
+    arity: -5,
+    flags: ["write", "denyoom", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "update"],
+    keyNotes: "UPDATE instead of INSERT because of the optional trimming feature",
+    categories: ["write", "stream", "fast"],
+    tips: ["nondeterministic_output"],
+    since: "5.0.0",
+    group: "stream",
+    // Without options, because trimming may have to load rows after the entry was added.
+    function: { kind: "evaluated", mayChangeHeld: (args) => args.isWord(2, "*"), run: xadd },
+  },
+];

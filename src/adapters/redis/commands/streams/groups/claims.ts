@@ -1,0 +1,247 @@
+// XCLAIM and XAUTOCLAIM give pending entries to another consumer, because the old one has failed or is slow.
+import type { ByteString } from "../../../../../base/index";
+import { loaded, notReady } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
+import type { Arguments } from "../../../../../resp/index";
+import {
+  ERR_COUNT_POSITIVE,
+  ERR_STREAM_ID,
+  ERR_STREAM_RANGE_START,
+  ERR_SYNTAX,
+  invalidClaim,
+  noKeyOrGroup,
+  unknownClaimOption,
+} from "../../../errors";
+import type { CommandContext, CommandSpec } from "../../../table/context";
+import { integerWithin } from "../../integer-arguments";
+import { ELEMENTS_A_TURN } from "../../lists/list-view";
+import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
+import type { StreamId } from "../stream-ids";
+import { StreamView, entryOf, replyEntry } from "../stream-view";
+import { openGroup, seeConsumer, storedStream } from "./group-editor";
+import type { GroupEditor } from "./group-editor";
+import type { Delivery } from "./pending-entries";
+
+const DEFAULT_COUNT = 100;
+/** XAUTOCLAIM looks at up to this many entries for each one that it may return. */
+const ATTEMPTS_AN_ENTRY = 10;
+const HIGHEST_COUNT = 2 ** 63 / 16;
+
+/** How a claimed entry is delivered. */
+interface Terms {
+  readonly atMs: number;
+  /** Undefined if the old number counts. */
+  readonly count: number | undefined;
+  /** Replies with ids alone, and does not count as a delivery. */
+  readonly isIdOnly: boolean;
+}
+
+interface ClaimOptions extends Terms {
+  readonly ids: readonly StreamId[];
+  /** Also claims entries that are not pending. */
+  readonly isForced: boolean;
+  readonly lastId: StreamId;
+}
+
+/** The ids and options of XCLAIM, or the error to reply with. */
+function claimOptionsOf(args: Arguments, nowMs: number): ClaimOptions | string {
+  const ids: StreamId[] = [];
+  let at = 5;
+  for (; at < args.count; at++) {
+    const id = idOf(args.string(at));
+    if (id === undefined) break;
+    ids.push(id);
+  }
+  let [atMs, isForced, isIdOnly, lastId] = [nowMs, false, false, LOWEST_ID];
+  let count: number | undefined;
+  for (; at < args.count; at++) {
+    const hasValue = at + 1 < args.count;
+    const word = args.string(at).toUpperCase();
+    if (word === "FORCE") isForced = true;
+    else if (word === "JUSTID") isIdOnly = true;
+    else if (hasValue && word === "LASTID") {
+      const id = idOf(args.string(++at));
+      if (id === undefined) return ERR_STREAM_ID;
+      lastId = id;
+    } else if (hasValue && (word === "IDLE" || word === "TIME" || word === "RETRYCOUNT")) {
+      const value = integerWithin(args, ++at);
+      if (value === undefined) return invalidClaim(`${word} option`, "XCLAIM");
+      if (word === "RETRYCOUNT") count = value < 0 ? undefined : value;
+      else atMs = word === "IDLE" ? nowMs - value : value;
+    } else {
+      return unknownClaimOption(args.string(at));
+    }
+  }
+  // A time that cannot be right counts as the present.
+  if (atMs < 0 || atMs > nowMs) atMs = nowMs;
+  return { ids, atMs, count, isForced, isIdOnly, lastId };
+}
+
+interface FoundGroup {
+  readonly stream: StreamView;
+  readonly group: GroupEditor;
+}
+
+/** The stream and the group in arguments 1 and 2. Returns undefined after replying with an error. */
+function namedGroup(context: CommandContext): FoundGroup | undefined | NotReady {
+  const { args, reply, session } = context;
+  const value = storedStream(context, 1);
+  if (value === notReady || value === undefined) return value;
+  const name = args.string(2);
+  const group = value === null ? null : openGroup(session, value, name);
+  if (group === notReady) return notReady;
+  if (value !== null && group !== null) return { stream: new StreamView(session, value), group };
+  reply.error(noKeyOrGroup(args.string(1), name));
+  return undefined;
+}
+
+/** Gives an entry to the consumer in argument 3. */
+function* claim(
+  context: CommandContext,
+  group: GroupEditor,
+  id: StreamId,
+  old: Delivery | undefined,
+  { atMs, count, isIdOnly }: Terms,
+): Steps {
+  const name = context.args.string(3);
+  const { number } = yield* loaded(() => seeConsumer(context, group, name));
+  const before = old === undefined ? 1 : old.count;
+  const delivery = { id, consumer: number, atMs, count: count ?? before + (isIdOnly ? 0 : 1) };
+  yield* loaded(() => group.pending.put(delivery, old));
+  group.serve(name);
+}
+
+function replyClaimed({ reply }: CommandContext, entries: readonly ByteString[], isIdOnly: boolean): void {
+  reply.array(entries.length);
+  for (const entry of entries) {
+    if (isIdOnly) reply.bulk(idText(entry));
+    else replyEntry(reply, entry);
+  }
+}
+
+/** XCLAIM key group consumer min-idle-time id [id …] [options] */
+function* xclaim(context: CommandContext): Steps {
+  const { args, reply, session } = context;
+  const found = yield* loaded(() => namedGroup(context));
+  if (found === undefined) return;
+  const { stream, group } = found;
+  const { pending } = group;
+  const idleMs = integerWithin(args, 4);
+  if (idleMs === undefined) return reply.error(invalidClaim("min-idle-time", "XCLAIM"));
+  const options = claimOptionsOf(args, session.nowMs);
+  if (typeof options === "string") return reply.error(options);
+  if (options.ids.length > ELEMENTS_A_TURN) yield "long";
+  let hasChanged = options.lastId > group.lastId;
+  if (hasChanged) group.moveTo(options.lastId, group.entriesRead);
+  const claimed: ByteString[] = [];
+  for (const [at, id] of options.ids.entries()) {
+    const entry = yield* loaded(() => entryOf(stream, id));
+    const old = yield* loaded(() => pending.of(id));
+    if (entry === undefined) {
+      if (old !== undefined) {
+        yield* loaded(() => pending.remove(old));
+        hasChanged = true;
+      }
+    } else if (old === undefined ? options.isForced : idleMs <= 0 || session.nowMs - old.atMs >= idleMs) {
+      yield* claim(context, group, id, old, options);
+      claimed.push(entry);
+      hasChanged = true;
+    }
+    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  if (hasChanged) group.save();
+  replyClaimed(context, claimed, options.isIdOnly);
+}
+
+interface AutoclaimOptions {
+  readonly idleMs: number;
+  readonly start: StreamId;
+  readonly count: number;
+  readonly isIdOnly: boolean;
+}
+
+/** The options of XAUTOCLAIM, or the error to reply with. */
+function autoclaimOptionsOf(args: Arguments): AutoclaimOptions | string {
+  const idleMs = integerWithin(args, 4);
+  if (idleMs === undefined) return invalidClaim("min-idle-time", "XAUTOCLAIM");
+  const start = rangeEndOf(args.string(5), true);
+  if (start === undefined) return ERR_STREAM_ID;
+  if (start === noSuchId) return ERR_STREAM_RANGE_START;
+  let [count, isIdOnly] = [DEFAULT_COUNT, false];
+  for (let at = 6; at < args.count; at++) {
+    if (args.isWord(at, "COUNT") && at + 1 < args.count) {
+      count = integerWithin(args, ++at) ?? 0;
+      if (count <= 0 || count > HIGHEST_COUNT) return ERR_COUNT_POSITIVE;
+    } else if (args.isWord(at, "JUSTID")) {
+      isIdOnly = true;
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  return { idleMs, start, count, isIdOnly };
+}
+
+/** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
+function* xautoclaim(context: CommandContext): Steps {
+  const { args, reply, session } = context;
+  const options = autoclaimOptionsOf(args);
+  if (typeof options === "string") return reply.error(options);
+  const found = yield* loaded(() => namedGroup(context));
+  if (found === undefined) return;
+  const { stream, group } = found;
+  const { pending } = group;
+  const { idleMs, count, isIdOnly } = options;
+  const terms: Terms = { atMs: session.nowMs, count: undefined, isIdOnly };
+  if (Math.min(pending.length, count) > ELEMENTS_A_TURN) yield "long";
+  const [claimed, deleted]: [ByteString[], StreamId[]] = [[], []];
+  let at = yield* loaded(() => pending.rankOf(options.start));
+  for (let attempts = count * ATTEMPTS_AN_ENTRY; attempts > 0 && at < pending.length; attempts--) {
+    if (claimed.length + deleted.length === count) break;
+    const [old] = yield* loaded(() => pending.slice(at, at + 1));
+    const { id, atMs } = old!;
+    const entry = yield* loaded(() => entryOf(stream, id));
+    if (entry === undefined) {
+      yield* loaded(() => pending.remove(old!));
+      deleted.push(id);
+      continue;
+    }
+    at++;
+    if (at % ELEMENTS_A_TURN === 0) yield "pause";
+    if (idleMs > 0 && session.nowMs - atMs < idleMs) continue;
+    yield* claim(context, group, id, old, terms);
+    claimed.push(entry);
+  }
+  const [next] = at < pending.length ? yield* loaded(() => pending.slice(at, at + 1)) : [];
+  if (claimed.length + deleted.length > 0) group.save();
+  reply.array(3);
+  reply.bulk(idText(next?.id ?? LOWEST_ID));
+  replyClaimed(context, claimed, isIdOnly);
+  reply.array(deleted.length);
+  for (const id of deleted) reply.bulk(idText(id));
+}
+
+const CLAIMS = {
+  arity: -6,
+  flags: ["write", "fast"],
+  keys: [1, 1, 1],
+  categories: ["write", "stream", "fast"],
+  tips: ["nondeterministic_output"],
+  group: "stream",
+} as const;
+
+export const CLAIM_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "xclaim",
+    ...CLAIMS,
+    keyAccess: ["RW", "update"],
+    since: "5.0.0",
+    function: { kind: "evaluated", run: xclaim },
+  },
+  {
+    name: "xautoclaim",
+    ...CLAIMS,
+    keyAccess: ["RW", "delete"],
+    since: "6.2.0",
+    function: { kind: "evaluated", run: xautoclaim },
+  },
+];

@@ -1,0 +1,194 @@
+// XREADGROUP delivers new entries to a consumer, or shows it the ones that it has not acknowledged.
+import type { ByteString } from "../../../../../base/index";
+import { loaded, notReady } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
+import type { ReplyWriter } from "../../../../../resp/index";
+import { ValueType } from "../../../../../storage/index";
+import {
+  ERR_AWAITED_GROUP_GONE,
+  ERR_AWAITED_STREAM_GONE,
+  ERR_DOLLAR_IN_GROUP,
+  ERR_STREAM_ID,
+  noGroupToRead,
+} from "../../../errors";
+import type { CommandContext, CommandSpec } from "../../../table/context";
+import { awaitData, isPassedOver } from "../../blocking";
+import { ELEMENTS_A_TURN } from "../../lists/list-view";
+import { areHeadersReady } from "../../lookup";
+import { rankBehind } from "../ranges";
+import { readKeys, readOptionsOf } from "../read-options";
+import type { ReadOptions } from "../read-options";
+import { replyKey, replyStreams } from "../reads";
+import { HIGHEST_ID, ID_BYTES, LOWEST_ID, idAfter, idOf, idText } from "../stream-ids";
+import type { StreamId } from "../stream-ids";
+import { StreamView, entryOf, idOfEntry, replyEntry } from "../stream-view";
+import { openGroup, seeConsumer, storedStream } from "./group-editor";
+import type { GroupEditor } from "./group-editor";
+import { entriesReadAt } from "./progress";
+import type { StreamExtent } from "./progress";
+
+/** The id ">" stands for entries that were not delivered yet. In Redis, the highest id means the same. */
+const NEW_ENTRIES = HIGHEST_ID;
+
+/** A stream that XREADGROUP names, and the entries that it will show. */
+interface Source {
+  readonly keyAt: number;
+  readonly stream: StreamView;
+  readonly group: GroupEditor;
+  /** Shows the consumer's pending entries behind this id, or new entries. */
+  readonly after: StreamId;
+}
+
+/** Finds the streams and groups. Returns undefined after replying with an error. */
+function sourcesOf(context: CommandContext, options: ReadOptions): Source[] | undefined | NotReady {
+  const { args, connection, reply, session } = context;
+  const { keysAt, streams } = options;
+  if (!areHeadersReady(context, session.database(connection.database), keysAt, keysAt + streams))
+    return notReady;
+  const { hasWaited } = connection;
+  const sources: Source[] = [];
+  // A key may be named several times.
+  const groups = new Map<ByteString, GroupEditor | null>();
+  const fail = (error: string): undefined => reply.error(error) as undefined;
+  for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
+    if (isPassedOver(context, keyAt)) continue;
+    const mark = reply.length;
+    const value = storedStream(context, keyAt);
+    if (value === notReady) return notReady;
+    if (hasWaited && (value === null || value === undefined)) {
+      reply.rollback(mark);
+      return fail(ERR_AWAITED_STREAM_GONE);
+    }
+    if (value === undefined) return undefined;
+    const group = value === null ? null : (groups.get(value.key) ?? openGroup(session, value, options.group));
+    if (group === notReady) return notReady;
+    if (value !== null) groups.set(value.key, group);
+    if (value === null || group === null) {
+      return fail(hasWaited ? ERR_AWAITED_GROUP_GONE : noGroupToRead(args.string(keyAt), options.group));
+    }
+    const text = args.string(keyAt + streams);
+    if (text === "$") return fail(ERR_DOLLAR_IN_GROUP);
+    const after = text === ">" ? NEW_ENTRIES : idOf(text);
+    if (after === undefined) return fail(ERR_STREAM_ID);
+    sources.push({ keyAt, stream: new StreamView(session, value), group, after });
+  }
+  return sources;
+}
+
+/** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key …] id [id …] */
+function* xreadgroup(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const options = readOptionsOf(args, true);
+  if (typeof options === "string") return reply.error(options);
+  const sources = yield* loaded(() => sourcesOf(context, options));
+  if (sources === undefined) return;
+  const isLong = sources.some(({ stream }) => Math.min(stream.length, options.count) > ELEMENTS_A_TURN);
+  if (isLong) yield "long";
+  const found: { keyAt: number; entries: ByteString[] }[] = [];
+  for (const source of sources) {
+    const { keyAt, stream, group, after } = source;
+    if (after !== NEW_ENTRIES) {
+      found.push({ keyAt, entries: yield* pendingOf(context, source, options) });
+      continue;
+    }
+    const from = yield* loaded(() => rankBehind(stream, group.lastId));
+    if (from < stream.length) found.push({ keyAt, entries: yield* deliver(context, source, options, from) });
+  }
+  if (found.length === 0) return awaitEntries(context, options);
+  for (const group of new Set(sources.map((source) => source.group))) group.save();
+  replyStreams(context, found.length);
+  for (const { keyAt, entries } of found) {
+    replyKey(context, keyAt);
+    reply.array(entries.length);
+    for (const entry of entries) replyDelivered(reply, entry);
+  }
+}
+
+function awaitEntries(context: CommandContext, { keysAt, streams, timeoutMs, group }: ReadOptions): void {
+  const { args, reply } = context;
+  const keys = Array.from({ length: streams }, (_, i) => args.string(keysAt + i));
+  const wait = { type: ValueType.stream, keys, timeoutMs: timeoutMs ?? 0, consumerGroup: group };
+  if (timeoutMs === undefined || !awaitData(context, wait)) reply.nullArray();
+}
+
+/** An entry that was deleted since its delivery has only its id. */
+function replyDelivered(reply: ReplyWriter, entry: ByteString): void {
+  if (entry.length > ID_BYTES) return replyEntry(reply, entry);
+  reply.array(2);
+  reply.bulk(idText(entry));
+  reply.nullArray();
+}
+
+/** Delivers the entries from rank `from` on, which no consumer of the group has got yet. */
+function* deliver(
+  context: CommandContext,
+  { stream, group }: Source,
+  options: ReadOptions,
+  from: number,
+): Steps<ByteString[]> {
+  const { nowMs } = context.session;
+  const { pending } = group;
+  const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
+  const extent = yield* loaded(() => extentOf(stream));
+  const delivered: ByteString[] = [];
+  yield* stream.eachPage(from, Math.min(stream.length, from + options.count), false, (entries) => {
+    for (const entry of entries) delivered.push(entry);
+  });
+  for (const [at, entry] of delivered.entries()) {
+    const id = idOfEntry(entry);
+    group.moveTo(id, entriesReadAt(extent, id, group.entriesRead));
+    if (options.isAcknowledged) continue;
+    // XGROUP SETID may have moved the group back, so another consumer may have the entry.
+    const old = yield* loaded(() => pending.of(id));
+    yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count: 1 }, old));
+    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  group.serve(options.consumer);
+  return delivered;
+}
+
+/** The entries that the consumer has not acknowledged, from an id on. They count as delivered once more. */
+function* pendingOf(
+  context: CommandContext,
+  { stream, group, after }: Source,
+  options: ReadOptions,
+): Steps<ByteString[]> {
+  const { nowMs } = context.session;
+  const { pending } = group;
+  const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
+  const ids = yield* loaded(() => pending.idsOf(consumer.number, idAfter(after), options.count));
+  const entries: ByteString[] = [];
+  for (const [at, id] of ids.entries()) {
+    const entry = yield* loaded(() => entryOf(stream, id));
+    entries.push(entry ?? id);
+    if (entry !== undefined) {
+      const old = yield* loaded(() => pending.of(id));
+      yield* loaded(() => pending.put({ ...old!, atMs: nowMs, count: old!.count + 1 }, old));
+    }
+    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  if (ids.length > 0) group.serve(options.consumer);
+  return entries;
+}
+
+/** The facts of a stream, with its length and its first id. */
+export function extentOf(stream: StreamView): StreamExtent | NotReady {
+  const { facts, length } = stream;
+  const first = length === 0 ? LOWEST_ID : stream.at(0);
+  return first === notReady ? notReady : { ...facts, length, firstId: idOfEntry(first) };
+}
+
+export const GROUP_READS: readonly CommandSpec[] = [
+  {
+    name: "xreadgroup",
+    arity: -7,
+    flags: ["write", "blocking", "movablekeys"],
+    keys: [0, 0, 0],
+    findKeys: readKeys,
+    keySpecifications: [{ keys: { keyword: "STREAMS", from: 4, isHalf: true }, access: ["RO", "access"] }],
+    categories: ["write", "stream", "slow", "blocking"],
+    since: "5.0.0",
+    group: "stream",
+    function: { kind: "evaluated", run: xreadgroup },
+  },
+];

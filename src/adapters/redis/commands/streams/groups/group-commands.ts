@@ -1,0 +1,246 @@
+// XGROUP creates, changes and deletes consumer groups and their consumers.
+import { prefixEnd } from "../../../../../base/index";
+import type { ByteString } from "../../../../../base/index";
+import { loaded, notReady } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
+import type { Arguments } from "../../../../../resp/index";
+import {
+  ERR_ENTRIES_READ,
+  ERR_GROUP_EXISTS,
+  ERR_GROUP_NEEDS_STREAM,
+  ERR_NOT_INTEGER,
+  ERR_STREAM_ID,
+  noGroup,
+  wrongSubcommandWords,
+} from "../../../errors";
+import type { CommandContext, CommandSpec } from "../../../table/context";
+import type { StoredValue } from "../../collections/collection-type";
+import { EMPTY_TREE, encodeRoot } from "../../collections/counted-tree/tree-nodes";
+import { containerOf, helpOf } from "../../introspection/containers";
+import { NotificationClass, notify } from "../../key-events";
+import { ELEMENTS_A_TURN } from "../../lists/list-view";
+import { openStream } from "../stream-editor";
+import { decodeFacts } from "../stream-facts";
+import { HIGHEST_ID, LOWEST_ID, idOf } from "../stream-ids";
+import type { StreamId } from "../stream-ids";
+import { openGroup, seeConsumer, storedStream } from "./group-editor";
+import type { GroupEditor } from "./group-editor";
+import { GroupKeys, encodeGroup, groupOf } from "./group-rows";
+
+interface GroupOptions {
+  readonly mayCreate: boolean;
+  readonly entriesRead: bigint | undefined;
+}
+
+/** The options of XGROUP CREATE and XGROUP SETID, or the error to reply with. */
+function groupOptionsOf(args: Arguments, isNew: boolean): GroupOptions | string {
+  let mayCreate = false;
+  let entriesRead: bigint | undefined;
+  for (let at = 5; at < args.count; at++) {
+    if (isNew && args.isWord(at, "MKSTREAM")) {
+      mayCreate = true;
+    } else if (args.isWord(at, "ENTRIESREAD") && at + 1 < args.count) {
+      entriesRead = args.bigInteger(++at);
+      if (entriesRead === undefined) return ERR_NOT_INTEGER;
+      if (entriesRead < -1n) return ERR_ENTRIES_READ;
+      if (entriesRead === -1n) entriesRead = undefined;
+    } else {
+      return wrongSubcommandWords("XGROUP", args.string(1));
+    }
+  }
+  return { mayCreate, entriesRead };
+}
+
+/** The id from which a group goes on. "$" is the last id of the stream. */
+function startOf(text: ByteString, lastId: StreamId): StreamId | undefined {
+  return text === "$" ? lastId : idOf(text);
+}
+
+/** XGROUP CREATE key group id | $ [MKSTREAM] [ENTRIESREAD entries-read] */
+function create(context: CommandContext): void | NotReady {
+  const { args, reply, session } = context;
+  const options = groupOptionsOf(args, true);
+  if (typeof options === "string") return reply.error(options);
+  const stream = openStream(context, 2);
+  if (stream === notReady) return notReady;
+  if (stream === undefined) return;
+  const { exists, facts, key } = stream;
+  if (!exists && !options.mayCreate) return reply.error(ERR_GROUP_NEEDS_STREAM);
+  const name = args.string(3);
+  const lastId = startOf(args.string(4), facts.lastId);
+  if (lastId === undefined) return reply.error(ERR_STREAM_ID);
+  if (exists) {
+    const stored = storedStream(context, 2);
+    if (stored === notReady) return notReady;
+    const old = groupOf(session, GroupKeys.of(stored!), name);
+    if (old === notReady) return notReady;
+    if (old !== null) return reply.error(ERR_GROUP_EXISTS);
+  }
+  const { entriesRead } = options;
+  const number = facts.nextGroup;
+  const pending = encodeRoot(EMPTY_TREE);
+  stream.note({ nextGroup: number + 1 });
+  const write = (): void => {
+    const database = session.database(context.connection.database);
+    const keys = GroupKeys.of({ database, key, header: stream.save(true) });
+    session.put(keys.group(name), encodeGroup({ number, lastId, entriesRead, nextConsumer: 0, pending }));
+  };
+  if (exists) session.withoutWatches(write);
+  else write();
+  notify(context, NotificationClass.stream, "xgroup-create", key);
+  reply.ok();
+}
+
+interface FoundGroup {
+  readonly stream: StoredValue;
+  /** null if there is none. */
+  readonly group: GroupEditor | null;
+}
+
+/** Finds the stream in argument 2 and its group in argument 3. Returns undefined after replying with an error. */
+function findGroup(context: CommandContext, mustExist: boolean): FoundGroup | undefined | NotReady {
+  const { args, reply, session } = context;
+  const stream = storedStream(context, 2);
+  if (stream === undefined || stream === notReady) return stream;
+  if (stream === null) {
+    reply.error(ERR_GROUP_NEEDS_STREAM);
+    return undefined;
+  }
+  const name = args.string(3);
+  const group = openGroup(session, stream, name);
+  if (group === notReady) return notReady;
+  if (group !== null || !mustExist) return { stream, group };
+  reply.error(noGroup(name, stream.key));
+  return undefined;
+}
+
+/** XGROUP SETID key group id | $ | - | + [ENTRIESREAD entries-read] */
+function setid(context: CommandContext): void | NotReady {
+  const { args, reply } = context;
+  const options = groupOptionsOf(args, false);
+  if (typeof options === "string") return reply.error(options);
+  const found = findGroup(context, true);
+  if (found === notReady) return notReady;
+  if (found === undefined) return;
+  const id = args.string(4);
+  // Unlike XGROUP CREATE, this command also takes the ends of all ids.
+  const lastId =
+    id === "-"
+      ? LOWEST_ID
+      : id === "+"
+        ? HIGHEST_ID
+        : startOf(id, decodeFacts(found.stream.header.rest).lastId);
+  if (lastId === undefined) return reply.error(ERR_STREAM_ID);
+  found.group!.moveTo(lastId, options.entriesRead);
+  found.group!.save();
+  notify(context, NotificationClass.stream, "xgroup-setid", found.stream.key);
+  reply.ok();
+}
+
+/** XGROUP DESTROY key group */
+function destroy(context: CommandContext): void | NotReady {
+  const { reply, session } = context;
+  const found = findGroup(context, false);
+  if (found === notReady) return notReady;
+  if (found === undefined) return;
+  const { stream, group } = found;
+  if (group === null) return reply.integer(0);
+  session.withoutWatches(() => {
+    session.delete(group.keys.group(group.name));
+    const rows = group.keys.allOf(group.number);
+    session.deleteRange(rows, prefixEnd(rows)!);
+    // A change of the header wakes the clients that wait for entries of this group. They get an error.
+    session.putHeader(stream.database, stream.key, stream.header);
+  });
+  notify(context, NotificationClass.stream, "xgroup-destroy", stream.key);
+  reply.integer(1);
+}
+
+/** XGROUP CREATECONSUMER key group consumer */
+function createconsumer(context: CommandContext): void | NotReady {
+  const { args, reply } = context;
+  const found = findGroup(context, true);
+  if (found === notReady) return notReady;
+  if (found === undefined) return;
+  const name = args.string(4);
+  const old = found.group!.consumer(name);
+  if (old === notReady) return notReady;
+  if (old !== null) return reply.integer(0);
+  if (seeConsumer(context, found.group!, name) === notReady) return notReady;
+  found.group!.save();
+  reply.integer(1);
+}
+
+/** XGROUP DELCONSUMER key group consumer: replies with the number of entries that were pending. */
+function* delconsumer(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const found = yield* loaded(() => findGroup(context, true));
+  if (found === undefined) return;
+  const group = found.group!;
+  const { pending } = group;
+  const name = args.string(4);
+  const consumer = yield* loaded(() => group.consumer(name));
+  if (consumer === null) return reply.integer(0);
+  const count = yield* loaded(() => pending.countOf(consumer.number));
+  if (count > ELEMENTS_A_TURN) yield "long";
+  for (let left = count; left > 0;) {
+    const ids = yield* loaded(() => pending.idsOf(consumer.number, LOWEST_ID, ELEMENTS_A_TURN));
+    for (const id of ids) yield* loaded(() => pending.remove({ id, consumer: consumer.number }));
+    left -= ids.length;
+    if (left > 0) yield "pause";
+  }
+  group.forget(name, consumer);
+  group.save();
+  notify(context, NotificationClass.stream, "xgroup-delconsumer", found.stream.key);
+  reply.integer(count);
+}
+
+const OF_GROUPS = {
+  keys: [2, 2, 1],
+  categories: ["write", "stream", "slow"],
+  group: "stream",
+} as const;
+const INSERTS = { ...OF_GROUPS, flags: ["write", "denyoom"], keyAccess: ["RW", "insert"] } as const;
+const DELETES = { ...OF_GROUPS, flags: ["write"], keyAccess: ["RW", "delete"] } as const;
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  { name: "create", arity: -5, ...INSERTS, since: "5.0.0", function: { kind: "evaluated", run: create } },
+  {
+    name: "createconsumer",
+    arity: 5,
+    ...INSERTS,
+    since: "6.2.0",
+    function: { kind: "evaluated", run: createconsumer },
+  },
+  {
+    name: "delconsumer",
+    arity: 5,
+    ...DELETES,
+    since: "5.0.0",
+    function: { kind: "evaluated", run: delconsumer },
+  },
+  { name: "destroy", arity: 4, ...DELETES, since: "5.0.0", function: { kind: "evaluated", run: destroy } },
+  {
+    name: "setid",
+    arity: -5,
+    ...OF_GROUPS,
+    flags: ["write"],
+    keyAccess: ["RW", "update"],
+    since: "5.0.0",
+    function: { kind: "evaluated", run: setid },
+  },
+];
+
+export const GROUP_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "xgroup",
+    arity: -2,
+    flags: [],
+    keys: [0, 0, 0],
+    categories: ["slow"],
+    since: "5.0.0",
+    group: "stream",
+    function: containerOf("xgroup"),
+    subcommands: [...SUBCOMMANDS, helpOf("xgroup", SUBCOMMANDS, ["stream", "slow"], { group: "stream" })],
+  },
+];

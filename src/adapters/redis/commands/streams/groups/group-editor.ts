@@ -1,0 +1,134 @@
+// Changes a consumer group within one evaluation. Nothing is written before `save`. WATCH ignores consumer groups, as in Redis.
+import type { ByteString } from "../../../../../base/index";
+import { notReady } from "../../../../../kv/index";
+import type { NotReady, Session } from "../../../../../kv/index";
+import { ValueType } from "../../../../../storage/index";
+import type { CommandContext } from "../../../table/context";
+import type { StoredValue } from "../../collections/collection-type";
+import { NotificationClass, notify } from "../../key-events";
+import { isWrongType } from "../../lookup";
+import type { StreamId } from "../stream-ids";
+import { GroupKeys, decodeConsumer, encodeConsumer, encodeGroup, groupOf } from "./group-rows";
+import type { Consumer, GroupState } from "./group-rows";
+import { PendingEditor } from "./pending-entries";
+
+export class GroupEditor {
+  readonly keys: GroupKeys;
+  readonly pending: PendingEditor;
+  private readonly names = new Map<number, ByteString>();
+  /** Consumers that were changed, by name. */
+  private readonly consumers = new Map<ByteString, Consumer>();
+
+  constructor(
+    private readonly session: Session,
+    readonly stream: StoredValue,
+    readonly name: ByteString,
+    private state: GroupState,
+  ) {
+    this.keys = GroupKeys.of(stream);
+    this.pending = new PendingEditor(session, this.keys.pendingTree(state.number), state.pending);
+  }
+
+  get number(): number {
+    return this.state.number;
+  }
+
+  get lastId(): StreamId {
+    return this.state.lastId;
+  }
+
+  get entriesRead(): bigint | undefined {
+    return this.state.entriesRead;
+  }
+
+  /** All entries up to this one are delivered. */
+  moveTo(lastId: StreamId, entriesRead: bigint | undefined): void {
+    this.state = { ...this.state, lastId, entriesRead };
+  }
+
+  /** The consumer with this name; null if there is none. */
+  consumer(name: ByteString): Consumer | null | NotReady {
+    const changed = this.consumers.get(name);
+    if (changed !== undefined) return changed;
+    const row = this.session.get(this.keys.consumer(this.state.number, name));
+    return row === null || row === notReady ? row : decodeConsumer(row);
+  }
+
+  /** Notes that a consumer asks for entries now, and creates it if it is new. `isNew` tells which. */
+  see(name: ByteString): { readonly consumer: Consumer; readonly isNew: boolean } | NotReady {
+    const found = this.consumer(name);
+    if (found === notReady) return notReady;
+    const number = found === null ? this.state.nextConsumer : found.number;
+    if (found === null) this.state = { ...this.state, nextConsumer: number + 1 };
+    const consumer = { number, seenMs: this.session.nowMs, activeMs: found?.activeMs ?? 0 };
+    this.consumers.set(name, consumer);
+    if (found === null) this.names.set(number, name);
+    return { consumer, isNew: found === null };
+  }
+
+  /** Notes that a consumer gets entries now. */
+  serve(name: ByteString): void {
+    const consumer = this.consumers.get(name);
+    if (consumer !== undefined) this.consumers.set(name, { ...consumer, activeMs: this.session.nowMs });
+  }
+
+  /** Forgets a consumer without pending entries. */
+  forget(name: ByteString, { number }: Consumer): void {
+    const { session, keys, state } = this;
+    this.consumers.delete(name);
+    session.withoutWatches(() => {
+      session.delete(keys.consumer(state.number, name));
+      session.delete(keys.consumerName(state.number, number));
+    });
+  }
+
+  save(): void {
+    const { session, keys, name, names, consumers } = this;
+    const { number } = this.state;
+    session.withoutWatches(() => {
+      this.state = { ...this.state, pending: this.pending.flush() };
+      session.put(keys.group(name), encodeGroup(this.state));
+      for (const [consumer, found] of consumers)
+        session.put(keys.consumer(number, consumer), encodeConsumer(found));
+      for (const [consumer, found] of names) session.put(keys.consumerName(number, consumer), found);
+    });
+    consumers.clear();
+    names.clear();
+  }
+}
+
+/** Opens the group of a stream; null if there is none. */
+export function openGroup(
+  session: Session,
+  stream: StoredValue,
+  name: ByteString,
+): GroupEditor | null | NotReady {
+  const state = groupOf(session, GroupKeys.of(stream), name);
+  return state === null || state === notReady ? state : new GroupEditor(session, stream, name, state);
+}
+
+/** The stream in argument `keyAt`; null if the key does not exist. Undefined after replying that it holds another type. */
+export function storedStream(
+  context: CommandContext,
+  keyAt: number,
+): StoredValue | null | undefined | NotReady {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const key = args.string(keyAt);
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.stream)) return undefined;
+  return header === null ? null : { database, key, header };
+}
+
+/** Finds or creates the consumer that a command names, and publishes the event of a new one. */
+export function seeConsumer(
+  context: CommandContext,
+  group: GroupEditor,
+  name: ByteString,
+): Consumer | NotReady {
+  const seen = group.see(name);
+  if (seen === notReady) return notReady;
+  if (seen.isNew) notify(context, NotificationClass.stream, "xgroup-createconsumer", group.stream.key);
+  return seen.consumer;
+}

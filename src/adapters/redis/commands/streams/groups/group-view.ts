@@ -1,0 +1,73 @@
+// Reads a consumer group for commands that change nothing.
+import { prefixEnd } from "../../../../../base/index";
+import type { ByteString } from "../../../../../base/index";
+import { eachPage } from "../../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../../kv/index";
+import { ValueEncoding } from "../../../../../storage/index";
+import type { StoredValue } from "../../collections/collection-type";
+import { CountedTree } from "../../collections/counted-tree/counted-tree";
+import type { StreamId } from "../stream-ids";
+import { GroupKeys, decodeConsumer, decodeGroup, nameOfConsumer } from "./group-rows";
+import type { Consumer, GroupState } from "./group-rows";
+import { PendingEntries } from "./pending-entries";
+
+const PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
+
+export class GroupView {
+  readonly pending: PendingEntries;
+  private readonly names = new Map<number, ByteString>();
+
+  constructor(
+    private readonly reader: Reader,
+    private readonly keys: GroupKeys,
+    readonly name: ByteString,
+    private readonly state: GroupState,
+  ) {
+    this.pending = new PendingEntries(new CountedTree(reader, keys.pendingTree(state.number), state.pending));
+  }
+
+  get lastId(): StreamId {
+    return this.state.lastId;
+  }
+
+  get entriesRead(): bigint | undefined {
+    return this.state.entriesRead;
+  }
+
+  /** Visits all consumers, in the order of their names. */
+  *eachConsumer(visit: (name: ByteString, consumer: Consumer) => void): Steps {
+    const prefix = this.keys.consumer(this.state.number, "");
+    yield* eachPage(this.reader, prefix, prefixEnd(prefix)!, PAGE, ({ keys, values }) => {
+      keys.forEach((key, at) => visit(key.slice(prefix.length), decodeConsumer(values[at]!)));
+    });
+  }
+
+  consumer(name: ByteString): Consumer | null | NotReady {
+    const row = this.reader.get(this.keys.consumer(this.state.number, name));
+    return typeof row === "string" ? decodeConsumer(row) : row;
+  }
+
+  /** The name of a consumer that has entries. */
+  nameOf(consumer: number): ByteString | NotReady {
+    const known = this.names.get(consumer);
+    if (known !== undefined) return known;
+    const name = nameOfConsumer(this.reader, this.keys, this.state.number, consumer);
+    if (typeof name === "string") this.names.set(consumer, name);
+    return name;
+  }
+}
+
+/** All groups of a stream, in the order of their names. */
+export function* groupsOf(reader: Reader, stream: StoredValue): Steps<GroupView[]> {
+  const groups: GroupView[] = [];
+  // A group gives its stream rows of its own.
+  if (stream.header.encoding !== ValueEncoding.elements) return groups;
+  const keys = GroupKeys.of(stream);
+  const prefix = keys.group("");
+  yield* eachPage(reader, prefix, prefixEnd(prefix)!, PAGE, (page) => {
+    page.keys.forEach((key, at) => {
+      groups.push(new GroupView(reader, keys, key.slice(prefix.length), decodeGroup(page.values[at]!)));
+    });
+  });
+  return groups;
+}

@@ -1,0 +1,233 @@
+// XINFO describes a stream, its consumer groups and their consumers.
+import type { ByteString } from "../../../../../base/index";
+import { loaded, notReady } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
+import type { ReplyWriter } from "../../../../../resp/index";
+import { ValueType } from "../../../../../storage/index";
+import { ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, noGroup, wrongSubcommandWords } from "../../../errors";
+import type { CommandContext, CommandSpec } from "../../../table/context";
+import type { StoredValue } from "../../collections/collection-type";
+import { integerWithin } from "../../integer-arguments";
+import { containerOf, helpOf } from "../../introspection/containers";
+import { countLookup, isWrongType } from "../../lookup";
+import { replyEntries } from "../ranges";
+import { idText } from "../stream-ids";
+import { StreamView, replyEntry } from "../stream-view";
+import { extentOf } from "./deliveries";
+import { GroupKeys, groupOf } from "./group-rows";
+import type { Consumer } from "./group-rows";
+import { GroupView, groupsOf } from "./group-view";
+import type { Delivery } from "./pending-entries";
+import { lagOf } from "./progress";
+import type { StreamExtent } from "./progress";
+
+const DEFAULT_COUNT = 10;
+
+/** The stream in argument 2. Returns undefined after replying with an error. */
+function namedStream(context: CommandContext): StoredValue | undefined | NotReady {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(2);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null, 2);
+  if (header !== null)
+    return isWrongType(context, header, ValueType.stream) ? undefined : { database, key, header };
+  reply.error(ERR_NO_SUCH_KEY);
+  return undefined;
+}
+
+/** XINFO STREAM key [FULL [COUNT count]] */
+function* describeStream(context: CommandContext): Steps {
+  const { args, reader, reply } = context;
+  const stored = yield* loaded(() => namedStream(context));
+  if (stored === undefined) return;
+  const isFull = args.count > 3;
+  let count = DEFAULT_COUNT;
+  if (isFull) {
+    const isWrong = !args.isWord(3, "FULL") || (args.count !== 4 && args.count !== 6);
+    if (isWrong || (args.count === 6 && !args.isWord(4, "COUNT"))) {
+      return reply.error(wrongSubcommandWords("XINFO", args.string(1)));
+    }
+    const wanted = args.count === 6 ? integerWithin(args, 5) : DEFAULT_COUNT;
+    if (wanted === undefined) return reply.error(ERR_NOT_INTEGER);
+    count = wanted === 0 ? Infinity : wanted < 0 ? DEFAULT_COUNT : wanted;
+  }
+  const stream = new StreamView(reader, stored);
+  const extent = yield* loaded(() => extentOf(stream));
+  const groups = yield* groupsOf(reader, stored);
+  const { facts, length } = stream;
+  const blocks = Math.ceil(length / (context.server.settings.streamBlockEntries || length || 1));
+  reply.map(isFull ? 9 : 10);
+  field(reply, "length", length);
+  field(reply, "radix-tree-keys", blocks);
+  field(reply, "radix-tree-nodes", blocks + 1);
+  field(reply, "last-generated-id", idText(facts.lastId));
+  field(reply, "max-deleted-entry-id", idText(facts.highestDeletedId));
+  field(reply, "entries-added", facts.entriesAdded);
+  field(reply, "recorded-first-entry-id", idText(extent.firstId));
+  if (isFull) {
+    reply.bulk("entries");
+    yield* replyEntries(context, stream, 0, Math.min(length, count));
+    reply.bulk("groups");
+    reply.array(groups.length);
+    for (const group of groups) yield* describeFully(context, group, extent, count);
+    return;
+  }
+  field(reply, "groups", groups.length);
+  for (const [name, at] of [
+    ["first-entry", 0],
+    ["last-entry", length - 1],
+  ] as const) {
+    const entry = length === 0 ? undefined : yield* loaded(() => stream.at(at));
+    reply.bulk(name);
+    if (entry === undefined) reply.null();
+    else replyEntry(reply, entry);
+  }
+}
+
+/** XINFO GROUPS key */
+function* describeGroups(context: CommandContext): Steps {
+  const { reader, reply } = context;
+  const stored = yield* loaded(() => namedStream(context));
+  if (stored === undefined) return;
+  const extent = yield* loaded(() => extentOf(new StreamView(reader, stored)));
+  const groups = yield* groupsOf(reader, stored);
+  reply.array(groups.length);
+  for (const group of groups) {
+    let consumers = 0;
+    yield* group.eachConsumer(() => void consumers++);
+    reply.map(6);
+    field(reply, "name", group.name);
+    field(reply, "consumers", consumers);
+    field(reply, "pending", group.pending.length);
+    field(reply, "last-delivered-id", idText(group.lastId));
+    progress(reply, group, extent);
+  }
+}
+
+function progress(reply: ReplyWriter, { lastId, entriesRead }: GroupView, extent: StreamExtent): void {
+  field(reply, "entries-read", entriesRead);
+  field(reply, "lag", lagOf(extent, lastId, entriesRead));
+}
+
+/** XINFO CONSUMERS key group */
+function* describeConsumers(context: CommandContext): Steps {
+  const { args, reader, reply } = context;
+  const stored = yield* loaded(() => namedStream(context));
+  if (stored === undefined) return;
+  const name = args.string(3);
+  const keys = GroupKeys.of(stored);
+  const state = yield* loaded(() => groupOf(reader, keys, name));
+  if (state === null) return reply.error(noGroup(name, stored.key));
+  const group = new GroupView(reader, keys, name, state);
+  const consumers = yield* consumersOf(group);
+  reply.array(consumers.length);
+  for (const [consumer, { number, seenMs, activeMs }] of consumers) {
+    const pending = yield* loaded(() => group.pending.countOf(number));
+    reply.map(4);
+    field(reply, "name", consumer);
+    field(reply, "pending", pending);
+    field(reply, "idle", Math.max(0, reader.nowMs - seenMs));
+    field(reply, "inactive", activeMs === 0 ? -1 : Math.max(0, reader.nowMs - activeMs));
+  }
+}
+
+function* consumersOf(group: GroupView): Steps<[ByteString, Consumer][]> {
+  const consumers: [ByteString, Consumer][] = [];
+  yield* group.eachConsumer((name, consumer) => void consumers.push([name, consumer]));
+  return consumers;
+}
+
+/** A group with its consumers and their first `count` pending entries. */
+function* describeFully(
+  context: CommandContext,
+  group: GroupView,
+  extent: StreamExtent,
+  count: number,
+): Steps {
+  const { reply } = context;
+  const { pending } = group;
+  const consumers = yield* consumersOf(group);
+  const deliveries = yield* loaded(() => pending.slice(0, Math.min(count, pending.length)));
+  reply.map(7);
+  field(reply, "name", group.name);
+  field(reply, "last-delivered-id", idText(group.lastId));
+  progress(reply, group, extent);
+  field(reply, "pel-count", pending.length);
+  reply.bulk("pending");
+  reply.array(deliveries.length);
+  for (const delivery of deliveries) {
+    const name = yield* loaded(() => group.nameOf(delivery.consumer));
+    replyDelivery(reply, delivery, name);
+  }
+  reply.bulk("consumers");
+  reply.array(consumers.length);
+  for (const [name, { number, seenMs, activeMs }] of consumers) {
+    const total = yield* loaded(() => pending.countOf(number));
+    const ids = yield* loaded(() => pending.idsOf(number, undefined, count));
+    reply.map(5);
+    field(reply, "name", name);
+    field(reply, "seen-time", seenMs);
+    field(reply, "active-time", activeMs === 0 ? -1 : activeMs);
+    field(reply, "pel-count", total);
+    reply.bulk("pending");
+    reply.array(ids.length);
+    for (const id of ids) replyDelivery(reply, (yield* loaded(() => pending.of(id)))!, undefined);
+  }
+}
+
+/** The name of the consumer is left out in its own list. */
+function replyDelivery(
+  reply: ReplyWriter,
+  { id, atMs, count }: Delivery,
+  consumer: ByteString | undefined,
+): void {
+  reply.array(consumer === undefined ? 3 : 4);
+  reply.bulk(idText(id));
+  if (consumer !== undefined) reply.bulk(consumer);
+  reply.integer(atMs);
+  reply.integer(count);
+}
+
+function field(reply: ReplyWriter, name: string, value: ByteString | number | bigint | undefined): void {
+  reply.bulk(name);
+  if (value === undefined) reply.null();
+  else if (typeof value === "string") reply.bulk(value);
+  else reply.integer(value);
+}
+
+const READS = {
+  flags: ["readonly"],
+  keys: [2, 2, 1],
+  keyAccess: ["RO", "access"],
+  categories: ["read", "stream", "slow"],
+  since: "5.0.0",
+  group: "stream",
+} as const;
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  {
+    name: "consumers",
+    arity: 4,
+    ...READS,
+    tips: ["nondeterministic_output"],
+    function: { kind: "evaluated", run: describeConsumers },
+  },
+  { name: "groups", arity: 3, ...READS, function: { kind: "evaluated", run: describeGroups } },
+  { name: "stream", arity: -3, ...READS, function: { kind: "evaluated", run: describeStream } },
+];
+
+export const STREAM_INFORMATION: readonly CommandSpec[] = [
+  {
+    name: "xinfo",
+    arity: -2,
+    flags: [],
+    keys: [0, 0, 0],
+    categories: ["slow"],
+    since: "5.0.0",
+    group: "stream",
+    function: containerOf("xinfo"),
+    subcommands: [...SUBCOMMANDS, helpOf("xinfo", SUBCOMMANDS, ["stream", "slow"], { group: "stream" })],
+  },
+];

@@ -1,0 +1,192 @@
+// XACK and XPENDING: entries that were delivered but not acknowledged.
+import type { ByteString } from "../../../../../base/index";
+import { loaded, notReady } from "../../../../../kv/index";
+import type { NotReady, Steps } from "../../../../../kv/index";
+import { ValueType } from "../../../../../storage/index";
+import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../../errors";
+import type { CommandContext, CommandSpec } from "../../../table/context";
+import { integerWithin } from "../../integer-arguments";
+import { ELEMENTS_A_TURN } from "../../lists/list-view";
+import { isWrongType } from "../../lookup";
+import { idRangeOf } from "../ranges";
+import { idsFrom } from "../removals";
+import { idAfter, idText } from "../stream-ids";
+import type { StreamId } from "../stream-ids";
+import { openGroup, storedStream } from "./group-editor";
+import { GroupKeys, groupOf } from "./group-rows";
+import { GroupView } from "./group-view";
+import type { Delivery } from "./pending-entries";
+
+/** XACK key group id [id …] */
+function* xack(context: CommandContext): Steps {
+  const { args, reply, session } = context;
+  const stream = yield* loaded(() => storedStream(context, 1));
+  if (stream === undefined) return;
+  const group = stream === null ? null : yield* loaded(() => openGroup(session, stream, args.string(2)));
+  if (group === null) return reply.integer(0);
+  const ids = idsFrom(args, 3);
+  if (ids === undefined) return reply.error(ERR_STREAM_ID);
+  if (ids.length > ELEMENTS_A_TURN) yield "long";
+  let removed = 0;
+  for (const [at, id] of ids.entries()) {
+    const delivery = yield* loaded(() => group.pending.of(id));
+    if (delivery !== undefined) {
+      yield* loaded(() => group.pending.remove(delivery));
+      removed++;
+    }
+    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  if (removed > 0) group.save();
+  reply.integer(removed);
+}
+
+/** The group that arguments 1 and 2 name. Returns undefined after replying with an error. */
+function namedGroup(context: CommandContext): GroupView | undefined | NotReady {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const [key, name] = [args.string(1), args.string(2)];
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.stream)) return undefined;
+  if (header !== null) {
+    const keys = GroupKeys.of({ database, key, header });
+    const state = groupOf(reader, keys, name);
+    if (state === notReady) return notReady;
+    if (state !== null) return new GroupView(reader, keys, name, state);
+  }
+  reply.error(noKeyOrGroup(key, name));
+  return undefined;
+}
+
+/** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
+function* xpending(context: CommandContext): Steps {
+  const { args, reply } = context;
+  if (args.count === 3) return yield* summary(context);
+  const isIdle = args.isWord(3, "IDLE");
+  const rangeAt = isIdle ? 5 : 3;
+  if (args.count < rangeAt + 3) return reply.error(ERR_SYNTAX);
+  const idleMs = isIdle ? integerWithin(args, 4) : 0;
+  const count = integerWithin(args, rangeAt + 2);
+  if (idleMs === undefined || count === undefined) return reply.error(ERR_NOT_INTEGER);
+  const ids = idRangeOf(context, rangeAt, rangeAt + 1);
+  if (typeof ids === "string") return reply.error(ids);
+  const group = yield* loaded(() => namedGroup(context));
+  if (group === undefined) return;
+  const consumer = args.count > rangeAt + 3 ? args.string(rangeAt + 3) : undefined;
+  const latestMs = idleMs <= 0 ? Infinity : context.reader.nowMs - idleMs;
+  const limits = { ...ids, latestMs, count: Math.max(0, count) };
+  const found = yield* consumer === undefined ? ofAll(group, limits) : ofOne(group, consumer, limits);
+  reply.array(found.length);
+  for (const [name, { id, atMs, count: deliveries }] of found) {
+    reply.array(4);
+    reply.bulk(idText(id));
+    reply.bulk(name);
+    reply.integer(Math.max(0, context.reader.nowMs - atMs));
+    reply.integer(deliveries);
+  }
+}
+
+interface Limits {
+  readonly first: StreamId;
+  readonly last: StreamId;
+  /** Only entries that were delivered at this time or before. */
+  readonly latestMs: number;
+  readonly count: number;
+}
+
+type Named = [consumer: ByteString, delivery: Delivery];
+
+function* ofAll(group: GroupView, { first, last, latestMs, count }: Limits): Steps<Named[]> {
+  const found: Delivery[] = [];
+  if (count === 0) return [];
+  const from = yield* loaded(() => group.pending.rankOf(first));
+  if (group.pending.length - from > ELEMENTS_A_TURN && count > ELEMENTS_A_TURN) yield "long";
+  yield* group.pending.eachPage(from, (deliveries) => {
+    for (const delivery of deliveries) {
+      if (delivery.id > last) return false;
+      if (delivery.atMs <= latestMs && found.push(delivery) === count) return false;
+    }
+    return true;
+  });
+  const named: Named[] = [];
+  for (const delivery of found) named.push([yield* loaded(() => group.nameOf(delivery.consumer)), delivery]);
+  return named;
+}
+
+function* ofOne(
+  group: GroupView,
+  name: ByteString,
+  { first, last, latestMs, count }: Limits,
+): Steps<Named[]> {
+  const named: Named[] = [];
+  const consumer = yield* loaded(() => group.consumer(name));
+  if (consumer === null || count === 0) return named;
+  for (let from = first; ;) {
+    const ids = yield* loaded(() => group.pending.idsOf(consumer.number, from, ELEMENTS_A_TURN));
+    for (const id of ids) {
+      if (id > last || named.length === count) return named;
+      const delivery = yield* loaded(() => group.pending.of(id));
+      if (delivery!.atMs <= latestMs) named.push([name, delivery!]);
+    }
+    if (ids.length < ELEMENTS_A_TURN) return named;
+    from = idAfter(ids.at(-1)!);
+    yield "pause";
+  }
+}
+
+/** The number of pending entries, the first and the last one, and the number for each consumer that has some. */
+function* summary(context: CommandContext): Steps {
+  const { reply } = context;
+  const group = yield* loaded(() => namedGroup(context));
+  if (group === undefined) return;
+  const { pending } = group;
+  const { length } = pending;
+  reply.array(4);
+  reply.integer(length);
+  if (length === 0) {
+    reply.null();
+    reply.null();
+    return reply.nullArray();
+  }
+  const [first] = yield* loaded(() => pending.slice(0, 1));
+  const [last] = yield* loaded(() => pending.slice(length - 1, length));
+  reply.bulk(idText(first!.id));
+  reply.bulk(idText(last!.id));
+  const consumers: [ByteString, number][] = [];
+  yield* group.eachConsumer((name, { number }) => void consumers.push([name, number]));
+  const shown: [ByteString, number][] = [];
+  for (const [name, number] of consumers) {
+    const count = yield* loaded(() => pending.countOf(number));
+    if (count > 0) shown.push([name, count]);
+  }
+  reply.array(shown.length);
+  for (const [name, count] of shown) {
+    reply.array(2);
+    reply.bulk(name);
+    reply.bulk(String(count));
+  }
+}
+
+const OF_PENDING = { keys: [1, 1, 1], since: "5.0.0", group: "stream" } as const;
+
+export const PENDING_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "xack",
+    ...OF_PENDING,
+    arity: -4,
+    flags: ["write", "fast"],
+    keyAccess: ["RW", "update"],
+    categories: ["write", "stream", "fast"],
+    function: { kind: "evaluated", run: xack },
+  },
+  {
+    name: "xpending",
+    ...OF_PENDING,
+    arity: -3,
+    flags: ["readonly"],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "stream", "slow"],
+    tips: ["nondeterministic_output"],
+    function: { kind: "evaluated", run: xpending },
+  },
+];

@@ -1,0 +1,110 @@
+// XREAD returns the entries behind given ids, and waits for new ones if there are none.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import { ERR_GREATER_WITHOUT_GROUP, ERR_STREAM_ID } from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { awaitData, isPassedOver } from "../blocking";
+import { areHeadersReady } from "../lookup";
+import { replyEntries } from "./ranges";
+import { readKeys, readOptionsOf } from "./read-options";
+import type { ReadOptions } from "./read-options";
+import { LOWEST_ID, idAfter, idOf, idText } from "./stream-ids";
+import type { StreamId } from "./stream-ids";
+import { readStream } from "./stream-view";
+import type { StreamView } from "./stream-view";
+
+/** A stream that XREAD names. */
+interface Source {
+  readonly keyAt: number;
+  readonly stream: StreamView | null;
+  /** The last entry that the client knows. */
+  readonly after: StreamId;
+}
+
+/** Finds the streams; after a wait, only the one that has ended it. Returns undefined after replying with an error. */
+function sourcesOf(
+  context: CommandContext,
+  { keysAt, streams }: ReadOptions,
+): Source[] | undefined | NotReady {
+  const { args, connection, reader, reply } = context;
+  if (!areHeadersReady(context, reader.database(connection.database), keysAt, keysAt + streams))
+    return notReady;
+  const sources: Source[] = [];
+  for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
+    if (isPassedOver(context, keyAt)) continue;
+    const mark = reply.length;
+    let stream = readStream(context, keyAt);
+    if (stream === notReady) return notReady;
+    if (stream === undefined && connection.hasWaited) {
+      // As in Redis, a value of another type does not end the wait.
+      reply.rollback(mark);
+      stream = null;
+    }
+    if (stream === undefined) return undefined;
+    const text = args.string(keyAt + streams);
+    const after = text === "$" ? (stream?.facts.lastId ?? LOWEST_ID) : idOf(text);
+    if (after === undefined) {
+      reply.error(text === ">" ? ERR_GREATER_WITHOUT_GROUP : ERR_STREAM_ID);
+      return undefined;
+    }
+    sources.push({ keyAt, stream, after });
+  }
+  return sources;
+}
+
+/** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key …] id [id …] */
+function* xread(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const options = readOptionsOf(args, false);
+  if (typeof options === "string") return reply.error(options);
+  const sources = yield* loaded(() => sourcesOf(context, options));
+  if (sources === undefined) return;
+  const found: { keyAt: number; stream: StreamView; from: number }[] = [];
+  for (const { keyAt, stream, after } of sources) {
+    if (stream === null || after >= stream.facts.lastId) continue;
+    const from = yield* loaded(() => stream.rankOf(idAfter(after)));
+    if (from < stream.length) found.push({ keyAt, stream, from });
+  }
+  if (found.length > 0) {
+    replyStreams(context, found.length);
+    for (const { keyAt, stream, from } of found) {
+      replyKey(context, keyAt);
+      yield* replyEntries(context, stream, from, Math.min(stream.length, from + options.count));
+    }
+    return;
+  }
+  const { keysAt, streams, timeoutMs } = options;
+  const keys = Array.from({ length: streams }, (_, i) => args.string(keysAt + i));
+  // After a wait, the words are ids already.
+  const lastWords = sources.length === streams ? sources.map(({ after }) => idText(after)) : [];
+  const wait = { type: ValueType.stream, keys, timeoutMs: timeoutMs ?? 0, lastWords };
+  if (timeoutMs === undefined || !awaitData(context, wait)) reply.nullArray();
+}
+
+/** Begins the reply of XREAD. In RESP3 it is a map. */
+export function replyStreams({ connection, reply }: CommandContext, count: number): void {
+  if (connection.protocol === 3) reply.map(count);
+  else reply.array(count);
+}
+
+/** The entries of the stream follow. */
+export function replyKey({ args, connection, reply }: CommandContext, keyAt: number): void {
+  if (connection.protocol === 2) reply.array(2);
+  reply.bulk(args.string(keyAt));
+}
+
+export const STREAM_READS: readonly CommandSpec[] = [
+  {
+    name: "xread",
+    arity: -4,
+    flags: ["readonly", "blocking", "movablekeys"],
+    keys: [0, 0, 0],
+    findKeys: readKeys,
+    keySpecifications: [{ keys: { keyword: "STREAMS", from: 1, isHalf: true }, access: ["RO", "access"] }],
+    categories: ["read", "stream", "slow", "blocking"],
+    since: "5.0.0",
+    group: "stream",
+    function: { kind: "evaluated", run: xread },
+  },
+];

@@ -1,0 +1,158 @@
+// Commands that remove entries or set a stream's facts: XDEL, XTRIM and XSETID.
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import {
+  ERR_NOT_INTEGER,
+  ERR_NO_SUCH_KEY,
+  ERR_STREAM_ADDED_BELOW_LENGTH,
+  ERR_STREAM_ADDED_NEGATIVE,
+  ERR_STREAM_ID,
+  ERR_STREAM_SETID_BELOW_DELETED,
+  ERR_STREAM_SETID_BELOW_TOP,
+  ERR_SYNTAX,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { NotificationClass, notify } from "../key-events";
+import { ELEMENTS_A_TURN } from "../lists/list-view";
+import { openStream } from "./stream-editor";
+import type { StreamFacts } from "./stream-facts";
+import { LOWEST_ID, idOf } from "./stream-ids";
+import type { StreamId } from "./stream-ids";
+import { idOfEntry } from "./stream-view";
+import { Trimming } from "./trimming";
+
+/** The ids in the arguments from `at` on; undefined if one of them is none. */
+export function idsFrom(args: Arguments, at: number): StreamId[] | undefined {
+  const ids: StreamId[] = [];
+  for (; at < args.count; at++) {
+    const id = idOf(args.string(at));
+    if (id === undefined) return undefined;
+    ids.push(id);
+  }
+  return ids;
+}
+
+/** XDEL key id [id …] */
+function* xdel(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const stream = yield* loaded(() => openStream(context));
+  if (stream === undefined) return;
+  if (!stream.exists) return reply.integer(0);
+  const ids = idsFrom(args, 2);
+  if (ids === undefined) return reply.error(ERR_STREAM_ID);
+  if (ids.length > ELEMENTS_A_TURN) yield "long";
+  let removed = 0;
+  for (const [at, id] of ids.entries()) {
+    if (yield* loaded(() => stream.remove(id))) removed++;
+    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  if (removed > 0) {
+    stream.save();
+    notify(context, NotificationClass.stream, "xdel", stream.key);
+  }
+  reply.integer(removed);
+}
+
+/** XTRIM key MAXLEN | MINID [= | ~] threshold [LIMIT count] */
+function* xtrim(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const trimming = new Trimming();
+  for (let at = 2; at < args.count;) {
+    const next = trimming.read(args, at);
+    if (next === at) return reply.error(ERR_SYNTAX);
+    if (typeof next === "string") return reply.error(next);
+    at = next;
+  }
+  const error = trimming.error(true);
+  if (error !== undefined) return reply.error(error);
+  const stream = yield* loaded(() => openStream(context));
+  if (stream === undefined) return;
+  if (!stream.exists) return reply.integer(0);
+  const removed = yield* trimming.run(stream, context.server.settings);
+  if (removed > 0) {
+    stream.save();
+    notify(context, NotificationClass.stream, "xtrim", stream.key);
+  }
+  reply.integer(removed);
+}
+
+/** The facts that XSETID sets, or the error to reply with. */
+function givenFacts(args: Arguments): Partial<StreamFacts> | string {
+  const lastId = idOf(args.string(2));
+  if (lastId === undefined) return ERR_STREAM_ID;
+  let facts: Partial<StreamFacts> = { lastId };
+  for (let at = 3; at < args.count; at += 2) {
+    if (at + 1 === args.count) return ERR_SYNTAX;
+    if (args.isWord(at, "ENTRIESADDED")) {
+      const entriesAdded = args.bigInteger(at + 1);
+      if (entriesAdded === undefined) return ERR_NOT_INTEGER;
+      if (entriesAdded < 0n) return ERR_STREAM_ADDED_NEGATIVE;
+      facts = { ...facts, entriesAdded };
+    } else if (args.isWord(at, "MAXDELETEDID")) {
+      const highestDeletedId = idOf(args.string(at + 1));
+      if (highestDeletedId === undefined) return ERR_STREAM_ID;
+      if (highestDeletedId > lastId) return ERR_STREAM_SETID_BELOW_DELETED;
+      // As in Redis, 0-0 changes nothing.
+      if (highestDeletedId !== LOWEST_ID) facts = { ...facts, highestDeletedId };
+    } else {
+      return ERR_SYNTAX;
+    }
+  }
+  return facts;
+}
+
+/** XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id] */
+function* xsetid(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const facts = givenFacts(args);
+  if (typeof facts === "string") return reply.error(facts);
+  const stream = yield* loaded(() => openStream(context));
+  if (stream === undefined) return;
+  if (!stream.exists) return reply.error(ERR_NO_SUCH_KEY);
+  const { length } = stream;
+  if (length > 0) {
+    const top = idOfEntry(yield* loaded(() => stream.at(length - 1)));
+    if (facts.lastId! < top) return reply.error(ERR_STREAM_SETID_BELOW_TOP);
+    const { entriesAdded } = facts;
+    if (entriesAdded !== undefined && entriesAdded < length)
+      return reply.error(ERR_STREAM_ADDED_BELOW_LENGTH);
+  }
+  stream.note(facts);
+  context.session.withoutWatches(() => void stream.save());
+  notify(context, NotificationClass.stream, "xsetid", stream.key);
+  reply.ok();
+}
+
+const CHANGES = { keys: [1, 1, 1], since: "5.0.0", group: "stream" } as const;
+
+export const STREAM_REMOVALS: readonly CommandSpec[] = [
+  {
+    name: "xdel",
+    ...CHANGES,
+    arity: -3,
+    flags: ["write", "fast"],
+    keyAccess: ["RW", "delete"],
+    categories: ["write", "stream", "fast"],
+    function: { kind: "evaluated", run: xdel },
+  },
+  {
+    name: "xtrim",
+    ...CHANGES,
+    arity: -4,
+    flags: ["write"],
+    keyAccess: ["RW", "delete"],
+    categories: ["write", "stream", "slow"],
+    tips: ["nondeterministic_output"],
+    function: { kind: "evaluated", run: xtrim },
+  },
+  {
+    name: "xsetid",
+    ...CHANGES,
+    arity: -3,
+    flags: ["write", "denyoom", "fast"],
+    keyAccess: ["RW", "update"],
+    categories: ["write", "stream", "fast"],
+    function: { kind: "evaluated", run: xsetid },
+  },
+];

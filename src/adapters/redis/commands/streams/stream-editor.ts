@@ -1,0 +1,145 @@
+// Changes the entries of a stream within one evaluation. Nothing is written before `save`, so a command may give up with
+// `notReady` at any time before that. A stream without entries still exists.
+import type { ByteString } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { HeldValue, NotReady, RowWriter, Session } from "../../../../kv/index";
+import { PackedCursor, ValueType, changedHeader } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import { TreeBuilder } from "../collections/counted-tree/tree-builder";
+import { TreeEditor } from "../collections/counted-tree/tree-editor";
+import type { ListEnd } from "../lists/list-end";
+import { EMPTY_RUN } from "../lists/list-ends";
+import { partsOf } from "../lists/list-view";
+import { SequenceEditor } from "../lists/sequence-editor";
+import { isWrongType } from "../lookup";
+import { elementsOf } from "../strings/string-values";
+import { FACTS_BYTES, NEW_STREAM, decodeFacts, encodeFacts, factsWithEntry, lastIdOf } from "./stream-facts";
+import type { StreamFacts } from "./stream-facts";
+import type { StreamId } from "./stream-ids";
+import { ENTRY_TREE, entryPartsOf, idOfEntry } from "./stream-view";
+
+/** Most entries are added at the end, where each new leaf writes its parent again. So inner nodes are small. */
+const NODE_MAX_CHILDREN = 32;
+/** The last entries lie in the header until they fill a leaf. So each leaf is written once. */
+const LEAF_BYTES = 900;
+
+export class StreamEditor extends SequenceEditor implements HeldValue {
+  protected override readonly endMaxBytes = LEAF_BYTES;
+  private encodedFacts: ByteString;
+
+  constructor(
+    private readonly session: Session,
+    /** The physical id. */
+    readonly database: number,
+    readonly key: ByteString,
+    /** null if the key does not exist yet. */
+    private header: ValueHeader | null,
+  ) {
+    const open = (root: ByteString): TreeEditor =>
+      new TreeEditor(session, elementsOf(database, key, header!) + ENTRY_TREE, root, true, NODE_MAX_CHILDREN);
+    super(header?.length ?? 0, header === null ? partsOf(null, open) : entryPartsOf(header, open));
+    this.encodedFacts = header === null ? encodeFacts(NEW_STREAM) : header.rest;
+  }
+
+  get exists(): boolean {
+    return this.header !== null;
+  }
+
+  get facts(): StreamFacts {
+    return decodeFacts(this.encodedFacts);
+  }
+
+  get lastId(): StreamId {
+    return lastIdOf(this.encodedFacts);
+  }
+
+  /** Changes some of the facts. */
+  note(changes: Partial<StreamFacts>): void {
+    this.encodedFacts = encodeFacts({ ...this.facts, ...changes });
+  }
+
+  /** Adds an entry. Its id is above that of all others. */
+  append(entry: ByteString): void | NotReady {
+    if (this.push("right", entry) === notReady) return notReady;
+    this.encodedFacts = factsWithEntry(this.encodedFacts, idOfEntry(entry));
+  }
+
+  protected override moveToTree(end: ListEnd): void | NotReady {
+    const { packed, count } = this.back;
+    if (end === "left" || count === 0) return super.moveToTree(end);
+    const first = new PackedCursor(packed);
+    first.next();
+    if (this.tree.appendLeaf(packed, count, idOfEntry(first.text)) === notReady) return notReady;
+    this.back = EMPTY_RUN;
+  }
+
+  /** Removes the entry with this id. Returns false if there is none. */
+  remove(id: StreamId): boolean | NotReady {
+    const rank = this.rankOf(id);
+    if (rank === notReady) return notReady;
+    if (rank === this.length) return false;
+    const entry = this.at(rank);
+    if (entry === notReady) return notReady;
+    if (!entry.startsWith(id)) return false;
+    if (this.removeAt(rank) === notReady) return notReady;
+    if (id > this.facts.highestDeletedId) this.note({ highestDeletedId: id });
+    return true;
+  }
+
+  get expiryMs(): number {
+    return this.header === null ? 0 : this.header.expiryMs;
+  }
+
+  /** Like `save`, but a long stream may be held instead. */
+  saveOrHold(): void {
+    const { header } = this;
+    if (!this.isLong || header === null || !this.session.hold(this)) this.save();
+    // The header's row may go when this turn has ended.
+    else this.header = changedHeader(header, { rest: "" });
+  }
+
+  writeRows(rows: RowWriter): void {
+    this.put(rows, false);
+  }
+
+  /**
+   * Writes the changes, and returns the new header. Open the stream again to change it further. With `withRows`, even a small
+   * stream gets rows of its own, as consumer groups need.
+   */
+  save(withRows = false): ValueHeader {
+    return this.put(this.session, withRows);
+  }
+
+  private put(rows: RowWriter, withRows: boolean): ValueHeader {
+    const { session, database, key, header, length, expiryMs } = this;
+    const { versionMs, versionCounter } = header ?? session.newVersion();
+    const version = { versionMs, versionCounter };
+    const build = (): TreeBuilder =>
+      new TreeBuilder(session, elementsOf(database, key, version) + ENTRY_TREE, true);
+    const { encoding, rest } = this.whereAfter(rows, build, withRows);
+    const saved = {
+      type: ValueType.stream,
+      encoding,
+      expiryMs,
+      ...version,
+      length,
+      rest: this.encodedFacts.slice(0, FACTS_BYTES) + rest,
+    };
+    rows.putHeader(database, key, saved);
+    return saved;
+  }
+}
+
+/** Opens the stream in argument `keyAt`. Returns undefined after replying that the key holds another type. */
+export function openStream(context: CommandContext, keyAt = 1): StreamEditor | undefined | NotReady {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const key = args.string(keyAt);
+  const held = session.held(database, key);
+  if (held instanceof StreamEditor) return held;
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (isWrongType(context, header, ValueType.stream)) return undefined;
+  return new StreamEditor(session, database, key, header);
+}

@@ -1,0 +1,77 @@
+// The facts of a stream besides its entries. These facts begin the `rest` of its header (src/storage/README.md, "Streams"). Behind
+// them lie the packed entries of a small stream, or the root of a large one's tree.
+import { BasaltError } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { getU32String, u32String } from "../../../../storage/index";
+import { ID_BYTES, LOWEST_ID, bigU64String, getBigU64String } from "./stream-ids";
+import type { StreamId } from "./stream-ids";
+
+const FORMAT = "\x01";
+const HIGHEST_DELETED_AT = 1 + ID_BYTES;
+const ADDED_AT = HIGHEST_DELETED_AT + ID_BYTES;
+const NEXT_GROUP_AT = ADDED_AT + 8;
+export const FACTS_BYTES = NEXT_GROUP_AT + 4;
+
+export interface StreamFacts {
+  /** No later entry has this id or a lower one. */
+  readonly lastId: StreamId;
+  /** The highest id that XDEL has removed. */
+  readonly highestDeletedId: StreamId;
+  /** How many entries the stream has ever had. */
+  readonly entriesAdded: bigint;
+  /** The number of the next consumer group. */
+  readonly nextGroup: number;
+}
+
+export const NEW_STREAM: StreamFacts = {
+  lastId: LOWEST_ID,
+  highestDeletedId: LOWEST_ID,
+  entriesAdded: 0n,
+  nextGroup: 0,
+};
+
+export function encodeFacts(facts: StreamFacts): ByteString {
+  const { lastId, highestDeletedId, entriesAdded, nextGroup } = facts;
+  return FORMAT + lastId + highestDeletedId + bigU64String(entriesAdded) + u32String(nextGroup);
+}
+
+/** Throws BasaltError CORRUPT_ROW. */
+export function decodeFacts(rest: ByteString): StreamFacts {
+  if (rest.length < FACTS_BYTES || !rest.startsWith(FORMAT)) {
+    throw new BasaltError(
+      "CORRUPT_ROW",
+      "A stored row cannot be decoded (the header of a stream). Restore this node from another copy.",
+    );
+  }
+  return {
+    lastId: rest.slice(1, HIGHEST_DELETED_AT),
+    highestDeletedId: rest.slice(HIGHEST_DELETED_AT, ADDED_AT),
+    entriesAdded: getBigU64String(rest, ADDED_AT),
+    nextGroup: getU32String(rest, NEXT_GROUP_AT),
+  };
+}
+
+/** The part of `rest` behind the facts. */
+export function bodyOf(rest: ByteString): ByteString {
+  return rest.slice(FACTS_BYTES);
+}
+
+/** The encoded facts after one more entry. Every XADD needs them, so nothing is decoded. */
+export function factsWithEntry(facts: ByteString, lastId: StreamId): ByteString {
+  const lastByte = facts.charCodeAt(NEXT_GROUP_AT - 1);
+  if (lastByte === 0xff) {
+    const { entriesAdded, ...others } = decodeFacts(facts);
+    return encodeFacts({ ...others, lastId, entriesAdded: entriesAdded + 1n });
+  }
+  return (
+    FORMAT +
+    lastId +
+    facts.slice(HIGHEST_DELETED_AT, NEXT_GROUP_AT - 1) +
+    String.fromCharCode(lastByte + 1) +
+    facts.slice(NEXT_GROUP_AT, FACTS_BYTES)
+  );
+}
+
+export function lastIdOf(facts: ByteString): StreamId {
+  return facts.slice(1, HIGHEST_DELETED_AT);
+}

@@ -1,0 +1,82 @@
+// Reads the entries of a stream. An entry is one string: its id, then its fields and values as packed strings. So entries
+// sort by their ids. They are stored like the elements of a list (lists/list-ends.ts), in a tree with an order.
+import type { ByteString } from "../../../../base/index";
+import { notReady } from "../../../../kv/index";
+import type { NotReady, Reader } from "../../../../kv/index";
+import type { ReplyWriter } from "../../../../resp/index";
+import { PackedCursor, ValueType } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import type { CommandContext } from "../../table/context";
+import type { StoredValue } from "../collections/collection-type";
+import { CountedTree } from "../collections/counted-tree/counted-tree";
+import { ListView, partsOf } from "../lists/list-view";
+import type { ListParts } from "../lists/list-view";
+import { countLookup, isWrongType } from "../lookup";
+import { elementsOf } from "../strings/string-values";
+import { bodyOf, decodeFacts } from "./stream-facts";
+import type { StreamFacts } from "./stream-facts";
+import { ID_BYTES, idText } from "./stream-ids";
+import type { StreamId } from "./stream-ids";
+
+/** Begins the sub-keys of the tree's rows. Those of the consumer groups begin with other bytes. */
+export const ENTRY_TREE = "\x01";
+
+/** The parts of a stream that lists have, too. `open` opens the tree with the given root. */
+export function entryPartsOf<Tree>(
+  { length, encoding, rest }: ValueHeader,
+  open: (root: ByteString) => Tree,
+): ListParts<Tree> {
+  return partsOf({ length, encoding, rest: bodyOf(rest) }, open);
+}
+
+export class StreamView extends ListView {
+  readonly facts: StreamFacts;
+
+  constructor(reader: Reader, { database, key, header }: StoredValue) {
+    const prefix = elementsOf(database, key, header) + ENTRY_TREE;
+    super(
+      header.length,
+      entryPartsOf(header, (root) => new CountedTree(reader, prefix, root)),
+    );
+    this.facts = decodeFacts(header.rest);
+  }
+}
+
+/** The entry with this id; undefined if there is none. */
+export function entryOf(entries: ListView, id: StreamId): ByteString | undefined | NotReady {
+  const rank = entries.rankOf(id);
+  if (rank === notReady) return notReady;
+  if (rank === entries.length) return undefined;
+  const entry = entries.at(rank);
+  return entry === notReady || entry.startsWith(id) ? entry : undefined;
+}
+
+/**
+ * The stream in argument `keyAt`; null if the key does not exist. Returns undefined after replying that it holds another type.
+ */
+export function readStream(context: CommandContext, keyAt = 1): StreamView | null | undefined | NotReady {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(keyAt);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null, keyAt);
+  if (isWrongType(context, header, ValueType.stream)) return undefined;
+  return header === null ? null : new StreamView(reader, { database, key, header });
+}
+
+export function idOfEntry(entry: ByteString): StreamId {
+  return entry.slice(0, ID_BYTES);
+}
+
+/** Replies with the id and an array of the fields and values. */
+export function replyEntry(reply: ReplyWriter, entry: ByteString): void {
+  const fields = new PackedCursor(entry.slice(ID_BYTES));
+  let count = 0;
+  while (fields.next()) count++;
+  reply.array(2);
+  reply.bulk(idText(entry));
+  reply.array(count);
+  const cursor = new PackedCursor(fields.packed);
+  while (cursor.next()) reply.bulkPart(cursor.packed, cursor.start, cursor.end);
+}

@@ -1,0 +1,143 @@
+// LCS: the longest common subsequence of two strings. Redis refuses strings for which its table would be too large.
+// Basalt refuses the same strings, although it needs less memory.
+import { loaded, notReady } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import {
+  ERR_LCS_LENGTH_AND_INDEXES,
+  ERR_LCS_NO_STRINGS,
+  ERR_LCS_TOO_LARGE,
+  ERR_NOT_INTEGER,
+  ERR_SYNTAX,
+} from "../../errors";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { integerWithin } from "../integer-arguments";
+import { areHeadersReady, countLookup } from "../lookup";
+import { commonSubsequence, isTooLarge } from "./common-subsequence";
+import type { CommonSubsequence } from "./common-subsequence";
+import { eachChunk } from "./string-chunks";
+import type { StoredString } from "./string-chunks";
+
+/** The number of byte comparisons that fit into one turn. */
+const CELLS_AT_ONCE = 4 * 1024 * 1024;
+
+interface Options {
+  readonly wants: "text" | "length" | "indexes";
+  readonly minMatchLength: number;
+  readonly withMatchLength: boolean;
+}
+
+/** The options, or the error to reply with. */
+function optionsOf({ args }: CommandContext): Options | string {
+  let wantsIndexes = false;
+  let wantsLength = false;
+  let withMatchLength = false;
+  let minMatchLength = 0;
+  for (let i = 3; i < args.count; i++) {
+    if (args.isWord(i, "IDX")) wantsIndexes = true;
+    else if (args.isWord(i, "LEN")) wantsLength = true;
+    else if (args.isWord(i, "WITHMATCHLEN")) withMatchLength = true;
+    else if (args.isWord(i, "MINMATCHLEN") && i + 1 < args.count) {
+      const length = integerWithin(args, ++i);
+      if (length === undefined) return ERR_NOT_INTEGER;
+      minMatchLength = Math.max(0, length);
+    } else return ERR_SYNTAX;
+  }
+  if (wantsIndexes && wantsLength) return ERR_LCS_LENGTH_AND_INDEXES;
+  const wants = wantsIndexes ? "indexes" : wantsLength ? "length" : "text";
+  return { wants, minMatchLength, withMatchLength };
+}
+
+/** The options and lengths if the two values can be compared. Otherwise the error to reply with. */
+function check(
+  context: CommandContext,
+  headers: readonly (ValueHeader | null)[],
+): { options: Options; lengths: readonly number[] } | string {
+  if (headers.some((header) => header !== null && header.type !== ValueType.string)) {
+    return ERR_LCS_NO_STRINGS;
+  }
+  const options = optionsOf(context);
+  if (typeof options === "string") return options;
+  const lengths = headers.map((header) => header?.length ?? 0);
+  const { maxBulkBytes } = context.server.settings;
+  return isTooLarge(lengths[0]!, lengths[1]!, maxBulkBytes) ? ERR_LCS_TOO_LARGE : { options, lengths };
+}
+
+function* lcs(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  yield* loaded(() => areHeadersReady(context, database, 1, 3) || notReady);
+  const headers: (ValueHeader | null)[] = [];
+  for (const at of [1, 2]) {
+    const header = yield* loaded(() => reader.header(database, args.string(at)));
+    countLookup(context, header !== null, at);
+    headers.push(header);
+  }
+  const checked = check(context, headers);
+  if (typeof checked === "string") return reply.error(checked);
+  const { options, lengths } = checked;
+  if ((lengths[0]! + 1) * (lengths[1]! + 1) > CELLS_AT_ONCE) yield "long";
+
+  // If one string is empty, the other one need not be read.
+  const isEmpty = lengths.includes(0);
+  const texts: Buffer[] = [];
+  for (const [i, header] of headers.entries()) {
+    const string = header === null || isEmpty ? undefined : { database, key: args.string(i + 1), header };
+    texts.push(string === undefined ? Buffer.alloc(0) : yield* bytesOf(reader, string));
+  }
+  const work = commonSubsequence(texts[0]!, texts[1]!, options.wants !== "length");
+  let step = work.next();
+  while (step.done !== true) {
+    yield "pause";
+    step = work.next();
+  }
+  write(context, options, step.value);
+}
+
+function* bytesOf(reader: Reader, string: StoredString): Steps<Buffer> {
+  const { length } = string.header;
+  const bytes = Buffer.alloc(length);
+  yield* eachChunk(reader, string, 0, length, (start, chunk) => {
+    bytes.write(chunk, start, "latin1");
+  });
+  return bytes;
+}
+
+function write(
+  { reply }: CommandContext,
+  { wants, minMatchLength, withMatchLength }: Options,
+  found: CommonSubsequence,
+): void {
+  if (wants === "text") return reply.bulk(found.text);
+  if (wants === "length") return reply.integer(found.length);
+  const ranges = found.ranges.filter(({ length }) => length >= minMatchLength);
+  reply.map(2);
+  reply.bulk("matches");
+  reply.array(ranges.length);
+  for (const { aStart, bStart, length } of ranges) {
+    reply.array(withMatchLength ? 3 : 2);
+    for (const start of [aStart, bStart]) {
+      reply.array(2);
+      reply.integer(start);
+      reply.integer(start + length - 1);
+    }
+    if (withMatchLength) reply.integer(length);
+  }
+  reply.bulk("len");
+  reply.integer(found.length);
+}
+
+export const LCS_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "lcs",
+    arity: -3,
+    flags: ["readonly"],
+    keys: [1, 2, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "string", "slow"],
+    since: "7.0.0",
+    group: "string",
+    function: { kind: "evaluated", run: lcs },
+  },
+];

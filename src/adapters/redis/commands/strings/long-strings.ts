@@ -1,0 +1,198 @@
+// Writes strings of more than 1 MiB. Their chunks go straight from the request's buffer into the batch. They are
+// staged: logged ahead of the header that will name them. So a value of hundreds of MB is never in memory twice.
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Session, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
+import { ValueEncoding, ValueType, changedHeader, u32String } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import { Pace, STEP_BYTES } from "../pace";
+import { CHUNK_BYTES, CHUNK_PAGE, chunkNumber, elementsOf, putString } from "./string-values";
+
+/**
+ * APPEND and SETRANGE change the present incarnation if the argument is short, or much shorter than the string. All its
+ * chunks then wait in the open batch. Otherwise they write a new incarnation, which can be staged: a batch of 40 MB would
+ * hold up the event loop for half a second.
+ */
+const IN_PLACE_BYTES = 4 * 1024 * 1024;
+const IN_PLACE_SHARE = 1 / 8;
+
+/** Puts the string in argument `value` at the key in argument `key`, as a new incarnation. */
+export function* putArgument(
+  session: Session,
+  database: number,
+  args: Arguments,
+  key: number,
+  value: number,
+  expiryMs: number,
+): Steps {
+  const name = args.string(key);
+  if (args.length(value) <= STEP_BYTES) {
+    yield* loaded(() => session.beforePut(database, name));
+    putShortArgument(session, database, args, key, value, expiryMs);
+    return;
+  }
+  yield "long";
+  const header = newHeader(session, args.length(value), expiryMs);
+  yield* putChunks(
+    session,
+    elementsOf(database, name, header),
+    args.buffer,
+    args.start(value),
+    args.end(value),
+  );
+  yield* loaded(() => session.beforePut(database, name));
+  session.putHeader(database, name, header);
+}
+
+export function putShortArgument(
+  session: Session,
+  database: number,
+  args: Arguments,
+  key: number,
+  value: number,
+  expiryMs: number,
+): void {
+  const { buffer } = args;
+  const keyEnd = args.end(key);
+  putString(session, database, buffer, args.start(key), keyEnd, args.start(value), args.end(value), expiryMs);
+}
+
+/**
+ * Stages the chunks of every argument of more than 1 MiB among the values of MSET. Returns their headers, by the key's
+ * place.
+ */
+export function* stageLongValues(
+  session: Session,
+  database: number,
+  args: Arguments,
+): Steps<ReadonlyMap<number, ValueHeader>> {
+  const headers = new Map<number, ValueHeader>();
+  for (let i = 1; i < args.count; i += 2) {
+    if (args.length(i + 1) <= STEP_BYTES) continue;
+    yield "long";
+    const header = newHeader(session, args.length(i + 1), 0);
+    headers.set(i, header);
+    const prefix = elementsOf(database, args.string(i), header);
+    yield* putChunks(session, prefix, args.buffer, args.start(i + 1), args.end(i + 1));
+  }
+  return headers;
+}
+
+/**
+ * Writes argument `value`, which has more than 1 MiB, into a string at `offset`. `header` is null for a new string. A
+ * gap before `offset` becomes zeros, and the time to live stays. Returns the new length.
+ */
+export function* writeArgument(
+  session: Session,
+  database: number,
+  key: ByteString,
+  header: ValueHeader | null,
+  offset: number,
+  args: Arguments,
+  value: number,
+): Steps<number> {
+  yield "long";
+  const valueBytes = args.length(value);
+  const length = Math.max(header === null ? 0 : header.length, offset + valueBytes);
+  const isChunked = header !== null && header.encoding === ValueEncoding.chunked;
+  const isInPlace = isChunked && valueBytes <= Math.max(IN_PLACE_BYTES, length * IN_PLACE_SHARE);
+  const next = isInPlace
+    ? changedHeader(header, { length })
+    : newHeader(session, length, header === null ? 0 : header.expiryMs);
+  const step = isInPlace ? "pause" : "stage";
+  const prefix = elementsOf(database, key, next);
+  const old = new OldChunks(session, database, key, header);
+  const first = Math.floor(offset / CHUNK_BYTES);
+  const last = Math.floor((offset + valueBytes - 1) / CHUNK_BYTES);
+  const pace = new Pace();
+
+  // The first and the last chunk keep some old bytes. A change in place reads both before it writes anything.
+  const firstOld = offset % CHUNK_BYTES === 0 ? "" : yield* loaded(() => old.read(first));
+  const lastOld = yield* loaded(() => old.read(last));
+  if (!isInPlace) yield* old.copy(prefix, 0, first);
+  for (let chunk = first; chunk <= last; chunk++) {
+    const start = chunk * CHUNK_BYTES;
+    const from = Math.max(offset, start);
+    const to = Math.min(offset + valueBytes, start + CHUNK_BYTES);
+    const at = args.start(value) - offset;
+    const before = chunk === first ? firstOld.slice(0, from - start).padEnd(from - start, "\0") : "";
+    const after = chunk === last ? lastOld.slice(to - start) : "";
+    const bytes = args.buffer.toString("latin1", at + from, at + to);
+    session.put(prefix + u32String(chunk), before + bytes + after);
+    if (pace.isSpent(CHUNK_BYTES)) yield step;
+  }
+  if (!isInPlace) yield* old.copy(prefix, last + 1, Math.ceil(length / CHUNK_BYTES));
+  yield* loaded(() => session.beforePut(database, key));
+  if (!isInPlace || length !== header.length) session.putHeader(database, key, next);
+  if (!isInPlace && header !== null) session.abandonElements(database, key, header);
+  return length;
+}
+
+/** The chunks of a string that is being replaced. */
+class OldChunks {
+  private readonly session: Session;
+  private readonly header: ValueHeader | null;
+  private readonly prefix: ByteString;
+  private readonly keyBytes: number;
+
+  constructor(session: Session, database: number, key: ByteString, header: ValueHeader | null) {
+    this.session = session;
+    this.header = header;
+    this.prefix = header === null ? "" : elementsOf(database, key, header);
+    this.keyBytes = key.length;
+  }
+
+  /** The bytes of one chunk, without trailing zeros that were never written. */
+  read(number: number): ByteString | NotReady {
+    const { header } = this;
+    if (header === null) return "";
+    if (header.encoding === ValueEncoding.inline) return number === 0 ? header.rest : "";
+    const row = this.session.get(this.prefix + u32String(number));
+    return row === notReady ? notReady : (row ?? "");
+  }
+
+  /** Stages copies of the chunks [from, to) under a prefix that no header names yet. */
+  *copy(target: ByteString, from: number, to: number): Steps {
+    const { header, session, prefix } = this;
+    if (header === null || from >= to) return;
+    if (header.encoding === ValueEncoding.inline) {
+      if (from === 0 && header.length > 0) session.put(target + u32String(0), header.rest);
+      return;
+    }
+    const upper = prefix + u32String(to);
+    let lower: ByteString | undefined = prefix + u32String(from);
+    while (lower !== undefined) {
+      const bound: ByteString = lower;
+      const page = yield* loaded(() => session.scan(bound, upper, CHUNK_PAGE));
+      for (let i = 0; i < page.keys.length; i++) {
+        session.put(target + u32String(chunkNumber(page.keys[i]!, this.keyBytes)), page.values[i]!);
+      }
+      yield "stage";
+      lower = page.next;
+    }
+  }
+}
+
+/** A header for a new incarnation in chunks. */
+function newHeader(session: Session, length: number, expiryMs: number): ValueHeader {
+  const { versionMs, versionCounter } = session.newVersion();
+  const { string: type } = ValueType;
+  return { type, encoding: ValueEncoding.chunked, expiryMs, versionMs, versionCounter, length, rest: "" };
+}
+
+/** Puts the bytes [from, to) of `source` as the chunks of a string that no header names yet. */
+export function* putChunks(
+  session: Session,
+  prefix: ByteString,
+  source: Buffer,
+  from: number,
+  to: number,
+): Steps {
+  const pace = new Pace();
+  let chunk = 0;
+  for (let at = from; at < to; at += CHUNK_BYTES) {
+    session.put(prefix + u32String(chunk++), source.toString("latin1", at, Math.min(to, at + CHUNK_BYTES)));
+    if (pace.isSpent(CHUNK_BYTES)) yield "stage";
+  }
+}

@@ -1,0 +1,154 @@
+// APPEND, STRLEN, GETRANGE (also called SUBSTR) and SETRANGE. On a long string they touch only the chunks that they
+// need.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps } from "../../../../kv/index";
+import { ValueType } from "../../../../storage/index";
+import { ERR_NOT_INTEGER, ERR_OFFSET, ERR_STRING_TOO_LONG } from "../../errors";
+import { NotificationClass, notify } from "../key-events";
+import type { CommandContext, CommandSpec } from "../../table/context";
+import { integerWithin } from "../integer-arguments";
+import { countLookup, isWrongType } from "../lookup";
+import { STEP_BYTES } from "../pace";
+import { writeArgument } from "./long-strings";
+import { replyWithString } from "./string-chunks";
+import { putString, writeString } from "./string-values";
+
+/** Whether a string of this size exceeds the limit (proto-max-bulk-len). */
+function isTooLong({ server }: CommandContext, bytes: number): boolean {
+  return bytes > server.settings.maxBulkBytes;
+}
+
+function* append(context: CommandContext): Steps {
+  const { args, connection, reply, session } = context;
+  const valueBytes = args.length(2);
+  const database = session.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => session.header(database, key));
+  if (isWrongType(context, header, ValueType.string)) return;
+  const offset = header === null ? 0 : header.length;
+  if (isTooLong(context, offset + valueBytes)) return reply.error(ERR_STRING_TOO_LONG);
+  if (valueBytes > STEP_BYTES) {
+    yield* writeArgument(session, database, key, header, offset, args, 2);
+  } else if (header === null) {
+    putString(session, database, args.buffer, args.start(1), args.end(1), args.start(2), args.end(2), 0);
+  } else if (valueBytes === 0) {
+    // Redis counts this as a write, which aborts transactions that watch the key.
+    session.putHeader(database, key, header);
+  } else {
+    yield* loaded(() => writeString(session, database, key, header, offset, args.string(2)));
+  }
+  notify(context, NotificationClass.string, "append", key);
+  reply.integer(offset + valueBytes);
+}
+
+function strlen(context: CommandContext): void | NotReady {
+  const { args, reader, reply } = context;
+  const header = reader.header(reader.database(context.connection.database), args.string(1));
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null);
+  if (!isWrongType(context, header, ValueType.string)) reply.integer(header === null ? 0 : header.length);
+}
+
+function* setrange(context: CommandContext): Steps {
+  const { args, connection, reply, session } = context;
+  const offset = integerWithin(args, 2);
+  if (offset === undefined) return reply.error(ERR_NOT_INTEGER);
+  if (offset < 0) return reply.error(ERR_OFFSET);
+  const valueBytes = args.length(3);
+  const database = session.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => session.header(database, key));
+  if (isWrongType(context, header, ValueType.string)) return;
+  if (valueBytes === 0) return reply.integer(header === null ? 0 : header.length);
+  if (isTooLong(context, offset + valueBytes)) return reply.error(ERR_STRING_TOO_LONG);
+  const length =
+    valueBytes > STEP_BYTES
+      ? yield* writeArgument(session, database, key, header, offset, args, 3)
+      : yield* loaded(() => writeString(session, database, key, header, offset, args.string(3)));
+  notify(context, NotificationClass.string, "setrange", key);
+  reply.integer(length);
+}
+
+function* getrange(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const start = integerWithin(args, 2);
+  const end = integerWithin(args, 3);
+  if (start === undefined || end === undefined) return reply.error(ERR_NOT_INTEGER);
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => reader.header(database, key));
+  countLookup(context, header !== null);
+  if (isWrongType(context, header, ValueType.string)) return;
+  const { from, to } = rangeOf(start, end, header === null ? 0 : header.length);
+  if (header === null || from === to) return reply.bulk("");
+  yield* replyWithString(reader, reply, { database, key, header }, from, to);
+}
+
+/**
+ * The bounds of GETRANGE as [from, to) within a string of `length` bytes. Both are inclusive, and count from the end if
+ * negative.
+ */
+export function rangeOf(start: number, end: number, length: number): { from: number; to: number } {
+  if (start < 0 && end < 0 && start > end) return { from: 0, to: 0 };
+  const from = Math.max(0, start < 0 ? length + start : start);
+  const to = Math.min(length, Math.max(0, end < 0 ? length + end : end) + 1);
+  return from < to ? { from, to } : { from: 0, to: 0 };
+}
+
+export const STRING_RANGE_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "append",
+    arity: 3,
+    flags: ["write", "denyoom", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "insert"],
+    categories: ["write", "string", "fast"],
+    since: "2.0.0",
+    group: "string",
+    function: { kind: "evaluated", run: append },
+  },
+  {
+    name: "strlen",
+    arity: 2,
+    flags: ["readonly", "fast"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO"],
+    categories: ["read", "string", "fast"],
+    since: "2.2.0",
+    group: "string",
+    function: { kind: "evaluated", run: strlen },
+  },
+  {
+    name: "getrange",
+    arity: 4,
+    flags: ["readonly"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "string", "slow"],
+    since: "2.4.0",
+    group: "string",
+    function: { kind: "evaluated", run: getrange },
+  },
+  {
+    name: "substr",
+    arity: 4,
+    flags: ["readonly"],
+    keys: [1, 1, 1],
+    keyAccess: ["RO", "access"],
+    categories: ["read", "string", "slow"],
+    since: "1.0.0",
+    group: "string",
+    function: { kind: "evaluated", run: getrange },
+  },
+  {
+    name: "setrange",
+    arity: 4,
+    flags: ["write", "denyoom"],
+    keys: [1, 1, 1],
+    keyAccess: ["RW", "update"],
+    categories: ["write", "string", "slow"],
+    since: "2.2.0",
+    group: "string",
+    function: { kind: "evaluated", run: setrange },
+  },
+];

@@ -1,0 +1,367 @@
+// GET and SET, with their variants for several keys, for conditions and for times to live. A SET without conditions
+// reads nothing, because it replaces any old value.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../kv/index";
+import type { ReplyWriter } from "../../../../resp/index";
+import { ValueEncoding, ValueType } from "../../../../storage/index";
+import { wrongArity } from "../../dispatch-errors";
+import { ERR_SYNTAX } from "../../errors";
+import { NotificationClass, notify, tellsEvents } from "../key-events";
+import { useSteps } from "../../table/context";
+import type { CommandContext, CommandSpec, UseSteps } from "../../table/context";
+import { expiryTime } from "../keys/expiry-time";
+import { areHeadersReady, countLookup, isWrongType } from "../lookup";
+import { Pace, STEP_BYTES } from "../pace";
+import { putArgument, putShortArgument, stageLongValues } from "./long-strings";
+import { LONG_STRING_BYTES, replyWithString } from "./string-chunks";
+import type { StoredString } from "./string-chunks";
+import { expiryOf, stringOptionsOf } from "./string-options";
+import type { StringOptions } from "./string-options";
+
+/** The headers of this many keys are read together. */
+const KEYS_AT_ONCE = 64;
+/** The cost of putting a key and a short value in MSET, expressed in bytes of copying. */
+const PAIR_BYTES = 1024;
+/** The longest frame of a bulk string: "$536870912" and two line ends. */
+const BULK_FRAME_BYTES = 14;
+
+// ── GET, MGET ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** GET of a string in the header row. It creates no text of the key or the value. */
+function getShort(context: CommandContext): void | NotReady | UseSteps {
+  const { args, connection, reply, session } = context;
+  const database = session.database(connection.database);
+  const header = session.headerOf(database, args.buffer, args.start(1), args.end(1));
+  if (header === notReady) return notReady;
+  if (header === null) {
+    reply.null();
+  } else if (!isWrongType(context, header, ValueType.string)) {
+    if (header.encoding !== ValueEncoding.inline) return useSteps;
+    reply.bulkViewed(header.segment, header.restStart, header.restEnd);
+  }
+  countLookup(context, header !== null);
+}
+
+/** GET, and GETEX without options. */
+export function* get(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => reader.header(database, key));
+  countLookup(context, header !== null);
+  if (header === null) return reply.null();
+  if (isWrongType(context, header, ValueType.string)) return;
+  yield* replyWithString(reader, reply, { database, key, header }, 0, header.length);
+}
+
+function* mget(context: CommandContext): Steps {
+  const { args, connection, reader, reply } = context;
+  const database = reader.database(connection.database);
+  const pace = new Pace();
+  reply.array(args.count - 1);
+  for (let from = 1; from < args.count; from += KEYS_AT_ONCE) {
+    const to = Math.min(args.count, from + KEYS_AT_ONCE);
+    yield* loaded(() => areHeadersReady(context, database, from, to) || notReady);
+    for (let i = from; i < to; i++) {
+      const key = args.string(i);
+      let header = reader.header(database, key);
+      if (header === notReady) header = yield* loaded(() => reader.header(database, key));
+      countLookup(context, header !== null, i);
+      if (header === null || header.type !== ValueType.string) reply.null();
+      else if (header.encoding === ValueEncoding.inline) reply.bulk(header.rest);
+      else yield* replyWithString(reader, reply, { database, key, header }, 0, header.length);
+      if (pace.isSpent(PAIR_BYTES + (header?.length ?? 0))) yield "pause";
+    }
+  }
+}
+
+// ── SET and its variants ────────────────────────────────────────────────────────────────────────────────────────────
+
+/** SET of a value up to 1 MiB that does not depend on the old one, and SET NX, with which locks and rate limiters begin. */
+function setShort(context: CommandContext): void | NotReady | UseSteps {
+  const { args, connection, reply, session } = context;
+  if (args.length(2) > STEP_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
+  let expiryMs: number | string = 0;
+  if (args.count > 3) {
+    const options = stringOptionsOf(args, 3, true);
+    if (options === undefined || options.wantsOld || options.keepsExpiry || options.onlyIfPresent)
+      return useSteps;
+    expiryMs = expiryOf(context, options, "set");
+    if (typeof expiryMs === "string") return reply.error(expiryMs);
+    if (options.onlyIfAbsent) {
+      const header = session.headerOf(
+        session.database(connection.database),
+        args.buffer,
+        args.start(1),
+        args.end(1),
+      );
+      if (header === notReady) return notReady;
+      if (header !== null) return reply.null();
+    }
+  }
+  putShortArgument(session, session.database(connection.database), args, 1, 2, expiryMs);
+  reply.ok();
+}
+
+function* set(context: CommandContext): Steps {
+  const { args, connection, reply, session } = context;
+  const options = stringOptionsOf(args, 3, true);
+  if (options === undefined) return reply.error(ERR_SYNTAX);
+  const expiryMs = expiryOf(context, options, "set");
+  if (typeof expiryMs === "string") return reply.error(expiryMs);
+
+  const { wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent, timeAt } = options;
+  const database = session.database(connection.database);
+  if (readsOld(options)) {
+    const key = args.string(1);
+    const header = yield* loaded(() => session.header(database, key));
+    if (wantsOld) {
+      if (isWrongType(context, header, ValueType.string)) return;
+      if (header === null) reply.null();
+      else yield* replyWithOld(session, reply, { database, key, header });
+      countLookup(context, header !== null);
+    }
+    if (header === null ? onlyIfPresent : onlyIfAbsent) {
+      if (!wantsOld) reply.null();
+      return;
+    }
+    const expiry = header !== null && keepsExpiry ? header.expiryMs : expiryMs;
+    yield* putArgument(session, database, args, 1, 2, expiry);
+    if (header !== null) session.abandonElements(database, key, header);
+  } else {
+    yield* putArgument(session, database, args, 1, 2, expiryMs);
+  }
+  tellSet(context, 1, timeAt > 0);
+  if (!wantsOld) reply.ok();
+}
+
+/** Whether SET depends on the old value. */
+function readsOld({ wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent }: StringOptions): boolean {
+  return wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent;
+}
+
+/**
+ * Replies with a string that the command is about to replace. This reply is not sent in parts: it must wait until the
+ * write has committed.
+ */
+export function* replyWithOld(reader: Reader, reply: ReplyWriter, string: StoredString): Steps {
+  const { length } = string.header;
+  if (length > LONG_STRING_BYTES) {
+    yield "long";
+    reply.makeRoom(length + BULK_FRAME_BYTES);
+  }
+  yield* replyWithString(reader, reply, string, 0, length);
+}
+
+/** Publishes the events of a SET of the key in argument `keyAt`. */
+function tellSet(context: CommandContext, keyAt: number, hasTime = false): void {
+  if (!tellsEvents(context)) return;
+  const key = context.args.string(keyAt);
+  notify(context, NotificationClass.string, "set", key);
+  if (hasTime) notify(context, NotificationClass.generic, "expire", key);
+}
+
+function* setnx(context: CommandContext): Steps {
+  const { args, connection, reply, session } = context;
+  const database = session.database(connection.database);
+  const header = yield* loaded(() => session.header(database, args.string(1)));
+  if (header !== null) return reply.integer(0);
+  yield* putArgument(session, database, args, 1, 2, 0);
+  tellSet(context, 1);
+  reply.integer(1);
+}
+
+/** SETEX and PSETEX. */
+function setWithTime(command: string, unitMs: number): CommandSpec["function"] {
+  return {
+    kind: "evaluated",
+    *run(context): Steps {
+      const { args, connection, reply, session } = context;
+      const expiryMs = expiryTime(args, 2, unitMs, session.nowMs, command, true);
+      if (typeof expiryMs === "string") return reply.error(expiryMs);
+      yield* putArgument(session, session.database(connection.database), args, 1, 3, expiryMs);
+      tellSet(context, 1, true);
+      reply.ok();
+    },
+  };
+}
+
+function* getset(context: CommandContext): Steps {
+  const { args, connection, reply, session } = context;
+  const database = session.database(connection.database);
+  const key = args.string(1);
+  const header = yield* loaded(() => session.header(database, key));
+  if (isWrongType(context, header, ValueType.string)) return;
+  if (header === null) reply.null();
+  else yield* replyWithOld(session, reply, { database, key, header });
+  countLookup(context, header !== null);
+  yield* putArgument(session, database, args, 1, 2, 0);
+  if (header !== null) session.abandonElements(database, key, header);
+  tellSet(context, 1);
+}
+
+// ── MSET and MSETNX ─────────────────────────────────────────────────────────────────────────────────────────────────
+
+function* mset(context: CommandContext): Steps {
+  const { args, reply } = context;
+  if (args.count % 2 === 0) return reply.error(wrongArity("mset"));
+  yield* putPairs(context);
+  reply.ok();
+}
+
+function* msetnx(context: CommandContext): Steps {
+  const { args, connection, reply, session } = context;
+  if (args.count % 2 === 0) return reply.error(wrongArity("msetnx"));
+  const database = session.database(connection.database);
+  for (let from = 1; from < args.count; from += 2 * KEYS_AT_ONCE) {
+    const to = Math.min(args.count, from + 2 * KEYS_AT_ONCE);
+    if (!(yield* loaded(() => areAbsent(context, database, from, to)))) return reply.integer(0);
+    if (to < args.count) yield "pause";
+  }
+  yield* putPairs(context);
+  reply.integer(1);
+}
+
+/** Whether none of the keys in arguments [from, to) exists. Keys and values alternate. */
+function areAbsent(
+  { args, session }: CommandContext,
+  database: number,
+  from: number,
+  to: number,
+): boolean | NotReady {
+  let isReady = true;
+  for (let i = from; i < to; i += 2) {
+    const header = session.header(database, args.string(i));
+    if (header === notReady) isReady = false;
+    else if (header !== null) return false;
+  }
+  return isReady || notReady;
+}
+
+/** Long values are staged first. Then all keys are put, so that they become visible together. */
+function* putPairs(context: CommandContext): Steps {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const longValues = yield* stageLongValues(session, database, args);
+  const looks = session.hasLocks || tellsEvents(context);
+  if (looks) yield* loaded(() => areReadyForPut(context, database) || notReady);
+  const pace = new Pace();
+  for (let i = 1; i < args.count; i += 2) {
+    // For each key, events about the old value precede events about the new one.
+    if (looks) yield* loaded(() => session.beforePut(database, args.string(i)));
+    const header = longValues.get(i);
+    if (header === undefined) putShortArgument(session, database, args, i, i + 1, 0);
+    else session.putHeader(database, args.string(i), header);
+    tellSet(context, i);
+    const isLast = i + 2 === args.count;
+    if (pace.isSpent(header === undefined ? args.length(i + 1) + PAIR_BYTES : PAIR_BYTES) && !isLast)
+      yield "pause";
+  }
+}
+
+function areReadyForPut({ args, session }: CommandContext, database: number): boolean {
+  let isReady = true;
+  for (let i = 1; i < args.count; i += 2)
+    if (!session.isReadyForPut(database, args.string(i))) isReady = false;
+  return isReady;
+}
+
+const STRING = { group: "string" } as const;
+const ONE_KEY = { ...STRING, keys: [1, 1, 1] } as const;
+const SLOW_WRITE = { flags: ["write", "denyoom"], categories: ["write", "string", "slow"] } as const;
+const FAST_WRITE = {
+  flags: ["write", "denyoom", "fast"],
+  categories: ["write", "string", "fast"],
+} as const;
+const FAST_READ = { flags: ["readonly", "fast"], categories: ["read", "string", "fast"] } as const;
+
+export const STRING_COMMANDS: readonly CommandSpec[] = [
+  {
+    ...ONE_KEY,
+    ...FAST_READ,
+    name: "get",
+    arity: 2,
+    keyAccess: ["RO", "access"],
+    since: "1.0.0",
+    function: { kind: "evaluated", run: get, short: getShort },
+  },
+  {
+    ...ONE_KEY,
+    ...SLOW_WRITE,
+    name: "set",
+    arity: -3,
+    keyAccess: ["RW", "access", "update", "variable_flags"],
+    keyNotes: "RW and ACCESS due to the optional `GET` argument",
+    since: "1.0.0",
+    function: { kind: "evaluated", run: set, short: setShort },
+  },
+  {
+    ...ONE_KEY,
+    ...FAST_WRITE,
+    name: "setnx",
+    arity: 3,
+    keyAccess: ["OW", "insert"],
+    since: "1.0.0",
+    function: { kind: "evaluated", run: setnx },
+  },
+  {
+    ...ONE_KEY,
+    ...SLOW_WRITE,
+    name: "setex",
+    arity: 4,
+    keyAccess: ["OW", "update"],
+    since: "2.0.0",
+    function: setWithTime("setex", 1000),
+  },
+  {
+    ...ONE_KEY,
+    ...SLOW_WRITE,
+    name: "psetex",
+    arity: 4,
+    keyAccess: ["OW", "update"],
+    since: "2.6.0",
+    function: setWithTime("psetex", 1),
+  },
+  {
+    ...ONE_KEY,
+    ...FAST_WRITE,
+    name: "getset",
+    arity: 3,
+    keyAccess: ["RW", "access", "update"],
+    since: "1.0.0",
+    function: { kind: "evaluated", run: getset },
+  },
+  {
+    ...STRING,
+    ...FAST_READ,
+    name: "mget",
+    arity: -2,
+    keys: [1, -1, 1],
+    keyAccess: ["RO", "access"],
+    tips: ["request_policy:multi_shard"],
+    since: "1.0.0",
+    function: { kind: "evaluated", run: mget },
+  },
+  {
+    ...STRING,
+    ...SLOW_WRITE,
+    name: "mset",
+    arity: -3,
+    keys: [1, -1, 2],
+    keyAccess: ["OW", "update"],
+    tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+    since: "1.0.1",
+    function: { kind: "evaluated", run: mset },
+  },
+  {
+    ...STRING,
+    ...SLOW_WRITE,
+    name: "msetnx",
+    arity: -3,
+    keys: [1, -1, 2],
+    keyAccess: ["OW", "insert"],
+    tips: ["request_policy:multi_shard", "response_policy:agg_min"],
+    since: "1.0.1",
+    function: { kind: "evaluated", run: msetnx },
+  },
+];

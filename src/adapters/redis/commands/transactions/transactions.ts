@@ -1,0 +1,216 @@
+// MULTI, EXEC, DISCARD, WATCH and UNWATCH. EXEC is one evaluation: its commands see one another's effects. Other
+// clients see all effects or none, because they are logged in one batch.
+import { loaded, notReady } from "../../../../kv/index";
+import type { NotReady, Steps, WatchedKey } from "../../../../kv/index";
+import { hasElementRows } from "../../../../storage/index";
+import {
+  ERR_DISCARD_WITHOUT_MULTI,
+  ERR_EXEC_ABORTED,
+  ERR_EXEC_WITHOUT_MULTI,
+  ERR_NESTED_MULTI,
+  ERR_WATCH_IN_MULTI,
+} from "../../errors";
+import { innerDenial } from "../../clients/denials";
+import type { Command, CommandContext, CommandSpec } from "../../table/context";
+import { innerSteps } from "../inner-steps";
+
+function multi({ connection, reply }: CommandContext): void {
+  if (connection.transaction.isOpen) return reply.error(ERR_NESTED_MULTI);
+  connection.transaction.open();
+  reply.ok();
+}
+
+function discard({ connection, reply }: CommandContext): void {
+  if (!connection.transaction.isOpen) return reply.error(ERR_DISCARD_WITHOUT_MULTI);
+  connection.transaction.discard();
+  reply.ok();
+}
+
+function watch({ args, connection, reply, session }: CommandContext): void | NotReady {
+  if (connection.transaction.isOpen) return reply.error(ERR_WATCH_IN_MULTI);
+  const logical = connection.database;
+  const physical = session.database(logical);
+  const keys: Omit<WatchedKey, "moved">[] = [];
+  for (let i = 1; i < args.count; i++) {
+    const userKey = args.string(i);
+    const header = session.header(physical, userKey);
+    if (header === notReady) continue;
+    // The elements of a collection may change without its header. Later changes are noticed, but earlier ones may not
+    // be committed yet. After this reply, a read of committed state must not show anything older than WATCH has seen.
+    // So the reply waits for all earlier writes.
+    if (header !== null && hasElementRows(header)) session.observeAll();
+    keys.push({ logical, physical, userKey, seen: header === null ? null : { expiryMs: header.expiryMs } });
+  }
+  if (keys.length < args.count - 1) return notReady;
+  const watcher = connection.transaction.watch();
+  for (const key of keys) connection.evaluator.watches.watch(watcher, key);
+  reply.ok();
+}
+
+function unwatch({ connection, reply }: CommandContext): void {
+  // Within a transaction, EXEC does it at the end. This turn may be taken back, and then the keys must still be watched.
+  if (!connection.transaction.isRunning) connection.transaction.unwatch();
+  reply.ok();
+}
+
+/** Whether a watched key has changed. */
+function hasChanged({ connection, session }: CommandContext): boolean | NotReady {
+  const { watcher, watchedAt } = connection.transaction;
+  // The keys were watched on another node, which led then.
+  if (watchedAt !== 0) return true;
+  if (watcher === undefined) return false;
+  if (watcher.touched) return true;
+  // A FLUSHALL over several groups may have its OK while it has only locked the keys. Reading one waits for its end.
+  const mayBeLocked = connection.evaluator.locks.count !== 0;
+  let ready = true;
+  for (const { physical, userKey, seen, moved } of watcher.keys) {
+    if (seen !== null && seen.expiryMs !== 0 && seen.expiryMs <= session.nowMs) return true;
+    if (mayBeLocked && session.header(physical, userKey) === notReady) return notReady;
+    if (!moved) continue;
+    // The key was absent, and its logical database has been replaced since (FLUSHDB, SWAPDB). It must be absent there,
+    // too.
+    const header = session.header(physical, userKey);
+    if (header === notReady) ready = false;
+    else if (header !== null) return true;
+  }
+  return ready ? false : notReady;
+}
+
+/** Replies to an EXEC or WATCH that the state of the client alone forbids. Otherwise returns false. */
+export function answersAlone(context: CommandContext, isExec: boolean): boolean {
+  if (isExec) return isRefused(context);
+  const { isOpen } = context.connection.transaction;
+  if (isOpen) context.reply.error(ERR_WATCH_IN_MULTI);
+  return isOpen;
+}
+
+/** Replies to an EXEC that cannot run. Otherwise returns false. */
+function isRefused({ connection, reply }: CommandContext): boolean {
+  const { transaction } = connection;
+  if (!transaction.isOpen) {
+    reply.error(ERR_EXEC_WITHOUT_MULTI);
+    return true;
+  }
+  if (!transaction.isAborted) return false;
+  transaction.discard();
+  reply.error(ERR_EXEC_ABORTED);
+  return true;
+}
+
+function* exec(context: CommandContext): Steps {
+  if (isRefused(context)) return;
+  const { connection, reply } = context;
+  const { transaction, args, database } = connection;
+  if (yield* loaded(() => hasChanged(context))) {
+    transaction.discard();
+    return reply.nullArray();
+  }
+  // The first turn may be taken back and repeated. A command that changes its client or the server must not run twice.
+  if (transaction.mustRunOnce) yield "long";
+  transaction.isRunning = true;
+  try {
+    const { queued } = transaction;
+    reply.array(queued.length);
+    for (let i = 0; i < queued.length; i++) {
+      const { command, args: words } = queued[i]!;
+      connection.args = words;
+      const place = placeOf(context);
+      const denial = innerDenial(connection, command, words, "exec");
+      if (denial !== undefined) reply.error(denial);
+      else yield* innerSteps(connection, command, !connection.session.hasWritten);
+      tellOf(context, command, place);
+      if (i + 1 < queued.length) yield "pause";
+    }
+  } finally {
+    // This also runs if the first turn is taken back, or if a long write is dropped.
+    connection.args = args;
+    transaction.isRunning = false;
+  }
+  // The transaction will run again.
+  if (connection.reachesFar) connection.database = database;
+  else transaction.discard();
+}
+
+/** When a queued command began, and where its reply begins within the reply of EXEC. */
+interface Place {
+  readonly startedMs: number;
+  readonly replyBytes: number;
+}
+
+function placeOf({ connection, reply, server }: CommandContext): Place {
+  return {
+    startedMs: server.clock.monotonicMs(),
+    replyBytes: reply.length - connection.replies.replyAt,
+  };
+}
+
+/** A queued command has run. If the whole EXEC succeeds, the command is accounted for, and MONITOR shows it. */
+function tellOf({ args, connection, server }: CommandContext, command: Command, place: Place): void {
+  const elapsedUs = (server.clock.monotonicMs() - place.startedMs) * 1000;
+  connection.session.announce(() => {
+    server.accounting.note(
+      connection,
+      command,
+      args,
+      connection.replies.replyAt + place.replyBytes,
+      elapsedUs,
+    );
+  });
+  if (!server.monitors.isEmpty) connection.tellMonitors(command);
+}
+
+const TRANSACTION = ["fast", "transaction"];
+
+export const TRANSACTION_COMMANDS: readonly CommandSpec[] = [
+  {
+    name: "multi",
+    arity: 1,
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    keys: [0, 0, 0],
+    categories: TRANSACTION,
+    since: "1.2.0",
+    group: "transactions",
+    function: { kind: "local", run: multi },
+  },
+  {
+    name: "exec",
+    arity: 1,
+    flags: ["noscript", "loading", "stale", "skip_slowlog"],
+    keys: [0, 0, 0],
+    categories: ["slow", "transaction"],
+    since: "1.2.0",
+    group: "transactions",
+    function: { kind: "evaluated", run: exec },
+  },
+  {
+    name: "discard",
+    arity: 1,
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    keys: [0, 0, 0],
+    categories: TRANSACTION,
+    since: "2.0.0",
+    group: "transactions",
+    function: { kind: "local", run: discard },
+  },
+  {
+    name: "watch",
+    arity: -2,
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    keys: [1, -1, 1],
+    keyAccess: ["RO"],
+    categories: TRANSACTION,
+    since: "2.2.0",
+    group: "transactions",
+    function: { kind: "evaluated", run: watch },
+  },
+  {
+    name: "unwatch",
+    arity: 1,
+    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+    keys: [0, 0, 0],
+    categories: TRANSACTION,
+    since: "2.2.0",
+    group: "transactions",
+    function: { kind: "local", run: unwatch },
+  },
+];

@@ -1,0 +1,61 @@
+// The state of a client, as the server keeps it. Commands change it, and CLIENT LIST shows it.
+import type { ByteString } from "../../../base/index";
+import type { TrackedClient } from "../tracking/tracked-client";
+import type { KeyWait } from "../blocking/key-wait";
+
+export class ClientState {
+  /** The logical database that SELECT has chosen. */
+  database = 0;
+  name: ByteString = "";
+  libraryName: ByteString = "";
+  libraryVersion: ByteString = "";
+  /** Full name of the present or the last command. */
+  lastCommand: string | undefined;
+  isSubscribed = false;
+  /** CLIENT TRACKING is on. */
+  tracking: TrackedClient | undefined;
+  /** Marks the client's writes in the log, so that it does not hear of them (NOLOOP). */
+  author: ByteString | undefined;
+  isMonitor = false;
+  /** True if this connection represents a client of another node. Its commands are never forwarded again. */
+  isStandIn = false;
+  /** For a stand-in: the node to which its client is connected. */
+  homeNode: number | undefined;
+  /** The present command has told the other nodes of a change. Its reply waits until they know it. */
+  awaitsAllNodes = false;
+  acceptsStaleReads = false;
+  /** CLIENT NO-EVICT and NO-TOUCH. They only change the output of CLIENT LIST. */
+  noEvict = false;
+  noTouch = false;
+  /** REPLCONF rdb-only: SYNC sends a dump file. */
+  wantsDumpFile = false;
+  /** REPLCONF rdb-filter-only: the parts of that file. Undefined: all. */
+  dumpFileParts: ReadonlySet<string> | undefined;
+  /** Set while a command waits for an event. Ends the wait, as a timeout would or with an error. */
+  unblock: ((withError: boolean) => void) | undefined;
+  /** A command that has waited for data is running again. */
+  runsAgain = false;
+  /** Set by a blocking command that has found nothing. */
+  awaited: KeyWait | undefined;
+  /** The key that has data for a blocking command. */
+  readyKey: ByteString | undefined;
+  /** The blocking command has found nothing before. */
+  hasWaited = false;
+  /** The keys of the present command lie in several groups. */
+  spansGroups = false;
+  /** The present command has reached for keys of other groups. */
+  reachesFar = false;
+  /** CLIENT PAUSE holds the present command back. */
+  isHeld = false;
+  /** The client has closed its side of the connection. */
+  inputEnded = false;
+  /** When the present or the last command began to run; monotonic. */
+  commandStartedMs = 0;
+  /** Set during a long read. Called when the client leaves, so that a long count of rows ends early. */
+  callOff: (() => void) | undefined;
+
+  /** A command waits for an event, or for the end of CLIENT PAUSE. */
+  get isBlocked(): boolean {
+    return (this.unblock !== undefined && !this.runsAgain) || this.isHeld;
+  }
+}

@@ -1,0 +1,418 @@
+// Runs the commands of one connection, one after another. A command that can end in the present turn does. Otherwise
+// the connection is suspended: no later command runs until this one has ended.
+//
+//   evaluate ── ends in this turn ───────────────────────────▶ reply
+//      ├─ rows are not in memory ──▶ load them ──▶ evaluate again
+//      ├─ no lease ──▶ confirm leadership ───────▶ evaluate again
+//      ├─ a long write holds the group ──▶ wait ─▶ evaluate again
+//      ├─ too long for one turn ──▶ long read or long write ──▶ reply
+//      │                               └─ leadership is lost ──▶ wait for a leader ──▶ evaluate again
+//      ├─ a blocking command finds nothing ──▶ wait for data ──▶ evaluate again
+//      ├─ another node leads ──▶ forward ────────────────────▶ reply
+//      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
+//      └─ no node leads ──▶ wait for an election ──▶ evaluate again
+import { SeededRandom, assert } from "../../../base/index";
+import { effectsTooLarge, notReady } from "../../../kv/index";
+import type { Evaluator, NotReady, Steps } from "../../../kv/index";
+import type { Arguments } from "../../../resp/index";
+import { ERR_NOT_PROPOSED, ERR_TOO_LARGE, ERR_TRANSACTION_TOO_LARGE } from "../dispatch-errors";
+import { busyWith } from "../errors";
+import type { Pipeline } from "../forwarding/pipeline";
+import { useSteps } from "../table/context";
+import type { Command, EvaluatedFunction } from "../table/context";
+import { CommandForwarding } from "./command-forwarding";
+import { ALL_GROUPS } from "./command-site";
+import { CommandWaits } from "./command-waits";
+import type { ExecutingClient } from "./executing-client";
+import { missKeysAhead } from "./keys-ahead";
+import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
+import { SpanningExecution } from "./spanning/spanning-execution";
+import { SpreadCommands } from "./spread-commands";
+
+/**
+ * After its first pause, a command may go on for this long in the same turn. Then it starts again as a long read or a
+ * long write.
+ */
+const SLICE_MS = 1;
+
+/**
+ * After this many restarts for missing rows, a generator continues over several turns instead. There, it loads rows where it
+ * needs them.
+ */
+const MAX_RESTARTS = 2;
+
+/** A longer command does not change a held value. */
+const HELD_MAX_COMMAND_BYTES = 4096;
+
+/** The command takes more than one turn. */
+const tooLong: unique symbol = Symbol("too long");
+type TooLong = typeof tooLong;
+
+export class CommandExecution {
+  private readonly connection: ExecutingClient;
+  /** The present command waits, or takes several turns. No later command may run. */
+  isSuspended = false;
+  /** The present command was suspended, so its time is measured alone. */
+  isResumed = false;
+  /** When the bytes of the present command arrived; monotonic. */
+  startedMs = 0;
+  /** An earlier command has read the clock in this turn. The next one uses the same reading. */
+  momentIsRead = false;
+  /** The command that runs, or ran last. */
+  current: Command | undefined;
+  private seed: number | undefined;
+  private draws: SeededRandom | undefined;
+  readonly waits: CommandWaits;
+  private readonly forwarding: CommandForwarding;
+  /** Created for the first command whose keys lie in several groups. */
+  private spanning: SpanningExecution | undefined;
+  /** Created for the first command if there are several groups. */
+  private spread: SpreadCommands | undefined;
+
+  constructor(connection: ExecutingClient) {
+    this.connection = connection;
+    this.waits = new CommandWaits(connection, this);
+    this.forwarding = new CommandForwarding(connection, this);
+  }
+
+  /** Commands under way to the leader. Undefined until the first one is forwarded. */
+  get pipeline(): Pipeline | undefined {
+    return this.forwarding.pipeline;
+  }
+
+  /**
+   * The random choices of the present command. If the command runs again from its start, it draws the same numbers.
+   * Otherwise it would prefer elements whose rows are in memory.
+   */
+  get random(): SeededRandom {
+    this.seed ??= this.connection.server.random.next32();
+    return (this.draws ??= new SeededRandom(this.seed));
+  }
+
+  /** Runs the present command together with those behind it, on several nodes. Returns false if it has to run alone. */
+  runSpread(command: Command): boolean {
+    this.current = command;
+    this.spread ??= new SpreadCommands(this.connection, this);
+    return this.spread.run(command);
+  }
+
+  mayRepeat(startedMs: number): boolean {
+    return this.forwarding.mayRepeat(startedMs);
+  }
+
+  run(command: Command): void {
+    this.current = command;
+    this.seed = this.draws = undefined;
+    const definition = command.spec.function;
+    if (!command.isShort) {
+      this.connection.server.accounting.settle(this.connection);
+      if (definition.kind === "evaluated" && definition.withoutLeader?.(this.connection) === true) {
+        return this.executed(command, 0);
+      }
+    }
+    if (this.connection.spansGroups) return this.runOverGroups(command);
+    if (definition.kind === "evaluated") return this.evaluate(command, 0);
+    const steps = definition.run(this.connection);
+    if (steps === undefined) this.executed(command, 0);
+    else this.suspendUntilDone(command, (done) => runLocally(this.connection, steps, done));
+  }
+
+  private runOverGroups(command: Command): void {
+    this.connection.reachesFar = false;
+    this.spanning ??= new SpanningExecution(this.connection, this);
+    this.spanning.run(command);
+  }
+
+  /** Runs a command that has waited. Its keys may belong to another group by now. */
+  runAgain(command: Command): void {
+    const error = this.connection.place(command);
+    if (error === undefined) this.run(command);
+    else this.ended(command, error);
+  }
+
+  /** The reply is written. It waits for batch `sequence`, or for nothing if that is 0. */
+  answered(command: Command, sequence: number, changesClient = false): void {
+    const { connection } = this;
+    const { replies, parser } = connection;
+    const goesOn = parser.pendingBytes > 0 && !this.isResumed;
+    connection.server.accounting.answered(connection, command, replies.replyAt, goesOn);
+    replies.answered(command, sequence, this.startedMs, changesClient);
+    this.forget(command);
+  }
+
+  /** A stand-in has run the command, and has accounted for it. */
+  answeredElsewhere(command: Command): void {
+    this.connection.replies.answered(command, 0, this.startedMs);
+    this.forget(command);
+  }
+
+  /** The command has its reply. */
+  private forget(command: Command): void {
+    const { server, tracking } = this.connection;
+    if (!this.waits.isEmpty) this.waits.end();
+    if (tracking !== undefined) server.tracking.end(tracking, command);
+  }
+
+  /** MULTI has queued the command. EXEC will run it and account for it. */
+  queued(command: Command): void {
+    this.connection.replies.answered(command, 0, this.startedMs, true);
+  }
+
+  /** Suspends the connection until `wait` calls its argument, then continues with `again`. */
+  suspend(wait: (resume: () => void) => void, again: () => void): void {
+    const { connection, startedMs } = this;
+    this.isSuspended = true;
+    connection.server.accounting.settle(connection);
+    wait(() => {
+      this.isSuspended = false;
+      if (connection.isClosed) return;
+      this.startedMs = startedMs;
+      this.resume(again);
+    });
+  }
+
+  /** Continues a suspended command. */
+  private resume(step: () => void): void {
+    this.isResumed = true;
+    this.momentIsRead = false;
+    this.connection.runCommand(step);
+  }
+
+  private evaluate(command: Command, attempt: number, confirmed = false): void {
+    const { connection } = this;
+    const { reply, replies } = connection;
+    const { evaluator } = connection.site;
+    const definition = command.spec.function;
+    assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
+    if (evaluator?.available !== true) {
+      if (connection.site === ALL_GROUPS) return this.readOverGroups(command);
+      const readsHere =
+        evaluator !== undefined && connection.acceptsStaleReads && command.isRead && !command.mayBlock;
+      return readsHere ? this.readLong(command, evaluator, true) : this.forwarding.forward(command);
+    }
+    if (!confirmed && !evaluator.isCurrent) return this.evaluateConfirmed(command, attempt, evaluator);
+    const mark = reply.length;
+    const { statistics } = connection.server;
+    const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
+    // A command that may wait must see everything: nobody would tell it of earlier effects when they are committed.
+    let committed = command.isRead && replies.isUngated && !command.mayBlock;
+    const mayHold = definition.mayChangeHeld !== undefined && this.mayChangeHeld(definition.mayChangeHeld);
+    for (;;) {
+      if (!committed && evaluator.busy) return this.evaluateWhenIdle(command, attempt, evaluator);
+      const session = committed
+        ? evaluator.beginCommitted(attempt, this.momentIsRead)
+        : evaluator.beginLatest(attempt, this.momentIsRead, mayHold);
+      this.momentIsRead = true;
+      const outcome = this.runInTurn(definition, attempt);
+      if (outcome === undefined) break;
+      reply.rollback(mark);
+      statistics.keyspaceHitsTotal = keyspaceHitsTotal;
+      statistics.keyspaceMissesTotal = keyspaceMissesTotal;
+      if (session.latestNeeded) {
+        evaluator.abandon();
+        committed = false;
+        continue;
+      }
+      if (outcome === notReady) return this.evaluateLoaded(command, attempt + 1, evaluator);
+      evaluator.abandon();
+      // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
+      if (command.isRead && !this.isSpanning) this.readLong(command, evaluator);
+      else this.writeLong(command, evaluator);
+      return;
+    }
+    if (connection.reachesFar) {
+      evaluator.abandon();
+      reply.rollback(mark);
+      return this.runOverGroups(command);
+    }
+    if (connection.author !== undefined) connection.session.sign(connection.author);
+    this.finished(command, evaluator.finish());
+  }
+
+  /** A long argument may exceed the limit of a row. The changes of a client with a mark must be told from those of others. */
+  private mayChangeHeld(isAllowed: (args: Arguments) => boolean): boolean {
+    const { args, author } = this.connection;
+    return (
+      author === undefined &&
+      args.end(args.count - 1) - args.start(0) <= HELD_MAX_COMMAND_BYTES &&
+      isAllowed(args)
+    );
+  }
+
+  private runInTurn({ short, run }: EvaluatedFunction, attempt: number): void | NotReady | TooLong {
+    const { connection } = this;
+    this.draws = undefined;
+    if (short !== undefined) {
+      const outcome = short(connection);
+      if (outcome !== useSteps) return outcome;
+    }
+    const outcome = run(connection);
+    return outcome === undefined || outcome === notReady ? outcome : this.runStepsInTurn(outcome, attempt);
+  }
+
+  /** Runs a generator to its end in this turn, unless it has to wait or takes too long. */
+  private runStepsInTurn(steps: Steps, attempt: number): void | NotReady | TooLong {
+    const { clock } = this.connection.server;
+    let endMs = 0;
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return;
+      if (step.value === "pause") {
+        const nowMs = clock.monotonicMs();
+        if (endMs === 0) endMs = nowMs + SLICE_MS;
+        if (nowMs < endMs) continue;
+      }
+      steps.return();
+      return step.value === "load" && attempt < MAX_RESTARTS ? notReady : tooLong;
+    }
+  }
+
+  /** Evaluates a command that has waited. Its keys may belong to another group by now. */
+  private evaluateAgain(command: Command, attempt: number, before: Evaluator, confirmed = false): void {
+    const { connection } = this;
+    const error = connection.place(command);
+    if (error !== undefined) this.ended(command, error);
+    else if (connection.spansGroups) this.runOverGroups(command);
+    else if (connection.site.evaluator === before) this.evaluate(command, attempt, confirmed);
+    else this.evaluate(command, 0);
+  }
+
+  // The next three are separate methods, so that `evaluate` creates no closures. Every command passes through it.
+
+  private evaluateConfirmed(command: Command, attempt: number, evaluator: Evaluator): void {
+    this.suspend(
+      (resume) => evaluator.confirm(resume),
+      () => this.evaluateAgain(command, attempt, evaluator, true),
+    );
+  }
+
+  private evaluateWhenIdle(command: Command, attempt: number, evaluator: Evaluator): void {
+    const { scripts } = this.connection.server;
+    const kind = scripts.busyWith;
+    if (kind !== undefined && !command.spec.flags.includes("allow_busy")) {
+      return this.ended(command, busyWith(kind));
+    }
+    this.suspend(
+      (resume) => evaluator.whenIdle(resume),
+      () => this.evaluateAgain(command, attempt, evaluator),
+    );
+  }
+
+  private evaluateLoaded(command: Command, attempt: number, evaluator: Evaluator): void {
+    missKeysAhead(this.connection);
+    this.suspend(
+      (resume) => evaluator.loadThen(resume),
+      () => this.evaluateAgain(command, attempt, evaluator),
+    );
+  }
+
+  private readLong(command: Command, evaluator: Evaluator, isStale = false): void {
+    this.draws = undefined;
+    this.suspendUntilDone(command, (done) => readLong(this.connection, command, evaluator, isStale, done));
+  }
+
+  private readOverGroups(command: Command): void {
+    this.draws = undefined;
+    this.suspendUntilDone(command, (done) => readOverGroups(this.connection, command, done));
+  }
+
+  private writeLong(command: Command, evaluator: Evaluator): void {
+    this.draws = undefined;
+    this.suspendUntilDone(command, (done) => writeLong(this.connection, command, evaluator, done));
+  }
+
+  /** Suspends the connection until `start` calls its argument with the sequence that the reply waits for. */
+  private suspendUntilDone(command: Command, start: (done: (sequence: number) => void) => void): void {
+    const { connection, startedMs } = this;
+    this.isSuspended = true;
+    connection.server.accounting.settle(connection);
+    let isInside = true;
+    start((sequence) => {
+      assert(this.isSuspended, "a command is done once");
+      this.isSuspended = false;
+      connection.callOff = undefined;
+      if (connection.isClosed) return connection.reply.discard();
+      this.startedMs = startedMs;
+      if (isInside) this.finished(command, sequence);
+      else this.resume(() => this.finished(command, sequence));
+    });
+    isInside = false;
+  }
+
+  /** The command has ended. If `sequence` is negative, it had no effects, and an error replaces its reply. */
+  private finished(command: Command, sequence: number): void {
+    const { connection } = this;
+    const { keyWaits } = connection.evaluator;
+    const { awaited } = connection;
+    connection.awaited = undefined;
+    if (connection.reachesFar && connection.replies.takeBack()) return this.runOverGroups(command);
+    if (sequence >= 0) {
+      if (awaited === undefined) this.executed(command, sequence);
+      else this.waits.begin(command, awaited, sequence);
+      if (keyWaits.hasReady) keyWaits.serve();
+      return;
+    }
+    // A mark from before `finish` is void: if leadership was lost in `finish`, errors have replaced earlier replies.
+    if (!connection.replies.takeBack()) return;
+    if (sequence === effectsTooLarge)
+      this.ended(command, this.isSpanning ? ERR_TRANSACTION_TOO_LARGE : ERR_TOO_LARGE);
+    else if (this.mayRunAgain(command)) this.forwarding.runWhenLed(command);
+    else this.notRun(command);
+  }
+
+  /** Whether a command that has lost its leader can begin again. A read of all groups has waited for their leaders already. */
+  private mayRunAgain(command: Command): boolean {
+    const { isClosing, site, transaction } = this.connection;
+    if (isClosing || site === ALL_GROUPS) return false;
+    return command.spec.name !== "exec" || (transaction.isOpen && !transaction.mustRunOnce);
+  }
+
+  /** The command runs in a transaction over several groups. */
+  private get isSpanning(): boolean {
+    return this.connection.placement !== this.connection.server.placement;
+  }
+
+  /** This node does not lead, so the command has not run. */
+  notRun(command: Command): void {
+    const { connection } = this;
+    // The client's node will send the command again. Nothing behind it may run before.
+    if (connection.isStandIn) connection.closeAfterReply();
+    connection.replies.notRun();
+    this.ended(command, ERR_NOT_PROPOSED);
+  }
+
+  private executed(command: Command, sequence: number): void {
+    const { connection } = this;
+    const isExec = command.spec.name === "exec";
+    const hasWaited = this.waits.blocked !== undefined;
+    const changesClient = isExec ? connection.transaction.changesClient : command.changesClient;
+    if (connection.awaitsAllNodes) this.answeredOnAllNodes(command, sequence, changesClient);
+    else this.answered(command, sequence, changesClient);
+    if (!connection.server.monitors.isEmpty && !hasWaited) connection.tellMonitors(command);
+  }
+
+  /** The reply also waits until all nodes know what the command has told them. */
+  private answeredOnAllNodes(command: Command, sequence: number, changesClient: boolean): void {
+    const { replies, server } = this.connection;
+    const { source } = replies;
+    this.connection.awaitsAllNodes = false;
+    const confirmed = server.confirmations.after({ source, sequence });
+    replies.source = confirmed ?? source;
+    this.answered(command, confirmed === undefined ? sequence : 1, changesClient);
+    replies.source = source;
+  }
+
+  /** Replies with an error to a command that had no effects. If it is EXEC, the transaction is dropped, too. */
+  private ended(command: Command, error: string): void {
+    const { connection } = this;
+    if (command.spec.name === "exec") {
+      const { transaction } = connection;
+      transaction.discard();
+      // Some of its commands may have changed the client already (SELECT). The client cannot know which, so it has to
+      // reconnect.
+      if (transaction.changesClient) connection.closeAfterReply();
+    }
+    connection.reply.error(error);
+    this.answered(command, 0);
+  }
+}

@@ -1,0 +1,411 @@
+// One client connection. It parses requests and runs them in order. command-execution.ts runs a single command, and
+// reply-stream.ts holds each reply back until it is true.
+//
+// Back-pressure: the connection runs no further command and stops reading its socket while
+// - its present command is suspended: it waits for a load, a long write or a pause, or takes several turns;
+// - its present command may write, but the evaluator is congested because the disk is slow;
+// - the client does not read its replies.
+//
+// Messages from other clients (pub/sub, MONITOR) cannot be held back in this way. A client that does not read them is
+// disconnected at the output limit of its class.
+import type { SeededRandom } from "../../../base/index";
+import { laterOf } from "../../../kv/index";
+import type {
+  Announcement,
+  AwaitedBatch,
+  Evaluator,
+  Placement,
+  Reader,
+  Session,
+  Site,
+} from "../../../kv/index";
+import { CommandParser, ParseStatus } from "../../../resp/index";
+import type { Arguments, OutputBlockPool, ReplyWriter } from "../../../resp/index";
+import type { User } from "../../../access/index";
+import { CommandRuns } from "../accounting/command-runs";
+import { ClientState } from "./client-state";
+import { CommandExecution } from "./command-execution";
+import { CommandIntake } from "./command-intake";
+import type { IntakeClient } from "./command-intake";
+import type { ConnectionServer } from "./executing-client";
+import type { Command, CommandContext } from "../table/context";
+import { OutputPace } from "./replies/output-pace";
+import { ReplyStream } from "./replies/reply-stream";
+import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
+import { TransactionState } from "./transaction-state";
+
+/** The most bytes to read from a client that waits for data. */
+const BLOCKED_INPUT_BYTES = 64 * 1024;
+
+/** If more of a value is missing, the socket is told its size, so that it can read the value in one piece. */
+const LARGE_VALUE_BYTES = 64 * 1024;
+
+export class Connection extends ClientState implements SocketHandler, IntakeClient {
+  readonly server: ConnectionServer;
+  readonly connection: Connection = this;
+  readonly id: number;
+  readonly socket: ClientSocket;
+  readonly parser: CommandParser;
+  /** The parser of the next command: `parser`, or one with commands that are repeated. */
+  private input: CommandParser;
+  /** The parsers that continue when `input` has no more commands. */
+  private readonly laterInputs: CommandParser[] = [];
+  readonly replies: ReplyStream;
+  readonly reply: ReplyWriter;
+  readonly createdAtMs: number;
+  /** The words of the present command: the parser's last command, or a queued one during EXEC. */
+  args: Arguments;
+  readonly placement: Placement;
+  /** The group that runs the present command. */
+  site: Site;
+  /** That group's evaluator, if this node has one. */
+  evaluator: Evaluator;
+  session: Session;
+  reader: Reader;
+  /** When bytes were last received or sent; monotonic. */
+  lastInteractionMs: number;
+  user: User;
+  /** The client has logged in, or has connected when that was not necessary. */
+  authenticated: boolean;
+  /** MULTI's queue and WATCH's keys. */
+  readonly transaction: TransactionState<CommandContext>;
+  readonly execution: CommandExecution;
+  private readonly intake: CommandIntake;
+  private readonly pace = new OutputPace(this);
+  /** Short commands that were answered but not timed yet. They share the time that all of them took. */
+  readonly timedTogether = new CommandRuns();
+  private running = false;
+  private paused = false;
+  private closing = false;
+  /** After the next command that arrives later than this, the connection ends. */
+  private leavesAfterMs = Number.POSITIVE_INFINITY;
+  private endSent = false;
+  isClosed = false;
+
+  constructor(
+    server: ConnectionServer,
+    id: number,
+    socket: ClientSocket,
+    pool: OutputBlockPool,
+    placement = server.placement,
+  ) {
+    super();
+    const { clock, statistics } = server;
+    this.placement = placement;
+    this.site = placement.all[0]!;
+    const evaluator = (this.evaluator = this.site.evaluator ?? server.evaluator);
+    this.server = server;
+    this.id = id;
+    this.socket = socket;
+    this.parser = this.input = new CommandParser(server.parserLimits);
+    this.args = this.parser.args;
+    const stream = {
+      clock,
+      pool,
+      socket,
+      statistics,
+      roomMade: () => this.roomMade(),
+      brokenOff: () => this.cutOff(),
+      hasSeveralGroups: () => placement.only === undefined,
+      stateLost: () => this.closeAfterReply(),
+      lost: (error: string) => server.accounting.lost(error),
+    };
+    this.replies = new ReplyStream(stream, evaluator);
+    this.reply = this.replies.writer;
+    this.session = this.reader = evaluator.session;
+    this.transaction = new TransactionState();
+    this.execution = new CommandExecution(this);
+    this.intake = new CommandIntake(this);
+    this.createdAtMs = clock.wallMs();
+    this.lastInteractionMs = clock.monotonicMs();
+    const { users } = server.access;
+    this.user = users.defaultUser;
+    this.authenticated = users.areOptional;
+  }
+
+  get random(): SeededRandom {
+    return this.execution.random;
+  }
+
+  get protocol(): 2 | 3 {
+    return this.reply.protocol;
+  }
+
+  get mustAuthenticate(): boolean {
+    return !this.authenticated && !this.server.access.users.areOptional;
+  }
+
+  get isClosing(): boolean {
+    return this.closing;
+  }
+
+  /** A command is running, waits for its commit, or was sent to the leader. */
+  get isBusy(): boolean {
+    return (
+      this.execution.isSuspended || !this.replies.isUngated || this.execution.pipeline?.isEmpty === false
+    );
+  }
+
+  get isReading(): boolean {
+    return !this.paused;
+  }
+
+  /** Runs no further command. Replies that are written are still sent, then the connection ends. */
+  closeAfterReply(): void {
+    this.closing = true;
+  }
+
+  /**
+   * Ends the connection behind the next reply, when the client has no transaction open and no other command has begun to
+   * arrive.
+   */
+  leave(): void {
+    if (this.execution.waits.callOff()) return this.finishAndClose();
+    this.leavesAfterMs = this.isBusy ? 0 : this.server.clock.monotonicMs();
+  }
+
+  private get mayLeave(): boolean {
+    if (this.lastInteractionMs <= this.leavesAfterMs) return false;
+    return !this.transaction.isOpen && this.parser.pendingBytes === 0;
+  }
+
+  /** `closeAfterReply` for callers outside this connection's commands. A command under way still gets its reply. */
+  finishAndClose(): void {
+    this.closing = true;
+    this.execution.waits.callOff();
+    if (!this.running) this.flush();
+  }
+
+  /** Ends the connection at once. Replies that were not sent are dropped. */
+  cutOff(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.closing = true;
+    this.replies.close();
+    this.socket.destroy();
+  }
+
+  // ── Messages from other clients ───────────────────────────────────────────────────────────────────────────────────
+
+  /** Sends a message between replies, once the awaited batch is committed. */
+  push(bytes: Buffer, awaited?: AwaitedBatch): void {
+    if (this.isClosed || this.endSent) return;
+    this.replies.push(bytes, awaited);
+    this.checkOutput();
+    if (!this.running) this.server.flushAtTurnEnd(this);
+  }
+
+  checkOutput(): void {
+    this.pace.check();
+  }
+
+  /**
+   * Announces the present command to other clients when it has succeeded. `act` receives the batch that must be
+   * committed before the announcement is true. Within an EXEC, `act` runs when the EXEC has succeeded.
+   */
+  announce(act: Announcement): void {
+    const { replies } = this;
+    if (!this.transaction.isRunning) act(replies.lastAwaited);
+    else this.session.announce((awaited) => act(laterOf(awaited, replies.lastAwaited)));
+  }
+
+  /**
+   * Sends the command to clients in MONITOR mode. For EXEC, `database` is the one that was selected when the EXEC
+   * began.
+   */
+  tellMonitors(command: Command, database = this.database): void {
+    const { monitors } = this.server;
+    const line = monitors.lineOf(this, command, this.args, database);
+    if (line !== undefined) this.announce((awaited) => monitors.tell(line, awaited));
+  }
+
+  // ── Long reads ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  get hasLeft(): boolean {
+    return this.isClosed;
+  }
+
+  /**
+   * Sends the written part of a long read's reply. `next` runs immediately if the client keeps up. Otherwise it runs
+   * when the client has caught up or has left.
+   */
+  sendPart(next: () => void): void {
+    this.pace.sendPart(next);
+  }
+
+  // ── Socket ────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+  chunk(bytes: Buffer, start = 0, end = bytes.length): void {
+    const { statistics, clock } = this.server;
+    statistics.readsTotal++;
+    statistics.netInputBytesTotal += end - start;
+    if (this.closing || this.isClosed) return;
+    const nowMs = (this.lastInteractionMs = clock.monotonicMs());
+    const { authenticated } = this;
+    if (!authenticated) this.parser.setAuthenticated(!this.mustAuthenticate);
+    this.parser.push(bytes, start, end);
+    this.run(nowMs);
+    if (!authenticated) this.server.strangers.heard(this);
+  }
+
+  /** Commands that have arrived are still answered, then the connection ends. */
+  peerEnded(): void {
+    this.inputEnded = true;
+    // As in Redis, a client that waits for data has left when it closes its side.
+    if (this.execution.waits.callOff()) this.closing = true;
+    this.run();
+  }
+
+  drained(): void {
+    this.lastInteractionMs = this.server.clock.monotonicMs();
+    if (!this.pace.isOverLimit) this.pace.resume();
+    this.run();
+  }
+
+  closed(): void {
+    this.isClosed = true;
+    this.closing = true;
+    this.replies.close();
+    this.transaction.discard();
+    this.execution.waits.end();
+    this.server.forget(this);
+    this.callOff?.();
+    this.pace.resume();
+  }
+
+  // ── Running commands ──────────────────────────────────────────────────────────────────────────────────────────────
+
+  /** Continues a suspended command with `step`, then runs the commands after it. */
+  runCommand(step: () => void): void {
+    this.running = this.replies.held = true;
+    this.replies.beginReply();
+    step();
+    this.replies.settle();
+    this.running = false;
+    // A client that is served by the command of another one continues later. Otherwise they could go on for ever.
+    if (this.evaluator.keyWaits.isServing) this.server.scheduler.atTurnEnd("evaluate", () => this.run());
+    else this.run();
+  }
+
+  private run(nowMs = this.server.clock.monotonicMs()): void {
+    if (this.running || this.isClosed) return;
+    const { execution, replies } = this;
+    this.running = replies.held = true;
+    if (!execution.isSuspended) this.commandStartedMs = nowMs;
+    const startedMs = this.commandStartedMs;
+    execution.isResumed = execution.momentIsRead = false;
+    while (!execution.isSuspended && !this.closing && this.mayGoOn()) {
+      const status = this.input.next();
+      if (status === ParseStatus.needMore) {
+        if (this.input !== this.parser) {
+          this.endRepetition();
+          continue;
+        }
+        if ((this.inputEnded || this.mayLeave) && execution.pipeline?.isEmpty !== false) this.closing = true;
+        const { missingBytes } = this.parser;
+        if (missingBytes >= LARGE_VALUE_BYTES) this.socket.expect?.(missingBytes);
+        break;
+      }
+      execution.startedMs = nowMs;
+      replies.beginReply();
+      if (status === ParseStatus.command) this.intake.take();
+      else {
+        this.reply.error(`ERR ${this.parser.error}`);
+        execution.answered(this.server.protocolErrors, 0);
+        this.closing = true;
+      }
+      replies.settle();
+    }
+    this.server.accounting.settle(this);
+    execution.pipeline?.send();
+    this.running = replies.held = false;
+    // If a command was timed in this run, the clock was read when the last one had its reply.
+    this.flush(this.commandStartedMs === startedMs ? undefined : this.commandStartedMs);
+  }
+
+  /**
+   * Sends all replies that may be sent. Then ends the connection if it is closing and nothing is left, and starts or
+   * stops reading. `readMs` is the clock, if it was just read.
+   */
+  flush(readMs?: number): void {
+    if (this.isClosed || this.running) return;
+    this.replies.send(readMs);
+    if (this.replies.pendingBytes > 0) this.checkOutput();
+    if (this.isClosed) return;
+    if (this.closing && !this.endSent && !this.isBusy) {
+      this.endSent = true;
+      this.socket.end();
+    }
+    this.adjustReading();
+  }
+
+  /** False while the client has to catch up. */
+  private mayGoOn(): boolean {
+    // Sending makes room now. Later, room comes when a batch is committed or the kernel has taken bytes.
+    if (this.reply.length >= this.server.outputLimitBytes) {
+      this.replies.send();
+      // The socket of a stand-in may end the connection in this call.
+      if (this.closing) return false;
+    }
+    return !this.pace.isOverLimit;
+  }
+
+  private adjustReading(): void {
+    if (this.isClosed) return;
+    // A closing connection still reads, and drops the bytes. Unread bytes would keep the socket from closing.
+    const { isSuspended, waits } = this.execution;
+    // A client that waits for data may leave, which only a reader learns.
+    const holdsBack =
+      isSuspended && (waits.blocked === undefined || this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
+    const stop = !this.closing && (holdsBack || this.pace.isOverLimit);
+    if (stop === this.paused) return;
+    this.paused = stop;
+    if (stop) this.socket.pause();
+    else this.socket.resume();
+  }
+
+  /** Runs these commands before the client's next ones. */
+  repeat(commands: Buffer): void {
+    this.laterInputs.push(this.input);
+    this.input = new CommandParser(this.server.parserLimits);
+    this.input.push(commands);
+    this.args = this.input.args;
+  }
+
+  private endRepetition(): void {
+    this.input = this.laterInputs.pop() ?? this.parser;
+    this.args = this.input.args;
+  }
+
+  /** A parser for the commands that have arrived behind the present one. Undefined if nothing has. */
+  ahead(): CommandParser | undefined {
+    return this.input.pendingBytes === 0 ? undefined : this.input.ahead();
+  }
+
+  /** Passes over commands that `ahead` has found. Something else runs them. */
+  skip(count: number): void {
+    for (let i = 0; i < count; i++) this.input.next();
+    this.server.statistics.commandsTotal += count;
+  }
+
+  /** Gives the present command back, because it cannot run yet. */
+  unread(): void {
+    this.input.unread();
+  }
+
+  place(command: Command): string | undefined {
+    return this.intake.place(command);
+  }
+
+  /**
+   * Sending may have completed a closing connection, or made room for a paused one. Do not run commands here: this may
+   * be inside a call of the evaluator.
+   */
+  private roomMade(): void {
+    if (this.closing) {
+      if (!this.running) this.flush();
+    } else if (this.paused && !this.execution.isSuspended) {
+      this.server.scheduler.atTurnEnd("evaluate", () => this.run());
+    }
+  }
+}

@@ -1,0 +1,51 @@
+// A connection and its server, as the execution of commands sees them.
+import type { CommandParser, ParserLimits } from "../../../resp/index";
+import type { Evaluator, Reader, Session } from "../../../kv/index";
+import type { KeyWait } from "../blocking/key-wait";
+import type { Stranger } from "../clients/strangers";
+import type { Confirmations } from "../cluster/confirmations";
+import type { Forwarder } from "../forwarding/forwarder";
+import type { LeaderWaits } from "../forwarding/leader-wait";
+import type { PipelinedClient } from "../forwarding/pipeline";
+import type { RequestRunner } from "../forwarding/spanning-command";
+import type { ClientContext, Command, ServerContext } from "../table/context";
+
+/** The server, as connections see it. */
+export interface ConnectionServer extends ServerContext {
+  readonly parserLimits: Partial<ParserLimits>;
+  /** Reply bytes that may wait for one client before its commands stop. */
+  readonly outputLimitBytes: number;
+  readonly forwarder: Forwarder | undefined;
+  readonly leaderWaits: LeaderWaits;
+  readonly confirmations: Confirmations;
+  /** Creates a stand-in whose commands run on this evaluator, whatever their keys. */
+  standInOn(evaluator: Evaluator, connection: number): RequestRunner;
+  /** Placeholders that count unknown commands, refused commands and protocol errors. */
+  readonly unknownCommands: Command;
+  readonly rejectedCommands: Command;
+  readonly protocolErrors: Command;
+  readonly awaits: Command;
+  readonly strangers: { heard(client: Stranger): void };
+  forget(client: ClientContext): void;
+  /** Sends what other clients have pushed to this one, in one write. */
+  flushAtTurnEnd(client: { flush(): void }): void;
+}
+
+/** A connection, as the execution of its commands sees it. */
+export interface ExecutingClient extends PipelinedClient {
+  readonly server: ConnectionServer;
+  session: Session;
+  reader: Reader;
+  /** The client of another node. Its commands are never forwarded again. */
+  readonly isStandIn: boolean;
+  /** Set by a blocking command that has found nothing. */
+  awaited: KeyWait | undefined;
+  /** The keys of the present command lie in several groups. */
+  spansGroups: boolean;
+  /** A parser for the commands that have arrived behind the present one. Undefined if nothing has. */
+  ahead(): CommandParser | undefined;
+  /** Passes over commands that `ahead` has found. Something else runs them. */
+  skip(count: number): void;
+  /** Chooses the group that runs the present command. Returns an error if there is none. */
+  place(command: Command): string | undefined;
+}

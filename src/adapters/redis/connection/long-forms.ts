@@ -1,0 +1,154 @@
+// The forms of a command that takes several turns: a long read, a long write, or steps that touch no data. `done` receives the
+// sequence that the reply waits for, as `Evaluator.finish` would return it.
+import { assert } from "../../../base/index";
+import { Overtaking } from "../../../transactions/index";
+import { StepRunner, effectsNotProposed, notReady } from "../../../kv/index";
+import type { Evaluator, NotReady, Reader, StepScope, Steps } from "../../../kv/index";
+import { keyPositions } from "../table/command-keys";
+import type { Command } from "../table/context";
+import { siteOf } from "./command-site";
+import type { ExecutingClient } from "./executing-client";
+
+type Done = (sequence: number) => void;
+
+/** `isStale`: reads what this node has applied, although it does not lead. */
+export function readLong(
+  client: ExecutingClient,
+  command: Command,
+  evaluator: Evaluator,
+  isStale: boolean,
+  done: Done,
+): void {
+  const overtaking = isStale ? undefined : watchForOvertaking(client, command, evaluator);
+  let hasMoved = false;
+  const start = (reader: Reader): Steps => {
+    overtaking?.end();
+    // The group may have given slots away while the read waited for its view. The view lacks the writes of their new owner.
+    hasMoved = !isStale && !ownsKeys(evaluator, client, command);
+    if (hasMoved || overtaking?.hasHappened === true) return noSteps();
+    client.reader = reader;
+    return stepsOf(client, command);
+  };
+  const ended = (sequence: number): void => {
+    overtaking?.end();
+    client.reader = evaluator.session;
+    if (hasMoved) return done(effectsNotProposed);
+    // A blocking command must not wait because its snapshot has no data: nobody would tell it of the changes since then.
+    const isOvertaken = overtaking?.hasHappened === true || client.awaited !== undefined;
+    client.awaited = undefined;
+    if (!isOvertaken || sequence < 0 || client.hasLeft) return done(sequence);
+    // A long write holds the group, so nothing overtakes it. It must not begin within the evaluator's call.
+    client.server.scheduler.atTurnEnd("evaluate", () => writeLong(client, command, evaluator, done));
+  };
+  const read = isStale
+    ? evaluator.longReads.runStale(client, start, ended)
+    : evaluator.longReads.run(client, start, ended);
+  client.callOff = () => read.callOff();
+}
+
+/** Undefined if no transaction over several groups can make the read inconsistent. */
+function watchForOvertaking(
+  { args, placement }: ExecutingClient,
+  { spec }: Command,
+  { locks }: Evaluator,
+): Overtaking | undefined {
+  if (placement.only !== undefined) return undefined;
+  const readsUnnamedKeys = spec.group === "scripting" || spec.name === "sort_ro";
+  if (readsUnnamedKeys) return new Overtaking(locks, () => true);
+  const keys = new Set(keyPositions(spec, args).map((at) => args.string(at)));
+  return keys.size > 1 ? new Overtaking(locks, (key) => keys.has(key)) : undefined;
+}
+
+function* noSteps(): Steps {
+  // The command must not run here.
+}
+
+/** For commands over all keys, if these belong to several groups. */
+export function readOverGroups(client: ExecutingClient, command: Command, done: Done): void {
+  const definition = command.spec.function;
+  assert(definition.kind === "evaluated", "only an evaluated command reads data");
+  const { runOverGroups } = definition;
+  assert(runOverGroups !== undefined, "the command reads all keys");
+  const { groupReads, settings } = client.server;
+  let isComplete = false;
+  const steps = function* (): Steps {
+    // Clients in cluster mode ask every master for its part of the keys.
+    isComplete = yield* groupReads.run(
+      client,
+      (views) => runOverGroups(client, views),
+      settings.clusterMode ? "led" : "all",
+    );
+  };
+  runLocally(client, steps(), () => done(isComplete || client.hasLeft ? 0 : effectsNotProposed));
+}
+
+export function writeLong(client: ExecutingClient, command: Command, evaluator: Evaluator, done: Done): void {
+  let hasMoved = false;
+  evaluator.longWrites.run(
+    (session) => {
+      // It may have waited behind the long write with which the group gave slots away.
+      hasMoved = !ownsKeys(evaluator, client, command);
+      if (hasMoved) return noSteps();
+      client.session = client.reader = session;
+      return signedSteps(client, command);
+    },
+    (sequence) => {
+      client.session = client.reader = evaluator.session;
+      done(hasMoved ? effectsNotProposed : sequence);
+    },
+  );
+}
+
+function ownsKeys(evaluator: Evaluator, client: ExecutingClient, command: Command): boolean {
+  if (client.placement.only !== undefined) return true;
+  const site = siteOf(client, command, client.args);
+  return typeof site === "object" && site.evaluator === evaluator;
+}
+
+export function runLocally(client: ExecutingClient, steps: Steps, done: Done): void {
+  const { clock, scheduler } = client.server;
+  const scope: StepScope = {
+    clock,
+    scheduler,
+    get mustEnd() {
+      return client.isClosed;
+    },
+    turnBegins: () => undefined,
+    turnEnds: () => undefined,
+    load: () => assert(false, "a command without an evaluation loads nothing"),
+    pause: (_request, resume) => resume(),
+    ended: () => done(0),
+  };
+  new StepRunner(scope, steps).advance();
+}
+
+function* signedSteps(client: ExecutingClient, command: Command): Steps {
+  yield* stepsOf(client, command);
+  if (client.reachesFar) return client.session.rollback();
+  if (client.author !== undefined) client.session.sign(client.author);
+}
+
+function stepsOf(client: ExecutingClient, command: Command): Steps {
+  const mark = client.reply.length;
+  const steps = command.spec.function.run(client);
+  return typeof steps === "object" ? steps : repeatedSteps(client, command, steps, mark);
+}
+
+/** Runs a command that is a plain function until all its rows are loaded. Only then it may turn out to have steps. */
+function* repeatedSteps(
+  client: ExecutingClient,
+  command: Command,
+  first: void | NotReady,
+  firstMark: number,
+): Steps {
+  let outcome: void | NotReady | Steps = first;
+  let mark = firstMark;
+  while (outcome === notReady) {
+    client.reply.rollback(mark);
+    yield "load";
+    // Earlier replies may have left the writer meanwhile.
+    mark = client.reply.length;
+    outcome = command.spec.function.run(client);
+  }
+  if (outcome !== undefined) yield* outcome;
+}

@@ -1,0 +1,68 @@
+// Watches how fast a client takes its output. A long read waits for a slow client. Messages from other clients cannot wait, so
+// a client that does not read them is disconnected.
+import { assert } from "../../../../base/index";
+import { OutputGuard } from "../../clients/output-guard";
+import type { ClientSocket } from "../../sockets/socket-layer";
+import type { CommandExecution } from "../command-execution";
+import type { ExecutingClient } from "../executing-client";
+
+/**
+ * A client must catch up with the reply of a long read within this time. Otherwise it is disconnected, because the read
+ * holds a snapshot of the data.
+ */
+const STALLED_CLIENT_MS = 60_000;
+
+export interface PacedClient extends ExecutingClient {
+  readonly execution: CommandExecution;
+  readonly socket: ClientSocket;
+}
+
+export class OutputPace {
+  private readonly guard = new OutputGuard();
+  /** Continues a long read when the client has caught up. */
+  private caughtUp: (() => void) | undefined;
+
+  constructor(private readonly client: PacedClient) {}
+
+  get isOverLimit(): boolean {
+    const { replies, server } = this.client;
+    return replies.isOver(server.outputLimitBytes);
+  }
+
+  /** Disconnects the client if it reads its output too slowly. */
+  check(): void {
+    const { client } = this;
+    const { settings, clock } = client.server;
+    const { normal } = settings.outputBufferLimits;
+    const isNormal = !client.isMonitor && !client.isSubscribed;
+    if (isNormal && normal.hardBytes === 0 && normal.softBytes === 0) return;
+    const outputClass = client.isMonitor ? "monitor" : client.isSubscribed ? "pubsub" : "normal";
+    const { pendingBytes } = client.replies;
+    if (this.guard.mustCutOff(pendingBytes, outputClass, settings, clock.monotonicMs())) client.cutOff();
+  }
+
+  /** `Connection.sendPart` explains this. */
+  sendPart(next: () => void): void {
+    const { client } = this;
+    const { current, isSuspended } = client.execution;
+    assert(isSuspended && current !== undefined, "parts are sent by a long read");
+    // Earlier replies may still wait for a commit. Then this part has to wait, too.
+    if (!client.replies.isUngated || client.isClosed) return next();
+    // The written bytes may be the reply to a command of a script. They are for the script, not for the client.
+    if (client.transaction.isRunning) return next();
+    client.replies.sendPart(current);
+    if (!this.isOverLimit) return next();
+    const cancel = client.server.scheduler.after(STALLED_CLIENT_MS, () => client.socket.destroy());
+    this.caughtUp = () => {
+      cancel();
+      next();
+    };
+  }
+
+  /** The client has caught up or has left. */
+  resume(): void {
+    const next = this.caughtUp;
+    this.caughtUp = undefined;
+    next?.();
+  }
+}

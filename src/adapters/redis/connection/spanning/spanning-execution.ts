@@ -1,0 +1,261 @@
+// Runs a connection's command that concerns several groups. It waits until the client's earlier commands are committed. Later ones wait until
+// the transaction has ended, or run in the same one (spanning-pipeline.ts).
+import { assert } from "../../../../base/index";
+import { MAX_GLANCED_KEYS } from "../../../../transactions/index";
+import type { AttemptEnd, Transaction } from "../../../../transactions/index";
+import type { Evaluator } from "../../../../kv/index";
+import type { ForwardOutcome } from "../../../../dispatch/index";
+import { answersAlone } from "../../commands/transactions/transactions";
+import {
+  ERR_FORWARD_CHANGES_CLIENT,
+  ERR_NOT_PROPOSED,
+  ERR_TRANSACTION_OUTCOME,
+  ERR_TRANSACTION_TOO_LARGE,
+} from "../../dispatch-errors";
+import { encodeArguments } from "../../forwarding/forwarder";
+import type { ShortCommand } from "../../forwarding/short-forms";
+import { SpanningCommand, keysOf } from "../../forwarding/spanning-command";
+import type { RequestRunner } from "../../forwarding/spanning-command";
+import type { Command } from "../../table/context";
+import type { CommandWaits } from "../command-waits";
+import { afterEarlierCommands } from "../earlier-commands";
+import type { ExecutingClient } from "../executing-client";
+import { readHere } from "./reads-here";
+import { repliesOf, takePipelined } from "./spanning-pipeline";
+import type { PipelinedCommand } from "./spanning-pipeline";
+import { watchOverGroups } from "./spanning-watch";
+
+/** The execution of the connection's commands. */
+interface SuspendableExecution {
+  readonly waits: CommandWaits;
+  suspend(wait: (resume: () => void) => void, again: () => void): void;
+  answered(command: Command, sequence: number): void;
+  answeredElsewhere(command: Command): void;
+}
+
+type Failure = Exclude<AttemptEnd["kind"], "committed" | "refused" | "waiting">;
+type Answer = Extract<ForwardOutcome, { kind: "answered" }> | ShortCommand | Failure | "refused" | "waiting";
+type Ended = (end: AttemptEnd["kind"]) => void;
+
+const ERRORS: Record<Failure, string> = {
+  unknown: ERR_TRANSACTION_OUTCOME,
+  leaderless: ERR_NOT_PROPOSED,
+  tooLarge: ERR_TRANSACTION_TOO_LARGE,
+};
+
+export class SpanningExecution {
+  /** The transaction with which the present command has found no data. */
+  private waiting: Transaction | undefined;
+  /** The next commands have failed in a transaction that ran them all. */
+  private commandsToRunAlone = 0;
+
+  constructor(
+    private readonly connection: ExecutingClient,
+    private readonly execution: SuspendableExecution,
+  ) {}
+
+  run(command: Command): void {
+    const { connection, execution } = this;
+    const { replies, transaction } = connection;
+    // Otherwise others could see the effects of this command, but not yet those of an earlier one.
+    if (replies.firstAwaited !== undefined) {
+      return execution.suspend(
+        (resume) => afterEarlierCommands(connection, resume),
+        () => this.run(command),
+      );
+    }
+    const isExec = command.spec.name === "exec";
+    const isWatch = command.spec.name === "watch";
+    if ((isExec || isWatch) && answersAlone(connection, isExec)) return execution.answered(command, 0);
+    if (isExec && transaction.needsOwnNode) return this.refuse(command, ERR_FORWARD_CHANGES_CLIENT);
+    if (isWatch) this.watch(command);
+    else if (isExec && transaction.hasWatched) this.execWatched(command);
+    else this.transact(command);
+  }
+
+  private transact(command: Command): void {
+    const { connection, execution } = this;
+    const spanning = this.newSpanning(command);
+    if (
+      command.isRead &&
+      spanning.short !== undefined &&
+      readHere(connection, spanning.keys, spanning.short)
+    ) {
+      spanning.short.reply(connection.reply);
+      return execution.answered(command, 0);
+    }
+    const together = this.mustRunAlone() ? [] : takePipelined(connection, command);
+    if (together.length > 0) return this.transactTogether(together);
+    const { keys, short } = spanning;
+    if (command.isRead && short !== undefined && keys.length <= MAX_GLANCED_KEYS)
+      this.glance(command, spanning, short);
+    else this.transactAlone(command, spanning);
+  }
+
+  private glance(command: Command, spanning: SpanningCommand, short: ShortCommand): void {
+    let isRead = false;
+    this.execution.suspend(
+      (resume) =>
+        this.connection.server.coordinator!.glances.read(spanning.keys, (headers) => {
+          isRead = headers !== undefined && short.effectsOf(headers) !== undefined;
+          resume();
+        }),
+      () => (isRead ? this.reply(command, short) : this.transactAlone(command, spanning)),
+    );
+  }
+
+  private transactAlone(command: Command, spanning: SpanningCommand): void {
+    const { execution } = this;
+    const earlier = execution.waits.blocked === undefined ? undefined : this.waiting;
+    let running: Transaction;
+    const start = (ended: Ended): void => void (running = this.start(spanning, ended, earlier));
+    this.suspend(spanning, start, (answer) => {
+      if (answer !== "waiting") return this.reply(command, answer);
+      const { wait } = spanning;
+      spanning.drop();
+      this.waiting = running;
+      execution.waits.beginElsewhere(command, wait!, (answered) => {
+        running.awaitData(answered);
+        return () => running.close();
+      });
+      // The time of the command is over.
+      if (execution.waits.blocked === undefined) running.close();
+    });
+  }
+
+  private start(spanning: SpanningCommand, ended: Ended, earlier?: Transaction): Transaction {
+    const { connection } = this;
+    const running = connection.server.coordinator!.run(spanning, ended, earlier);
+    connection.callOff = () => running.callOff();
+    return running;
+  }
+
+  /** Whether the present command has failed in a transaction with others. */
+  private mustRunAlone(): boolean {
+    if (this.commandsToRunAlone === 0) return false;
+    this.commandsToRunAlone--;
+    return true;
+  }
+
+  private transactTogether(commands: readonly PipelinedCommand[]): void {
+    const spanning = this.newSpanning(commands[0]!.command, commands);
+    this.suspend(
+      spanning,
+      (ended) => void this.start(spanning, ended),
+      (answer) => this.replyToAll(commands, answer),
+    );
+  }
+
+  private watch(command: Command): void {
+    const { connection, execution } = this;
+    execution.suspend(
+      (resume) => watchOverGroups(connection, keysOf(connection, command), () => resume()),
+      () => {
+        connection.reply.ok();
+        execution.answered(command, 0);
+      },
+    );
+  }
+
+  /** EXEC runs only if no watched key has changed. */
+  private execWatched(command: Command): void {
+    const spanning = this.newSpanning(command);
+    const start = (ended: Ended): void =>
+      watchOverGroups(this.connection, [], (watched) => {
+        if (watched.hasChanged) ended("refused");
+        else watched.run(spanning, ({ kind }) => ended(kind));
+      });
+    this.suspend(spanning, start, (answer) => this.reply(command, answer));
+  }
+
+  private newSpanning(command: Command, together?: readonly PipelinedCommand[]): SpanningCommand {
+    const { connection } = this;
+    const newStandIn = (evaluator: Evaluator): RequestRunner =>
+      connection.server.standInOn(evaluator, connection.id);
+    return new SpanningCommand(connection, command, newStandIn, together);
+  }
+
+  /** Runs no further command of the client until the transaction has ended. Then calls `answered`, unless the client has left. */
+  private suspend(
+    spanning: SpanningCommand,
+    start: (ended: Ended) => void,
+    answered: (answer: Answer) => void,
+  ): void {
+    const { connection, execution } = this;
+    let answer: Answer;
+    execution.suspend(
+      (resume) =>
+        start((end) => {
+          // The stand-in must end, even if the client has left.
+          answer = end === "committed" ? spanning.takeReply() : end;
+          connection.callOff = undefined;
+          resume();
+        }),
+      () => answered(answer),
+    );
+  }
+
+  private reply(command: Command, answer: Answer): void {
+    const { connection, execution } = this;
+    if (typeof answer === "string") {
+      assert(answer !== "waiting", "only a blocking command waits");
+      if (answer === "leaderless" && execution.waits.outlastsElection(command)) return;
+      if (answer === "refused") this.replyUnchanged(command);
+      else this.refuse(command, ERRORS[answer]);
+      return;
+    }
+    if (!("kind" in answer)) {
+      answer.reply(connection.reply);
+      return execution.answered(command, 0);
+    }
+    const { database, reply, replies } = answer;
+    if (replies === 0) return this.refuse(command, ERR_NOT_PROPOSED);
+    connection.reply.bytesFrom(reply, 0, reply.length);
+    if (command.spec.name === "exec") {
+      connection.database = database;
+      connection.transaction.discard();
+    }
+    execution.answeredElsewhere(command);
+  }
+
+  private replyToAll(commands: readonly PipelinedCommand[], answer: Answer): void {
+    const { connection, execution } = this;
+    const { reply } = connection;
+    if (answer === "unknown" || answer === "leaderless") {
+      for (const { command } of commands) this.refuse(command, ERRORS[answer]);
+      return;
+    }
+    const replies =
+      typeof answer === "object" && "kind" in answer ? repliesOf(answer, commands.length) : undefined;
+    if (replies === undefined) {
+      // Together, they read or write too much, or one of them cannot run at all.
+      this.commandsToRunAlone = commands.length;
+      connection.server.statistics.commandsTotal -= commands.length;
+      return connection.repeat(Buffer.concat(commands.map(({ args }) => encodeArguments(args))));
+    }
+    commands.forEach(({ command }, at) => {
+      reply.bytesFrom(replies[at]!, 0, replies[at]!.length);
+      execution.answeredElsewhere(command);
+    });
+  }
+
+  /** A watched key has changed, so EXEC has done nothing. */
+  private replyUnchanged(command: Command): void {
+    const { connection, execution } = this;
+    connection.transaction.discard();
+    connection.reply.nullArray();
+    execution.answered(command, 0);
+  }
+
+  private refuse(command: Command, error: string): void {
+    const { connection, execution } = this;
+    if (command.spec.name === "exec") connection.transaction.discard();
+    if (connection.isStandIn && error === ERR_NOT_PROPOSED) {
+      // The client's node will send the command again. Nothing behind it may run before.
+      connection.closeAfterReply();
+      connection.replies.notRun();
+    }
+    connection.reply.error(error);
+    execution.answered(command, 0);
+  }
+}

@@ -1,0 +1,44 @@
+// WATCH over several groups. Usually a client watches keys of one group, on its leader. When it names a key of another group, or when
+// its EXEC concerns several groups, the coordinator takes over all watched keys:
+//
+//   1. It reads the keys, and so watches them itself.
+//   2. Then it asks the leader that has watched them so far whether they were untouched until now.
+import type { ForwardOutcome } from "../../../../dispatch/index";
+import type { TransactionKey, WatchedKeys } from "../../../../transactions/index";
+import { encodeCommand } from "../../../../resp/index";
+import type { ExecutingClient } from "../executing-client";
+
+const EXEC = encodeCommand(["EXEC"]);
+/** The reply to a transaction without commands, if its watched keys are untouched. */
+const NOTHING_DONE = "*0\r\n";
+
+/** Watches further keys, and all that the client watches already. `done` is called on a later turn. */
+export function watchOverGroups(
+  connection: ExecutingClient,
+  keys: readonly TransactionKey[],
+  done: (watched: WatchedKeys) => void,
+): void {
+  const { server, transaction } = connection;
+  const before = transaction.watchedKeys;
+  const watched = (transaction.spanningWatch ??= server.coordinator!.watch());
+  watched.add([...before, ...keys], () => {
+    if (before.length === 0 && !transaction.hasWatchedInOneGroup) return done(watched);
+    askFormerLeader(connection, (isUntouched) => {
+      if (!isUntouched) watched.hasChanged = true;
+      transaction.unwatchInOneGroup();
+      done(watched);
+    });
+  });
+}
+
+function askFormerLeader(connection: ExecutingClient, done: (isUntouched: boolean) => void): void {
+  const { database, id, protocol, server, transaction, user } = connection;
+  const { forwarder } = server;
+  const { watchedAt } = transaction;
+  if (watchedAt === 0 || forwarder === undefined) return done(!transaction.hasChangedHere);
+  const state = { connection: id, isFirst: true, database, protocol, user, author: undefined } as const;
+  const request = { ...state, watched: "kept", queued: [], command: EXEC, count: 1 } as const;
+  forwarder.send(watchedAt, request, (outcome: ForwardOutcome) => {
+    done(outcome.kind === "answered" && outcome.reply.toString("latin1") === NOTHING_DONE);
+  });
+}

@@ -1,0 +1,240 @@
+// Commands that a client has sent without waiting for the replies, and whose keys belong to groups that different nodes lead. All of them
+// run at the same time, in one request for each node. The replies leave in the order of the commands.
+//
+//   client sends   SET a   SET b   SET c   GET a   GET c   SET d
+//   node 1         ├─ a ──────────────────── a ┤
+//   node 2                 ├─ b ┤
+//   node 3                         ├─ c ──────────── c ────── d ┤
+//
+// Commands for one key go to the same node, and run there in their order. A client that needs order across groups uses MULTI, or waits for
+// the reply.
+//
+// A node refuses the rest of its commands if it no longer leads, or if its answer has become long. Then further rounds follow. Each asks
+// only the node of the first missing reply, and only when the client has caught up. So at most one answer of each node waits in memory.
+//
+// If all commands ahead go to the same node, they run one after another as usual, which is cheaper (command-execution.ts).
+import type { ForwardOutcome } from "../../../dispatch/index";
+import type { Site } from "../../../kv/index";
+import { ParseStatus, ReplyCounter } from "../../../resp/index";
+import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
+import { encodeArguments } from "../forwarding/forwarder";
+import type { Forwarder } from "../forwarding/forwarder";
+import type { Command } from "../table/context";
+import { refusalOf } from "./admission";
+import { ALL_GROUPS, severalGroups, siteOf } from "./command-site";
+import { afterEarlierCommands } from "./earlier-commands";
+import type { ExecutingClient } from "./executing-client";
+import type { PipelinedCommand } from "./spanning/spanning-pipeline";
+
+/** The most commands that run together. */
+const MAX_COMMANDS = 1000;
+/** If this many commands in a row go to the same node, the search for others ends. */
+const ALIKE_COMMANDS = 8;
+
+interface SpreadCommand extends PipelinedCommand {
+  site: Site;
+  /** Undefined until the command has run, or has failed. */
+  reply: Buffer | string | undefined;
+  /** This node has run the command. Then the stand-in has counted it already. */
+  isOwn: boolean;
+}
+
+/** The execution of the connection's commands. */
+interface SuspendableExecution {
+  suspend(wait: (resume: () => void) => void, again: () => void): void;
+  answeredElsewhere(command: Command): void;
+  mayRepeat(startedMs: number): boolean;
+}
+
+export class SpreadCommands {
+  /** The number of commands ahead that are known to go to the same node. */
+  private alike = 0;
+  /** The commands whose replies are not written yet, in their order. */
+  private commands: SpreadCommand[] = [];
+  private startedMs = 0;
+  /** When the present round began. */
+  private sentMs = 0;
+
+  constructor(
+    private readonly connection: ExecutingClient,
+    private readonly execution: SuspendableExecution,
+  ) {}
+
+  /** Runs the present command and those behind it. Returns false if the present command has to run as usual. */
+  run(command: Command): boolean {
+    if (this.alike > 0) {
+      this.alike--;
+      return false;
+    }
+    const { connection, execution } = this;
+    const { server } = connection;
+    const { forwarder } = server;
+    if (forwarder === undefined || !this.maySpread(command)) return false;
+    this.commands = this.take(command);
+    if (this.commands.length === 0) return false;
+    this.startedMs = server.clock.monotonicMs();
+    // A stand-in runs the commands for groups of this node, and it may read committed data. So earlier effects must be committed.
+    execution.suspend(
+      (resume) => afterEarlierCommands(connection, () => this.send(this.commands, forwarder, resume)),
+      () => this.reply(forwarder),
+    );
+    return true;
+  }
+
+  private maySpread({ hasMovableKeys, isPipelined, isRead }: Command): boolean {
+    const { acceptsStaleReads, isStandIn, server, site, tracking, transaction } = this.connection;
+    const { monitors, settings } = server;
+    if (!isPipelined || isStandIn || settings.clusterMode || transaction.isOpen || transaction.hasWatched)
+      return false;
+    // Scripts and SORT may use keys that they do not name. So they must not overtake any command.
+    if (hasMovableKeys) return false;
+    // MONITOR and clients that cache keys learn of each command where it runs.
+    if (!monitors.isEmpty || tracking !== undefined || (acceptsStaleReads && isRead)) return false;
+    return site !== ALL_GROUPS && site.leader !== 0;
+  }
+
+  /** The present command and those behind it that may run at the same time. Nothing if they all go to the same node. */
+  private take(first: Command): SpreadCommand[] {
+    const { connection } = this;
+    const { server, site, transaction } = connection;
+    const ahead = connection.ahead();
+    if (ahead === undefined || connection.spansGroups || server.pause.holds(first, transaction)) return [];
+    const commands = [newSpread(first, connection.args.copyOut(), site)];
+    let isAlike = true;
+    while (commands.length < MAX_COMMANDS && ahead.next() === ParseStatus.command) {
+      const { args } = ahead;
+      const command = server.table.resolve(args);
+      if (command === undefined || !this.maySpread(command) || server.pause.holds(command, transaction))
+        break;
+      const its = siteOf(connection, command, args);
+      if (its === severalGroups || typeof its === "string" || its === ALL_GROUPS || its.leader === 0) break;
+      if (refusalOf(connection, command, args) !== undefined) break;
+      if (its.leader !== site.leader) isAlike = false;
+      if (isAlike && commands.length === ALIKE_COMMANDS) break;
+      commands.push(newSpread(command, args.copyOut(), its));
+    }
+    if (isAlike) {
+      this.alike = commands.length - 1;
+      return [];
+    }
+    connection.skip(commands.length - 1);
+    return commands;
+  }
+
+  /** Sends commands to the leaders of their groups. Calls `done` when all of these nodes have answered. */
+  private send(commands: readonly SpreadCommand[], forwarder: Forwarder, done: () => void): void {
+    const { connection } = this;
+    const { database, id, protocol, server, user } = connection;
+    this.sentMs = server.clock.monotonicMs();
+    const byNode = new Map<number, SpreadCommand[]>();
+    for (const command of commands) {
+      const { leader } = command.site;
+      if (leader === 0) continue;
+      const others = byNode.get(leader);
+      if (others === undefined) byNode.set(leader, [command]);
+      else others.push(command);
+    }
+    let unanswered = byNode.size;
+    if (unanswered === 0 || connection.isClosed) return server.scheduler.atTurnEnd("evaluate", done);
+    for (const [node, its] of byNode) {
+      const isOwn = node === server.nodeId;
+      const outgoing = {
+        connection: id,
+        isFirst: true,
+        database,
+        protocol,
+        user,
+        author: connection.author,
+        watched: "any",
+        queued: undefined,
+        command: Buffer.concat(its.map(({ args }) => encodeArguments(args))),
+        count: its.length,
+      } as const;
+      forwarder.send(node, outgoing, (outcome) => {
+        answer(its, outcome, isOwn);
+        if (--unanswered === 0) done();
+      });
+    }
+  }
+
+  /** Writes the replies up to the first missing one, and begins the next round if there is one. */
+  private reply(forwarder: Forwarder): void {
+    const { commands, connection, execution } = this;
+    const hasProgress = this.writeReplies() > 0;
+    const first = commands[0];
+    if (first === undefined) return;
+    const leaderWait = connection.server.leaderWaits.of(first.site);
+    if (
+      !hasProgress &&
+      (connection.isClosing || !execution.mayRepeat(this.sentMs) || !leaderWait.mayWait())
+    ) {
+      for (const command of commands) if (command.site === first.site) command.reply ??= ERR_NOT_PROPOSED;
+      return this.reply(forwarder);
+    }
+    connection.replies.send();
+    execution.suspend(
+      (resume) => {
+        const again = (): void => this.send(this.nextRound(), forwarder, resume);
+        if (hasProgress) connection.sendPart(again);
+        else leaderWait.wait(again);
+      },
+      () => this.reply(forwarder),
+    );
+  }
+
+  /** The commands that have not run and go to the same node as the first of them. */
+  private nextRound(): readonly SpreadCommand[] {
+    const missing: SpreadCommand[] = [];
+    for (const each of this.commands) {
+      if (each.reply !== undefined) continue;
+      const site = siteOf(this.connection, each.command, each.args);
+      if (site === severalGroups || typeof site === "string") {
+        // The keys of this command have been divided among groups meanwhile.
+        each.reply = ERR_NOT_PROPOSED;
+      } else {
+        each.site = site;
+        missing.push(each);
+      }
+    }
+    return missing.filter(({ site }) => site.leader === missing[0]!.site.leader);
+  }
+
+  /** Returns the number of replies. */
+  private writeReplies(): number {
+    const { commands, connection, execution } = this;
+    const { reply, replies, server } = connection;
+    const elapsedUs = (server.clock.monotonicMs() - this.startedMs) * 1000;
+    let count = 0;
+    for (const { command, isOwn, reply: its } of commands) {
+      if (its === undefined) break;
+      if (typeof its === "string") reply.error(its);
+      else reply.bytesFrom(its, 0, its.length);
+      if (isOwn) server.statistics.commandsTotal--;
+      else server.accounting.forwarded(connection, command, replies.replyAt, elapsedUs);
+      execution.answeredElsewhere(command);
+      count++;
+    }
+    commands.splice(0, count);
+    return count;
+  }
+}
+
+function newSpread(command: Command, args: PipelinedCommand["args"], site: Site): SpreadCommand {
+  return { command, args, site, reply: undefined, isOwn: false };
+}
+
+/** Gives the commands of one request their replies. */
+function answer(commands: readonly SpreadCommand[], outcome: ForwardOutcome, isOwn: boolean): void {
+  if (outcome.kind === "unknown") {
+    for (const command of commands) command.reply = ERR_LEADER_LOST;
+  }
+  if (outcome.kind !== "answered") return;
+  const counter = new ReplyCounter();
+  for (let i = 0, at = 0; i < outcome.replies; i++) {
+    const end = counter.next(outcome.reply, at);
+    const command = commands[i]!;
+    command.reply = outcome.reply.subarray(at, end);
+    command.isOwn = isOwn;
+    at = end;
+  }
+}

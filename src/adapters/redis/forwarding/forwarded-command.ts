@@ -1,0 +1,131 @@
+// A client command that travels alone: EXEC, WATCH, and commands that may wait for long. Builds the request, and turns the
+// outcome into the client's reply and the new state of its transaction. pipeline.ts sends all others.
+//
+// The client's own node decides everything that it can decide alone, such as permissions and the queue of MULTI. The
+// leader does not decide it again.
+import { waitOfReply } from "../blocking/key-wait";
+import type { RemoteWait } from "../blocking/key-wait";
+import type { ClientContext, Command } from "../table/context";
+import { answersAlone } from "../commands/transactions/transactions";
+import { ERR_FORWARD_CHANGES_CLIENT, ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
+import { encodeArguments } from "./forwarder";
+import { keysOf } from "./spanning-command";
+import type { Forwarder } from "./forwarder";
+import type { ForwardOutcome, WatchedState } from "../../../dispatch/index";
+
+const PLUS = 0x2b;
+
+export class ForwardedCommand {
+  private readonly to: number;
+  private readonly isExec: boolean;
+  private readonly isWatch: boolean;
+  private outcome: ForwardOutcome | undefined;
+
+  constructor(
+    private readonly connection: ClientContext,
+    private readonly command: Command,
+    private readonly forwarder: Forwarder,
+    to: number,
+  ) {
+    this.to = to;
+    this.isExec = command.spec.name === "exec";
+    this.isWatch = command.spec.name === "watch";
+  }
+
+  /** Answers the command if this node can do that alone. Returns false if the command must be sent. */
+  answeredHere(): boolean {
+    const { connection, isExec, isWatch } = this;
+    const { reply, transaction } = connection;
+    if (!isExec && !isWatch) return false;
+    if (answersAlone(connection, isExec)) return true;
+    if (transaction.hasLostWatch(this.to)) {
+      // The keys are not watched any more, which counts as a change.
+      if (isWatch) {
+        transaction.loseWatch();
+        reply.ok();
+      } else {
+        transaction.discard();
+        reply.nullArray();
+      }
+      return true;
+    }
+    if (isExec && transaction.needsOwnNode) {
+      transaction.discard();
+      reply.error(ERR_FORWARD_CHANGES_CLIENT);
+      return true;
+    }
+    return false;
+  }
+
+  /** Sends the command. `arrived` is called on a later turn; `answer` then writes the reply. */
+  send(arrived: () => void): void {
+    const { connection, to } = this;
+    const { transaction } = connection;
+    const outgoing = {
+      connection: connection.id,
+      isFirst: true,
+      database: connection.database,
+      protocol: connection.protocol,
+      user: connection.user,
+      author: connection.author,
+      readyKey: connection.readyKey,
+      hasWaited: connection.hasWaited,
+      watched: this.watchedState,
+      queued: this.isExec ? transaction.queued.map(({ args }) => args) : undefined,
+      command: encodeArguments(connection.args),
+      count: 1,
+    };
+    this.forwarder.send(to, outgoing, (outcome) => {
+      this.outcome = outcome;
+      arrived();
+    });
+  }
+
+  private get watchedState(): WatchedState {
+    if (!this.isExec && !this.isWatch) return "any";
+    return this.connection.transaction.watchedAt === this.to ? "kept" : "dropped";
+  }
+
+  /** The command certainly did not run, because the node does not lead or cannot be reached. It may be sent again. */
+  get isRefused(): boolean {
+    const { outcome } = this;
+    return outcome?.kind === "notSent" || (outcome?.kind === "answered" && outcome.replies === 0);
+  }
+
+  /** Set if the command has found no data and has to wait. A script may return the same error, but it never waits. */
+  get wait(): RemoteWait | undefined {
+    const { command, outcome } = this;
+    return command.mayBlock && outcome?.kind === "answered" ? waitOfReply(outcome.reply) : undefined;
+  }
+
+  answer(): void {
+    const { connection, outcome, isExec, isWatch } = this;
+    const { reply, transaction } = connection;
+    switch (outcome?.kind) {
+      case "answered":
+        if (outcome.replies === 0) {
+          reply.error(ERR_NOT_PROPOSED);
+          break;
+        }
+        reply.bytesFrom(outcome.reply, 0, outcome.reply.length);
+        if (isExec) connection.database = outcome.database;
+        if (isWatch && outcome.reply[0] === PLUS) {
+          transaction.watchElsewhere(this.to, connection.site.group, keysOf(connection, this.command));
+        }
+        break;
+      case "stateLost":
+        if (isExec) reply.nullArray();
+        else if (isWatch) {
+          transaction.loseWatch();
+          reply.ok();
+        } else reply.error(ERR_NOT_PROPOSED);
+        break;
+      case "unknown":
+        reply.error(ERR_LEADER_LOST);
+        break;
+      default:
+        reply.error(ERR_NOT_PROPOSED);
+    }
+    if (isExec) transaction.discard();
+  }
+}

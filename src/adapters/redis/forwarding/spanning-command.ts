@@ -1,0 +1,128 @@
+// A client command whose keys lie in several groups. Its transaction runs it on an evaluator over all these groups
+// (transactions/). A stand-in runs it there, as for the command of another node's client. So it can run several times, and
+// the client sees only the last reply.
+import { assert } from "../../../base/index";
+import type { Evaluator } from "../../../kv/index";
+import type { ForwardOutcome, ForwardedRequest } from "../../../dispatch/index";
+import type { TransactionCommand, TransactionKey } from "../../../transactions/index";
+import { waitOfReply } from "../blocking/key-wait";
+import type { RemoteWait } from "../blocking/key-wait";
+import { encodeCommand } from "../../../resp/index";
+import type { Arguments } from "../../../resp/index";
+import { isDatabase } from "../commands/database-index";
+import { keyPositions } from "../table/command-keys";
+import type { QueuedCommand } from "../connection/transaction-state";
+import type { ClientContext, Command, CommandContext } from "../table/context";
+import { encodeArguments, requestOf } from "./forwarder";
+import { shortFormOf } from "./short-forms";
+import type { ShortCommand } from "./short-forms";
+
+const EXEC = encodeCommand(["EXEC"]);
+
+/** A stand-in, which runs one request at a time (stand-in.ts). */
+export interface RequestRunner {
+  run(request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void;
+  /** Ends it. A request that is still running may have any outcome. */
+  close(): void;
+}
+
+export class SpanningCommand implements TransactionCommand {
+  readonly keys: readonly TransactionKey[];
+  private standIn: RequestRunner | undefined;
+  private outcome: ForwardOutcome | undefined;
+  readonly short: ShortCommand | undefined;
+  /** The command has run, so its short form has given up. */
+  private hasRun = false;
+
+  constructor(
+    private readonly client: ClientContext,
+    private readonly command: Command,
+    /** Creates a stand-in that runs commands on this evaluator. */
+    private readonly newStandIn: (evaluator: Evaluator) => RequestRunner,
+    /** Several commands, `command` first, that run as if they stood between MULTI and EXEC. */
+    private readonly together?: readonly QueuedCommand<CommandContext>[],
+  ) {
+    const { database } = client;
+    this.keys =
+      together?.flatMap((each) => namedKeys(each.command, each.args, database)) ?? keysOf(client, command);
+    this.short = together === undefined ? shortFormOf(client, command) : undefined;
+  }
+
+  run(evaluator: Evaluator, replied: () => void): void {
+    const { client, command, together } = this;
+    this.hasRun = true;
+    const { args, author, database, protocol, readyKey, hasWaited, transaction, user } = client;
+    const queued = together ?? (command.spec.name === "exec" ? transaction.queued : undefined);
+    const words = together === undefined ? encodeArguments(args) : EXEC;
+    const state = {
+      isFirst: true,
+      database,
+      protocol,
+      user,
+      author,
+      readyKey,
+      hasWaited,
+      watched: "any",
+    } as const;
+    const name = { node: client.server.nodeId, process: 0, connection: client.id };
+    const request = requestOf(
+      { queued: queued?.map((each) => each.args), command: words, count: 1, ...state },
+      name,
+      1,
+    );
+    const standIn = (this.standIn = this.newStandIn(evaluator));
+    standIn.run(request, (outcome) => {
+      // The run was dropped.
+      if (this.standIn !== standIn) return;
+      this.outcome = outcome;
+      replied();
+    });
+  }
+
+  /** The keys for which the last run waits. */
+  get wait(): RemoteWait | undefined {
+    return this.outcome?.kind === "answered" ? waitOfReply(this.outcome.reply) : undefined;
+  }
+
+  get mayWait(): boolean {
+    return this.command.mayBlock;
+  }
+
+  get mustWait(): boolean {
+    return this.mayWait && this.wait !== undefined;
+  }
+
+  drop(): void {
+    const { standIn } = this;
+    this.standIn = this.outcome = undefined;
+    // The short form may serve the next attempt, although it has given up in this one.
+    this.hasRun = false;
+    standIn?.close();
+  }
+
+  /** The reply of the last run, which is true now. If the command has not run, its short form has the reply. */
+  takeReply(): Extract<ForwardOutcome, { kind: "answered" }> | ShortCommand {
+    if (!this.hasRun && this.short !== undefined) return this.short;
+    const { outcome } = this;
+    this.drop();
+    assert(outcome?.kind === "answered", "a transaction ends with the reply of its command");
+    return outcome;
+  }
+}
+
+/** The keys that the present command of a client names, or the commands that EXEC will run. */
+export function keysOf({ args, database, transaction }: ClientContext, command: Command): TransactionKey[] {
+  if (command.spec.name !== "exec") return namedKeys(command, args, database);
+  const keys: TransactionKey[] = [];
+  let selected = database;
+  for (const { command: queued, args: words } of transaction.queued) {
+    const index = queued.name === "select" ? words.safeInteger(1) : undefined;
+    if (index !== undefined && isDatabase(index)) selected = index;
+    if (queued.spec.function.kind === "evaluated") keys.push(...namedKeys(queued, words, selected));
+  }
+  return keys;
+}
+
+function namedKeys({ spec }: Command, args: Arguments, database: number): TransactionKey[] {
+  return keyPositions(spec, args).map((at) => ({ database, userKey: args.string(at) }));
+}

@@ -1,0 +1,28 @@
+// The door of adapters/redis/: the adapter and its command table.
+export { ALL_COMMANDS } from "./commands/index";
+export { CommandTable } from "./table/command-table";
+export type { Command, CommandContext, CommandSpec, ServerContext, ShutdownRequest } from "./table/context";
+export { RedisServer } from "./redis-server";
+export type { RedisServerOptions } from "./redis-server-options";
+export type {
+  ClientSocket,
+  Listener,
+  SocketHandler,
+  SocketLayerName,
+  TlsCertificates,
+} from "./sockets/socket-layer";
+export type { ClusterBus } from "./cluster/cluster-bus";
+export type { ClusterMember, ClusterView, LedGroup } from "./cluster/cluster-view";
+export { Forwarder, InProcessForwarding, StandIns } from "./forwarding/index";
+export type { ForwarderOptions } from "./forwarding/index";
+export { LiveSettings, settingsWith } from "./parameters/live-settings";
+export type { ClientClass, OutputBufferLimit } from "./parameters/live-settings";
+export { KeyspaceEvent } from "./parameters/keyspace-events";
+export { immutableParameter, wordParameter } from "./parameters/parameter";
+export type { Parameter } from "./parameters/parameter";
+export type { ChangedParameter, ConfigRewriter } from "./parameters/parameter-registry";
+export { shownText, textOfBytes } from "./parameters/redis-parameters";
+export type { DiskSpace } from "./accounting/disk-space";
+export { groupFigures } from "./accounting/group-figures";
+export type { GroupFigures } from "./accounting/group-figures";
+export { memoryFigures } from "./accounting/memory-figures";

@@ -1,0 +1,36 @@
+// READPOINT read|log|locked group …: asks the leader of groups for their read points (read-points.ts). Only nodes send it, so it is
+// not in the command table.
+import { answerOf } from "../../../kv/index";
+import type { Steps } from "../../../kv/index";
+import { Command } from "../table/command";
+import type { CommandContext } from "../table/context";
+import { READPOINT, encodedNumbers, pointsHere } from "./read-points";
+import type { ReadPoint } from "./read-points";
+
+function* readPoint({ args, connection, reply, server }: CommandContext): Steps {
+  const groups = Array.from({ length: args.count - 2 }, (_, at) => args.safeInteger(at + 2));
+  const sites = server.placement.all.filter(({ group }) => groups.includes(group));
+  const time = args.isWord(1, "LOCKED") ? "locked" : args.isWord(1, "LOG") ? "log" : "read";
+  const points = yield* answerOf<readonly ReadPoint[]>((done) => pointsHere(connection, sites, time, done));
+  reply.array(points.length);
+  for (const point of points) {
+    const numbers = encodedNumbers(point);
+    reply.array(numbers.length);
+    for (const number of numbers) reply.integer(number);
+  }
+}
+
+export const READPOINT_COMMAND = new Command<CommandContext>(
+  {
+    name: READPOINT.toLowerCase(),
+    arity: -3,
+    flags: ["skip_monitor"],
+    keys: [0, 0, 0],
+    categories: [],
+    since: "",
+    group: "",
+    function: { kind: "local", run: readPoint },
+  },
+  undefined,
+  true,
+);

@@ -1,0 +1,278 @@
+// Redis's own parameters, as far as they have a meaning in Basalt. CONFIG SET changes some of them. The others show the
+// value that describes Basalt's behaviour. Parameters of the process, such as addresses and directories, are added by
+// src/server.
+import { bytesOf } from "../../../base/index";
+import { parseKeyspaceEvents, showKeyspaceEvents } from "./keyspace-events";
+import type { LiveSettings } from "./live-settings";
+import { parseOutputBufferLimits, showOutputBufferLimits } from "./output-buffer-limits";
+import {
+  INT32_MAX,
+  booleanParameter,
+  fixedParameter,
+  immutableParameter,
+  integerParameter,
+  memoryParameter,
+  valueParameter,
+  wordParameter,
+} from "./parameter";
+import type { Judged, Parameter } from "./parameter";
+
+const MiB = 2 ** 20;
+const MAX_CLIENTS = 1_000_000;
+/** Offsets within a command are 32-bit integers. */
+const MAX_QUERY_BYTES = INT32_MAX;
+const MAX_BULK_BYTES = 512 * MiB;
+const MAX_SLOW_COMMANDS = 1_000_000;
+/** 1 PiB, as for the option. */
+const MAX_FREE_DISK_BYTES = 2 ** 50;
+
+/** Called when a change must take effect outside the settings. */
+export interface ParameterListener {
+  /** client-query-buffer-limit or proto-max-bulk-len was changed. */
+  readonly parserLimitsChanged: () => void;
+  readonly slowlogLengthChanged: () => void;
+  /** Whether the default user has passwords of its own, so that `requirepass` has no effect. */
+  readonly hasOwnPassword: () => boolean;
+}
+
+/** All parameters that depend only on the settings. */
+export function redisParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
+  // Those with an option of their own limit the memory, the files or the disk of one machine.
+  return allParameters(settings, listener).map((parameter) => {
+    return { ...parameter, isShared: parameter.access === "mutable" && parameter.option === undefined };
+  });
+}
+
+function allParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
+  return [
+    ...connectionParameters(settings, listener),
+    ...encodingParameters(settings),
+    ...observationParameters(settings, listener),
+    ...FIXED,
+    immutableParameter("databases", () => "16"),
+    immutableParameter("io-threads", () => "1"),
+    immutableParameter("cluster-enabled", () => (settings.clusterMode ? "yes" : "no")),
+    valueParameter(
+      "sentinel-master",
+      () => settings.sentinelMaster,
+      (text) => ({ value: () => void (settings.sentinelMaster = text) }),
+    ),
+    immutableParameter("tcp-backlog", () => "511"),
+    immutableParameter("daemonize", () => "no"),
+    immutableParameter("supervised", () => "no"),
+    immutableParameter("unixsocket", () => ""),
+    immutableParameter("pidfile", () => ""),
+    immutableParameter("logfile", () => ""),
+    {
+      ...wordParameter(
+        "enable-debug-command",
+        ["no", "yes", "local"],
+        () => settings.debugCommand,
+        (word) => void (settings.debugCommand = word === "yes" || word === "local" ? word : "no"),
+      ),
+      access: "immutable",
+    },
+    immutableParameter("enable-protected-configs", () => "no"),
+    immutableParameter("enable-module-command", () => "no"),
+  ];
+}
+
+function connectionParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
+  const changed = listener.parserLimitsChanged;
+  return [
+    integerParameter(settings, "maxclients", "maxClients", 1, MAX_CLIENTS, {
+      aliases: ["max-clients"],
+      option: "max-clients",
+    }),
+    integerParameter(settings, "timeout", "timeoutSeconds", 0, INT32_MAX),
+    memoryParameter(settings, "proto-max-bulk-len", "maxBulkBytes", MiB, MAX_BULK_BYTES, { changed }),
+    memoryParameter(settings, "client-query-buffer-limit", "maxQueryBytes", MiB, MAX_QUERY_BYTES, {
+      changed,
+    }),
+    {
+      complete: (text) => `${showOutputBufferLimits(settings.outputBufferLimits)} ${text}`.trimEnd(),
+      ...valueParameter(
+        "client-output-buffer-limit",
+        () => showOutputBufferLimits(settings.outputBufferLimits),
+        (text) => {
+          const judged = parseOutputBufferLimits(text, settings.outputBufferLimits);
+          if ("problem" in judged) return judged;
+          return { value: () => void Object.assign(settings.outputBufferLimits, judged.value) };
+        },
+      ),
+    },
+    memoryParameter(settings, "output-limit-bytes", "outputLimitBytes", 64 * 1024, 16 * 1024 * MiB, {
+      option: "output-limit-bytes",
+    }),
+    {
+      ...valueParameter(
+        "requirepass",
+        () => settings.password,
+        (text) => ({ value: () => void (settings.password = text) }),
+      ),
+      whyFixedNow: () =>
+        listener.hasOwnPassword()
+          ? "ACL SETUSER has set the password of the default user. Use that to change it"
+          : undefined,
+    },
+    booleanParameter(settings, "protected-mode", "protectedMode"),
+    wordParameter(
+      "acl-pubsub-default",
+      ["resetchannels", "allchannels"],
+      () => (settings.newUsersHaveChannels ? "allchannels" : "resetchannels"),
+      (word) => void (settings.newUsersHaveChannels = word === "allchannels"),
+    ),
+    integerParameter(settings, "tracking-table-max-keys", "trackingTableMaxKeys", 0),
+    integerParameter(settings, "acllog-max-len", "aclLogMaxEntries", 0, MAX_SLOW_COMMANDS),
+    integerParameter(settings, "checkpoints-kept", "checkpointsKept", 1, 1000, {
+      option: "checkpoints-kept",
+    }),
+    memoryParameter(settings, "min-free-disk", "minFreeDiskBytes", 0, MAX_FREE_DISK_BYTES, {
+      option: "min-free-disk",
+    }),
+  ];
+}
+
+/** Before Redis 7, listpacks were ziplists, and the parameters were named after them. The old names still work. */
+function alsoZiplist(name: string): { aliases: string[] } {
+  return { aliases: [name.replace("listpack", "ziplist")] };
+}
+
+function encodingParameters(settings: LiveSettings): readonly Parameter[] {
+  return [
+    integerParameter(settings, "hash-max-listpack-entries", "hashMaxListpackEntries", 0, undefined, {
+      ...alsoZiplist("hash-max-listpack-entries"),
+    }),
+    memoryParameter(settings, "hash-max-listpack-value", "hashMaxListpackValue", 0, undefined, {
+      ...alsoZiplist("hash-max-listpack-value"),
+    }),
+    integerParameter(settings, "zset-max-listpack-entries", "zsetMaxListpackEntries", 0, undefined, {
+      ...alsoZiplist("zset-max-listpack-entries"),
+    }),
+    memoryParameter(settings, "zset-max-listpack-value", "zsetMaxListpackValue", 0, undefined, {
+      ...alsoZiplist("zset-max-listpack-value"),
+    }),
+    integerParameter(settings, "set-max-intset-entries", "setMaxIntsetEntries", 0, undefined),
+    integerParameter(settings, "set-max-listpack-entries", "setMaxListpackEntries", 0, undefined),
+    memoryParameter(settings, "set-max-listpack-value", "setMaxListpackValue", 0, undefined),
+    integerParameter(settings, "list-max-listpack-size", "listMaxListpackSize", -5, undefined, {
+      ...alsoZiplist("list-max-listpack-size"),
+    }),
+    memoryParameter(settings, "hll-sparse-max-bytes", "hllSparseMaxBytes", 0),
+    booleanParameter(settings, "rdbcompression", "rdbCompression"),
+    integerParameter(settings, "list-compress-depth", "listCompressDepth", 0, INT32_MAX),
+    memoryParameter(settings, "stream-node-max-bytes", "streamBlockBytes", 0),
+    integerParameter(settings, "stream-node-max-entries", "streamBlockEntries", 0),
+  ];
+}
+
+function observationParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
+  return [
+    integerParameter(settings, "slowlog-log-slower-than", "slowlogSlowerThanUs", -1),
+    integerParameter(settings, "slowlog-max-len", "slowlogMaxEntries", 0, MAX_SLOW_COMMANDS, {
+      changed: listener.slowlogLengthChanged,
+    }),
+    integerParameter(settings, "busy-reply-threshold", "busyReplyMs", 0),
+    integerParameter(settings, "lua-time-limit", "busyReplyMs", 0),
+    integerParameter(settings, "latency-monitor-threshold", "latencyThresholdMs", 0),
+    booleanParameter(settings, "latency-tracking", "latencyTracking"),
+    valueParameter(
+      "latency-tracking-info-percentiles",
+      () => settings.latencyPercentiles.join(" "),
+      (text) => {
+        const judged = percentiles(text);
+        if ("problem" in judged) return judged;
+        return { value: () => void (settings.latencyPercentiles = judged.value) };
+      },
+    ),
+    valueParameter(
+      "notify-keyspace-events",
+      () => showKeyspaceEvents(settings.keyspaceEvents),
+      (text) => {
+        const bits = parseKeyspaceEvents(text);
+        if (bits === undefined) {
+          return { problem: "Invalid event class character. Use 'Ag$lshzxeKEtmdn'." };
+        }
+        return { value: () => void (settings.keyspaceEvents = bits) };
+      },
+    ),
+  ];
+}
+
+function percentiles(text: string): Judged<readonly number[]> {
+  const words = text === "" ? [] : text.split(" ");
+  const values = words.map((word) => (/^[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)$/.test(word) ? Number(word) : NaN));
+  if (values.some(Number.isNaN)) return { problem: "Invalid latency-tracking-info-percentiles parameters" };
+  if (values.some((value) => value < 0 || value > 100)) {
+    return { problem: "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]" };
+  }
+  return { value: values };
+}
+
+const ALWAYS_LAZY = "Basalt always deletes in the background. The only accepted value is 'yes'";
+
+const FIXED: readonly Parameter[] = [
+  fixedParameter(
+    "tcp-keepalive",
+    "300",
+    "Basalt probes idle connections after 300 seconds. The only accepted value is 300",
+  ),
+  fixedParameter(
+    "maxmemory",
+    "0",
+    "data are stored on disk and not limited by memory. The only accepted value is 0",
+  ),
+  fixedParameter(
+    "maxmemory-policy",
+    "noeviction",
+    "Basalt never evicts keys. The only accepted value is 'noeviction'",
+  ),
+  fixedParameter("maxmemory-samples", "5", "Basalt never evicts keys. The only accepted value is 5"),
+  fixedParameter(
+    "maxmemory-eviction-tenacity",
+    "10",
+    "Basalt never evicts keys. The only accepted value is 10",
+  ),
+  fixedParameter(
+    "maxmemory-clients",
+    "0",
+    "memory is limited for each client, not for all together. The only accepted value is 0",
+  ),
+  fixedParameter(
+    "appendonly",
+    "yes",
+    "Basalt logs every write before it replies. The only accepted value is 'yes'",
+  ),
+  fixedParameter(
+    "save",
+    "",
+    "Basalt has no schedule for checkpoints. The only accepted value is empty. Use BGSAVE",
+  ),
+  fixedParameter("lazyfree-lazy-eviction", "yes", ALWAYS_LAZY),
+  fixedParameter("lazyfree-lazy-expire", "yes", ALWAYS_LAZY),
+  fixedParameter("lazyfree-lazy-server-del", "yes", ALWAYS_LAZY),
+  fixedParameter("lazyfree-lazy-user-del", "yes", ALWAYS_LAZY),
+  fixedParameter("lazyfree-lazy-user-flush", "yes", ALWAYS_LAZY),
+  fixedParameter("replica-lazy-flush", "yes", ALWAYS_LAZY),
+  fixedParameter(
+    "stop-writes-on-bgsave-error",
+    "no",
+    "writes are durable without checkpoints. The only accepted value is 'no'",
+  ),
+  fixedParameter(
+    "activedefrag",
+    "no",
+    "Basalt has no active defragmentation. The only accepted value is 'no'",
+  ),
+];
+
+/** Converts text of the server, such as a path, to a ByteString of its UTF-8 bytes. */
+export function shownText(text: string): string {
+  return Buffer.from(text, "utf8").toString("latin1");
+}
+
+/** The reverse of `shownText`. Undefined if the bytes are not UTF-8, since a configuration file cannot hold them. */
+export function textOfBytes(bytes: string): string | undefined {
+  const text = Buffer.from(bytesOf(bytes)).toString("utf8");
+  return shownText(text) === bytes ? text : undefined;
+}

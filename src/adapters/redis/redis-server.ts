@@ -1,0 +1,506 @@
+// The Redis server of a node. It accepts connections and keeps the list of clients. Commands find everything here that
+// they need besides their data: settings, statistics, subscriptions, monitors.
+import { randomBytes } from "node:crypto";
+import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
+import type { Clock, ClusterLevel, Scheduler, SeededRandom } from "../../base/index";
+import { Coordinator } from "../../transactions/index";
+import { SinglePlacement } from "../../kv/index";
+import type { ClientName } from "../../dispatch/index";
+import type { Evaluator, Placement } from "../../kv/index";
+import type { OutputBlockPool, ParserLimits } from "../../resp/index";
+import type { Storage } from "../../storage/index";
+import { AccessControl } from "./access/access-control";
+import { MissedChanges } from "./access/missed-changes";
+import { ClientPause } from "./clients/client-pause";
+import { ClientWatch } from "./clients/client-watch";
+import { isDenied } from "./clients/protected-mode";
+import { UserConnections } from "./clients/user-connections";
+import { drain } from "./clients/draining";
+import { PushedOutput } from "./clients/pushed-output";
+import { RefusedClients } from "./clients/refused-clients";
+import { Strangers } from "./clients/strangers";
+import { Monitors } from "./clients/monitors";
+import { Broadcasts } from "./cluster/broadcasts";
+import { Confirmations } from "./cluster/confirmations";
+import { Failover } from "./cluster/failover";
+import { LoneNode } from "./cluster/lone-node";
+import { MasterNames } from "./cluster/master-names";
+import { PeerUpkeep } from "./cluster/peer-upkeep";
+import { deliver } from "./cluster/received-messages";
+import { SlotMap } from "./cluster/slot-map";
+import { SwitchMessages } from "./cluster/switch-messages";
+import { Topology } from "./cluster/topology";
+import type { Command } from "./table/command";
+import type { CommandTable } from "./table/command-table";
+import { Connection } from "./connection/connection";
+import type { ConnectionServer } from "./connection/executing-client";
+import type { ClientContext, CommandContext, ServerStatistics, ShutdownRequest } from "./table/context";
+import { ERR_DENIED, ERR_MAX_CLIENTS } from "./dispatch-errors";
+import { Checkpoints } from "./accounting/checkpoints";
+import { CommandAccounting } from "./accounting/command-accounting";
+import { UNMEASURED_DISK } from "./accounting/disk-space";
+import type { DiskSpace } from "./accounting/disk-space";
+import { memoryFigures } from "./accounting/memory-figures";
+import { placeholderCommand } from "./accounting/placeholder-command";
+import { TrafficRates } from "./accounting/traffic-rates";
+import type { DocumentedCommand } from "./documentation/documented-command";
+import { documentation } from "./documentation/index";
+import type { Forwarder } from "./forwarding/forwarder";
+import { LeaderWaits } from "./forwarding/leader-wait";
+import { StandIn } from "./forwarding/stand-in";
+import { GroupReads } from "./keyspace/group-reads";
+import type { LiveSettings } from "./parameters/live-settings";
+import { ParameterRegistry } from "./parameters/parameter-registry";
+import { redisParameters } from "./parameters/redis-parameters";
+import { SharedSettings } from "./parameters/shared-settings";
+import { RandomPools } from "./commands/collections/random-pools";
+import { KeySampler } from "./commands/keyspace/key-sampler";
+import { Notifications } from "./pubsub/notifications";
+import { Publisher } from "./pubsub/publisher";
+import { RemoteSubscriptions } from "./pubsub/remote-subscriptions";
+import { SubscriptionFeed } from "./pubsub/subscription-feed";
+import { Subscriptions } from "./pubsub/subscriptions";
+import { ScriptEngine } from "./scripting/script-engine";
+import { Tracking } from "./tracking/tracking";
+import { placementOfOneGroup } from "./redis-server-options";
+import type { RedisServerOptions, TransactionLinks } from "./redis-server-options";
+import { Ports } from "./sockets/ports";
+import type { ClientSocket, Listener, SocketHandler, TlsCertificates } from "./sockets/socket-layer";
+
+/** How long a clean stop waits for commands under way and for clients. */
+const CLOSING_MS = 2000;
+
+const SAMPLE_MS = 100;
+const SAMPLES_PER_MEMORY_LOOK = 20;
+
+export class RedisServer implements ConnectionServer {
+  readonly evaluator: Evaluator;
+  readonly placement: Placement;
+  readonly groupReads: GroupReads;
+  readonly storage: Storage;
+  readonly level: ClusterLevel;
+  readonly topology: Topology;
+  readonly slotMap: SlotMap;
+  readonly failover: Failover;
+  readonly masterNames: MasterNames;
+  private readonly switchMessages: SwitchMessages;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly table: CommandTable<CommandContext>;
+  readonly subscriptions = new Subscriptions<ClientContext>();
+  readonly subscriptionFeed: SubscriptionFeed;
+  readonly remoteSubscriptions: RemoteSubscriptions;
+  readonly broadcasts: Broadcasts;
+  readonly confirmations: Confirmations;
+  readonly publisher: Publisher<ClientContext>;
+  readonly notifications: Notifications;
+  readonly monitors: Monitors;
+  readonly pause: ClientPause;
+  readonly access: AccessControl;
+  readonly tracking: Tracking;
+  readonly settings: LiveSettings;
+  readonly parameters: ParameterRegistry;
+  readonly sharedSettings: SharedSettings;
+  readonly missedChanges: MissedChanges;
+  readonly accounting: CommandAccounting;
+  readonly scripts: ScriptEngine;
+  readonly checkpoints: Checkpoints;
+  readonly diskSpace: DiskSpace;
+  /** For COMMAND DOCS. Created at the first request. */
+  private documented: ReadonlyMap<string, DocumentedCommand> | undefined;
+  readonly configFile: string | undefined;
+  readonly setActiveExpiry: (active: boolean) => void;
+  readonly version: string;
+  readonly nodeId: number;
+  readonly dataDirectory: string;
+  readonly shutdown: (request: ShutdownRequest) => void;
+  readonly forwarder: Forwarder | undefined;
+  readonly coordinator: Coordinator | undefined;
+  readonly leaderWaits: LeaderWaits;
+  readonly startedAtMs: number;
+  readonly keySampler: KeySampler;
+  readonly randomPools = new RandomPools();
+  readonly random: SeededRandom;
+  readonly statistics: ServerStatistics = {
+    commandsTotal: 0,
+    connectionsTotal: 0,
+    rejectedConnectionsTotal: 0,
+    netInputBytesTotal: 0,
+    netOutputBytesTotal: 0,
+    readsTotal: 0,
+    writesTotal: 0,
+    keyspaceHitsTotal: 0,
+    keyspaceMissesTotal: 0,
+  };
+  readonly rates: TrafficRates;
+  /** Shutdowns that wait for a checkpoint. Each function aborts one. */
+  readonly pendingShutdowns = new Set<() => void>();
+  /** The highest memory use that was measured. */
+  peakMemoryBytes = 0;
+  /** Count unknown commands, rejected commands and protocol errors. */
+  readonly unknownCommands = placeholderCommand("unknown");
+  readonly rejectedCommands = placeholderCommand("rejected");
+  readonly protocolErrors = placeholderCommand("protocol-error");
+  /** Stands for AWAIT, which only nodes send. */
+  readonly awaits = placeholderCommand("await");
+  private readonly pool: OutputBlockPool;
+  readonly allocator: string;
+  private readonly ports: Ports;
+  private readonly connections = new Map<number, Connection>();
+  private readonly refused: RefusedClients;
+  readonly strangers: Strangers;
+  private lastId = 0;
+  private standInCount = 0;
+  private isStarted = false;
+  /** The storage may have failed, so nothing may use it unasked. */
+  isStopped = false;
+  private readonly watch: ClientWatch;
+  private readonly pushedOutput: PushedOutput;
+  private cancelSampling: (() => void) | undefined;
+  private samples = 0;
+  private readonly peerUpkeep = new PeerUpkeep(this);
+
+  constructor(options: RedisServerOptions) {
+    this.evaluator = options.evaluator;
+    this.storage = options.storage;
+    this.level = options.level ?? fixedLevel(HIGHEST_LEVEL);
+    this.clock = options.clock;
+    this.scheduler = options.scheduler;
+    this.pool = options.pool;
+    this.table = options.table;
+    const { settings, clock } = options;
+    this.settings = settings;
+    this.parameters = new ParameterRegistry(
+      settings,
+      [
+        ...redisParameters(settings, {
+          parserLimitsChanged: () => this.applyParserLimits(),
+          hasOwnPassword: () => !this.access.users.defaultUser.rules.usesServerPassword,
+          slowlogLengthChanged: () => this.accounting.slowLog.setMaxEntries(settings.slowlogMaxEntries),
+        }),
+        ...(options.parameters ?? []),
+      ],
+      options.rewriteConfig,
+    );
+    this.accounting = new CommandAccounting(settings, clock);
+    this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
+    this.configFile = options.configFile;
+    this.setActiveExpiry = options.setActiveExpiry ?? (() => undefined);
+    this.rates = new TrafficRates(clock.monotonicMs());
+    const broadcasts = (this.broadcasts = new Broadcasts(options.bus, this.level));
+    const { nodeId, scheduler } = options;
+    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler);
+    this.missedChanges = new MissedChanges(this);
+    this.sharedSettings = new SharedSettings(this);
+    this.subscriptionFeed = new SubscriptionFeed(
+      nodeId,
+      clock.wallMs(),
+      this.subscriptions,
+      broadcasts,
+      scheduler,
+    );
+    this.remoteSubscriptions = new RemoteSubscriptions(nodeId, broadcasts);
+    if (broadcasts.areWanted && !settings.clusterMode)
+      this.subscriptions.onChange = (kind, name) => this.subscriptionFeed.changed(kind, name);
+    this.publisher = new Publisher(this.subscriptions, this.broadcasts);
+    this.notifications = new Notifications(settings, this.publisher);
+    this.monitors = new Monitors(clock, this.broadcasts);
+    this.pause = new ClientPause(clock, options.scheduler);
+    this.pushedOutput = new PushedOutput(options.scheduler);
+    this.watch = new ClientWatch(this);
+    this.tracking = new Tracking({
+      settings,
+      clients: this.connections,
+      listen: (listener) => {
+        for (const { evaluator } of this.placement.all) evaluator?.listenToChanges(listener);
+      },
+      leader: () => this.leaders,
+      newAuthor: () => randomBytes(12).toString("latin1"),
+    });
+    this.access = new AccessControl({
+      commands: options.table.all,
+      settings,
+      storage: options.storage,
+      broadcasts: this.broadcasts,
+      listener: new UserConnections(this),
+      missedChanges: this.missedChanges,
+      file: options.userFile,
+      configured: options.configuredUsers,
+    });
+    this.version = options.version;
+    this.nodeId = options.nodeId;
+    this.dataDirectory = options.dataDirectory;
+    this.shutdown = options.shutdown;
+    const { forwarder } = options;
+    this.forwarder = forwarder;
+    this.leaderWaits = new LeaderWaits(clock, options.scheduler, forwarder);
+    this.placement = options.placement ?? placementOfOneGroup(options);
+    this.coordinator =
+      options.transactions === undefined ? undefined : this.newCoordinator(options.transactions);
+    this.groupReads = new GroupReads({
+      nodeId: options.nodeId,
+      placement: this.placement,
+      forwarder,
+      scheduler: options.scheduler,
+      leaderWaits: this.leaderWaits,
+      coordinator: this.coordinator,
+      level: this.level,
+      isStopped: () => this.isStopped,
+    });
+    for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
+    const clusterId = options.storage.incarnation.toString(16);
+    const alone = new LoneNode(options.nodeId, clusterId, options.evaluator, () => ({
+      redisPort: this.port,
+      redisTlsPort: this.tlsPort,
+    }));
+    this.topology = new Topology(options.cluster ?? alone);
+    this.slotMap = new SlotMap(this.topology, () => this.placement);
+    this.failover = new Failover({ ...options, topology: this.topology, placement: this.placement });
+    this.masterNames = new MasterNames(settings);
+    this.switchMessages = new SwitchMessages(this.topology, this.masterNames, this.publisher);
+    this.ports = new Ports({
+      pool: options.pool,
+      scheduler: options.scheduler,
+      layer: options.socketLayer ?? "native",
+      accept: (socket) => this.accept(socket),
+      freePlaces: () => this.freePlaces,
+    });
+    this.strangers = new Strangers(clock);
+    this.refused = new RefusedClients(options.pool, options.scheduler);
+    this.allocator = options.allocator ?? "libc";
+    this.diskSpace = options.diskSpace ?? UNMEASURED_DISK;
+    this.random = options.random;
+    this.keySampler = new KeySampler(options.random);
+    this.startedAtMs = options.clock.wallMs();
+    this.checkpoints = new Checkpoints({
+      storage: options.storage,
+      clock,
+      settings,
+      operations: () => options.evaluator.statistics.operationsTotal,
+      ended: (ms) => this.accounting.noteLatency("checkpoint", ms),
+    });
+  }
+
+  private newCoordinator(links: TransactionLinks): Coordinator {
+    const { clock, evaluator, nodeId: node, notifications: events, placement, scheduler } = this;
+    const { statistics } = evaluator;
+    return new Coordinator({ ...links, clock, events, node, placement, scheduler, statistics });
+  }
+
+  /** Clients can use this group of the node. Groups that are added while the server runs have to be announced, too. */
+  serve(evaluator: Evaluator): void {
+    evaluator.events = this.notifications;
+    evaluator.onCommit = (ms) => this.accounting.noteLatency("aof-fsync-always", ms);
+    if (this.tracking.clientCount > 0) evaluator.listenToChanges(this.tracking);
+  }
+
+  get documentation(): ReadonlyMap<string, DocumentedCommand> {
+    return (this.documented ??= documentation());
+  }
+
+  get maxClients(): number {
+    return this.settings.maxClients;
+  }
+
+  /** When this many reply bytes wait for a client, its commands do not run. */
+  get outputLimitBytes(): number {
+    return this.settings.outputLimitBytes;
+  }
+
+  get parserLimits(): Partial<ParserLimits> {
+    const { maxBulkBytes, maxQueryBytes } = this.settings;
+    return { maxBulkBytes, maxQueryBytes };
+  }
+
+  get clients(): ReadonlyMap<number, Connection> {
+    return this.connections;
+  }
+
+  /** Sends everything that was written to clients in this turn. */
+  flushSockets(): void {
+    this.ports.flush();
+  }
+
+  /** The port that serves RESP; 0 if there is none. */
+  get port(): number {
+    return this.ports.port;
+  }
+
+  /** The port for clients that use TLS; 0 if there is none. */
+  get tlsPort(): number {
+    return this.ports.tlsPort;
+  }
+
+  /** The system interface that serves the sockets, such as epoll. */
+  get multiplexingApi(): string {
+    return this.ports.api;
+  }
+
+  /** Opens the port. Throws BasaltError LISTEN_FAILED. */
+  listen(host: string, port: number): Promise<Listener> {
+    this.start();
+    return this.ports.listen(host, port);
+  }
+
+  /** Opens the port for clients that use TLS. Throws BasaltError LISTEN_FAILED. */
+  listenTls(host: string, port: number, certificates: TlsCertificates): Promise<Listener> {
+    this.start();
+    return this.ports.listenTls(host, port, certificates);
+  }
+
+  /** Takes the stored settings, and begins the periodic work. Opening a port does this, too. */
+  start(): void {
+    if (this.isStarted) return;
+    this.isStarted = true;
+    this.sharedSettings.start();
+    this.watch.start();
+    this.scheduleSample();
+  }
+
+  /** Ends the periodic work. `close` does this, too. */
+  stop(): void {
+    this.isStopped = true;
+    this.cancelSampling?.();
+    this.watch.stop();
+  }
+
+  /** Accepts a new connection. The simulation calls this with its own sockets. */
+  accept(socket: ClientSocket): SocketHandler {
+    if (this.freePlaces <= 0 && !this.strangers.makeRoom()) return this.reject(socket, ERR_MAX_CLIENTS);
+    if (isDenied(this.settings, this.access.users, socket.remoteAddress))
+      return this.reject(socket, ERR_DENIED);
+    this.statistics.connectionsTotal++;
+    const connection = new Connection(this, ++this.lastId, socket, this.pool);
+    this.connections.set(connection.id, connection);
+    this.strangers.connected(connection);
+    return connection;
+  }
+
+  private get freePlaces(): number {
+    return this.maxClients - (this.connections.size - this.standInCount);
+  }
+
+  /** Creates a stand-in for a client of another node, which has accepted it already. */
+  standIn(client: ClientName, placement = this.placement): StandIn {
+    return new StandIn(client, this.pool, (socket) => {
+      const connection = new Connection(this, ++this.lastId, socket, this.pool, placement);
+      connection.isStandIn = true;
+      connection.homeNode = client.node;
+      this.standInCount++;
+      this.connections.set(connection.id, connection);
+      return connection;
+    });
+  }
+
+  /** Creates a stand-in for a client whose command runs on this evaluator, whatever its keys. */
+  standInOn(evaluator: Evaluator, connection: number): StandIn {
+    const { nodeId: node } = this;
+    const client = { node, process: 0, connection };
+    return this.standIn(client, new SinglePlacement({ group: 0, leader: node, evaluator }));
+  }
+
+  /**
+   * Tells Sentinel clients, and those that cache keys, if the cluster's view shows another leader. A listening server looks by itself every 100 ms. Call
+   * this to tell them sooner.
+   */
+  leaderChanged(): void {
+    this.switchMessages.leaderChanged();
+    if (this.tracking.clientCount > 0) this.tracking.leaderIs(this.leaders);
+  }
+
+  /** The leaders of all groups. */
+  private get leaders(): string {
+    const { all, only } = this.placement;
+    return only === undefined ? all.map(({ leader }) => leader).join() : String(this.topology.view.leader);
+  }
+
+  /** Takes a message that the server of another member has broadcast. */
+  receive(message: Buffer): void {
+    deliver(message, this);
+  }
+
+  /** Aborts waiting shutdowns. Returns false if there are none. */
+  abortShutdown(): boolean {
+    for (const abort of this.pendingShutdowns) abort();
+    return this.pendingShutdowns.size > 0;
+  }
+
+  /** Resets the counters, for CONFIG RESETSTAT. */
+  resetStatistics(): void {
+    const { statistics, table, accounting, rates } = this;
+    for (const command of [...table.everyCommand, ...this.standIns]) command.resetFigures();
+    for (const name of Object.keys(statistics) as (keyof typeof statistics)[]) statistics[name] = 0;
+    rates.reset();
+    accounting.errors.reset();
+    this.evaluator.statistics.expiredTotal = 0;
+    this.evaluator.statistics.commitUs.reset();
+    this.peakMemoryBytes = 0;
+  }
+
+  private get standIns(): readonly Command[] {
+    return [this.unknownCommands, this.rejectedCommands, this.protocolErrors];
+  }
+
+  private applyParserLimits(): void {
+    for (const connection of this.connections.values()) connection.parser.setLimits(this.parserLimits);
+  }
+
+  private scheduleSample(): void {
+    this.cancelSampling = this.scheduler.after(SAMPLE_MS, () => {
+      this.sample();
+      this.scheduleSample();
+    });
+  }
+
+  private sample(): void {
+    this.leaderChanged();
+    this.tracking.catchUp();
+    this.monitors.refresh();
+    this.peerUpkeep.run();
+    this.rates.sample(this.statistics, this.clock.monotonicMs());
+    // Measuring memory takes a tenth of a millisecond, so do it less often.
+    if (this.samples++ % SAMPLES_PER_MEMORY_LOOK === 0) memoryFigures(this);
+    this.strangers.expire();
+  }
+
+  forget(connection: Connection): void {
+    if (this.connections.delete(connection.id) && connection.isStandIn) this.standInCount--;
+    this.forwarder?.release(connection.id);
+    this.subscriptions.removeAll(connection);
+    this.monitors.remove(connection);
+    this.strangers.forget(connection);
+    this.tracking.disable(connection);
+  }
+
+  /** Sends a connection's new messages at the end of the turn, in one write. */
+  flushAtTurnEnd(connection: Connection): void {
+    this.pushedOutput.flushAtTurnEnd(connection);
+  }
+
+  /** Stops accepting, and lets each client get all its replies before its connection ends. `close` must follow. */
+  drain(): Promise<void> {
+    void this.ports.close();
+    return drain(this.connections, this.clock, this.scheduler);
+  }
+
+  /**
+   * Stops accepting, and ends all connections. No further command begins. Commands under way still get their replies,
+   * unless they or their clients take longer than `CLOSING_MS`.
+   */
+  async close(): Promise<void> {
+    this.stop();
+    const closed = this.ports.close();
+    for (const connection of this.connections.values()) connection.finishAndClose();
+    this.pause.unpause();
+    this.scheduler.after(CLOSING_MS, () => {
+      for (const connection of this.connections.values()) connection.socket.destroy();
+      this.refused.disconnect();
+    });
+    await closed;
+  }
+
+  private reject(socket: ClientSocket, error: string): SocketHandler {
+    this.statistics.rejectedConnectionsTotal++;
+    return this.refused.refuse(socket, error);
+  }
+}

@@ -1,0 +1,37 @@
+// Decides whether a script may call a command, by the same checks as Redis, in the same order.
+import type { Arguments } from "../../../resp/index";
+import { innerDenial } from "../clients/denials";
+import { foreignKeys } from "../connection/command-site";
+import { hasTooLongKey, isLong } from "../connection/key-limit";
+import { ERR_DISK_IS_SHORT } from "../dispatch-errors";
+import {
+  ERR_KEY_TOO_LONG,
+  ERR_SCRIPT_ARITY,
+  ERR_SCRIPT_NOT_ALLOWED,
+  ERR_SCRIPT_READ_ONLY,
+  ERR_SCRIPT_UNKNOWN_COMMAND,
+} from "../errors";
+import type { ClientContext, Command } from "../table/context";
+
+/** The error for a command that may not run; undefined if it may. */
+export function refusalInScript(
+  client: ClientContext,
+  command: Command | undefined,
+  args: Arguments,
+  { isReadOnly, ignoresSpace }: { readonly isReadOnly: boolean; readonly ignoresSpace: boolean },
+): string | undefined {
+  // A container is found if none of its subcommands has the name.
+  if (command === undefined || (command.subcommands.length > 0 && args.count > 1)) {
+    return ERR_SCRIPT_UNKNOWN_COMMAND;
+  }
+  const { arity, flags } = command.spec;
+  if (arity >= 0 ? args.count !== arity : args.count < -arity) return ERR_SCRIPT_ARITY;
+  if (flags.includes("noscript")) return ERR_SCRIPT_NOT_ALLOWED;
+  const denial = innerDenial(client, command, args, "script");
+  if (denial !== undefined) return denial;
+  const isForeign = foreignKeys(client, command, args);
+  if (isForeign !== undefined) return isForeign;
+  if (isReadOnly && command.mayReplicate) return ERR_SCRIPT_READ_ONLY;
+  if (isLong(args) && hasTooLongKey(command.spec, args)) return ERR_KEY_TOO_LONG;
+  return command.addsData && !ignoresSpace && client.server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
+}

@@ -1,0 +1,204 @@
+// Runs a script within the evaluation of its command. The script stops whenever it needs something:
+//
+//   script      redis.call("GET", "k") ─▶ stops            goes on with the reply ─▶ … ─▶ ends
+//   this code                            runs GET ─▶ reply                               copies the reply to the client
+//
+// The commands of a script see one another's effects, and other clients see all effects or none, as with EXEC. A script
+// whose rows are not in memory is ended and runs again from the start, like any other command.
+import type { ByteString } from "../../../base/index";
+import type { Announcement, Steps } from "../../../kv/index";
+import type { Arguments } from "../../../resp/index";
+import { ScriptRequest } from "../../../addon/index";
+import { denialText } from "../clients/denials";
+import { innerSteps } from "../commands/inner-steps";
+import { ERR_FUNCTION_LOAD_TIMEOUT } from "../errors";
+import type { Command, CommandContext } from "../table/context";
+import type { LuaState } from "./lua-state";
+import { refusalInScript } from "./script-refusal";
+import type { RunningScript } from "./script-engine";
+import { sha1Of } from "./sha1";
+
+/** After this many calls, other work may go first. */
+const CALLS_AT_ONCE = 16;
+/** A longer message of redis.log is cut. */
+const MAX_LOG_BYTES = 64 * 1024;
+const MINUS = 0x2d;
+
+export interface ScriptTask {
+  readonly kind: "script" | "function";
+  readonly name: ByteString;
+  readonly isReadOnly: boolean;
+  /** Its commands may add data even if the disk is short of space. */
+  readonly ignoresSpace: boolean;
+}
+
+/** Runs `act` when the script's evaluation has succeeded. A long read has no evaluation, so there it runs at once. */
+export function announce({ connection }: CommandContext, act: Announcement): void {
+  const { reader, replies, session } = connection;
+  if (reader !== session) act(replies.lastAwaited);
+  else if (connection.transaction.isRunning) connection.announce(act);
+  else session.announce(act);
+}
+
+/** Provides a Lua state while `body` runs scripts in it. */
+export function* runScript<T>(
+  context: CommandContext,
+  task: ScriptTask,
+  body: (run: ScriptRun) => Steps<T>,
+): Steps<T> {
+  const { connection, reply, server } = context;
+  const { transaction, args, database } = connection;
+  const { protocol } = reply;
+  const isInner = transaction.isRunning;
+  const running = server.scripts.begin(task.kind, task.name, args);
+  const run = new ScriptRun(context, task, running);
+  transaction.isRunning = transaction.isInScript = true;
+  try {
+    const result = yield* body(run);
+    if (running.calls.length > 0) announce(context, () => server.accounting.noteCalls(running.calls));
+    const { tracking } = connection;
+    // A long read may be repeated after its end, and then read something.
+    const isFinal = connection.reader === connection.session;
+    if (tracking !== undefined && isFinal && !running.calls.some(({ command }) => command.isRead)) {
+      connection.announce(() => server.tracking.scriptHasReadNothing(tracking));
+    }
+    return result;
+  } finally {
+    // This also runs if the first turn is taken back, or if a long write is dropped.
+    run.abandon();
+    connection.args = args;
+    connection.database = database;
+    reply.protocol = protocol;
+    transaction.isRunning = isInner;
+    transaction.isInScript = false;
+    server.scripts.end(running);
+  }
+}
+
+/** Answers the requests of one script. */
+export class ScriptRun {
+  private calls = 0;
+  private request: number = ScriptRequest.done;
+
+  constructor(
+    private readonly context: CommandContext,
+    private readonly task: ScriptTask,
+    private readonly running: RunningScript,
+  ) {}
+
+  get state(): LuaState {
+    return this.running.state;
+  }
+
+  /** Answers requests until the script has ended. */
+  *untilDone(first: number): Steps {
+    const { running } = this;
+    const { state } = running;
+    const { connection } = this.context;
+    const { session } = connection;
+    const mayWrite = connection.reader === session && session.mayWrite;
+    const savepoint = mayWrite ? session.savepoint() : undefined;
+    this.request = first;
+    while (this.request !== ScriptRequest.done) {
+      if (running.killedBy !== undefined) {
+        if (savepoint !== undefined) session.rollbackTo(savepoint);
+        this.request = state.kill(running.killedBy);
+        return;
+      }
+      if (this.request === ScriptRequest.call || this.request === ScriptRequest.callWithResp3) {
+        yield* this.call(this.request === ScriptRequest.call ? 2 : 3);
+        if (++this.calls % CALLS_AT_ONCE === 0) yield "pause";
+      } else if (this.request === ScriptRequest.pause) {
+        yield "pause";
+        this.request = state.resume();
+      } else {
+        this.answerAlone();
+      }
+    }
+  }
+
+  /** Like `untilDone`, for a library that loads. Only its own time counts against the limit, not that of other work. */
+  *untilLoaded(first: number, limitMs: number): Steps {
+    const { clock } = this.context.server;
+    const steps = this.untilDone(first);
+    for (let spentMs = 0; ;) {
+      const startedMs = clock.monotonicMs();
+      const step = steps.next();
+      if (step.done === true) return;
+      spentMs += clock.monotonicMs() - startedMs;
+      if (spentMs > limitMs) this.running.killedBy ??= ERR_FUNCTION_LOAD_TIMEOUT;
+      yield step.value;
+    }
+  }
+
+  /** Ends the script if it has stopped somewhere, because the evaluation is taken back. */
+  abandon(): void {
+    if (this.request !== ScriptRequest.done) this.running.state.kill("taken back");
+  }
+
+  private *call(protocol: 2 | 3): Steps {
+    const { connection, reply, server } = this.context;
+    const { state } = this.running;
+    // Earlier replies may leave the writer while the command waits. So its place is counted from the start of the present reply.
+    const offset = reply.length - connection.replies.replyAt;
+    const words = state.words;
+    connection.args = words;
+    reply.protocol = protocol;
+    const command = server.table.resolve(words);
+    const refusal = refusalInScript(connection, command, words, this.task);
+    if (refusal !== undefined || command === undefined) reply.error(refusal!);
+    else {
+      // A message is published when the script has succeeded. Its bytes must not change until then.
+      if (command.spec.group === "pubsub") connection.args = words.copyOut();
+      const startedMs = server.clock.monotonicMs();
+      yield* innerSteps(connection, command, false);
+      this.tellOf(command, startedMs, reply.byteAt(connection.replies.replyAt + offset) === MINUS);
+    }
+    const mark = connection.replies.replyAt + offset;
+    const end = reply.length;
+    reply.rollback(mark);
+    this.request = state.resume(reply.memory, mark, end);
+  }
+
+  /** If the whole script succeeds, the command is counted, and MONITOR shows it. */
+  private tellOf(command: Command, startedMs: number, hasFailed: boolean): void {
+    const { connection, server } = this.context;
+    const elapsedUs = (server.clock.monotonicMs() - startedMs) * 1000;
+    this.running.calls.push({ command, elapsedUs, hasFailed });
+    if (server.monitors.isEmpty) return;
+    const shown = { database: connection.database, socket: { remoteAddress: "lua" } };
+    const line = server.monitors.lineOf(shown, command, connection.args, connection.database);
+    if (line !== undefined) announce(this.context, (sequence) => server.monitors.tell(line, sequence));
+  }
+
+  /** Answers requests that need no evaluation. */
+  private answerAlone(): void {
+    const { connection, reply, server } = this.context;
+    const { state } = this.running;
+    const { words } = state;
+    const mark = reply.length;
+    if (this.request === ScriptRequest.log) {
+      server.scripts.log(words.safeInteger(0) ?? 0, logTextOf(words));
+    } else if (this.request === ScriptRequest.sha1) {
+      reply.bulk(sha1Of(words.buffer.subarray(words.start(0), words.end(0))));
+    } else {
+      const command = server.table.resolve(words);
+      if (command === undefined) reply.error("ERR Invalid command passed to redis.acl_check_cmd()");
+      else reply.integer(denialText(connection, command, words) === undefined ? 1 : 0);
+    }
+    const end = reply.length;
+    reply.rollback(mark);
+    this.request = state.resume(reply.memory, mark, end);
+  }
+}
+
+/** The words of redis.log after the level, as one message. */
+function logTextOf(words: Arguments): string {
+  const parts: string[] = [];
+  for (let i = 1, room = MAX_LOG_BYTES; i < words.count && room > 0; room -= words.length(i++) + 1) {
+    parts.push(
+      words.buffer.toString("latin1", words.start(i), Math.min(words.end(i), words.start(i) + room)),
+    );
+  }
+  return parts.join(" ");
+}

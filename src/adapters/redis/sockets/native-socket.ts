@@ -1,0 +1,131 @@
+// One connection of the native socket layer. It has no buffer of its own: NativeSockets collects its output until the
+// end of the turn, and the addon keeps the bytes that the kernel does not take.
+import type { Scheduler } from "../../../base/index";
+import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
+import type { NativeSocketSet } from "../../../addon/index";
+import type { ClientSocket, SocketHandler } from "./socket-layer";
+
+/** The sockets of one port, as each of them sees the others. */
+export interface SocketGroup {
+  readonly native: NativeSocketSet;
+  readonly pool: OutputBlockPool;
+  readonly scheduler: Scheduler;
+  /** Copies the bytes of a block. They are sent at the end of the turn. */
+  collect(socket: NativeSocket, block: OutputBlock): void;
+  /** Sends all collected bytes. */
+  flush(): void;
+  /** Closes a socket. */
+  lose(socket: NativeSocket): void;
+}
+
+const enum Phase {
+  open,
+  /** `end` was called: nothing more is written, and input is dropped. */
+  ending,
+  closed,
+}
+
+/** How long the peer may take to close the connection after we have ended our side. */
+const LINGER_MS = 10_000;
+
+const NO_HANDLER: SocketHandler = {
+  chunk: () => undefined,
+  drained: () => undefined,
+  closed: () => undefined,
+};
+
+export class NativeSocket implements ClientSocket {
+  readonly remoteAddress: string;
+  readonly localAddress: string;
+  /** This field and the next two are for NativeSockets only. */
+  handler: SocketHandler = NO_HANDLER;
+  /** Bytes written in this turn and not sent yet. */
+  pendingBytes = 0;
+  /** The addon holds bytes that the kernel has not taken yet. */
+  isBacked = false;
+  private phase: Phase = Phase.open;
+  private cancelLinger: (() => void) | undefined;
+
+  constructor(
+    private readonly layer: SocketGroup,
+    readonly id: number,
+    private readonly descriptor: number,
+  ) {
+    [this.remoteAddress, this.localAddress] = layer.native.addresses(id);
+  }
+
+  get fileDescriptor(): number {
+    return this.phase === Phase.closed ? -1 : this.descriptor;
+  }
+
+  get bufferedBytes(): number {
+    return this.pendingBytes + (this.isBacked ? this.layer.native.queuedBytes(this.id) : 0);
+  }
+
+  get isOpen(): boolean {
+    return this.phase === Phase.open;
+  }
+
+  write(block: OutputBlock): void {
+    if (this.phase === Phase.open) this.layer.collect(this, block);
+    this.layer.pool.release(block);
+  }
+
+  expect(bytes: number): void {
+    if (this.phase === Phase.open) this.layer.native.expect(this.id, bytes);
+  }
+
+  pause(): void {
+    if (this.phase === Phase.open) this.layer.native.pause(this.id);
+  }
+
+  resume(): void {
+    if (this.phase === Phase.open) this.layer.native.resume(this.id);
+  }
+
+  end(): void {
+    if (this.phase !== Phase.open) return;
+    this.sendPending();
+    // The attempt to send may have shown that the connection is gone.
+    if (this.phase !== Phase.open) return;
+    this.phase = Phase.ending;
+    this.layer.native.end(this.id);
+    if (!this.isBacked) this.linger();
+  }
+
+  destroy(): void {
+    if (this.phase === Phase.closed) return;
+    this.sendPending();
+    this.layer.lose(this);
+  }
+
+  /** The kernel has taken all bytes that the addon held. */
+  drained(): void {
+    this.isBacked = false;
+    if (this.phase === Phase.open) this.handler.drained();
+    else this.linger();
+  }
+
+  peerEnded(): void {
+    if (this.handler.peerEnded === undefined) this.end();
+    else this.handler.peerEnded();
+  }
+
+  /** Marks the socket as closed. Returns false if it was closed already. */
+  becomeClosed(): boolean {
+    if (this.phase === Phase.closed) return false;
+    this.phase = Phase.closed;
+    this.isBacked = false;
+    this.cancelLinger?.();
+    this.cancelLinger = undefined;
+    return true;
+  }
+
+  private sendPending(): void {
+    if (this.pendingBytes > 0) this.layer.flush();
+  }
+
+  private linger(): void {
+    this.cancelLinger = this.layer.scheduler.after(LINGER_MS, () => this.destroy());
+  }
+}

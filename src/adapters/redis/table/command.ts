@@ -1,0 +1,266 @@
+// One row of the command table: a command as data (name, arity, flags, keys, ACL categories) and the function that runs
+// it. The table drives arity checks, routing, the choice of the session's view, the replies of COMMAND, and metrics.
+//
+// A command has one form. `run` is usually a generator (src/kv/steps.ts): it yields "load" when rows are not in memory,
+// and "pause" after about a millisecond of work. CommandExecution decides whether it takes one turn or a thousand, not
+// the command:
+//
+//   first turn            run as an ordinary evaluation; most commands end here
+//   rows are missing      take back the effects, load the rows, run again from the start
+//   too long for a turn   take back the effects, run again as a long read or a long write
+//
+// Rules for a command function:
+// - Nothing outside the session and the reply may change before the last "load" or "pause" of the first turn.
+// - An error is replied before any other part of the reply. A long read may already have sent that part.
+// - After effects that a client can see (a header, a deletion), a command has to reach its end.
+import { LatencyHistogram } from "../../../base/index";
+import type { NotReady, Steps } from "../../../kv/index";
+import type { Arguments } from "../../../resp/index";
+import type { GroupView } from "../keyspace/group-view";
+
+/** The short form of a command leaves the work to `run`. */
+export const useSteps: unique symbol = Symbol("use steps");
+export type UseSteps = typeof useSteps;
+
+/** Reads or writes data through the evaluator. A node that does not lead forwards the command. */
+export interface EvaluatedFunction<Context> {
+  readonly kind: "evaluated";
+  /**
+   * A command that touches only a few rows may be a plain function. It returns `notReady` if they are not in memory.
+   */
+  readonly run: (context: Context) => void | NotReady | Steps;
+  /** A second, faster form of the usual case. Written only where a benchmark justifies it (perf-reports/README.md). */
+  readonly short?: (context: Context) => void | NotReady | UseSteps;
+  /**
+   * Whether the command may change the held value of the open batch (kv/batches/held-value.ts). With these arguments, it must
+   * read everything that it needs before it changes anything.
+   */
+  readonly mayChangeHeld?: (args: Arguments) => boolean;
+  /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */
+  readonly withoutLeader?: (context: Context) => boolean;
+  /** For commands over all keys. Replaces `run` if the keys belong to several groups, and receives a view of each group. */
+  readonly runOverGroups?: (context: Context, views: readonly GroupView[]) => Steps;
+}
+
+/** Concerns this node or this client, and needs no leader. Its steps may wait, but never yield "load". */
+export interface LocalFunction<Context> {
+  readonly kind: "local";
+  readonly run: (context: Context) => void | Steps;
+}
+
+export type CommandFunction<Context> = EvaluatedFunction<Context> | LocalFunction<Context>;
+
+/** Redis's command flags, by the words COMMAND INFO uses. */
+export type CommandFlag =
+  | "write"
+  | "readonly"
+  | "denyoom"
+  | "admin"
+  | "pubsub"
+  | "noscript"
+  | "blocking"
+  | "loading"
+  | "stale"
+  | "no_auth"
+  | "fast"
+  | "movablekeys"
+  | "no_mandatory_keys"
+  | "allow_busy"
+  | "no_multi"
+  | "skip_monitor"
+  | "skip_slowlog"
+  | "no_async_loading";
+
+/**
+ * Where a command has keys: at fixed positions, behind the position of a word that says how many they are, or behind a
+ * keyword that is searched for from a position on. With `isHalf`, keys are the first half of the words behind it. They are
+ * unknown if they depend on the data.
+ */
+export type KeyPlaces =
+  readonly [first: number, last: number, step: number] | number | KeysBehindWord | "unknown";
+
+export interface KeysBehindWord {
+  readonly keyword: string;
+  readonly from: number;
+  readonly isHalf?: boolean;
+}
+
+/** One of several ways in which a command names keys. */
+export interface KeySpecification {
+  readonly keys: KeyPlaces;
+  readonly access: readonly string[];
+  readonly notes?: string | undefined;
+}
+
+/**
+ * `Context` is the argument of the command's function. Code that calls no function, such as the accounting, leaves it out and so
+ * depends on neither connections nor the server.
+ */
+export interface CommandSpec<Context = never> {
+  /** Lower case. */
+  readonly name: string;
+  /** The number of words, with the name. -3 means at least 3. */
+  readonly arity: number;
+  readonly flags: readonly CommandFlag[];
+  /** The positions of the keys among the words. [0, 0, 0] means none, and a last position of -1 is the last word. */
+  readonly keys: readonly [first: number, last: number, step: number];
+  /**
+   * Finds the keys where fixed positions cannot (EVAL, XREAD, DEBUG OBJECT). `nameAt` is the position of the command's
+   * name; the result lists positions in `args`. Then `keys` is only what COMMAND INFO shows.
+   */
+  readonly findKeys?: (args: Arguments, nameAt: number) => readonly number[];
+  /** The position of a word that says how many keys follow it (LMPOP). They come in addition to those of `keys`. */
+  readonly keyCountAt?: number;
+  /** How the command uses its keys, in the terms of COMMAND INFO's key specifications. Absent if it has no keys. */
+  readonly keyAccess?: readonly string[];
+  readonly keyNotes?: string;
+  /**
+   * Replaces `keyAccess` if the command uses its keys in different ways. `keys` then covers as many of them as it can.
+   */
+  readonly keySpecifications?: readonly KeySpecification[];
+  /** COMMAND INFO's tips for clients and proxies. */
+  readonly tips?: readonly string[];
+  /** ACL categories without the at sign, including those that follow from flags. */
+  readonly categories: readonly string[];
+  readonly since: string;
+  readonly group: string;
+  readonly function: CommandFunction<Context>;
+  /** The container's own function answers if a request names none of them. */
+  readonly subcommands?: readonly CommandSpec<Context>[];
+}
+
+/** Commands that change the state of their client: its database, protocol, subscriptions, queue … */
+const CHANGING_THE_CLIENT: ReadonlySet<string> = new Set([
+  ...["select", "hello", "auth", "reset", "multi", "discard", "monitor"],
+  ...["subscribe", "unsubscribe", "psubscribe", "punsubscribe", "ssubscribe", "sunsubscribe"],
+  ...["client|setname", "client|setinfo", "client|reply", "client|no-evict", "client|no-touch"],
+]);
+/** These commands also count as writes, because Redis sends them to its replicas. */
+const REPLICATED_BESIDE_WRITES: ReadonlySet<string> = new Set([
+  ...["publish", "spublish", "pfcount", "eval", "evalsha", "fcall", "script|load"],
+]);
+/** These usually replace a value without reading it. */
+const BLIND_WRITES: ReadonlySet<string> = new Set(["set", "setex", "psetex", "mset"]);
+/** These add data only in Basalt: they copy the rows of a value before they delete the old ones. */
+const COPYING_ROWS: ReadonlySet<string> = new Set(["rename", "renamenx", "move"]);
+
+/** Each group has its own map of databases, and its own copies of libraries and scripts. */
+const CHANGING_ALL_GROUPS: ReadonlySet<string> = new Set([
+  ...["flushall", "flushdb", "swapdb", "script|load", "script|flush"],
+  ...["function|load", "function|delete", "function|flush", "function|restore"],
+]);
+
+/** Users and settings are rows of group 1. */
+const CHANGING_FIRST_GROUP: ReadonlySet<string> = new Set([
+  "acl|setuser",
+  "acl|deluser",
+  "acl|load",
+  "config|set",
+]);
+
+/** A command or subcommand of a running server: its row of the table, and its statistics. */
+export class Command<Context = never> {
+  readonly spec: CommandSpec<Context>;
+  /** Its full name: "client|id". */
+  readonly name: string;
+  /** The word that names it, in upper case. For a subcommand this is the second word of the request. */
+  readonly word: string;
+  readonly subcommands: readonly Command<Context>[];
+  /** May read from committed state, if no earlier reply to the client waits for a commit. */
+  readonly isRead: boolean;
+  /** Reads or writes data. */
+  readonly touchesKeys: boolean;
+  /** Reads or writes the key in argument 1, and names no other. */
+  readonly hasOneKey: boolean;
+  /** Its keys have no fixed positions. Some of these commands also use keys that they do not name. */
+  readonly hasMovableKeys: boolean;
+  /** Reads the keys of all groups. */
+  readonly readsAllKeys: boolean;
+  /** Usually reads the headers of its keys. */
+  readonly readsKeys: boolean;
+  /** CLIENT PAUSE WRITE holds it back. */
+  readonly mayReplicate: boolean;
+  readonly changesClient: boolean;
+  /** Changes all groups together, although it names no keys. */
+  readonly changesAllGroups: boolean;
+  /** May change rows of group 1, although it names no keys. */
+  readonly changesFirstGroup: boolean;
+  /** Is refused while the disk is short of space. */
+  readonly addsData: boolean;
+  /** Replies with one message for each of its arguments. */
+  readonly answersByMessages: boolean;
+  /** May run before its client has authenticated. */
+  readonly needsNoAuthentication: boolean;
+  /** Changes the server itself: CONFIG SET, BGSAVE. */
+  readonly isAdministrative: boolean;
+  /** MONITOR does not show administrative commands. */
+  readonly isHiddenFromMonitors: boolean;
+  readonly isFast: boolean;
+  /** May wait for data. */
+  readonly mayBlock: boolean;
+  /** Usually takes microseconds, so several calls may be timed together. */
+  readonly isShort: boolean;
+  /** May be sent to the leader before the client's earlier commands are answered. */
+  readonly isPipelined: boolean;
+  /** Represents requests that are not in the table, such as unknown commands. */
+  readonly isStandIn: boolean;
+  /** From the arrival of its bytes to the release of its reply. */
+  readonly latencyUs = new LatencyHistogram();
+  /** From the beginning of its execution to its written reply. Empty while latency-tracking is off. */
+  readonly executionUs = new LatencyHistogram();
+  /** The sum of all execution times, counted even if latency-tracking is off. */
+  executionUsTotal = 0;
+  /** Calls that ran. */
+  callsTotal = 0;
+  /** Calls that were refused before they ran, such as those of wrong arity. */
+  rejectedTotal = 0;
+  /** Calls that ran and replied with an error. */
+  failedTotal = 0;
+
+  constructor(spec: CommandSpec<Context>, container?: string, isStandIn = false) {
+    this.spec = spec;
+    const name = container === undefined ? spec.name : `${container}|${spec.name}`;
+    this.name = name;
+    this.word = spec.name.toUpperCase();
+    this.subcommands = (spec.subcommands ?? []).map((each) => new Command(each, spec.name));
+    const { flags } = spec;
+    const isWrite = flags.includes("write");
+    this.isRead = flags.includes("readonly");
+    this.touchesKeys = this.isRead || isWrite;
+    this.hasMovableKeys = flags.includes("movablekeys");
+    this.hasOneKey = this.touchesKeys && spec.function.kind === "evaluated" && namesOneKey(spec);
+    this.readsAllKeys = spec.function.kind === "evaluated" && spec.function.runOverGroups !== undefined;
+    this.readsKeys = this.touchesKeys && spec.function.kind === "evaluated" && !BLIND_WRITES.has(name);
+    this.mayReplicate = isWrite || REPLICATED_BESIDE_WRITES.has(name);
+    this.changesAllGroups = CHANGING_ALL_GROUPS.has(name);
+    this.changesFirstGroup = CHANGING_FIRST_GROUP.has(name);
+    this.changesClient = CHANGING_THE_CLIENT.has(name);
+    this.addsData = flags.includes("denyoom") || COPYING_ROWS.has(name);
+    this.answersByMessages = flags.includes("pubsub") && name.endsWith("subscribe");
+    this.needsNoAuthentication = flags.includes("no_auth");
+    this.isAdministrative = flags.includes("admin");
+    this.isHiddenFromMonitors = this.isAdministrative || flags.includes("skip_monitor");
+    this.isFast = flags.includes("fast");
+    this.mayBlock = flags.includes("blocking");
+    this.isShort = spec.function.kind === "evaluated" && (this.isFast || name === "set");
+    this.isPipelined = this.touchesKeys && spec.function.kind === "evaluated" && !flags.includes("blocking");
+    this.isStandIn = isStandIn;
+  }
+
+  resetFigures(): void {
+    this.latencyUs.reset();
+    this.executionUs.reset();
+    this.executionUsTotal = 0;
+    this.callsTotal = 0;
+    this.rejectedTotal = 0;
+    this.failedTotal = 0;
+  }
+}
+
+function namesOneKey({
+  keys: [first, last],
+  findKeys,
+  keyCountAt,
+}: Omit<CommandSpec, "function" | "subcommands">): boolean {
+  return first === 1 && last === 1 && findKeys === undefined && keyCountAt === undefined;
+}

@@ -1,0 +1,16 @@
+// The door of addon/: the loader of the C++ addon, and the types of its objects.
+export type { AppliedRecord, GroupLogState, HardStateRecord } from "./group-records";
+export { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError, loadAddon } from "./native-addon";
+export type {
+  NativeEngine,
+  NativeGet,
+  NativeGetBehind,
+  PackedAnswer,
+  RunningFaults,
+  ScanArguments,
+  TestFaults,
+} from "./native-addon";
+export { ScriptRequest } from "./native-scripts";
+export type { NativeScriptState } from "./native-scripts";
+export { SocketEventKind, SocketSetLimit } from "./native-socket-set";
+export type { NativeSocketSet } from "./native-socket-set";

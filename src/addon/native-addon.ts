@@ -1,0 +1,203 @@
+// Loads the addon, and declares its interface. The numbers and packed forms are private to this folder and
+// native/src/addon. native-packing.ts decodes the packed ones.
+import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { types } from "node:util";
+import { BasaltError, errorText } from "../base/index";
+import type { ByteString } from "../base/index";
+import type { NativeScriptStateConstructor } from "./native-scripts";
+import type { NativeSocketSetConstructor } from "./native-socket-set";
+import type { AppliedRecord, GroupLogState } from "./group-records";
+
+export interface EngineOptions {
+  readonly directory: string;
+  readonly nodeId: number;
+  readonly sync: boolean;
+  readonly cacheBytes: number;
+  readonly writeBufferBytes: number;
+  readonly snapshotFileBytes: number;
+  /** Only in the test build. */
+  readonly faults?: TestFaults;
+}
+
+/** Faults that the test build's file system simulates from the start. See native/README.md. */
+export interface TestFaults {
+  /** Seed for choosing which unsynced bytes survive a power loss. */
+  readonly seed?: number;
+  /** The power fails just before this write, sync or directory operation (counted from 1). */
+  readonly powerLossAtOperation?: number;
+  /** As in RunningFaults, from the first operation on. */
+  readonly fail?: RunningFaults["fail"];
+  readonly pathContains?: string;
+}
+
+/** Faults that can be switched on and off while the test build runs. */
+export interface RunningFaults {
+  /** `readError` affects reads of file contents. The other faults affect operations that change the disk. */
+  readonly fail?: "ioError" | "noSpace" | "readOnly" | "readError" | "none";
+  /** Only operations on paths that contain this text fail. */
+  readonly pathContains?: string;
+  readonly syncDelayMicros?: number;
+}
+
+export const Event = { logSynced: 1, applied: 2, persisted: 3, failed: 4, loaded: 5, closed: 6 } as const;
+
+/** The answer of a synchronous read if the data is not in memory. */
+export const NOT_IN_MEMORY_ANSWER = -2;
+
+export const Tier = { memory: 0, anywhere: 1 } as const;
+
+/** The length of the answer in the shared result buffer, or a separate Buffer if it does not fit there. */
+export type PackedAnswer = number | Buffer;
+
+/** group, lowerBytes, upperBytes, maxRows, maxBytes, reverse, valuePrefixBytes (−1: all), snapshot (0: none). */
+export type ScanArguments = readonly [number, number, number, number, number, number, number, number];
+
+/** A plain function instead of a method, because every read calls it. See native/src/addon/engine-object-reads.cc. */
+export type NativeGet = (group: number, key: ByteString, tier: number) => ByteString | null | number;
+
+/** As `getBehind` of `Storage`. */
+export type NativeGetBehind = (
+  group: number,
+  buffer: Buffer,
+  keyStart: number,
+  keyEnd: number,
+  tier: number,
+) => number;
+
+export interface NativeEngine {
+  poll(): number;
+  failure(): { readonly code: string; readonly message: string };
+  submitLog(control: Uint8Array, length: number, payloads: readonly Uint8Array[]): number;
+  submitLogInPlace(control: Uint8Array, length: number, payloads: readonly Uint8Array[]): boolean;
+  submitApply(group: number, lastIndex: number): void;
+  hurryApply(): void;
+  groups(): number[];
+  readLogState(group: number): GroupLogState;
+  readEntries(group: number, low: number, high: number, maxBytes: number): Buffer;
+  readApplied(group: number): AppliedRecord;
+  readMetadata(name: string): ByteString | undefined;
+  writeMetadata(name: string, value: ByteString): void;
+  incarnation(): number;
+  flush(): void;
+  reclaimSpace(): void;
+  reclaimDeletions(): void;
+  checkpoint(load: number, name: string, kept: number): void;
+  releaseMemory(load: number): void;
+  statistics(): Record<string, number>;
+  close(): void;
+  finishClose(): void;
+
+  getter(): NativeGet;
+  getterBehind(): NativeGetBehind;
+  multiGet(group: number, keys: Uint8Array, count: number, tier: number): PackedAnswer;
+  scan(tier: number, ...request: ScanArguments): PackedAnswer;
+  pinSnapshot(): number;
+  releaseSnapshot(id: number): void;
+  loadMany(load: number, group: number, keys: Uint8Array, count: number, snapshot: number): void;
+  loadScan(load: number, ...request: ScanArguments): void;
+  countHeaders(
+    load: number,
+    group: number,
+    lowerBytes: number,
+    upperBytes: number,
+    nowMs: number,
+    snapshot: number,
+  ): void;
+  /** Cancels a count. Its event may still arrive. */
+  cancelCount(load: number): void;
+  sampleSlots(
+    load: number,
+    group: number,
+    database: number,
+    fromSlot: number,
+    toSlot: number,
+    maxRows: number,
+    snapshot: number,
+  ): void;
+  findGarbage(
+    load: number,
+    group: number,
+    fromBytes: number,
+    maxRows: number,
+    nowMs: number,
+    databases: Uint32Array,
+  ): void;
+  takeLoad(load: number): Buffer;
+
+  // Group snapshots. Each `load` is answered with the packed form that native-snapshots.ts explains.
+  exportSnapshot(load: number, group: number, maxBytesPerSecond: number): AppliedRecord;
+  readSnapshotChunk(load: number, id: number, file: number, offset: number, maxBytes: number): void;
+  releaseSnapshotExport(id: number): void;
+  receiveSnapshot(load: number, description: Uint8Array): void;
+  writeSnapshotChunk(load: number, id: number, file: number, offset: number, bytes: Uint8Array): void;
+  verifySnapshot(load: number, id: number): void;
+  restoreSnapshot(
+    load: number,
+    id: number,
+    configuration: Uint8Array,
+    term: number,
+    vote: number,
+    commit: number,
+  ): void;
+  abandonSnapshot(group: number): void;
+  removeGroup(load: number, group: number): void;
+
+  // Only in the test build.
+  readonly cutPower?: () => never;
+  readonly setFaults?: (faults: RunningFaults) => void;
+  readonly fileOperations?: () => number;
+}
+
+export interface NativeAddon {
+  readonly Engine: new (
+    options: EngineOptions,
+    scratch: Uint8Array,
+    result: Uint8Array,
+    events: Float64Array,
+    wake: () => void,
+  ) => NativeEngine;
+  readonly Sockets: NativeSocketSetConstructor;
+  readonly ScriptState: NativeScriptStateConstructor;
+  /** The allocator of native memory, for INFO: `jemalloc-5.3.0` or `libc`. */
+  readonly allocator: string;
+}
+
+const ROOT = join(__dirname, "..", "..", "..");
+
+/** The addon of the platform package that a release brings along, or else the output of node-gyp. */
+function defaultPath(): string {
+  const platform = `${process.platform}-${process.arch}-gnu`;
+  const released = join(ROOT, "node_modules", "@basalt-db", `server-${platform}`, `basalt.${platform}.node`);
+  return existsSync(released) ? released : join(ROOT, "native", "build", "Release", "basalt.node");
+}
+
+/** Throws BasaltError ADDON_MISSING. */
+export function loadAddon(path: string = defaultPath()): NativeAddon {
+  if (!existsSync(path)) throw missing(`there is no file ${path}`);
+  try {
+    return createRequire(__filename)(path) as NativeAddon;
+  } catch (error) {
+    throw missing(`it cannot be loaded: ${errorText(error)}`, error);
+  }
+}
+
+function missing(what: string, cause?: unknown): BasaltError {
+  return new BasaltError(
+    "ADDON_MISSING",
+    `The storage addon is not usable (${what}). Install a release package that was made for this system. ` +
+      "A clone or a source package builds the addon at its start, with a C++ compiler and the system package librocksdb-dev.",
+    { cause },
+  );
+}
+
+/**
+ * Converts an error of the addon, which has a code, to a BasaltError. Returns other errors unchanged. `instanceof
+ * Error` would not work here, because the error may come from another realm.
+ */
+export function asBasaltError(error: unknown): unknown {
+  if (!types.isNativeError(error)) return error;
+  const { code } = error as Error & { readonly code?: unknown };
+  return typeof code === "string" ? new BasaltError(code, error.message) : error;
+}

@@ -1,0 +1,79 @@
+// Keeps a node's copy of the catalog up to date. Every node has a replica of group 1, so it reads the changes there:
+//
+//   leader of group 1 ──change 7──▶ rows of group 1 ──applied on each node──▶ its feed ──▶ its RouteEngine
+//
+// Without a leader of group 1, the copy just stays as it is.
+import type { ByteString, Scheduler } from "../../base/index";
+import type { Storage } from "../../storage/index";
+import type { RouteEngine } from "../../routing/index";
+import { CATALOG_ROWS, CHANGE_ROWS_END, changeKey, decodeCatalog, decodeChange } from "./catalog-rows";
+
+export interface CatalogFeedOptions {
+  readonly storage: Storage;
+  readonly scheduler: Scheduler;
+  /** The group that stores the catalog. */
+  readonly group: number;
+  readonly engine: RouteEngine;
+}
+
+const REFRESH_MS = 200;
+/** Far more than the rows of all slots and groups. A scan must have limits. */
+const LIMITS = { maxRows: 1_000_000, maxBytes: 256 * 1024 * 1024 };
+
+export class CatalogFeed {
+  private readAtIndex = -1;
+  private cancel: (() => void) | undefined;
+  private isStopped = false;
+
+  constructor(private readonly options: CatalogFeedOptions) {}
+
+  /** Follows the catalog from now on. Calls `ready` when the copy shows all changes that this node had applied. */
+  start(ready: () => void = () => undefined): void {
+    this.refresh(ready);
+  }
+
+  /** Whether the copy is at least as new as this entry of group 1. */
+  reaches(index: number): boolean {
+    return this.readAtIndex >= index;
+  }
+
+  /** From now on, this object leaves the storage alone. */
+  stop(): void {
+    this.isStopped = true;
+    this.cancel?.();
+  }
+
+  private refresh(done: () => void): void {
+    const { storage, group, engine } = this.options;
+    const { index } = storage.readApplied(group);
+    if (index === this.readAtIndex) return this.refreshed(done);
+    const next = changeKey(engine.catalog.version + 1);
+    storage.loadScan(group, { lower: next, upper: CHANGE_ROWS_END, ...LIMITS }, ({ keys, values }) => {
+      if (this.isStopped) return;
+      // Old changes are deleted.
+      if (keys.length > 0 && keys[0] !== next) return this.readAll(index, done);
+      this.take(values);
+      this.readAtIndex = index;
+      this.refreshed(done);
+    });
+  }
+
+  private readAll(index: number, done: () => void): void {
+    const { storage, group, engine } = this.options;
+    storage.loadScan(group, { ...CATALOG_ROWS, ...LIMITS }, ({ keys, values }) => {
+      if (this.isStopped) return;
+      engine.replace(decodeCatalog(keys, values));
+      this.readAtIndex = index;
+      this.refreshed(done);
+    });
+  }
+
+  private take(changes: readonly ByteString[]): void {
+    for (const change of changes) this.options.engine.change(decodeChange(change));
+  }
+
+  private refreshed(done: () => void): void {
+    this.cancel = this.options.scheduler.after(REFRESH_MS, () => this.refresh(() => undefined));
+    done();
+  }
+}

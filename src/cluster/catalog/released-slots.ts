@@ -1,0 +1,72 @@
+// The slots that a group has given up. They are a row of the group itself, so every leader of the group knows them, however old its copy of
+// the catalog is:
+//
+//   1. Group 1 owns slot 7, by route 3. The slot is empty. The group releases it, when the next route will be route 9.
+//   2. The catalog gives slot 7 to group 4, by route 9.
+//   3. Another node becomes the leader of group 1. Its copy of the catalog still has route 3.
+//      Route 3 is older than route 9, so this leader does not serve slot 7. It waits for a newer catalog.
+//
+// If the catalog gives the slot back to the group, that happens by a newer route. Then the group serves it again.
+import { BasaltError, ByteReader, SLOT_COUNT, byteString, bytesOf, putU32, putU64 } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { MetaField, metaKey } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import type { Route } from "../../routing/index";
+
+const FORMAT = 1;
+const HEAD_BYTES = 13;
+const SLOT_BYTES = SLOT_COUNT / 8;
+
+export const OWNERSHIP_KEY = metaKey(MetaField.ownership);
+
+export class ReleasedSlots {
+  constructor(
+    /** Released slots are served only by routes from this one on. */
+    readonly firstRoute: number,
+    /** The newest group to which empty slots were offered. */
+    readonly offeredTo: number,
+    private readonly bits: Uint8Array = new Uint8Array(SLOT_BYTES),
+  ) {}
+
+  /** Whether the group has given up this slot. `route` is the slot's route in some copy of the catalog. */
+  holds(slot: number, route: Pick<Route, "id">): boolean {
+    return (this.bits[slot >>> 3]! & (1 << (slot & 7))) !== 0 && route.id < this.firstRoute;
+  }
+
+  add(slot: number): void {
+    this.bits[slot >>> 3]! |= 1 << (slot & 7);
+  }
+
+  encode(): ByteString {
+    const bytes = Buffer.alloc(HEAD_BYTES + SLOT_BYTES);
+    bytes[0] = FORMAT;
+    putU64(bytes, 1, this.firstRoute);
+    putU32(bytes, 9, this.offeredTo);
+    bytes.set(this.bits, HEAD_BYTES);
+    return byteString(bytes, 0, bytes.length);
+  }
+
+  /** Without a row, the group has released nothing. Throws BasaltError CORRUPT_ROW. */
+  static decode(row: ByteString | null): ReleasedSlots {
+    if (row === null) return NOTHING_RELEASED;
+    const bytes = bytesOf(row);
+    const reader = new ByteReader(bytes);
+    const format = reader.u8();
+    const [firstRoute, offeredTo] = [reader.u64(), reader.u32()];
+    if (reader.failed || format !== FORMAT || reader.remaining !== SLOT_BYTES) {
+      throw new BasaltError(
+        "CORRUPT_ROW",
+        "The stored slots of a group cannot be decoded. Restore this node from another copy.",
+      );
+    }
+    return new ReleasedSlots(firstRoute, offeredTo, Uint8Array.from(bytes.subarray(HEAD_BYTES)));
+  }
+}
+
+const NOTHING_RELEASED = new ReleasedSlots(0, 0);
+
+/** The slots that a group has given up, as far as this node's replica knows. */
+export function releasedBy(storage: Pick<Storage, "get">, group: number): ReleasedSlots {
+  const row = storage.get(group, OWNERSHIP_KEY, "anywhere");
+  return ReleasedSlots.decode(typeof row === "string" ? row : null);
+}

@@ -1,0 +1,115 @@
+// Finds the group of a slot by this node's copy of the catalog.
+import { SLOT_COUNT, assert } from "../../base/index";
+import type { Placement, Site } from "../../kv/index";
+import type { RouteEngine } from "../../routing/index";
+import type { Storage } from "../../storage/index";
+import { releasedBy } from "./released-slots";
+import type { ReleasedSlots } from "./released-slots";
+import { hasSharedRows } from "./shared-rows";
+
+/** Every group has a higher number. */
+const NO_GROUP = 0;
+
+export class RoutePlacement implements Placement {
+  only: Site | undefined;
+  private sites: ReadonlyMap<number, Site> = new Map();
+  /** Slots that groups led by this node have released, as far as there are any. */
+  private readonly released = new Map<number, ReleasedSlots>();
+  /** By slot: 1 if this node's leader has released the slot, and the new owner is not known here. */
+  private held: Uint8Array | undefined;
+  /**
+   * Stands for the group of a slot that nobody serves at the moment: until the first leader has distributed the slots, and while one changes
+   * hands. Commands wait meanwhile, as during an election.
+   */
+  private readonly undecided: Site;
+
+  /** `all` has every open group. Group 1 comes first. Call `refresh` when groups were opened or removed. */
+  constructor(
+    private readonly routes: RouteEngine,
+    readonly all: readonly Site[],
+    private readonly storage: Pick<Storage, "get">,
+    private readonly copy: { readonly isCurrent: boolean },
+  ) {
+    const [first] = all;
+    const isDecided = (): boolean => this.isDistributed && this.held === undefined;
+    this.undecided = {
+      group: NO_GROUP,
+      get leader() {
+        return isDecided() ? first!.leader : 0;
+      },
+      get evaluator() {
+        return isDecided() ? first!.evaluator : undefined;
+      },
+    };
+    for (const site of all) if (site.evaluator?.available === true) this.leads(site);
+    this.refresh();
+  }
+
+  /** Call this after every change of the catalog, too, when its groups are open. */
+  refresh(): void {
+    this.sites = new Map(this.all.map((site) => [site.group, site]));
+    const isOnly = this.all.length === 1 && !this.isDistributed && this.released.size === 0;
+    this.only = isOnly ? this.all[0] : undefined;
+    this.refreshHeld();
+  }
+
+  /** This node begins to lead the group. */
+  leads({ group }: Site): void {
+    this.release(group, releasedBy(this.storage, group));
+  }
+
+  /** From now on, this node does not serve these slots of a group that it leads. */
+  release(group: number, slots: ReleasedSlots): void {
+    if (slots.firstRoute > 0) this.released.set(group, slots);
+    else if (!this.released.delete(group)) return;
+    this.refresh();
+  }
+
+  private refreshHeld(): void {
+    this.held = undefined;
+    if (this.released.size === 0) return;
+    for (const route of this.routes.catalog.routes) {
+      const released = this.released.get(route.group);
+      if (released === undefined) continue;
+      for (let slot = route.start; slot < route.end; slot++) {
+        if (released.holds(slot, route)) (this.held ??= new Uint8Array(SLOT_COUNT))[slot] = 1;
+      }
+    }
+  }
+
+  private get isDistributed(): boolean {
+    return this.routes.catalog.groups.length > 1;
+  }
+
+  get isCurrent(): boolean {
+    return this.copy.isCurrent;
+  }
+
+  /** Whether these are all groups. Only the leader of group 1 can tell. */
+  areAllGroups(groups: readonly number[]): boolean {
+    const named = new Set(groups);
+    return (
+      this.isCurrent && this.routes.catalog.groups.every(({ id, isRemoved }) => isRemoved || named.has(id))
+    );
+  }
+
+  /** Whether the group has its copy of the libraries and scripts. */
+  hasSharedRows(group: number): boolean {
+    const ownsSlots = this.routes.catalog.routes.some((route) => route.group === group);
+    return hasSharedRows(this.storage, group, ownsSlots);
+  }
+
+  /** Whether the group owns the slot, as far as this node knows. Leaders ask this about their own groups. */
+  serves(group: number, slot: number): boolean {
+    if (this.only !== undefined) return true;
+    return this.isDistributed && this.held?.[slot] !== 1 && this.routes.groupOf(slot) === group;
+  }
+
+  siteOf(slot: number): Site {
+    if (this.only !== undefined) return this.only;
+    if (!this.isDistributed || this.held?.[slot] === 1) return this.undecided;
+    const site = this.sites.get(this.routes.groupOf(slot));
+    assert(site !== undefined, "the group of each slot is open");
+    return site;
+  }
+}

@@ -1,0 +1,49 @@
+// Function libraries and stored scripts are rows of every group, and one transaction changes all copies. A new group copies them from this
+// node's replica of group 1. No change can slip between the group's creation and its copy:
+//
+//   before the catalog has the group   the catalog waits for a change that is under way, so every replica that knows the group has it
+//   afterwards                         group 1 refuses a change that leaves the group out, and the group refuses it until it has its copy
+import { assert, prefixEnd } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { eachPage } from "../../kv/index";
+import type { Session, Steps } from "../../kv/index";
+import { MetaField, metaKey, notInMemory } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import { FIRST_GROUP } from "../../routing/index";
+import { releasedBy } from "./released-slots";
+
+const SHARED_ROWS = [metaKey(MetaField.library), metaKey(MetaField.script)];
+const PAGE = { maxRows: 100, maxBytes: 16 * 1024 * 1024 } as const;
+
+export type SharedRowsSource = Pick<Storage, "get" | "scan">;
+
+/** A group with slots has been there from the beginning, or has got them after its copy. A new one notes the copy in its ownership row. */
+export function hasSharedRows(storage: Pick<Storage, "get">, group: number, ownsSlots: boolean): boolean {
+  return ownsSlots || group === FIRST_GROUP || releasedBy(storage, group).offeredTo >= group;
+}
+
+/** Whether group 1 has any library or script. */
+export function existSharedRows(source: SharedRowsSource): boolean {
+  return SHARED_ROWS.some((prefix) => rowsBelow(source, prefix).next().done !== true);
+}
+
+export function* copySharedRows(session: Session, source: SharedRowsSource): Steps {
+  for (const prefix of SHARED_ROWS) {
+    // Nodes of the first release do not wait for the copy.
+    yield* eachPage(session, prefix, prefixEnd(prefix)!, PAGE, ({ keys }) => {
+      for (const key of keys) session.delete(key);
+    });
+    for (const [key, value] of rowsBelow(source, prefix)) session.put(key, value);
+  }
+}
+
+/** The rows of group 1 whose keys begin with `prefix`. */
+function* rowsBelow(source: SharedRowsSource, prefix: ByteString): Generator<[ByteString, ByteString]> {
+  const upper = prefixEnd(prefix)!;
+  for (let lower: ByteString | undefined = prefix; lower !== undefined;) {
+    const page = source.scan(FIRST_GROUP, { lower, upper, ...PAGE }, "anywhere");
+    assert(page !== notInMemory, "a read that may block is answered");
+    for (const [at, key] of page.keys.entries()) yield [key, page.values[at]!];
+    lower = page.done ? undefined : `${page.keys.at(-1)!}\0`;
+  }
+}

@@ -1,0 +1,183 @@
+// The nodes of the cluster: lets them join, and carries out what an administrator decides about them. The members of group 1 are those of
+// the cluster. membership-upkeep.ts brings the other groups in line.
+import { BasaltError } from "../../base/index";
+import type { Scheduler } from "../../base/index";
+import { NOT_STARTED } from "../nodes/node-row";
+import type { NodeDirectory } from "../nodes/node-directory";
+import type { NodeRow } from "../nodes/node-row";
+import type { Logger } from "../../observability/index";
+import type { RaftGroup } from "../../raft/host/index";
+import type { Replica } from "../shards/shard-groups";
+import { changeMembers, eventually } from "./membership-change";
+import { isMember } from "./membership-upkeep";
+import type { MembershipUpkeep } from "./membership-upkeep";
+import type { MemberDirectory } from "../administration/raft-administration";
+import { refused } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
+
+export interface MembershipOptions {
+  /** All groups of this node. Group 1 comes first. */
+  readonly replicas: readonly Replica[];
+  readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "has" | "reaches">;
+  readonly upkeep: Pick<MembershipUpkeep, "hasLeftOthers">;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
+
+const READ_TIMEOUT_MS = 5000;
+const WRITE_TIMEOUT_MS = 5000;
+/** How long an administrator waits for the groups besides group 1. They go on afterwards. */
+const FOLLOW_TIMEOUT_MS = 20_000;
+const SHOWN_GROUPS = 5;
+
+export class Membership implements MemberDirectory {
+  private joinsUnderWay = 0;
+
+  constructor(private readonly options: MembershipOptions) {}
+
+  private get first(): RaftGroup {
+    return this.options.replicas[0]!.raft;
+  }
+
+  /** All nodes that are members, or are about to be. In rising order. */
+  get nodes(): readonly number[] {
+    const { voters, votersOutgoing, learners } = this.first.configuration;
+    const listed = [...this.options.directory.nodes.values()].filter(({ isRemoved }) => !isRemoved);
+    const all = new Set([...voters, ...votersOutgoing, ...learners, ...listed.map(({ node }) => node)]);
+    return [...all].sort((one, other) => one - other);
+  }
+
+  /** No node is joining through this one, and no change of the members waits in the log. */
+  get isSettled(): boolean {
+    const { pendingChangeIndex, applied } = this.first.report();
+    return this.joinsUnderWay === 0 && pendingChangeIndex <= applied;
+  }
+
+  /**
+   * Makes the node a learner. Only the leader can. Rejects with a BasaltError: MEMBERSHIP_REFUSED if the node may not join,
+   * NO_LEADER if it should ask again.
+   */
+  async join(row: NodeRow): Promise<void> {
+    this.joinsUnderWay++;
+    try {
+      await this.admit(row);
+    } finally {
+      this.joinsUnderWay--;
+    }
+  }
+
+  private async admit(row: NodeRow): Promise<void> {
+    const { directory, scheduler, logger } = this.options;
+    // An earlier leader may have written just now that the node was removed.
+    const { lastIndex } = this.first.status;
+    if (!(await eventually(scheduler, READ_TIMEOUT_MS, () => directory.reaches(lastIndex)))) {
+      throw notNow("The leader does not know the latest members yet. Are enough nodes up?");
+    }
+    const { node, incarnation } = row;
+    const known = directory.nodes.get(node);
+    const isSame = known?.incarnation === incarnation;
+    if (known?.isLeaving === true) throw notNow(`Node ${node} is still being removed from the cluster.`);
+    if (known?.isRemoved === true && isSame) {
+      throw refusal(`Node ${node} was removed from the cluster. It can join again with an empty directory.`);
+    }
+    if (known?.isRemoved === false && !isSame && known.incarnation !== NOT_STARTED) {
+      throw refusal(
+        `Node ${node} is a member already. Choose another --node-id, or remove the old node first (basalt raft remove ${node}).`,
+      );
+    }
+    // An administrator may have decided already whether the node gets a vote.
+    const becomesVoter = known?.isRemoved === false ? known.becomesVoter : row.becomesVoter;
+    if (!(await this.write({ ...row, becomesVoter }))) {
+      throw notNow("The cluster could not store the address of the new node. Are enough nodes up?");
+    }
+    if (isMember(this.first.configuration, node)) return;
+    const addressOf = (id: number): string => this.addressOf(id);
+    const answer = await changeMembers(this.first, "addLearner", node, { scheduler, logger, addressOf });
+    if ("refusal" in answer) throw notNow(answer.refusal.reason);
+  }
+
+  addressOf(node: number): string {
+    return this.options.directory.nodes.get(node)?.address ?? "";
+  }
+
+  isLeaving(node: number): boolean {
+    return this.options.directory.nodes.get(node)?.isLeaving === true;
+  }
+
+  expect(node: number, address: string, isVoter: boolean): Promise<boolean> {
+    const known = this.options.directory.nodes.get(node);
+    if (known?.isRemoved === false) return this.write({ ...known, address });
+    return this.write({
+      node,
+      incarnation: NOT_STARTED,
+      address,
+      redisAddress: "",
+      isRemoved: false,
+      isLeaving: false,
+      becomesVoter: isVoter,
+    });
+  }
+
+  async followed(node: number, isVoter: boolean): Promise<Refused | undefined> {
+    const lacksNode = ({ voters, learners }: RaftGroup["configuration"]): boolean =>
+      !voters.includes(node) && (isVoter || !learners.includes(node));
+    const lacking = (): readonly Replica[] =>
+      this.options.replicas.filter(({ raft }) => lacksNode(raft.configuration));
+    if (await this.soon(() => lacking().length === 0)) return undefined;
+    const part = isVoter ? "voter" : "learner";
+    return refused(
+      "FAILED_PRECONDITION",
+      `Node ${node} is a ${part} of group 1, but not yet of ${groupsText(lacking())}. It becomes one by itself when it has caught up.`,
+    );
+  }
+
+  async leave(node: number): Promise<Refused | undefined> {
+    const { directory, replicas, upkeep } = this.options;
+    const known = directory.nodes.get(node);
+    if (known === undefined || known.isRemoved) return undefined;
+    const row = { ...known, isLeaving: true };
+    if (!(await this.write(row))) {
+      return refused(
+        "ABORTED",
+        `The cluster could not write down that node ${node} is leaving. Remove it again.`,
+      );
+    }
+    if (await this.soon(() => upkeep.hasLeftOthers(row))) return undefined;
+    const holding = replicas.slice(1).filter(({ raft }) => isMember(raft.configuration, node));
+    return refused(
+      "FAILED_PRECONDITION",
+      `Node ${node} is leaving, but is still a member of ${groupsText(holding)}. These groups remove it as soon as most of their voters answer.`,
+    );
+  }
+
+  async removed(node: number): Promise<boolean> {
+    const known = this.options.directory.nodes.get(node);
+    return known === undefined || this.write({ ...known, isLeaving: false, isRemoved: true });
+  }
+
+  private soon(isSo: () => boolean): Promise<boolean> {
+    return eventually(this.options.scheduler, FOLLOW_TIMEOUT_MS, isSo);
+  }
+
+  private write(row: NodeRow): Promise<boolean> {
+    const { directory, scheduler } = this.options;
+    directory.tell(row);
+    return eventually(scheduler, WRITE_TIMEOUT_MS, () => directory.has(row));
+  }
+}
+
+function groupsText(replicas: readonly Replica[]): string {
+  const ids = replicas.map(({ raft }) => raft.id);
+  const more = ids.length - SHOWN_GROUPS;
+  const list = ids.slice(0, SHOWN_GROUPS).join(", ");
+  return `group${ids.length === 1 ? "" : "s"} ${list}${more > 0 ? ` and ${more} more` : ""}`;
+}
+
+function refusal(message: string): BasaltError {
+  return new BasaltError("MEMBERSHIP_REFUSED", message);
+}
+
+/** For example, leadership has changed meanwhile. The joining node asks again. */
+function notNow(message: string): BasaltError {
+  return new BasaltError("NO_LEADER", message);
+}

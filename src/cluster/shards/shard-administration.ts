@@ -1,0 +1,149 @@
+// Adds and removes groups for administrators, on the leader of group 1.
+import type { Scheduler } from "../../base/index";
+import type { Answer, ShardList, ShardMessage, Shards } from "../../peers/index";
+import { takesPart } from "../../transactions/index";
+import type { NodeDirectory } from "../nodes/node-directory";
+import type { Logger } from "../../observability/index";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { SlotOffers } from "../catalog/slot-offers";
+import { addGroup, removeGroup, slotsOnRing } from "../../routing/index";
+import type { Catalog } from "../../routing/index";
+import type { Storage } from "../../storage/index";
+import type { Replica } from "./shard-groups";
+import { eventually } from "../membership/membership-change";
+import { notLeading, refused } from "../administration/refusals";
+
+export interface ShardAdministrationOptions {
+  /** All groups of this node. Group 1 comes first. */
+  readonly replicas: readonly Replica[];
+  readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
+  readonly catalog: ShardCatalog;
+  /** The number of groups with which the cluster has begun. */
+  readonly shards: number;
+  readonly offers: Pick<SlotOffers, "areSettled">;
+  readonly storage: Pick<Storage, "scan">;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
+
+/** A majority of the nodes must answer, so more time would not help. */
+const READ_TIMEOUT_MS = 5000;
+/** Each group looks for empty slots, which takes milliseconds. */
+const SETTLE_TIMEOUT_MS = 20_000;
+/** Groups ask one another about silent transactions once a second. */
+const FINISH_TIMEOUT_MS = 5000;
+
+export class ShardAdministration implements Shards {
+  constructor(private readonly options: ShardAdministrationOptions) {}
+
+  list(): ShardList {
+    const { catalog } = this.options.catalog.routes;
+    return { catalogVersion: catalog.version, shards: shardsOf(catalog) };
+  }
+
+  async add(): Promise<Answer<ShardMessage>> {
+    const { catalog, directory, scheduler, logger, shards } = this.options;
+    // The new group would take the id of one of the first groups, and those would never get their slots.
+    const isDistributed = (): boolean => shards === 1 || catalog.routes.catalog.groups.length > 1;
+    if (!isDistributed() && !(await eventually(scheduler, READ_TIMEOUT_MS, isDistributed))) {
+      return refused("ABORTED", "The first shards have not got their slots yet. Are enough nodes up?");
+    }
+    const { lastIndex } = this.first.status;
+    // A node that is leaving must not become a member of the new group.
+    if (!(await eventually(scheduler, READ_TIMEOUT_MS, () => directory.reaches(lastIndex)))) {
+      return refused("ABORTED", "The leader does not know the latest members yet. Are enough nodes up?");
+    }
+    let id = 0;
+    const { version } = catalog.routes.catalog;
+    const outcome = await catalog.writer.change<never>(version, (present) => {
+      id = present.nextGroup;
+      const isLeaving = (node: number): boolean => directory.nodes.get(node)?.isLeaving === true;
+      return addGroup(
+        present,
+        this.first.configuration.voters.filter((node) => !isLeaving(node)),
+      );
+    });
+    const refusal = this.refusalOf(outcome);
+    if (refusal !== undefined) return refusal;
+    logger.info({ group: id }, "a group was added");
+    const { replicas, offers } = this.options;
+    const isReady = (): boolean =>
+      replicas.some(({ group, leader }) => group === id && leader !== 0) && offers.areSettled;
+    if (!(await eventually(scheduler, SETTLE_TIMEOUT_MS, isReady))) {
+      return refused(
+        "UNKNOWN",
+        `Group ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
+      );
+    }
+    const added = this.list().shards.find(({ groupId }) => groupId === id);
+    return added === undefined ? refused("ABORTED", `Group ${id} was removed again.`) : { value: added };
+  }
+
+  async remove(id: number): Promise<Answer<undefined>> {
+    const { catalog, scheduler, logger } = this.options;
+    const isPossible = typeof removeGroup(catalog.routes.catalog, id) !== "string";
+    if (isPossible && !(await eventually(scheduler, FINISH_TIMEOUT_MS, () => !this.takesPart(id)))) {
+      return refused(
+        "FAILED_PRECONDITION",
+        `Group ${id} takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.`,
+      );
+    }
+    const { version } = catalog.routes.catalog;
+    const outcome = await catalog.writer.change(version, (present) => removeGroup(present, id));
+    switch (outcome) {
+      case "unknownGroup":
+        return refused("NOT_FOUND", `There is no group ${id}.`);
+      case "firstGroup":
+        return refused("FAILED_PRECONDITION", "Group 1 stores the catalog, so it cannot be removed.");
+      case "ownsSlots":
+        return refused(
+          "FAILED_PRECONDITION",
+          `Group ${id} owns slots. Keys cannot move to other groups yet, so it cannot be removed.`,
+        );
+      default: {
+        const refusal = this.refusalOf(outcome);
+        if (refusal !== undefined) return refusal;
+        logger.info({ group: id }, "a group was removed");
+        return { value: undefined };
+      }
+    }
+  }
+
+  private takesPart(id: number): boolean {
+    const { storage, replicas } = this.options;
+    const groups = replicas.map(({ group }) => group);
+    return takesPart(storage, groups, id);
+  }
+
+  private get first(): Replica["raft"] {
+    return this.options.replicas[0]!.raft;
+  }
+
+  private refusalOf(outcome: "changed" | "stale" | "notLeading" | "unknown") {
+    const { directory } = this.options;
+    switch (outcome) {
+      case "changed":
+        return undefined;
+      case "stale":
+        return refused("ABORTED", "The catalog was changed at the same moment. Try again.");
+      case "notLeading":
+        return notLeading(this.first.report(), (node) => directory.nodes.get(node)?.address ?? "");
+      case "unknown":
+        return refused(
+          "UNKNOWN",
+          "The leader has changed. The change may still take effect: list the groups.",
+        );
+    }
+  }
+}
+
+export function shardsOf({ groups, routes, ring }: Catalog): readonly ShardMessage[] {
+  const present = groups.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id);
+  const fair = new Map<number, number>();
+  for (const group of slotsOnRing(present, ring)) fair.set(group, (fair.get(group) ?? 0) + 1);
+  return present.map((groupId) => {
+    const own = routes.filter(({ group }) => group === groupId);
+    const slots = own.reduce((sum, { start, end }) => sum + end - start, 0);
+    return { groupId, slots, fairSlots: fair.get(groupId) ?? 0, routes: own.length };
+  });
+}

@@ -1,0 +1,51 @@
+// Distributes the slots of a new cluster over its groups. All first members have agreed on the number of groups, and have opened them.
+// The leader of group 1 then decides who owns which slots. Until a node knows that, it runs no command with keys.
+import type { Scheduler } from "../../base/index";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import { distribute } from "../../routing/index";
+
+const LOOK_MS = 50;
+
+export interface ShardDistributionOptions {
+  readonly catalog: ShardCatalog;
+  readonly scheduler: Scheduler;
+  readonly shards: number;
+  /** The ids of the first members. */
+  readonly founders: readonly number[];
+}
+
+export class ShardDistribution {
+  private cancel: (() => void) | undefined;
+  private isStopped = false;
+
+  constructor(private readonly options: ShardDistributionOptions) {}
+
+  /** Ends by itself when the slots are distributed. */
+  start(): void {
+    if (this.isStopped || this.isDone) return;
+    this.cancel = this.options.scheduler.after(
+      LOOK_MS,
+      () => void this.distribute().then(() => this.start()),
+    );
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.cancel?.();
+  }
+
+  private get isDone(): boolean {
+    return this.options.shards === 1 || this.options.catalog.routes.catalog.groups.length > 1;
+  }
+
+  /** Does nothing unless this node leads group 1. If the change fails, this node or another one tries again. */
+  private async distribute(): Promise<void> {
+    const { catalog, shards, founders } = this.options;
+    const groups = Array.from({ length: shards }, (_, at) => ({ id: at + 1, founders, isRemoved: false }));
+    const { version } = catalog.routes.catalog;
+    // The copy may have caught up since the last poll. A second distribution would take slots with keys from groups that were added.
+    await catalog.writer.change(version, (present) =>
+      present.groups.length > 1 ? "distributed" : distribute(present, groups, present.ring),
+    );
+  }
+}

@@ -1,0 +1,55 @@
+// Distributes the slots of a new node over several groups, as --shards demands.
+//
+// This happens before the first client can connect. So no key is in a group that does not own it.
+import { BasaltError } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import type { Logger } from "../../observability/index";
+import { FIRST_CATALOG, distribute } from "../../routing/index";
+import { existSharedRows } from "../catalog/shared-rows";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import { Space, notInMemory } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+
+/** Throws a BasaltError if the directory does not fit --shards. */
+export async function foundShards(
+  { shards, dataDir, nodeId }: Pick<ServerConfig, "shards" | "dataDir" | "nodeId">,
+  { routes, writer }: ShardCatalog,
+  storage: Storage,
+  logger: Logger,
+): Promise<void> {
+  const present = routes.catalog.groups.filter(({ isRemoved }) => !isRemoved);
+  if (shards === undefined || shards === present.length) return;
+  // Removed groups stay in the catalog, so this can be the number with which the node began. The same command must start it again.
+  if (shards <= routes.catalog.groups.length) {
+    logger.info(
+      { shards: present.length },
+      `--shards ${shards} is ignored, because it only matters to a new data directory`,
+    );
+    return;
+  }
+  const { version } = routes.catalog;
+  if (version !== FIRST_CATALOG.version || hasKeys(storage) || existSharedRows(storage)) {
+    throw new BasaltError(
+      "BAD_OPTION",
+      `${dataDir} has data in ${present.length} shards, and keys cannot move to others yet. Start it without --shards, or choose an empty directory.`,
+    );
+  }
+  const groups = Array.from({ length: shards }, (_, at) => ({
+    id: at + 1,
+    founders: [nodeId],
+    isRemoved: false,
+  }));
+  const outcome = await writer.change(version, (catalog) => distribute(catalog, groups, catalog.ring));
+  if (outcome !== "changed") {
+    throw new BasaltError(
+      "NO_LEADER",
+      "The shards could not be stored. Look at the log, then start the node again.",
+    );
+  }
+}
+
+function hasKeys(storage: Storage): boolean {
+  const range = { lower: String.fromCharCode(Space.header), upper: String.fromCharCode(Space.header + 1) };
+  const page = storage.scan(1, { ...range, maxRows: 1, maxBytes: 1 }, "anywhere");
+  return page !== notInMemory && page.keys.length > 0;
+}

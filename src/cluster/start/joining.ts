@@ -1,0 +1,85 @@
+// A new node asks a running cluster to add it.
+import { BasaltError } from "../../base/index";
+import type { Clock, Scheduler } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import type { Introduction } from "../../peers/index";
+import type { NodeRow } from "../nodes/node-row";
+import type { Logger } from "../../observability/index";
+import type { ClusterRecord } from "../../raft/host/index";
+import type { Storage } from "../../storage/index";
+import type { NodeLevel } from "../level/node-level";
+import { toldLevels } from "../level/peer-levels";
+import { addressOf } from "../addresses";
+
+/** Asks the node at `address` to add this one to its cluster. Rejects with a BasaltError. */
+export type AskToJoin = (address: string, introduction: Introduction) => Promise<Introduction>;
+
+export interface JoiningOptions {
+  readonly config: ServerConfig;
+  /** The port on which this node will listen for others. */
+  readonly port: number;
+  readonly storage: Storage;
+  readonly level: NodeLevel;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+  readonly ask: AskToJoin;
+}
+
+export interface Joined {
+  readonly record: ClusterRecord;
+  /** The other nodes, with the addresses at which this node finds them. */
+  readonly nodes: readonly NodeRow[];
+}
+
+/** The cluster may just be starting, or electing a leader. */
+const PATIENCE_MS = 20_000;
+const AGAIN_MS = 500;
+
+/** Resolves when the node at `address`, or the leader that it knows, has made this node a learner. Rejects with a BasaltError. */
+export async function joinCluster(address: string, options: JoiningOptions): Promise<Joined> {
+  const { config, port, storage, logger } = options;
+  const { incarnation } = storage;
+  const node = config.nodeId;
+  const own = { node, incarnation, address: addressOf(config.advertiseHost, port), redisAddress: "" };
+  const introduction = {
+    node,
+    incarnation,
+    clusterId: "",
+    isFounded: false,
+    members: [],
+    shards: 1,
+    nodes: [own],
+    ...toldLevels(options.level),
+  };
+  logger.info({ address }, "asking the cluster to add this node");
+  const { clusterId, members, shards, nodes, clusterLevel } = await persistently(
+    () => options.ask(address, introduction),
+    options,
+  );
+  logger.info({ cluster: clusterId, nodes: nodes.map((one) => one.node) }, "the cluster has added this node");
+  options.level.begin(clusterLevel);
+  const founders = new Map(members.map((founder) => [founder.node, founder.incarnation]));
+  return {
+    record: { clusterId, founders, shards, incarnation, isFounded: true },
+    nodes: nodes.map((other) => ({ ...other, isRemoved: false, isLeaving: false, becomesVoter: false })),
+  };
+}
+
+/** Asks again while the cluster cannot answer. A refusal is final. */
+async function persistently(
+  ask: () => Promise<Introduction>,
+  { clock, scheduler }: JoiningOptions,
+): Promise<Introduction> {
+  const endMs = clock.monotonicMs() + PATIENCE_MS;
+  for (;;) {
+    try {
+      return await ask();
+    } catch (error) {
+      const isPassing =
+        error instanceof BasaltError && ["NO_LEADER", "NODE_UNREACHABLE"].includes(error.code);
+      if (!isPassing || clock.monotonicMs() >= endMs) throw error;
+    }
+    await new Promise<void>((resolve) => void scheduler.after(AGAIN_MS, resolve));
+  }
+}

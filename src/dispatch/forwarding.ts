@@ -1,0 +1,93 @@
+// Forwarding lets clients connect to any node: a node that does not lead sends their commands to the leader. This file
+// defines the messages, their outcomes and the transport. It belongs to kv/ because two adapters need it: adapters/redis/ sends
+// and runs the commands, and peers/ carries them between processes.
+//
+// Only commands travel this way, never their effects. On the leader, a *stand-in* represents the client and runs its
+// commands. Example: node 1 leads, and a client of node 2 uses a transaction.
+//
+//   client sends   node 2                                       node 1
+//   WATCH k        forwards it                              →   creates a stand-in, which watches k
+//   MULTI          answers OK
+//   SET k 1        queues it, answers QUEUED
+//   EXEC           forwards MULTI, SET k 1, EXEC together   →   the same stand-in runs the transaction
+//                  passes the reply on to the client        ←   answers EXEC
+//
+// If the stand-in has disappeared before EXEC arrives, nobody knows whether k has changed. The transaction then does
+// not run, and EXEC answers as if k had changed.
+//
+// Requests are *pipelined*: the next one leaves before the answer to the last one has come. If the leader refuses a
+// command, it also refuses everything that the client sent after it, and the client's node sends all of it again in
+// order. So `SET x 1, SET x 2` never ends with 1. A request says whether others are under way (`isFirst`):
+//
+//   1 (first)  2  3      the leader runs 1, then refuses 2. It also refuses 3, because 2 has not run
+//   4 (first)  5         the same commands as 2 and 3, sent again
+//
+// Only an answer proves whether a command ran. Once its bytes have left, it is sent again only if the answer says that it
+// did not run.
+import type { ByteString } from "../base/index";
+
+export interface ClientName {
+  /** The client's node, and its process: a number that no other process of that node has. */
+  readonly node: number;
+  readonly process: number;
+  /** The number of the connection on that node. */
+  readonly connection: number;
+}
+
+/**
+ * Whether the stand-in must still watch keys for the client:
+ *
+ * - `kept`: yes. If it does not, the command must not run.
+ * - `dropped`: no. The stand-in forgets the keys that it watches.
+ * - `any`: the command does not depend on watched keys.
+ */
+export type WatchedState = "kept" | "dropped" | "any";
+
+export interface ForwardedRequest {
+  readonly client: ClientName;
+  /** The requests of a client are numbered without gaps. Commands that are sent again get a new number. */
+  readonly number: number;
+  /** No earlier request is under way. Any other request runs only if the one before it has run completely. */
+  readonly isFirst: boolean;
+  readonly database: number;
+  readonly protocol: 2 | 3;
+  /** The client's user, whose rights also limit scripts. Absent if it may do everything. */
+  readonly user?: ByteString | undefined;
+  /** Marks the client's writes in the log (`Session.sign`). Absent if it needs no mark. */
+  readonly author?: ByteString | undefined;
+  /** The command has waited for data, and runs again. */
+  readonly hasWaited: boolean;
+  /** The key that has ended the wait. Absent if the command must look at all of its keys. */
+  readonly readyKey?: ByteString | undefined;
+  readonly watched: WatchedState;
+  /** MULTI and the queued commands, encoded as clients send them. Their replies are dropped. */
+  readonly prelude: Buffer;
+  readonly preludeCommands: number;
+  /** One or more commands, encoded as clients send them. */
+  readonly command: Buffer;
+  /** The number of commands in `command`. */
+  readonly count: number;
+}
+
+export type ForwardOutcome =
+  /**
+   * The complete replies to the first `replies` commands. The others certainly did not run. `database` is the client's
+   * selected database from now on.
+   */
+  | { readonly kind: "answered"; readonly reply: Buffer; readonly replies: number; readonly database: number }
+  /** The bytes have not left, so the command certainly did not run. */
+  | { readonly kind: "notSent" }
+  /** The stand-in that watched the client's keys is gone. The command certainly did not run. */
+  | { readonly kind: "stateLost" }
+  /** The bytes have left but no answer will come. Each command may have run. */
+  | { readonly kind: "unknown" };
+
+export interface ForwardingTransport {
+  /**
+   * Sends a request. `done` is called exactly once, on a later turn. Requests to a node arrive in order, but some may be
+   * missing.
+   */
+  request(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void;
+  /** The stand-in is no longer needed. This message may get lost. */
+  release(node: number, client: ClientName): void;
+}

@@ -1,0 +1,8 @@
+// The door of dispatch/: the way of a request to its leader, and of its outcome back.
+export type {
+  ClientName,
+  ForwardOutcome,
+  ForwardedRequest,
+  ForwardingTransport,
+  WatchedState,
+} from "./forwarding";

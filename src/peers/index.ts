@@ -1,0 +1,47 @@
+// The public interface of peers/: the network between nodes.
+export { NodeLinks } from "./node-links";
+export type { LinkLimits, LinkStatistics, NodeLinksOptions } from "./node-links-options";
+export { introduce } from "./introductions";
+export type { Introduction } from "./introductions";
+
+export { slotKey, slotOfRouteKey } from "./admin/distribution-messages";
+export type { RouteMessage, RoutesMessage } from "./admin/distribution-messages";
+export type { NodeReplicas, ReplicaDescription, ReplicaDigest, Replicas } from "./admin/replicas-service";
+export type { ShardList, ShardMessage, Shards } from "./admin/shards-service";
+export type { LevelStatus, Upgrades } from "./admin/upgrades-service";
+export { AdminClient } from "./admin/admin-client";
+export type { AdminClientOptions, AdminMethods } from "./admin/admin-client";
+export { RaftState } from "./admin/raft-admin-messages";
+export type { MemberMessage, RaftAdminMethods, StatusResponse } from "./admin/raft-admin-messages";
+export type {
+  Addition,
+  Answer,
+  GroupMember,
+  GroupStatus,
+  Promotion,
+  RaftAdministration,
+  Refusal,
+  Removal,
+  Transfer,
+  TransferTarget,
+} from "./admin/raft-administration";
+export {
+  CATALOG_PROTOCOL,
+  DISTRIBUTION,
+  DISTRIBUTION_SCHEMA,
+  MAX_BATCH_SIZE,
+  deltaEvent,
+  routeMessage,
+  snapshotEvent,
+  timestampMessage,
+} from "./admin/distribution-messages";
+export type { CatalogEvent, DistributionMethods, WatchRequest } from "./admin/distribution-messages";
+export { RAFT_ADMIN_SCHEMA } from "./admin/raft-admin-messages";
+export { raftAdminService } from "./admin/raft-admin-service";
+export type { RefusalStatus } from "./admin/raft-administration";
+export { REPLICAS_SCHEMA, replicasService } from "./admin/replicas-service";
+export { readSchema, schemaText } from "./admin/schema-file";
+export { shardsService } from "./admin/shards-service";
+export { definitionOf, streamService, unaryService } from "./admin/unary-service";
+export type { Handlers, PortService } from "./admin/unary-service";
+export { upgradesService } from "./admin/upgrades-service";

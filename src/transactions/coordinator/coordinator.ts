@@ -1,0 +1,199 @@
+// Runs commands whose keys lie in several groups, for the clients of this node. docs/architecture.md follows such a command.
+//
+// A transaction consists of attempts (transaction-attempt.ts). A refused one has had no effect, and the next one begins at
+// once. Its start lies above the floors that the refusals have named. It keeps the age of the first attempt, so it wins
+// against younger transactions in the end. After two refusals, it locks its keys before it reads them.
+import type { ByteString, Clock, Scheduler } from "../../base/index";
+import type { EvaluatorStatistics, KeyEvents, Placement } from "../../kv/index";
+import { FIRST_MOMENT, isLater, laterMoment } from "../moments";
+import type { Attempt, Moment, TransactionTransport } from "../protocol";
+import { Glances } from "./glances";
+import { TransactionAttempt } from "./transaction-attempt";
+import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
+import type { TransactionCommand } from "./transaction-command";
+import { WatchedKeys } from "./watched-keys";
+
+export interface CoordinatorOptions {
+  readonly node: number;
+  /** A number that differs between successive processes of this node. */
+  readonly processNumber: number;
+  readonly placement: Placement;
+  readonly transport: TransactionTransport;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly statistics: EvaluatorStatistics;
+  /** Receives the events of keys that commands do not report themselves. */
+  readonly events: KeyEvents;
+}
+
+/** Of all outcomes but `committed` and `unknown`, a client may be sure that the command has had no effect. */
+export type TransactionEnd = "committed" | "unknown" | "leaderless" | "tooLarge" | "waiting";
+
+const REFUSALS_BEFORE_LOCKS = 2;
+/** How long a transaction waits for the election of a leader. */
+const PATIENCE_MS = 2000;
+const LOOK_EVERY_MS = 10;
+/** A slower attempt counts only this much against the patience. It has mostly waited for something else, such as a lock. */
+const MAX_COUNTED_MS = 200;
+/** The first retry begins at once. Later ones wait a little longer each time. */
+const MAX_DELAY_MS = 10;
+
+export class Coordinator {
+  readonly statistics = { committed: 0, unknown: 0, leaderless: 0, tooLarge: 0, waiting: 0, refused: 0 };
+  readonly glances: Glances;
+  private readonly attemptScope: AttemptScope;
+  private lastNumber = 0;
+  private lastStart = FIRST_MOMENT;
+
+  constructor(private readonly options: CoordinatorOptions) {
+    const { clock, scheduler, statistics, events, placement, transport } = options;
+    this.glances = new Glances(placement, transport);
+    this.attemptScope = {
+      clock,
+      scheduler,
+      statistics,
+      events,
+      groupOfSlot: (slot) => placement.siteOf(slot).group,
+      memory: { readBytes: 0 },
+      // Groups come and go.
+      allGroups: () => placement.all.map(({ group }) => group),
+      send: (group, request, done) => {
+        const leader = placement.all.find((site) => site.group === group)?.leader ?? 0;
+        transport.request(leader, group, request, done);
+      },
+    };
+  }
+
+  /**
+   * Runs a command until it has taken effect, or certainly has not. `done` is called once, on a later turn. `earlier` is the transaction
+   * with which the same command has waited for data.
+   */
+  run(command: TransactionCommand, done: (end: TransactionEnd) => void, earlier?: Transaction): Transaction {
+    const scope = {
+      newAttempt: (age: Moment | undefined, floor: Moment) => this.newAttempt(age, floor),
+      attemptScope: this.attemptScope,
+      refused: () => void this.statistics.refused++,
+      ended: (end: TransactionEnd) => {
+        this.statistics[end]++;
+        done(end);
+      },
+    };
+    const transaction = new Transaction(this.options, command, scope, earlier);
+    transaction.begin();
+    return transaction;
+  }
+
+  /** Watches keys of several groups for a client, from its WATCH to its EXEC. */
+  watch(): WatchedKeys {
+    const { scheduler } = this.options;
+    return new WatchedKeys(scheduler, (ended) => {
+      const attempt = this.newAttempt(undefined, FIRST_MOMENT);
+      return new TransactionAttempt(this.attemptScope, attempt, "nothing", ended);
+    });
+  }
+
+  private newAttempt(age: Moment | undefined, floor: Moment): Attempt {
+    const { node, processNumber, clock } = this.options;
+    const last = laterMoment(this.lastStart, floor);
+    const ms = clock.wallMs();
+    const started = ms > last.ms ? { ms, counter: 0 } : { ms: last.ms, counter: last.counter + 1 };
+    this.lastStart = started;
+    return { started, node, process: processNumber, number: ++this.lastNumber, age: age ?? started };
+  }
+}
+
+interface TransactionScope {
+  readonly attemptScope: AttemptScope;
+  newAttempt(age: Moment | undefined, floor: Moment): Attempt;
+  refused(): void;
+  ended(end: TransactionEnd): void;
+}
+
+/** One command, with all its attempts. */
+export class Transaction {
+  private age: Moment | undefined;
+  private floor = FIRST_MOMENT;
+  private refusals = 0;
+  /** The rows that the last attempt has read. The next one will probably need them, too. */
+  private known: readonly ByteString[] = [];
+  /** The command reads the keys of whole databases. */
+  private needsAllKeys = false;
+  private current: TransactionAttempt | undefined;
+  private isCalledOff = false;
+  /** When a group was last found without a leader; monotonic. */
+  private leaderlessAtMs: number | undefined;
+  /** The time for which a leader has been missing. */
+  private waitedMs = 0;
+
+  constructor(
+    private readonly options: Pick<CoordinatorOptions, "clock" | "scheduler">,
+    private readonly command: TransactionCommand,
+    private readonly scope: TransactionScope,
+    private earlier?: Transaction,
+  ) {
+    this.age = earlier?.age;
+  }
+
+  begin(): void {
+    const { command, scope } = this;
+    if (this.isCalledOff) return this.end("leaderless");
+    const attempt = scope.newAttempt(this.age, this.floor);
+    this.age = attempt.age;
+    const locks = this.refusals >= REFUSALS_BEFORE_LOCKS ? "keys" : "nothing";
+    const firstLocks = this.needsAllKeys ? "allKeys" : locks;
+    this.current = new TransactionAttempt(scope.attemptScope, attempt, firstLocks, (end) =>
+      this.attemptEnded(end),
+    );
+    this.current.run(command, this.known);
+  }
+
+  /** The client has left. The command still takes effect if its groups are preparing it already. */
+  callOff(): void {
+    this.isCalledOff = true;
+    this.current?.callOff();
+  }
+
+  /** The command waits for data. Calls `found` when there may be some. Until `close`, its client keeps its place. */
+  awaitData(found: (readyKey: ByteString | undefined) => void): void {
+    this.current?.awaitData(found);
+    this.closeEarlier();
+  }
+
+  /** The command has its data, or does not wait any more. */
+  close(): void {
+    this.current?.close();
+    this.closeEarlier();
+  }
+
+  private closeEarlier(): void {
+    this.earlier?.close();
+    this.earlier = undefined;
+  }
+
+  private end(end: TransactionEnd): void {
+    this.closeEarlier();
+    this.scope.ended(end);
+  }
+
+  private attemptEnded(end: AttemptEnd): void {
+    const { clock, scheduler } = this.options;
+    if (end.kind === "waiting") return this.scope.ended("waiting");
+    this.known = this.current?.known ?? [];
+    this.needsAllKeys ||= this.current?.needsAllKeys === true;
+    this.current = undefined;
+    if (end.kind === "refused") {
+      this.scope.refused();
+      this.refusals++;
+      this.leaderlessAtMs = undefined;
+      this.waitedMs = 0;
+      if (isLater(end.floor, this.floor)) this.floor = end.floor;
+      return void scheduler.after(Math.min(this.refusals - 1, MAX_DELAY_MS), () => this.begin());
+    }
+    if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);
+    const nowMs = clock.monotonicMs();
+    this.waitedMs += Math.min(nowMs - (this.leaderlessAtMs ?? nowMs), MAX_COUNTED_MS);
+    this.leaderlessAtMs = nowMs;
+    if (this.waitedMs >= PATIENCE_MS) return this.end("leaderless");
+    scheduler.after(LOOK_EVERY_MS, () => this.begin());
+  }
+}

@@ -1,0 +1,30 @@
+// A client's command, as the coordinator of its transaction runs it. `adapters/redis/` implements it.
+import type { ValueHeader } from "../../storage/index";
+import type { Evaluator } from "../../kv/index";
+import type { Effect } from "../effects";
+import type { TransactionKey } from "../protocol";
+
+/** A faster form of a command whose effects follow directly from the headers of its keys. */
+export interface ShortForm {
+  /** The command replaces its keys, whatever they hold. So nothing is read. */
+  readonly isBlind: boolean;
+  /** `headers` are those of the command's keys. undefined: the command has to run. */
+  effectsOf(headers: readonly (ValueHeader | null)[]): readonly Effect[] | undefined;
+}
+
+export interface TransactionCommand {
+  readonly short: ShortForm | undefined;
+  /** The keys that the command names. */
+  readonly keys: readonly TransactionKey[];
+  /**
+   * Runs the command from its start. Calls `replied` when the reply is complete and its effects are committed. It may be called
+   * again after `drop`.
+   */
+  run(evaluator: Evaluator, replied: () => void): void;
+  /** The last run has not happened. */
+  drop(): void;
+  /** The last run has found nothing, and the command should run again when one of its keys has changed. */
+  readonly mustWait: boolean;
+  /** Whether `mustWait` can be true. */
+  readonly mayWait: boolean;
+}

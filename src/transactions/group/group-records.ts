@@ -1,0 +1,165 @@
+// The transactions that a group has logged: those that have prepared, and in their home those that were committed. The leader keeps
+// them in memory, together with the locks. Rows in the group's state survive a change of leadership (records.ts).
+//
+//   prepare ──▶ prepared ──▶ end ──▶ forgotten             in every group of the transaction
+//                              └───▶ outcome ──▶ forgotten   in the home, when all others have finished
+import type { ByteString, Clock } from "../../base/index";
+import type { Storage } from "../../storage/index";
+import type { Evaluator, LockRequest } from "../../kv/index";
+import type { GroupWrites } from "./group-writes";
+import { KeyLock } from "../../kv/index";
+import { FIRST_MOMENT, isLater } from "../moments";
+import { applyEffect, changesOf, lockedKeys } from "./physical-rows";
+import type { Changes } from "./physical-rows";
+import type { Attempt, Moment } from "../protocol";
+import { floorRow, nameOf, outcomeRow, preparedRows, readRecords } from "./records";
+import type { PreparedRecord } from "./records";
+
+export interface PreparedTransaction {
+  readonly record: PreparedRecord;
+  readonly changes: Changes;
+  readonly rowKeys: readonly ByteString[];
+  readonly lock: KeyLock;
+  /** The batch with the record. 0 if an earlier leader has logged it. */
+  readonly preparedIn: number;
+  /** Set when the end is evaluated. */
+  end: { readonly isCommitted: boolean; readonly sequence: number } | undefined;
+  /** Only in the home: the groups that are known to have prepared. */
+  readonly ready: Set<number>;
+  /** When this node has prepared it, or last asked others about it. */
+  heardMs: number;
+}
+
+/** Only in the home: the transaction is committed, but some groups may not know yet. */
+export interface CommittedTransaction {
+  readonly attempt: Attempt;
+  readonly unfinished: Set<number>;
+  /** The batch with the outcome. 0 if an earlier leader has logged it. */
+  readonly sequence: number;
+  /** When this node last told the others. */
+  heardMs: number;
+}
+
+export class GroupRecords {
+  readonly prepared = new Map<ByteString, PreparedTransaction>();
+  readonly committed = new Map<ByteString, CommittedTransaction>();
+  /** Attempts that started at or before this moment can no longer prepare. */
+  floor: Moment = FIRST_MOMENT;
+  private floorSequence = 0;
+
+  constructor(
+    private readonly evaluator: Evaluator,
+    private readonly writes: GroupWrites,
+    private readonly storage: Storage,
+    private readonly clock: Clock,
+    private readonly group: number,
+  ) {}
+
+  get isEmpty(): boolean {
+    return this.prepared.size === 0 && this.committed.size === 0;
+  }
+
+  /** A term begins. Locks the keys of all prepared transactions. */
+  load(): void {
+    const { prepared, outcomes, floor } = readRecords(this.storage, this.group);
+    for (const { rowKeys, ...record } of prepared) {
+      const changes = changesOf(record.effects);
+      this.hold(record, changes, this.lockOf(record, changes), rowKeys, 0);
+    }
+    for (const { attempt, unfinished } of outcomes) this.remember(attempt, unfinished, 0);
+    this.floor = floor;
+    this.floorSequence = 0;
+  }
+
+  /** Leadership was lost. The evaluator ends the locks. */
+  clear(): void {
+    this.prepared.clear();
+    this.committed.clear();
+  }
+
+  /** The locks that a transaction needs. */
+  lockOf({ attempt, read, expiresMs }: PreparedRecord, changes: Changes): LockRequest {
+    // The physical ids stay true, because no other transaction can change the map of databases while the lock lasts.
+    const keys = lockedKeys(this.evaluator.databases.all(), changes.keys, read);
+    return { attempt, keys, locksAll: changes.locksAll && "writing", expiresMs };
+  }
+
+  /** Logs a prepared record and locks its keys. Returns the record's batch. */
+  prepare(record: PreparedRecord, changes: Changes, locked: LockRequest): number {
+    const rows = preparedRows(record);
+    const sequence = this.writes.write((session) => {
+      for (const [key, value] of rows) session.put(key, value);
+    });
+    const rowKeys = rows.map(([key]) => key);
+    if (sequence >= 0) this.hold(record, changes, locked, rowKeys, sequence);
+    return sequence;
+  }
+
+  private hold(
+    record: PreparedRecord,
+    changes: Changes,
+    locked: LockRequest,
+    rowKeys: readonly ByteString[],
+    preparedIn: number,
+  ): void {
+    const lock = new KeyLock(locked);
+    this.evaluator.locks.add(lock);
+    this.evaluator.changeInFlight(record.effects.length);
+    this.prepared.set(nameOf(record.attempt), {
+      record,
+      changes,
+      rowKeys,
+      lock,
+      preparedIn,
+      end: undefined,
+      ready: new Set([this.group]),
+      heardMs: this.clock.monotonicMs(),
+    });
+  }
+
+  private remember(attempt: Attempt, unfinished: readonly number[], sequence: number): void {
+    const heardMs = this.clock.monotonicMs();
+    this.committed.set(nameOf(attempt), { attempt, unfinished: new Set(unfinished), sequence, heardMs });
+  }
+
+  /**
+   * Ends a transaction in this group. For reads of committed data, its locks end when that is committed: they would miss the effects
+   * before. `unfinished` are the groups that the home has to tell of the commit. Returns the batch of the end.
+   */
+  end(transaction: PreparedTransaction, isCommitted: boolean, unfinished: readonly number[] = []): number {
+    const { evaluator, writes } = this;
+    const { record, changes, rowKeys, lock } = transaction;
+    const { attempt } = record;
+    lock.isEnding = true;
+    const sequence = writes.write((session) => {
+      if (isCommitted) for (const effect of changes.effects) applyEffect(session, effect);
+      for (const key of rowKeys) session.delete(key);
+      if (unfinished.length > 0) session.put(...outcomeRow({ attempt, unfinished }));
+    }, lock.waiters.length === 0);
+    if (sequence < 0) return sequence;
+    evaluator.locks.endEvaluated(lock);
+    transaction.end = { isCommitted, sequence };
+    if (unfinished.length > 0) this.remember(attempt, unfinished, sequence);
+    writes.onCommit(sequence, () => {
+      this.prepared.delete(nameOf(attempt));
+      evaluator.locks.end(lock, sequence);
+      evaluator.changeInFlight(-record.effects.length);
+    });
+    if (evaluator.keyWaits.hasReady) evaluator.keyWaits.serve();
+    return sequence;
+  }
+
+  /** All groups have finished, so nobody will ask for the outcome any more. */
+  forget({ attempt }: CommittedTransaction): void {
+    const [key] = outcomeRow({ attempt, unfinished: [] });
+    this.committed.delete(nameOf(attempt));
+    this.writes.write((session) => session.delete(key), true);
+  }
+
+  /** From now on, no attempt can prepare that started at or before `moment`. Returns the batch that makes this certain. */
+  raiseFloor(moment: Moment): number {
+    if (!isLater(moment, this.floor)) return this.floorSequence;
+    this.floor = moment;
+    return (this.floorSequence = this.writes.write((session) => session.put(...floorRow(moment))));
+  }
+}

@@ -1,0 +1,62 @@
+// Transactions that wait for the locks of others. A transaction may hold locks in other groups while it waits in this one. So that no
+// two wait for each other, a transaction waits only if it is older than all that are ahead of it. Otherwise it is refused, and tries
+// again later. A retry keeps its age, so every transaction is the oldest one day.
+//
+//   T1 (older) has locked a in group 1, and wants b          T1 waits for T2
+//   T2 (younger) has locked b in group 2, and wants a        T2 is refused in group 1 and gives b back
+import type { ByteString } from "../../base/index";
+import type { KeyLocks, LockRequest } from "../../kv/index";
+import { isLater } from "../moments";
+import type { Attempt } from "../protocol";
+import { nameOf } from "./records";
+
+export class LockQueue {
+  private readonly waiting = new Set<ByteString>();
+
+  constructor(private readonly locks: KeyLocks) {}
+
+  /**
+   * Whether an attempt can lock these keys now. If not, `again` is called when a lock has ended that is in the way, or `refuse` is
+   * called.
+   */
+  passes(request: Omit<LockRequest, "expiresMs">, again: () => void, refuse: () => void): boolean {
+    const { locks } = this;
+    const { attempt } = request;
+    // A long write or FLUSHALL may be waiting until all locks have ended. Attempts that hold one go on, so that this happens. All others
+    // are behind it.
+    const isBehind = locks.isNoneAwaited && !locks.holds(attempt);
+    const ahead = isBehind ? locks.present : locks.conflictsWith(request);
+    if (ahead.length === 0 && !isBehind) return true;
+    if (!ahead.every((lock) => isOlder(attempt, lock.request.attempt))) {
+      refuse();
+      return false;
+    }
+    const resume = this.join(attempt, again, refuse);
+    // Others must not lock single keys for ever while a transaction needs all of them.
+    if (isBehind || (request.locksAll !== false && !locks.holds(attempt))) locks.whenNone(resume);
+    else ahead[0]!.waiters.push(resume);
+    return false;
+  }
+
+  /** An attempt waits. Returns the function to call when it may go on. */
+  join(attempt: Attempt, again: () => void, refuse: () => void): () => void {
+    const name = nameOf(attempt);
+    this.waiting.add(name);
+    return () => (this.waiting.delete(name) ? again() : refuse());
+  }
+
+  /** The attempt was aborted. It must not go on when its wait ends. */
+  leave(attempt: Attempt): void {
+    this.waiting.delete(nameOf(attempt));
+  }
+
+  clear(): void {
+    this.waiting.clear();
+  }
+}
+
+/** Two nodes may begin transactions at the same time. If neither counted as older, they could refuse each other for ever. */
+function isOlder(one: Attempt, other: Attempt): boolean {
+  if (isLater(one.age, other.age)) return false;
+  return isLater(other.age, one.age) || one.node < other.node;
+}

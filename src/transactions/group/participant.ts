@@ -1,0 +1,271 @@
+// One group's side of transactions over several groups: it serves the messages of coordinators and of other groups, on the group's
+// leader. protocol.ts describes the messages, and README.md the rules.
+//
+//   glance                    glance.ts: headers that have not changed lately
+//   read, confirm             reads.ts: rows that are watched until the transaction has prepared
+//   prepare                   locks the keys and logs a record
+//   commit, abort, finish     end a transaction in this group
+//   state, outcome            questions after a silence (recovery.ts asks them)
+//
+// An answer waits until everything on which it rests is committed. A leader that has proposed something never denies it.
+import { slotOfString } from "../../base/index";
+import type { Clock, Scheduler } from "../../base/index";
+import type { Storage } from "../../storage/index";
+import type { Evaluator, GroupTransactions } from "../../kv/index";
+import { serveGlance } from "./glance";
+import { GroupRecords } from "./group-records";
+import { GroupWrites } from "./group-writes";
+import type { Answer } from "./group-writes";
+import { LockQueue } from "./lock-queue";
+import { isLater } from "../moments";
+import { changesOf, keyName } from "./physical-rows";
+import type { Changes } from "./physical-rows";
+import type {
+  Attempt,
+  FinishRequest,
+  PrepareRequest,
+  TransactionAnswer,
+  TransactionKey,
+  TransactionParticipant,
+  TransactionRequest,
+  TransactionTransport,
+} from "../protocol";
+import { TransactionReads } from "./reads";
+import { nameOf } from "./records";
+import { Recovery } from "./recovery";
+
+export interface ParticipantOptions {
+  readonly group: number;
+  readonly storage: Storage;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly transport: TransactionTransport;
+  /** The node that leads a group, as far as this node knows. 0 if it knows none. */
+  leaderOf(group: number): number;
+  /** Whether the group owns a slot now. Default: it owns all. */
+  readonly owns?: (slot: number) => boolean;
+  /** Whether a transaction that locks all keys names all groups. Group 1 knows that. Default: yes. */
+  readonly namesAllGroups?: (participants: readonly number[]) => boolean;
+  /** Whether the catalog has removed a group. */
+  isRemoved?(group: number): boolean;
+}
+
+export class Participant implements TransactionParticipant, GroupTransactions {
+  private readonly writes: GroupWrites;
+  private readonly records: GroupRecords;
+  private readonly queue: LockQueue;
+  private readonly reads: TransactionReads;
+  private readonly recovery: Recovery;
+  private readonly clock: Clock;
+  private readonly owns: (slot: number) => boolean;
+  private readonly namesAllGroups: (participants: readonly number[]) => boolean;
+
+  /** Create it before the group can lead, because it locks the keys of prepared transactions when a term begins. */
+  constructor(
+    private readonly evaluator: Evaluator,
+    options: ParticipantOptions,
+  ) {
+    const { group, storage, clock, scheduler } = options;
+    this.clock = clock;
+    this.owns = options.owns ?? (() => true);
+    this.namesAllGroups = options.namesAllGroups ?? (() => true);
+    // A request may wait for seconds before it leaves a lock or a record. So recovery watches from its evaluation on, not from its arrival.
+    this.writes = new GroupWrites(evaluator, scheduler, () => this.recovery.watch());
+    this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
+    this.queue = new LockQueue(evaluator.locks);
+    this.reads = new TransactionReads({
+      writes: this.writes,
+      clock,
+      scheduler,
+      queue: this.queue,
+      refusal: () => this.refusal(),
+    });
+    this.recovery = new Recovery(this.writes, this.records, this.reads, options);
+    evaluator.transactions = this;
+  }
+
+  /** The node stops. Its storage is closed soon, so nothing may begin any more. */
+  stop(): void {
+    this.recovery.stop();
+    this.reads.clear();
+  }
+
+  leading(): void {
+    this.records.load();
+    if (!this.records.isEmpty) this.recovery.watch();
+  }
+
+  following(): void {
+    this.queue.clear();
+    this.records.clear();
+    this.reads.clear();
+  }
+
+  serve(request: TransactionRequest, done: Answer): void {
+    const { writes } = this;
+    const notLeader = (): void => done({ kind: "notLeader" });
+    if (request.kind === "glance") return serveGlance(writes, request, done);
+    const { attempt } = request;
+    switch (request.kind) {
+      case "read":
+        return this.reads.read(request, done);
+      case "await":
+        return writes.whenFree(
+          () =>
+            this.reads.awaitData(request, (readyKey) => done({ ...this.done(), readyKey: readyKey ?? null })),
+          notLeader,
+        );
+      case "confirm":
+        return writes.whenCurrent(() => this.confirm(attempt, done), notLeader);
+      case "prepare":
+        return writes.whenFree(() => this.prepare(request, done), notLeader);
+      case "commit":
+        return this.whenCertain(attempt, () => this.commit(attempt, done), notLeader);
+      case "abort":
+        return this.whenCertain(
+          attempt,
+          () => this.finish({ kind: "finish", attempt, isCommitted: false }, done),
+          notLeader,
+        );
+      case "finish":
+        return this.whenCertain(attempt, () => this.finish(request, done), notLeader);
+      case "state":
+        return writes.whenFree(() => this.tellState(attempt, done), notLeader);
+      case "outcome":
+        return writes.whenFree(() => this.tellOutcome(attempt, done), notLeader);
+    }
+  }
+
+  /**
+   * Runs `end` at once if the attempt has prepared: the next attempt may follow, and must not find the locks of this one. Otherwise only the
+   * true leader may say that there is nothing to end. A read of the attempt may be waiting for the same certainty, and stays ahead of this.
+   */
+  private whenCertain(attempt: Attempt, end: () => void, notLeader: () => void): void {
+    const { records, writes } = this;
+    if (records.prepared.has(nameOf(attempt))) writes.whenFree(end, notLeader);
+    else writes.whenCurrent(end, notLeader);
+  }
+
+  private readonly done = () => ({ kind: "done" as const, clock: this.evaluator.hlc.read() });
+
+  private refusal(): TransactionAnswer {
+    return { kind: "refused", floor: this.records.floor };
+  }
+
+  private confirm(attempt: Attempt, done: Answer): void {
+    const { reads, writes } = this;
+    const isUntouched = reads.watcherOf(attempt, this.evaluator.hlc.nowMs()) !== undefined;
+    const sequence = reads.sequenceOf(attempt);
+    reads.end(attempt);
+    if (isUntouched) writes.answerAfter(sequence, this.done, done);
+    else done(this.refusal());
+  }
+
+  private prepare(request: PrepareRequest, done: Answer): void {
+    const { evaluator, records, reads } = this;
+    const { attempt, clock, effects, participants } = request;
+    const again = (): void => this.serve(request, done);
+    // From now on, nothing is judged at an earlier time than by the command, and no version is used twice.
+    evaluator.hlc.observe(clock.ms, clock.counter);
+    const refuse = (): void => {
+      reads.end(attempt);
+      done(this.refusal());
+    };
+    // Messages that end transactions pass this limit.
+    if (evaluator.congested) return evaluator.whenRelieved(this.queue.join(attempt, again, refuse));
+    const changes = changesOf(effects);
+    // The group may have released slots while the request waited.
+    if (!changes.keys.every(({ userKey }) => this.owns(slotOfString(userKey)))) return refuse();
+    // A new group would miss the change for good. The coordinator tries again until it has heard of the group.
+    if (changes.locksAll && !this.namesAllGroups(participants)) return refuse();
+    const seen = this.keysSeen(request);
+    if (seen === undefined || !isLater(attempt.started, records.floor)) return refuse();
+    const changed = new Set(seen.keys.length === 0 ? [] : changes.keys.map(keyName));
+    const read = seen.keys.filter((key) => !changed.has(keyName(key)));
+    const record = { attempt, participants, read, expiresMs: seen.expiresMs, effects };
+    const locked = records.lockOf(record, changes);
+    if (!this.queue.passes(locked, again, refuse)) return;
+    reads.end(attempt);
+    const sequence = records.prepare(record, changes, locked);
+    if (sequence >= 0) this.touch(changes);
+    const beganMs = this.clock.monotonicMs();
+    const prepared = (): TransactionAnswer => {
+      this.recovery.committedIn(this.clock.monotonicMs() - beganMs);
+      return this.done();
+    };
+    this.writes.answerAfter(sequence, prepared, done);
+  }
+
+  /**
+   * The keys that an attempt has read, and the first time at which one of them expires. Undefined if one may have changed since.
+   */
+  private keysSeen(
+    request: PrepareRequest,
+  ): { readonly keys: readonly TransactionKey[]; readonly expiresMs: number } | undefined {
+    const { attempt, hasRead, judgedMs } = request;
+    if (!hasRead) return { keys: [], expiresMs: 0 };
+    const watcher = this.reads.watcherOf(attempt, this.evaluator.hlc.nowMs(), judgedMs);
+    if (watcher === undefined) return undefined;
+    const keys = watcher.keys.map(({ logical, userKey }) => ({ database: logical, userKey }));
+    let expiresMs = this.reads.expiryOfOthers(attempt);
+    for (const { seen } of watcher.keys) {
+      const expiryMs = seen?.expiryMs ?? 0;
+      if (expiryMs > judgedMs && (expiresMs === 0 || expiryMs < expiresMs)) expiresMs = expiryMs;
+    }
+    return { keys, expiresMs };
+  }
+
+  /** The client of a prepared transaction may get its OK at any time. So everybody who has read a changed key must look again. */
+  private touch({ keys, locksAll, changesDatabases }: Changes): void {
+    const { databases, watches } = this.evaluator;
+    if (changesDatabases) this.reads.touchAll();
+    else if (locksAll) this.reads.touchCommands();
+    if (watches.isEmpty) return;
+    const physical = databases.all();
+    for (const { database, userKey } of keys) watches.touch(physical[database]!, userKey);
+  }
+
+  /** Every group has prepared. This one is the home, so it decides. */
+  private commit(attempt: Attempt, done: Answer): void {
+    const { records, recovery, writes } = this;
+    const transaction = records.prepared.get(nameOf(attempt));
+    // An attempt that is not known was committed earlier: only the home could end it, and every group had prepared.
+    if (transaction === undefined) return done(this.done());
+    writes.answerAfter(transaction.end?.sequence ?? recovery.commit(transaction), this.done, done);
+  }
+
+  /** Ends a transaction as the home has decided, or as the coordinator has, because a group has refused. */
+  private finish({ attempt, isCommitted }: FinishRequest, done: Answer): void {
+    const { records, reads, writes } = this;
+    this.queue.leave(attempt);
+    reads.end(attempt);
+    const transaction = records.prepared.get(nameOf(attempt));
+    if (transaction === undefined) return done(this.done());
+    const sequence = transaction.end?.sequence ?? records.end(transaction, isCommitted);
+    writes.answerAfter(sequence, this.done, done);
+  }
+
+  /** Tells the home whether this group has prepared. If it has not, it never will. */
+  private tellState(attempt: Attempt, done: Answer): void {
+    const { records, writes } = this;
+    const transaction = records.prepared.get(nameOf(attempt));
+    if (transaction !== undefined && transaction.end?.isCommitted !== false)
+      return writes.answerAfter(transaction.preparedIn, this.done, done);
+    writes.answerAfter(records.raiseFloor(attempt.started), () => this.refusal(), done);
+  }
+
+  private tellOutcome(attempt: Attempt, done: Answer): void {
+    const { records, writes } = this;
+    const outcome = (is: "committed" | "aborted" | "undecided" | "unknown") => (): TransactionAnswer => ({
+      kind: "outcome",
+      outcome: is,
+    });
+    const committed = records.committed.get(nameOf(attempt));
+    if (committed !== undefined) return writes.answerAfter(committed.sequence, outcome("committed"), done);
+    const transaction = records.prepared.get(nameOf(attempt));
+    if (transaction === undefined)
+      return writes.answerAfter(records.raiseFloor(attempt.started), outcome("unknown"), done);
+    if (transaction.end === undefined) return done(outcome("undecided")());
+    writes.answerAfter(transaction.end.sequence, outcome("aborted"), done);
+  }
+}

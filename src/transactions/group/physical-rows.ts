@@ -1,0 +1,110 @@
+// Coordinators name logical databases. Here, the rows that they name get the physical databases of this group, and the effects
+// of a transaction take place.
+import { assert } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { Space, databaseRange, decodeValueHeader, hasElementRows, withVersion } from "../../storage/index";
+import type { LockedKey, Session } from "../../kv/index";
+import { databaseOfRow, decodeEffects, rowInDatabase, userKeyOfRow } from "../effects";
+import type { Effect } from "../effects";
+import type { TransactionKey } from "../protocol";
+
+export function physicalRow(session: Session, key: ByteString): ByteString {
+  const logical = databaseOfRow(key);
+  return logical === undefined ? key : rowInDatabase(key, session.database(logical));
+}
+
+/** A range within one logical database. Its upper bound may be the beginning of the next database. */
+export function physicalRange(
+  session: Session,
+  lower: ByteString,
+  upper: ByteString,
+): { lower: ByteString; upper: ByteString } {
+  const logical = databaseOfRow(lower);
+  if (logical === undefined) return { lower, upper };
+  const physical = session.database(logical);
+  return {
+    lower: rowInDatabase(lower, physical),
+    upper:
+      databaseOfRow(upper) === logical
+        ? rowInDatabase(upper, physical)
+        : databaseRange(lower.charCodeAt(0), physical).upper,
+  };
+}
+
+export function applyEffect(session: Session, effect: Effect): void {
+  switch (effect.kind) {
+    case "put":
+      return session.put(physicalRow(session, effect.key), versioned(session, effect));
+    case "delete":
+      return session.delete(physicalRow(session, effect.key));
+    case "deleteRange": {
+      const { lower, upper } = physicalRange(session, effect.lower, effect.upper);
+      return session.deleteRange(lower, upper);
+    }
+    case "flush":
+      return assert(session.flushDatabases(effect.databases), "there are ids for empty databases");
+    case "swap":
+      // Two equal databases stand for a transaction that only locks all keys.
+      if (effect.first !== effect.second) session.swapDatabases(effect.first, effect.second);
+  }
+}
+
+/**
+ * A header without element rows gets a new version. So the coordinator needs to know nothing about a key to replace it by such a
+ * value. Other versions come from the coordinator, which has read the key and therefore uses none twice.
+ */
+function versioned(session: Session, { key, value }: { key: ByteString; value: ByteString }): ByteString {
+  if (key.charCodeAt(0) !== Space.header || hasElementRows(decodeValueHeader(value))) return value;
+  const { versionMs, versionCounter } = session.newVersion();
+  return withVersion(value, versionMs, versionCounter);
+}
+
+/** The keys that a transaction changes in a group. */
+export interface Changes {
+  readonly effects: readonly Effect[];
+  readonly keys: readonly TransactionKey[];
+  /** The transaction locks all keys, because it changes the map of databases, a library or a script, or it has read all keys. */
+  readonly locksAll: boolean;
+  /** It changes the map of databases, and with it all keys. */
+  readonly changesDatabases: boolean;
+}
+
+export function changesOf(encoded: Buffer): Changes {
+  const effects = decodeEffects(encoded);
+  const keys = new Map<string, TransactionKey>();
+  let locksAll = false;
+  let changesDatabases = false;
+  for (const effect of effects) {
+    if (effect.kind === "flush" || effect.kind === "swap") {
+      locksAll = true;
+      changesDatabases ||= effect.kind === "flush" || effect.first !== effect.second;
+    }
+    if (effect.kind !== "put" && effect.kind !== "delete") continue;
+    const userKey = userKeyOfRow(effect.key);
+    const database = databaseOfRow(effect.key);
+    if (userKey === undefined || database === undefined) continue;
+    const key = { database, userKey };
+    keys.set(keyName(key), key);
+  }
+  return { effects, keys: [...keys.values()], locksAll, changesDatabases };
+}
+
+export function keyName({ database, userKey }: TransactionKey): string {
+  return `${database}:${userKey}`;
+}
+
+/** The locks of a transaction. `physical` has the ids of the logical databases. */
+export function lockedKeys(
+  physical: readonly number[],
+  written: readonly TransactionKey[],
+  read: readonly TransactionKey[],
+): LockedKey[] {
+  const locked =
+    (isWritten: boolean) =>
+    ({ database, userKey }: TransactionKey): LockedKey => ({
+      database: physical[database]!,
+      userKey,
+      isWritten,
+    });
+  return [...written.map(locked(true)), ...read.map(locked(false))];
+}

@@ -1,0 +1,241 @@
+// The rows in which a group remembers transactions over several groups. README.md, "Formats", describes them.
+//
+//   prepared record   the group has promised to take part. It is deleted when the transaction ends in this group.
+//   outcome           only in the home: the transaction is committed, and these groups have not answered yet
+//   floor             the group refuses every attempt that started at or before it
+import {
+  BasaltError,
+  ByteReader,
+  assert,
+  byteString,
+  bytesOf,
+  putU16,
+  putU48,
+  putU64,
+  textOf,
+} from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { Space, notInMemory, packString, u16String, u32String, versionBytes } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import { NAMED_KEY_BYTES, PREPARED_RECORD } from "../../kv/index";
+import { FIRST_MOMENT } from "../moments";
+import type { Attempt, Moment, TransactionKey } from "../protocol";
+
+export interface PreparedRecord {
+  readonly attempt: Attempt;
+  readonly participants: readonly number[];
+  /** Keys that are not in `effects`. */
+  readonly read: readonly TransactionKey[];
+  /** The transaction has seen a key alive that expires at this time. 0 if there is none. Of several keys, the first one counts. */
+  readonly expiresMs: number;
+  readonly effects: Buffer;
+}
+
+export interface OutcomeRecord {
+  readonly attempt: Attempt;
+  /** The groups that have not logged the end yet. */
+  readonly unfinished: readonly number[];
+}
+
+type Row = readonly [key: ByteString, value: ByteString];
+
+const PAGE = { maxRows: 1000, maxBytes: 4 * 1024 * 1024 } as const;
+
+const FORMAT = 1;
+const RecordKind = { prepared: PREPARED_RECORD, outcome: 2, floor: 3 } as const;
+/** A longer prepared record is cut into several rows. */
+const PART_BYTES = 1024 * 1024;
+
+export const RECORD_RANGE = {
+  lower: String.fromCharCode(Space.transaction),
+  upper: String.fromCharCode(Space.transaction + 1),
+} as const;
+
+const nameBytes = Buffer.alloc(32);
+
+/** Names an attempt among all of the cluster. Names sort by the time when the attempts started. */
+export function nameOf(attempt: Attempt): ByteString {
+  const { started, node, number } = attempt;
+  putU48(nameBytes, 0, started.ms);
+  putU16(nameBytes, 6, started.counter);
+  putU64(nameBytes, 8, node);
+  putU64(nameBytes, 16, attempt.process);
+  putU64(nameBytes, 24, number);
+  return textOf(nameBytes, 0, nameBytes.length);
+}
+
+function u64String(value: number): ByteString {
+  return u32String(Math.floor(value / 0x1_0000_0000)) + u32String(value % 0x1_0000_0000);
+}
+
+function keyOf(kind: number, attempt: Attempt): ByteString {
+  return String.fromCharCode(Space.transaction, kind) + nameOf(attempt);
+}
+
+// ── Encoding ────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+export function preparedRows(record: PreparedRecord): Row[] {
+  const { attempt, participants, read, expiresMs, effects } = record;
+  const head =
+    String.fromCharCode(FORMAT) +
+    versionBytes(attempt.age.ms, attempt.age.counter) +
+    u64String(expiresMs) +
+    u16String(participants.length) +
+    participants.map(u32String).join("") +
+    u32String(read.length) +
+    read.map(({ database, userKey }) => String.fromCharCode(database) + packString(userKey)).join("");
+  const value = head + byteString(effects, 0, effects.length);
+  const key = keyOf(RecordKind.prepared, attempt);
+  const rows: Row[] = [];
+  for (let at = 0; at < value.length; at += PART_BYTES)
+    rows.push([key + u32String(rows.length), value.slice(at, at + PART_BYTES)]);
+  return rows;
+}
+
+export function outcomeRow({ attempt, unfinished }: OutcomeRecord): Row {
+  const value =
+    String.fromCharCode(FORMAT) + u16String(unfinished.length) + unfinished.map(u32String).join("");
+  return [keyOf(RecordKind.outcome, attempt), value];
+}
+
+export function floorRow({ ms, counter }: Moment): Row {
+  return [
+    String.fromCharCode(Space.transaction, RecordKind.floor),
+    String.fromCharCode(FORMAT) + versionBytes(ms, counter),
+  ];
+}
+
+// ── Decoding ────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** Everything that a group remembers about transactions. */
+export interface StoredRecords {
+  readonly prepared: readonly (PreparedRecord & { readonly rowKeys: readonly ByteString[] })[];
+  readonly outcomes: readonly OutcomeRecord[];
+  readonly floor: Moment;
+}
+
+/** Reads what this node's replica of a group remembers. */
+export function readRecords(storage: Pick<Storage, "scan">, group: number): StoredRecords {
+  const rows: Row[] = [];
+  let { lower } = RECORD_RANGE;
+  for (;;) {
+    const page = storage.scan(group, { lower, upper: RECORD_RANGE.upper, ...PAGE }, "anywhere");
+    assert(page !== notInMemory, "a read that may block is answered");
+    page.keys.forEach((key, at) => rows.push([key, page.values[at]!]));
+    if (page.done) return decodeRecords(rows);
+    lower = page.keys[page.keys.length - 1]! + "\0";
+  }
+}
+
+/**
+ * Whether `group` still takes part in a transaction that a replica on this node remembers. Then nobody may remove it: it may be the only one that
+ * knows the outcome, or another group may wait for its answer.
+ */
+export function takesPart(
+  storage: Pick<Storage, "scan">,
+  replicas: readonly number[],
+  group: number,
+): boolean {
+  return replicas.some((replica) => {
+    const { prepared, outcomes } = readRecords(storage, replica);
+    if (replica === group) return prepared.length + outcomes.length > 0;
+    return (
+      prepared.some(({ participants }) => participants.includes(group)) ||
+      outcomes.some(({ unfinished }) => unfinished.includes(group))
+    );
+  });
+}
+
+/** Takes all rows in `RECORD_RANGE`, in their order. Throws BasaltError CORRUPT_ROW. */
+export function decodeRecords(rows: readonly Row[]): StoredRecords {
+  const parts = new Map<ByteString, Row[]>();
+  const outcomes: OutcomeRecord[] = [];
+  let floor = FIRST_MOMENT;
+  for (const row of rows) {
+    const [key, value] = row;
+    switch (key.charCodeAt(1)) {
+      case RecordKind.prepared: {
+        const name = key.slice(0, NAMED_KEY_BYTES);
+        const others = parts.get(name);
+        if (others === undefined) parts.set(name, [row]);
+        else others.push(row);
+        break;
+      }
+      case RecordKind.outcome:
+        outcomes.push(decodeOutcome(key, value));
+        break;
+      case RecordKind.floor:
+        floor = decodeFloor(value);
+        break;
+      default:
+        throw corrupt();
+    }
+  }
+  const prepared = [...parts].map(([key, values]) => ({
+    ...decodePrepared(key, values.map(([, value]) => value).join("")),
+    rowKeys: values.map(([rowKey]) => rowKey),
+  }));
+  return { prepared, outcomes, floor };
+}
+
+function decodePrepared(key: ByteString, value: ByteString): PreparedRecord {
+  const bytes = bytesOf(value);
+  const reader = readerOf(bytes);
+  const age = momentIn(reader);
+  const expiresMs = reader.u64();
+  const participants = Array.from({ length: reader.u16() }, () => reader.u32());
+  const read: TransactionKey[] = [];
+  for (let left = reader.u32(); left > 0 && !reader.failed; left--) {
+    const database = reader.u8();
+    const length = reader.varint();
+    const start = reader.skip(length);
+    read.push({ database, userKey: reader.failed ? "" : byteString(bytes, start, start + length) });
+  }
+  if (reader.failed) throw corrupt();
+  return { attempt: attemptIn(key, age), participants, read, expiresMs, effects: bytes.subarray(reader.at) };
+}
+
+function decodeOutcome(key: ByteString, value: ByteString): OutcomeRecord {
+  const reader = readerOf(bytesOf(value));
+  const unfinished = Array.from({ length: reader.u16() }, () => reader.u32());
+  if (reader.failed || reader.remaining > 0) throw corrupt();
+  const attempt = attemptIn(key, FIRST_MOMENT);
+  return { attempt: { ...attempt, age: attempt.started }, unfinished };
+}
+
+function decodeFloor(value: ByteString): Moment {
+  const reader = readerOf(bytesOf(value));
+  const floor = momentIn(reader);
+  if (reader.failed || reader.remaining > 0) throw corrupt();
+  return floor;
+}
+
+function readerOf(bytes: Buffer): ByteReader {
+  const reader = new ByteReader(bytes);
+  if (reader.u8() !== FORMAT) throw corrupt();
+  return reader;
+}
+
+function momentIn(reader: ByteReader): Moment {
+  return { ms: reader.u48(), counter: reader.u16() };
+}
+
+function attemptIn(key: ByteString, age: Moment): Attempt {
+  const reader = new ByteReader(bytesOf(key), 2);
+  const attempt = {
+    started: momentIn(reader),
+    node: reader.u64(),
+    process: reader.u64(),
+    number: reader.u64(),
+    age,
+  };
+  if (reader.failed || reader.remaining > 0) throw corrupt();
+  return attempt;
+}
+
+function corrupt(): BasaltError {
+  return new BasaltError(
+    "CORRUPT_ROW",
+    "The stored record of a transaction cannot be decoded. Restore this node from another copy.",
+  );
+}

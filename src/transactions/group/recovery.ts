@@ -1,0 +1,178 @@
+// Brings every transaction of a group to its end, also if its coordinator is gone, messages were lost, or leaders have changed.
+//
+// Usually the coordinator tells the home to commit, and the home tells the others. After a second of silence, the groups talk to one
+// another:
+//
+//   home, prepared       asks the others whether they have prepared: if all have, it commits; if one has not, it aborts
+//   other, prepared      asks the home for the outcome; "unknown" means aborted
+//   home, committed      tells those again that have not answered
+//
+// Only the home decides. An "unknown" is safe: the home has first raised its floor, so it can no longer prepare.
+import type { Clock, Scheduler } from "../../base/index";
+import type { CommittedTransaction, GroupRecords, PreparedTransaction } from "./group-records";
+import type { GroupWrites } from "./group-writes";
+import { FIRST_MOMENT } from "../moments";
+import type { TransactionOutcome, TransactionRequest, TransactionTransport } from "../protocol";
+import type { TransactionReads } from "./reads";
+import { nameOf } from "./records";
+
+export interface RecoveryOptions {
+  readonly group: number;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly transport: TransactionTransport;
+  leaderOf(group: number): number;
+  isRemoved?(group: number): boolean;
+}
+
+/** Groups ask one another after this time, or after ten times the time in which the group commits a record. */
+const SILENCE_MS = 1000;
+const SILENCE_PER_COMMIT = 10;
+const LONGEST_SILENCE_MS = 3000;
+/** How far one slow commit moves the measured time. A fast one counts at once, so a short disturbance is soon forgotten. */
+const SLOW_COMMIT_SHARE = 1 / 8;
+
+export class Recovery {
+  private cancelLook: (() => void) | undefined;
+  private isStopped = false;
+  /**
+   * The time in which records were committed lately. On a busy cluster, questions after a fixed time would do harm: a group that has not
+   * received a prepare yet refuses it, and then everything begins again.
+   */
+  private commitMs = 0;
+
+  constructor(
+    private readonly writes: GroupWrites,
+    private readonly records: GroupRecords,
+    private readonly reads: TransactionReads,
+    private readonly options: RecoveryOptions,
+  ) {}
+
+  /** Looks for silent transactions from now on, while there are any transactions. */
+  watch(): void {
+    if (this.isStopped) return;
+    this.cancelLook ??= this.options.scheduler.after(SILENCE_MS, () => this.look());
+  }
+
+  /** The group has committed a prepared record in this time. */
+  committedIn(ms: number): void {
+    this.commitMs += (ms - this.commitMs) * (ms < this.commitMs ? 1 : SLOW_COMMIT_SHARE);
+  }
+
+  private get silenceMs(): number {
+    return Math.min(Math.max(SILENCE_MS, SILENCE_PER_COMMIT * this.commitMs), LONGEST_SILENCE_MS);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.cancelLook?.();
+  }
+
+  private look(): void {
+    this.cancelLook = undefined;
+    const { records, reads } = this;
+    const { recentChanges, releasedSequence } = this.writes.evaluator;
+    reads.forgetSilent();
+    recentChanges.dropIfUnused();
+    for (const transaction of records.prepared.values())
+      if (transaction.end === undefined && this.isSilent(transaction)) this.ask(transaction);
+    // An outcome that is not committed may be lost. Then the next leader asks the others, and one that had finished would answer "no".
+    for (const transaction of records.committed.values())
+      if (transaction.sequence <= releasedSequence && this.isSilent(transaction))
+        this.tellOthers(transaction);
+    if (!records.isEmpty || !reads.isEmpty || recentChanges.isNeeded) this.watch();
+  }
+
+  private isSilent(transaction: { heardMs: number }): boolean {
+    const nowMs = this.options.clock.monotonicMs();
+    if (nowMs - transaction.heardMs < this.silenceMs) return false;
+    transaction.heardMs = nowMs;
+    return true;
+  }
+
+  /** This group is the home, and every group has prepared. Logs the outcome, then tells the others. Returns the batch. */
+  commit(transaction: PreparedTransaction): number {
+    const { records, writes, options } = this;
+    const { attempt, participants } = transaction.record;
+    const others = participants.filter((group) => group !== options.group);
+    const sequence = records.end(transaction, true, others);
+    const committed = records.committed.get(nameOf(attempt));
+    if (committed !== undefined) writes.whenCommitted(sequence, () => this.tellOthers(committed));
+    return sequence;
+  }
+
+  private tellOthers(transaction: CommittedTransaction): void {
+    const { records, writes } = this;
+    const { attempt, unfinished } = transaction;
+    const forget = (): void => {
+      if (records.committed.get(nameOf(attempt)) === transaction) records.forget(transaction);
+    };
+    // During a handover nothing can be written. If it fails, the next look comes here again.
+    const forgetIfFinished = (): void => {
+      if (unfinished.size === 0) writes.whenFree(forget, () => undefined);
+    };
+    forgetIfFinished();
+    for (const group of [...unfinished]) {
+      this.request(group, { kind: "finish", attempt, isCommitted: true }, ({ kind }) => {
+        if (kind === "done" && unfinished.delete(group)) forgetIfFinished();
+      });
+    }
+  }
+
+  private ask(transaction: PreparedTransaction): void {
+    const { participants } = transaction.record;
+    const home = participants[0]!;
+    if (home === this.options.group) this.askOthers(transaction);
+    else this.askHome(transaction, home);
+  }
+
+  private askOthers(transaction: PreparedTransaction): void {
+    const { record, ready } = transaction;
+    const { attempt, participants } = record;
+    const commitIfReady = (): void => {
+      if (ready.size === participants.length) this.decide(transaction, () => this.commit(transaction));
+    };
+    for (const group of participants) {
+      // A removed group had no keys, so commands for all groups go on without it (README.md, "Removing a group").
+      if (transaction.changes.locksAll && this.options.isRemoved?.(group) === true) ready.add(group);
+      if (ready.has(group)) continue;
+      this.request(group, { kind: "state", attempt }, ({ kind }) => {
+        if (kind === "refused") this.decide(transaction, () => this.records.end(transaction, false));
+        if (kind !== "done") return;
+        ready.add(group);
+        commitIfReady();
+      });
+    }
+    commitIfReady();
+  }
+
+  private askHome(transaction: PreparedTransaction, home: number): void {
+    this.request(home, { kind: "outcome", attempt: transaction.record.attempt }, (answer) => {
+      if (answer.kind !== "outcome" || answer.outcome === "undecided") return;
+      const isCommitted = answer.outcome === "committed";
+      this.decide(transaction, () => this.records.end(transaction, isCommitted));
+    });
+  }
+
+  /** Runs `end` unless the transaction has ended, or the leadership in which it was known. */
+  private decide(transaction: PreparedTransaction, end: () => number): void {
+    const { records, writes } = this;
+    const name = nameOf(transaction.record.attempt);
+    const endOnce = (): void => {
+      if (records.prepared.get(name) === transaction && transaction.end === undefined) end();
+    };
+    writes.whenFree(endOnce, () => undefined);
+  }
+
+  private request(
+    group: number,
+    request: TransactionRequest,
+    done: (outcome: TransactionOutcome) => void,
+  ): void {
+    const { options } = this;
+    if (request.kind === "finish" && options.isRemoved?.(group) === true)
+      return done({ kind: "done", clock: FIRST_MOMENT });
+    const node = options.leaderOf(group);
+    if (node !== 0) options.transport.request(node, group, request, done);
+  }
+}

@@ -1,0 +1,23 @@
+// The door of transactions/: coordinator and participant of transactions over several groups.
+export { AllKeysLock } from "./coordinator/all-keys-lock";
+export type { LockEvent } from "./coordinator/all-keys-lock";
+export { Coordinator } from "./coordinator/coordinator";
+export { Transaction } from "./coordinator/coordinator";
+export type { CoordinatorOptions, TransactionEnd } from "./coordinator/coordinator";
+export { MAX_GLANCED_KEYS, positionsBySite } from "./coordinator/glances";
+export type { AttemptEnd } from "./coordinator/transaction-attempt";
+export type { ShortForm, TransactionCommand } from "./coordinator/transaction-command";
+export { TransactionRouter } from "./coordinator/transaction-router";
+export { WatchedKeys } from "./coordinator/watched-keys";
+export type { Effect } from "./effects";
+export { Overtaking } from "./group/overtaking";
+export { Participant } from "./group/participant";
+export { takesPart } from "./group/records";
+export type {
+  TransactionAnswer,
+  TransactionKey,
+  TransactionOutcome,
+  TransactionParticipant,
+  TransactionRequest,
+  TransactionTransport,
+} from "./protocol";

@@ -1,0 +1,129 @@
+// A gRPC port with the services of administration. The node behind them is a fake that records what it is asked. This file is
+// shared by the tests of this folder and holds no test.
+import type {
+  Answer,
+  GroupStatus,
+  NodeLinksOptions,
+  NodeReplicas,
+  RaftAdministration,
+  ReplicaDigest,
+  Replicas,
+  Shards,
+} from "../../../../src/peers/index";
+import type { Distribution } from "../../../../src/adapters/grpc/index";
+import { adminServices } from "../../../../src/adapters/grpc/index";
+import { ShardCatalog } from "../../../../src/cluster/index";
+import { GROUP, KvNode } from "../../kv/kv-node";
+import { startNode } from "../../peers/linked-node";
+import type { LinkedNode } from "../../peers/linked-node";
+
+export const STATUS: GroupStatus = {
+  role: "follower",
+  leader: 2,
+  leaderAddress: "host2:7379",
+  term: 2 ** 40,
+  commitIndex: 20,
+  appliedIndex: 17,
+  lastIndex: 21,
+  compactedIndex: 5,
+  otherVoters: 2,
+  lastContactMs: 1.5,
+  configurationIndex: 9,
+  isChanging: true,
+};
+
+const NO_SHARDS: Shards = {
+  add: async () => ({ value: { groupId: 2, slots: 8000, fairSlots: 8192, routes: 3 } }),
+  remove: async () => ({ value: undefined }),
+  list: () => ({ catalogVersion: 1, shards: [{ groupId: 1, slots: 16384, fairSlots: 16384, routes: 1 }] }),
+};
+const LEVELS = { level: 2, nodes: [{ node: 1, highestLevel: 2 }] };
+const UPGRADED = { status: () => LEVELS, finish: async () => ({ value: LEVELS }) };
+const ONLY_REPLICA = {
+  groupId: 1,
+  leader: 1,
+  term: 7,
+  commitIndex: 20,
+  appliedIndex: 17,
+  voters: [1, 2],
+  learners: [],
+} as const;
+
+export class FakeAdministration implements RaftAdministration {
+  /** The calls, with their arguments. */
+  readonly asked: unknown[][] = [];
+  change: () => Answer<number> = () => ({ value: 12 });
+
+  status(group: number): Answer<GroupStatus> {
+    this.asked.push(["status", group]);
+    return { value: STATUS };
+  }
+
+  members(): ReturnType<RaftAdministration["members"]> {
+    return {
+      value: [
+        { id: 1, address: "host1:7379", isVoter: true },
+        { id: 4, address: "host4:7379", isVoter: false },
+      ],
+    };
+  }
+
+  add = this.recorded("add");
+  promote = this.recorded("promote");
+  remove = this.recorded("remove");
+  transfer = this.recorded("transfer");
+
+  private recorded(name: string) {
+    return async (...given: unknown[]): Promise<Answer<number>> => {
+      this.asked.push([name, ...given]);
+      return this.change();
+    };
+  }
+}
+
+export class FakeReplicas implements Replicas {
+  readonly marked: unknown[][] = [];
+  digests: ReplicaDigest = { digest: Buffer.from("ab12", "hex"), rows: 3 };
+  /** The log has passed this index. */
+  passedIndex = 0;
+
+  mark(group: number, index: number): Answer<undefined> {
+    if (index <= this.passedIndex) return { refusal: { status: "OUT_OF_RANGE", reason: "too late" } };
+    this.marked.push([group, index]);
+    return { value: undefined };
+  }
+
+  async digest(): Promise<Answer<ReplicaDigest>> {
+    return { value: this.digests };
+  }
+}
+
+/** The catalog of a node that leads group 1, unless the test ends that. */
+export function distributionOf({ storage, scheduler, evaluator }: KvNode): Distribution {
+  const catalog = new ShardCatalog({ storage, scheduler, evaluator, group: GROUP });
+  void catalog.start();
+  return {
+    catalog,
+    whyNotLeading: () => ({ status: "FAILED_PRECONDITION", reason: "Node 2 leads the group." }),
+  };
+}
+
+export async function startAdminNode(
+  administration: RaftAdministration,
+  secret = "",
+  options: Partial<NodeLinksOptions> = {},
+  replicas: Replicas = new FakeReplicas(),
+  distribution: Distribution = distributionOf(new KvNode()),
+  listReplicas = (): NodeReplicas => ({ node: 1, replicas: [ONLY_REPLICA] }),
+): Promise<LinkedNode> {
+  const node = {
+    administration,
+    replicas,
+    listReplicas,
+    distribution,
+    shards: NO_SHARDS,
+    upgrades: UPGRADED,
+  };
+  const services = adminServices(node, secret);
+  return startNode(1, {}, { secret, services, ...options });
+}

@@ -1,0 +1,213 @@
+// Tests users on one node: their rights, the connections of changed and deleted users, ACL LOG, and the file of users.
+// test/compat/access.test.ts compares rules and errors with redis-server.
+import { deniedInScript } from "../../../../../src/adapters/redis/access/denial-texts";
+import { decodeUser, encodeUser } from "../../../../../src/access/user-rows";
+import { Users } from "../../../../../src/access/users";
+import { ALL_COMMANDS, CommandTable, settingsWith } from "../../../../../src/adapters/redis/index";
+import type { UserFile } from "../../../../../src/access/index";
+import { RedisNode } from "../redis-node";
+
+const ALL = ["on", "nopass", "~*", "&*", "+@all"];
+const deniedCommand = (name: string): string =>
+  `NOPERM this user has no permissions to run the '${name}' command`;
+
+test("a change applies to the next command of the same pipeline", () => {
+  const client = new RedisNode().connect();
+  const replies = client.pipeline(
+    ["ACL", "SETUSER", "default", "-get"],
+    ["GET", "key"],
+    ["ACL", "SETUSER", "default", "+get"],
+    ["GET", "key"],
+  );
+  expect(replies).toEqual(["OK", deniedCommand("get"), "OK", null]);
+});
+
+test("two changes of a user in one transaction add up", () => {
+  const client = new RedisNode().connect();
+  client.pipeline(["MULTI"], ["ACL", "SETUSER", "ada", "+get"], ["ACL", "SETUSER", "ada", "+set"], ["EXEC"]);
+  expect(client.call("ACL", "LIST")).toContain("user ada off resetchannels -@all +get +set");
+});
+
+test("EXEC does not run a command that its user has lost since it was queued", () => {
+  const node = new RedisNode();
+  const [client, administrator] = [node.connect(), node.connect()];
+  administrator.call("ACL", "SETUSER", "ada", ...ALL);
+  client.pipeline(["AUTH", "ada", ""], ["MULTI"], ["SET", "key", 1], ["GET", "key"]);
+  administrator.call("ACL", "SETUSER", "ada", "-set");
+  expect(client.call("EXEC")).toEqual([
+    expect.objectContaining({
+      message:
+        "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no longer allowed for the following reason: no permission to execute the command or subcommand",
+    }),
+    null,
+  ]);
+});
+
+test("a deleted user's clients get their last reply and are disconnected", () => {
+  const node = new RedisNode();
+  const [own, other, administrator] = [node.connect(), node.connect(), node.connect()];
+  administrator.call("ACL", "SETUSER", "ada", ...ALL);
+  own.call("AUTH", "ada", "");
+  other.call("AUTH", "ada", "");
+  expect(own.pipeline(["ACL", "DELUSER", "ada", "nobody"])).toEqual([1]);
+  expect([own, other, administrator].map(({ socket }) => socket.ended)).toEqual([true, true, false]);
+});
+
+test("a client that may not use its channels any more is disconnected", () => {
+  const node = new RedisNode();
+  const administrator = node.connect();
+  administrator.call("ACL", "SETUSER", "ada", "on", "nopass", "+@all", "&news:*", "&a");
+  const subscribe = (...words: string[]) => {
+    const client = node.connect();
+    client.pipeline(["AUTH", "ada", ""], words);
+    return client;
+  };
+  const clients = [
+    subscribe("SUBSCRIBE", "news:1"),
+    subscribe("PSUBSCRIBE", "news:*"),
+    subscribe("SUBSCRIBE", "a"),
+  ];
+  administrator.call("ACL", "SETUSER", "ada", "resetchannels", "&news:1", "&a");
+  expect(clients.map(({ socket }) => socket.ended)).toEqual([false, true, false]);
+});
+
+test("CLIENT LIST shows users, and CLIENT KILL selects them", () => {
+  const node = new RedisNode();
+  const [client, administrator] = [node.connect(), node.connect()];
+  administrator.call("ACL", "SETUSER", "ada", ...ALL);
+  client.call("AUTH", "ada", "");
+  expect(administrator.call("CLIENT", "LIST")).toMatch(/ user=ada .*\n.* user=default /);
+  expect(administrator.call("CLIENT", "KILL", "USER", "ada")).toBe(1);
+  expect(administrator.call("CLIENT", "KILL", "USER", "bob")).toBe("ERR No such user 'bob'");
+});
+
+test("ACL LOG joins repeated denials, the newest first", () => {
+  const node = new RedisNode();
+  const [client, administrator] = [node.connect(), node.connect()];
+  administrator.call("ACL", "SETUSER", "ada", "on", "nopass", "+@all", "~a*");
+  client.pipeline(["AUTH", "ada", ""], ["GET", "b"], ["PUBLISH", "news", "x"], ["GET", "b"], ["MULTI"]);
+  client.pipeline(["GET", "b"], ["DISCARD"], ["AUTH", "bob", "x"]);
+  node.advance(2000);
+  const log = administrator.call("ACL", "LOG") as unknown[][];
+  expect(log.map((entry) => [1, 3, 5, 7, 9, 11].map((at) => entry[at]))).toEqual([
+    [1, "auth", "toplevel", "AUTH", "bob", "2"],
+    [1, "key", "multi", "b", "ada", "2"],
+    [2, "key", "toplevel", "b", "ada", "2"],
+    [1, "channel", "toplevel", "news", "ada", "2"],
+  ]);
+  expect(administrator.pipeline(["ACL", "LOG", "RESET"], ["ACL", "LOG"])).toEqual(["OK", []]);
+});
+
+test("the default user follows requirepass until ACL SETUSER sets its password", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  client.call("ACL", "SETUSER", "default", "-debug");
+  client.call("CONFIG", "SET", "requirepass", "one");
+  expect(node.connect().call("GET", "key")).toBe("NOAUTH Authentication required.");
+  client.call("ACL", "SETUSER", "default", ">two");
+  const later = node.connect();
+  expect(later.pipeline(["AUTH", "one"], ["AUTH", "two"], ["AUTH", "three"])).toEqual([
+    "OK",
+    "OK",
+    "WRONGPASS invalid username-password pair or user is disabled.",
+  ]);
+  expect(client.call("CONFIG", "SET", "requirepass", "four")).toMatch(/ACL SETUSER has set the password/);
+});
+
+test("a server that starts over stored users knows them", () => {
+  const node = new RedisNode();
+  node
+    .connect()
+    .call("ACL", "SETUSER", "ada", "on", ">pw", "%RW~*", "%R~a", "(~b +get)", "+@read", "+select|0");
+  node.turn();
+  const again = node.restarted().connect();
+  expect(again.call("ACL", "LIST")).toEqual([
+    "user ada on #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* %R~a resetchannels -@all +@read +select|0 (~b resetchannels -@all +get)",
+    "user default on nopass ~* &* +@all",
+  ]);
+  expect(again.call("AUTH", "ada", "pw")).toBe("OK");
+});
+
+describe("the file of users", () => {
+  const fileWith = (text: string): UserFile & { text: string } => {
+    const file = {
+      path: "users.acl",
+      text,
+      read: () => file.text,
+      write: (written: string) => void (file.text = written),
+    };
+    return file;
+  };
+
+  test("counts until the first change, which stores all its users", () => {
+    const userFile = fileWith("user ada on nopass +get ~*\r\n\nuser bob on nopass +@all\n");
+    const node = new RedisNode({ userFile });
+    const client = node.connect();
+    expect(client.call("ACL", "USERS")).toEqual(["ada", "bob", "default"]);
+    client.call("ACL", "DELUSER", "ada");
+    node.turn();
+    expect(node.restarted().connect().call("ACL", "USERS")).toEqual(["bob", "default"]);
+  });
+
+  test("replaces all users with ACL LOAD, and gets them by ACL SAVE", () => {
+    const userFile = fileWith("");
+    const client = new RedisNode({ userFile }).connect();
+    client.call("ACL", "SETUSER", "ada", "+get");
+    expect(client.call("ACL", "SAVE")).toBe("OK");
+    expect(userFile.text).toBe("user ada off resetchannels -@all +get\nuser default on nopass ~* &* +@all\n");
+    userFile.text = "user bob on\n";
+    expect(client.pipeline(["ACL", "LOAD"], ["ACL", "USERS"])).toEqual(["OK", ["bob", "default"]]);
+  });
+
+  test("changes nothing if it has errors", () => {
+    const userFile = fileWith("");
+    const client = new RedisNode({ userFile }).connect();
+    userFile.text = "user a +foo bad worse\nusr b\nuser a\nuser c (+get\n";
+    expect(client.call("ACL", "LOAD")).toBe(
+      "ERR users.acl:1: Error in applying operation '+foo': Unknown command or category name in ACL. users.acl:1: Syntax error. users.acl:2 should start with user keyword followed by the username. WARNING: Duplicate user 'a' found on line 3. users.acl:4: Unmatched parenthesis in selector definition.WARNING: ACL errors detected, no change to the previously active ACL rules was performed",
+    );
+    expect(client.call("ACL", "USERS")).toEqual(["default"]);
+    expect(() => new RedisNode({ userFile })).toThrow("The configured users of Redis clients have errors.");
+  });
+});
+
+test("a script learns why its user may not run a command", () => {
+  expect(
+    (["command", "key", "channel"] as const).map((kind) => deniedInScript({ kind, object: "x" })),
+  ).toEqual([
+    "ERR The user executing the script can't run this command or subcommand",
+    "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments",
+    "ERR The user executing the script can't publish to the channel mentioned in the command",
+  ]);
+});
+
+test("files that cannot be read or written are reported", () => {
+  const fail = (): never => {
+    throw new Error("no such file");
+  };
+  const userFile = { path: "users.acl", read: (): string => "", write: fail };
+  const client = new RedisNode({ userFile }).connect();
+  userFile.read = fail;
+  expect(client.call("ACL", "LOAD")).toBe("ERR Error loading ACLs, opening file 'users.acl': no such file");
+  expect(client.call("ACL", "SAVE")).toBe(
+    "ERR There was an error trying to save the ACLs. Please check the server logs for more information",
+  );
+});
+
+test("the format of stored users is the documented one", () => {
+  const { catalog } = new Users(new CommandTable(ALL_COMMANDS).all, settingsWith({}), {
+    deleted: () => undefined,
+    changed: () => undefined,
+  }).defaults;
+  for (const row of [
+    "\x01\x00on nopass %RW~* ~a resetchannels &b -@all +get",
+    "\x01\x01on ~* &* +@all -get",
+    "\x01\x00off sanitize-payload resetchannels -@all (~a &* +@all)",
+  ]) {
+    expect(encodeUser(decodeUser(row, catalog, "secret"))).toBe(row);
+  }
+  // A later version may know more commands.
+  const rules = decodeUser("\x01\x00on resetchannels -@all +get +later", catalog, "");
+  expect(rules.describe()).toBe("on resetchannels -@all +get");
+  expect(() => decodeUser("\x02\x00on", catalog, "")).toThrow("cannot be decoded");
+});

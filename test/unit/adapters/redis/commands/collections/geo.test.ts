@@ -1,0 +1,56 @@
+// Tests searches for places against a plain list of all places, and the frozen scores.
+import { SeededRandom } from "../../../../../../src/base/index";
+import { distanceM } from "../../../../../../src/adapters/redis/commands/geo/distances";
+import type { Position } from "../../../../../../src/adapters/redis/commands/geo/distances";
+import { positionOf, scoreAt } from "../../../../../../src/adapters/redis/commands/geo/grid";
+import { RedisNode } from "../../redis-node";
+
+function randomPosition(random: SeededRandom): Position {
+  const within = (limit: number): number => limit * (random.below(2_000_001) / 1_000_000 - 1);
+  return { longitude: within(180), latitude: within(85) };
+}
+
+test("a search finds every place in its circle, nearest first, and no other one", () => {
+  const random = new SeededRandom(7);
+  const node = new RedisNode();
+  const client = node.connect();
+  const places = Array.from({ length: 2000 }, (_, i) => ({ name: `p${i}`, ...randomPosition(random) }));
+  client.call(
+    "GEOADD",
+    "g",
+    ...places.flatMap(({ name, longitude, latitude }) => [longitude, latitude, name]),
+  );
+  node.isInMemory = () => random.chance(0.95);
+  for (const km of [50, 400, 3000]) {
+    for (let i = 0; i < 3; i++) {
+      // Redis does not search across the last meridian.
+      const center = { longitude: random.between(-60, 60), latitude: random.between(-45, 45) };
+      const expected = places
+        .map((place) => ({ name: place.name, km: distanceM(center, positionOf(scoreAt(place))) / 1000 }))
+        .filter((place) => place.km <= km)
+        .sort((a, b) => a.km - b.km)
+        .map(({ name }) => name);
+      const area = ["FROMLONLAT", center.longitude, center.latitude, "BYRADIUS", km, "km"] as const;
+      expect(client.call("GEOSEARCH", "g", ...area, "ASC")).toEqual(expected);
+      const nearest = expected.slice(0, 3);
+      expect(client.call("GEOSEARCH", "g", ...area, "COUNT", 3)).toEqual(nearest);
+      expect(client.call("GEOSEARCHSTORE", "near", "g", ...area, "COUNT", 3)).toBe(nearest.length);
+    }
+  }
+});
+
+test("places have the scores of Redis", () => {
+  const palermo = { longitude: 13.361389, latitude: 38.115556 };
+  expect(scoreAt(palermo)).toBe(3479099956230698);
+  const found = positionOf(3479099956230698);
+  expect(found.longitude).toBeCloseTo(palermo.longitude, 5);
+  expect(found.latitude).toBeCloseTo(palermo.latitude, 5);
+  const client = new RedisNode().connect();
+  client.call("GEOADD", "g", palermo.longitude, palermo.latitude, "Palermo", 15.087269, 37.502669, "Catania");
+  expect(client.call("GEODIST", "g", "Palermo", "Catania", "km")).toBe("166.2742");
+  expect(client.call("GEOHASH", "g", "Palermo", "Catania", "Rome")).toEqual([
+    "sqc8b49rny0",
+    "sqdtr74hyu0",
+    null,
+  ]);
+});

@@ -1,0 +1,127 @@
+// Tests sets: random commands against plain sets of JavaScript, for small and large sets and with rows that are not in
+// memory; random removal; and results that are stored row by row.
+import { SeededRandom } from "../../../../../../src/base/index";
+import { Space } from "../../../../../../src/storage/index";
+import { RedisNode } from "../../redis-node";
+import type { CommandClient } from "../../redis-node";
+
+const ELEMENTS = String.fromCharCode(Space.element);
+
+function membersOf(client: CommandClient, ...words: (string | number)[]): string[] {
+  const members = client.call(...words) as string[];
+  expect(new Set(members).size).toBe(members.length);
+  return [...members].sort();
+}
+
+/** Adds members named by the numbers [from, to). */
+function add(client: CommandClient, key: string, from: number, to: number): void {
+  const members = Array.from({ length: to - from }, (_, i) => `m${from + i}`);
+  expect(client.call("SADD", key, ...members)).toBe(to - from);
+}
+
+test.each([1, 2, 3, 4])("operations on sets of every size agree with a simple model (seed %i)", (seed) => {
+  const random = new SeededRandom(seed);
+  const node = new RedisNode({ hotRowsBytes: seed % 2 === 0 ? 0 : 1e6 });
+  if (seed % 2 === 0) node.isInMemory = () => random.chance(0.7);
+  const client = node.connect();
+  const model = new Map(["a", "b", "c", "d"].map((key) => [key, new Set<string>()]));
+  const keys = [...model.keys()];
+  for (let i = 0; i < 250; i++) {
+    const [first, ...others] = Array.from({ length: random.between(2, 4) }, () => random.pick(keys));
+    const set = model.get(first!)!;
+    const sets = others.map((key) => model.get(key)!);
+    const size = random.chance(0.1) ? 200 : random.between(1, 6);
+    const members = Array.from({ length: size }, () => `m${random.below(random.pick([10, 300]))}`);
+    const results = {
+      SINTER: [...sets[0]!].filter((member) => sets.every((other) => other.has(member))),
+      SUNION: [...new Set(sets.flatMap((other) => [...other]))],
+      SDIFF: [...sets[0]!].filter((member) => !sets.slice(1).some((other) => other.has(member))),
+    };
+    const name = random.pick(["SINTER", "SUNION", "SDIFF"] as const);
+    const result = results[name];
+    const action = random.below(10);
+    if (action < 4) {
+      const fresh = new Set(members.filter((member) => !set.has(member)));
+      expect(client.call("SADD", first!, ...members)).toBe(fresh.size);
+      for (const member of members) set.add(member);
+    } else if (action < 6) {
+      const removed = new Set(members.filter((member) => set.delete(member)));
+      expect(client.call("SREM", first!, ...members)).toBe(removed.size);
+    } else if (action < 8) {
+      expect(membersOf(client, name, ...others)).toEqual([...result].sort());
+      expect(client.call("SINTERCARD", others.length, ...others)).toBe(results.SINTER.length);
+    } else {
+      expect(client.call(`${name}STORE`, first!, ...others)).toBe(result.length);
+      model.set(first!, new Set(result));
+    }
+    expect(client.call("SCARD", first!)).toBe(model.get(first!)!.size);
+  }
+  for (const [key, set] of model) expect(membersOf(client, "SMEMBERS", key)).toEqual([...set].sort());
+});
+
+test("results with thousands of members are computed and stored over several turns", () => {
+  const node = new RedisNode({ maxBatchBytes: 64 * 1024 });
+  const client = node.connect();
+  add(client, "a", 0, 3000);
+  add(client, "b", 1500, 4500);
+  client.pipeline(["SADD", "old", "x"], ["EXPIRE", "old", 100]);
+  expect(client.call("SUNIONSTORE", "old", "a", "b")).toBe(4500);
+  expect(client.call("SINTERSTORE", "common", "a", "b")).toBe(1500);
+  expect(client.call("SDIFFSTORE", "a", "a", "b")).toBe(1500);
+  expect(client.pipeline(["TTL", "old"], ["SCARD", "a"], ["SISMEMBER", "a", "m1499"])).toEqual([-1, 1500, 1]);
+  expect(membersOf(client, "SUNION", "a", "b")).toEqual(membersOf(client, "SMEMBERS", "old"));
+  expect(client.call("SINTERCARD", 2, "old", "b", "LIMIT", 1200)).toBe(1200);
+});
+
+test("an operation in a transaction sees the sets as the earlier commands have left them", () => {
+  const client = new RedisNode().connect();
+  add(client, "a", 0, 2000);
+  const replies = client.pipeline(
+    ["MULTI"],
+    ["SREM", "a", "m0"],
+    ["SADD", "a", "new"],
+    ["SUNIONSTORE", "copy", "a", "b"],
+    ["SISMEMBER", "copy", "new"],
+    ["SISMEMBER", "copy", "m0"],
+    ["EXEC"],
+  );
+  expect(replies.at(-1)).toEqual([1, 1, 2000, 1, 0]);
+});
+
+test.each([100, 2500])("SPOP empties a set of %i members, and returns each of them once", (size) => {
+  const node = new RedisNode();
+  const client = node.connect();
+  add(client, "s", 0, size);
+  const popped: string[] = [];
+  for (const count of [1, 7, size / 2]) popped.push(...(client.call("SPOP", "s", count) as string[]));
+  for (let i = 0; i < 20; i++) popped.push(client.call("SPOP", "s") as string);
+  expect(client.call("SCARD", "s")).toBe(size - popped.length);
+  popped.push(...(client.call("SPOP", "s", size) as string[]));
+  expect(new Set(popped).size).toBe(size);
+  expect(popped).toHaveLength(size);
+  expect(client.pipeline(["EXISTS", "s"], ["SPOP", "s"], ["SPOP", "s", 3])).toEqual([0, null, []]);
+});
+
+test("a set of up to 128 members needs no rows of its own", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  add(client, "s", 0, 128);
+  expect(node.rows(ELEMENTS)).toHaveLength(0);
+  add(client, "s", 128, 129);
+  expect(node.rows(ELEMENTS)).toHaveLength(129);
+  client.call("SINTERSTORE", "same", "s", "s");
+  expect(node.rows(ELEMENTS)).toHaveLength(258);
+});
+
+test("OBJECT ENCODING names the encoding of Redis 7.2", () => {
+  const client = new RedisNode().connect();
+  const encodingOf = (...members: string[]): unknown => {
+    client.pipeline(["DEL", "s"], ["SADD", "s", ...members]);
+    return client.call("OBJECT", "ENCODING", "s");
+  };
+  const numbers = Array.from({ length: 513 }, (_, i) => String(i - 200));
+  expect(encodingOf(...numbers.slice(1))).toBe("intset");
+  expect(encodingOf(...numbers)).toBe("hashtable");
+  expect(encodingOf("1", "01")).toBe("listpack");
+  expect(encodingOf("x".repeat(65))).toBe("hashtable");
+});

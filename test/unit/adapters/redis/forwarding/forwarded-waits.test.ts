@@ -1,0 +1,67 @@
+// A blocked client of a follower gets the same reply as one of the leader.
+import { TICK_MS } from "../../../raft/host/host-cluster";
+import { RedisCluster, newShardedCluster } from "../redis-cluster";
+
+const CASES = [
+  ["the key that got data first", "BLPOP a b 0", ["MULTI", "RPUSH b 1", "RPUSH a 2", "EXEC"], ["b", "1"]],
+  ["no error for another key with a wrong type", "BLPOP a b 0", ["SET a 1", "RPUSH b 1"], ["b", "1"]],
+  [
+    "the news that its stream is gone",
+    "XREADGROUP GROUP g c BLOCK 0 STREAMS s >",
+    ["DEL s"],
+    "UNBLOCKED the stream key no longer exists",
+  ],
+  [
+    "the news that one of its streams is gone",
+    "XREADGROUP GROUP g c BLOCK 0 STREAMS t s > >",
+    ["DEL s"],
+    "UNBLOCKED the stream key no longer exists",
+  ],
+  [
+    "the news that one of its groups is gone",
+    "XREADGROUP GROUP g c BLOCK 0 STREAMS t s > >",
+    ["XGROUP DESTROY s g"],
+    "NOGROUP the consumer group this client was blocked on no longer exists",
+  ],
+  [
+    "no error for another stream that has got a wrong type",
+    "XREAD BLOCK 0 STREAMS t s 0 0",
+    ["SET t 1", "XADD s 1-0 f v"],
+    [["s", [["1-0", ["f", "v"]]]]],
+  ],
+] as const;
+
+function replyOn(node: number, waiting: string, others: readonly string[]): unknown[] {
+  const cluster = new RedisCluster();
+  cluster.lead(1);
+  const [writer, waiter] = [cluster.connect(1), cluster.connect(node)];
+  for (const key of ["s", "t"]) writer.call("XGROUP", "CREATE", key, "g", "$", "MKSTREAM");
+  waiter.send(...waiting.split(" "));
+  cluster.pass(2 * TICK_MS);
+  writer.sendAll(...others.map((line) => line.split(" ")));
+  cluster.pass(4 * TICK_MS);
+  return waiter.taken();
+}
+
+test.each(CASES)("a blocked client gets %s", (_name, waiting, others, reply) => {
+  expect([1, 2].map((node) => replyOn(node, waiting, others))).toEqual([[reply], [reply]]);
+});
+
+test("a client that comes too late for one key takes the data of another", () => {
+  expect(replyOn(2, "BLPOP a b 0", ["RPUSH b 1", "RPUSH a 2", "DEL b"])).toEqual([["a", "2"]]);
+});
+
+test("a client that waits for streams of several groups gets the news that one is gone", () => {
+  const cluster = newShardedCluster();
+  const [writer, waiter] = [cluster.connect(1), cluster.connect(2)];
+  for (const key of ["a", "foo"]) writer.call("XGROUP", "CREATE", key, "g", "$", "MKSTREAM");
+  waiter.send("XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "a", "foo", ">", ">");
+  cluster.pass(10 * TICK_MS);
+  writer.call("DEL", "foo");
+  cluster.pass(10 * TICK_MS);
+  expect(waiter.taken()).toEqual(["UNBLOCKED the stream key no longer exists"]);
+  // The next command has not waited.
+  expect(waiter.call("XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "a", "foo", ">", ">")).toMatch(
+    /^NOGROUP No such key 'foo'/,
+  );
+});

@@ -1,0 +1,383 @@
+// Three complete nodes in one process, each with a Raft host, an evaluator and a Redis server over in-memory storage. A
+// test can cut the network between them. Everything is deterministic: time passes and disks work only when a test says
+// so. This file is shared by tests and holds no test.
+import { SeededRandom, assert, fixedLevel, slotOfString } from "../../../../src/base/index";
+import type { ByteString } from "../../../../src/base/index";
+import { Evaluator, NodeMemory } from "../../../../src/kv/index";
+import { Participant, TransactionRouter } from "../../../../src/transactions/index";
+import type { Placement, Site } from "../../../../src/kv/index";
+import type { TransactionTransport } from "../../../../src/transactions/index";
+import type { RaftGroup } from "../../../../src/raft/host/index";
+import {
+  ALL_COMMANDS,
+  CommandTable,
+  Forwarder,
+  InProcessForwarding,
+  RedisServer,
+  StandIns,
+  settingsWith,
+} from "../../../../src/adapters/redis/index";
+import type {
+  ClusterBus,
+  ClusterMember,
+  ClusterView,
+  LedGroup,
+  LiveSettings,
+  SocketHandler,
+} from "../../../../src/adapters/redis/index";
+import { OutputBlockPool, ReplyError, ReplyParser, encodeCommand } from "../../../../src/resp/index";
+import type { Reply } from "../../../../src/resp/index";
+import { TestScheduler } from "../../kv/kv-node";
+import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster";
+import type { HostNode } from "../../raft/host/host-node";
+import { TestSocket } from "./connection-node";
+import { TestDisk } from "./test-disk";
+
+const PATIENCE = 200;
+
+export class ClusterClient {
+  private readonly handler: SocketHandler;
+  readonly socket: TestSocket;
+  private readonly parser = new ReplyParser();
+
+  constructor(
+    private readonly cluster: RedisCluster,
+    node: ClusterNode,
+  ) {
+    this.socket = new TestSocket(node.pool);
+    this.handler = node.server.accept(this.socket);
+  }
+
+  send(...words: readonly (ByteString | number)[]): void {
+    this.handler.chunk(encodeCommand(words.map(String)));
+  }
+
+  /** Sends several commands in one chunk. */
+  sendAll(...commands: readonly (readonly (ByteString | number)[])[]): void {
+    this.handler.chunk(Buffer.concat(commands.map((words) => encodeCommand(words))));
+  }
+
+  /** The client closes its side of the connection, but still reads. */
+  endInput(): void {
+    this.handler.peerEnded?.();
+  }
+
+  /** The server has ended the connection. */
+  get hasEnded(): boolean {
+    return this.socket.ended;
+  }
+
+  /** The replies that have arrived. An error becomes its text. */
+  taken(): Reply[] {
+    for (const bytes of this.socket.received.splice(0)) this.parser.push(bytes);
+    const replies: Reply[] = [];
+    for (let reply = this.parser.next(); reply !== undefined; reply = this.parser.next()) {
+      replies.push(reply instanceof ReplyError ? reply.message : reply);
+    }
+    return replies;
+  }
+
+  call(...words: readonly (ByteString | number)[]): Reply {
+    this.send(...words);
+    for (let turn = 0; turn < PATIENCE; turn++) {
+      const [reply] = this.taken();
+      if (reply !== undefined) return reply;
+      this.cluster.settle();
+      if (turn > 2) this.cluster.pass(TICK_MS);
+    }
+    throw new Error(`no reply to ${JSON.stringify(words)}`);
+  }
+
+  close(): void {
+    this.handler.closed();
+  }
+}
+
+/** What a node knows about the cluster, from its Raft group. */
+export class GroupView implements ClusterView {
+  readonly clusterId = "test";
+
+  /** Where clients reach a member. */
+  endpointOf = (id: number): { host: string; redisPort: number; redisTlsPort?: number } => ({
+    host: `10.0.0.${id}`,
+    redisPort: 6379,
+  });
+  /** Members to which this node has no connection. */
+  readonly unreachable = new Set<number>();
+
+  constructor(private readonly host: HostNode) {}
+
+  get self(): number {
+    return this.host.storage.nodeId;
+  }
+
+  get members(): readonly ClusterMember[] {
+    const { voters, learners } = this.host.group.configuration;
+    const { progress } = this.host.group["node"].status();
+    return [...voters, ...learners].map((id) => ({
+      id,
+      ...this.endpointOf(id),
+      grpcPort: 7379,
+      role: voters.includes(id) ? "voter" : "learner",
+      isConnected: !this.unreachable.has(id),
+      syncedIndex: id === this.self ? this.lastIndex : (progress.get(id)?.match ?? 0),
+    }));
+  }
+
+  get leader(): number {
+    return this.host.group.leader;
+  }
+
+  get term(): number {
+    return this.host.group["node"].status().term;
+  }
+
+  get lastIndex(): number {
+    return this.host.group.status.lastIndex;
+  }
+
+  get commitIndex(): number {
+    return this.host.group.status.commitIndex;
+  }
+
+  get appliedIndex(): number {
+    return this.host.group.status.appliedIndex;
+  }
+
+  get ledGroups(): readonly LedGroup[] {
+    return this.host.groups
+      .filter(({ status }) => status.leading)
+      .map(({ id: group, status, progress }) => {
+        const { commitIndex, lastIndex } = status;
+        const others = [...progress].filter(([node]) => node !== this.self);
+        return {
+          group,
+          lastIndex,
+          commitIndex,
+          syncedIndexes: new Map(others.map(([node, { match }]) => [node, match])),
+        };
+      });
+  }
+
+  handOver(group: number, to: number): void {
+    this.host.groups.find(({ id }) => id === group)?.transferLeadership(to);
+  }
+}
+
+export class ClusterNode {
+  /** The evaluator of group 1, and those of all groups. */
+  readonly evaluator: Evaluator;
+  readonly evaluators: readonly Evaluator[];
+  readonly view: GroupView;
+  readonly server: RedisServer;
+  readonly standIns: StandIns;
+  readonly forwarder: Forwarder;
+  readonly transactions: TransactionRouter;
+  readonly pool = new OutputBlockPool();
+  readonly disk = new TestDisk();
+
+  constructor(
+    readonly host: HostNode,
+    forwarding: InProcessForwarding,
+    bus: ClusterBus,
+    network: TransactionTransport,
+    { level, maxStandIns, settings }: RedisClusterOptions,
+  ) {
+    const { group, storage, scheduler, clock } = host;
+    const { nodeId } = storage;
+    const memory = new NodeMemory({ hotRowsBytes: 1 << 20, maxInFlightBytes: 1 << 20 });
+    const transport = (this.transactions = new TransactionRouter({ node: nodeId, scheduler, network }));
+    const leaderOf = (id: number): number => host.groups.find((each) => each.id === id)?.leader ?? 0;
+    this.evaluators = host.groups.map((each) => {
+      const evaluator = new Evaluator(each, { storage, clock, scheduler, memory });
+      const scope = { group: each.id, storage, clock, scheduler, transport, leaderOf };
+      this.transactions.add(each.id, new Participant(evaluator, scope));
+      each.listen(evaluator);
+      return evaluator;
+    });
+    const evaluator = (this.evaluator = this.evaluators[0]!);
+    this.forwarder = new Forwarder({
+      nodeId,
+      process: 1,
+      transport: forwarding,
+      leader: () => group.leader,
+      hasSeveralGroups: () => host.groups.length > 1,
+    });
+    this.server = new RedisServer({
+      evaluator,
+      ...(host.groups.length > 1 && {
+        placement: new SpreadPlacement(host.groups, this.evaluators),
+        transactions: { processNumber: 1, transport },
+      }),
+      storage,
+      clock,
+      scheduler,
+      random: new SeededRandom(nodeId),
+      pool: this.pool,
+      table: new CommandTable(ALL_COMMANDS),
+      settings: settingsWith({ maxClients: 100, ...settings }),
+      diskSpace: this.disk,
+      version: "0.0.0",
+      nodeId,
+      dataDirectory: "/data",
+      shutdown: () => undefined,
+      bus,
+      ...(level !== undefined && { level: fixedLevel(level) }),
+      cluster: (this.view = new GroupView(host)),
+      forwarder: this.forwarder,
+    });
+    this.standIns = new StandIns(this.server, maxStandIns);
+    forwarding.attach(nodeId, this.standIns);
+  }
+}
+
+/** Gives every group each n-th slot. */
+class SpreadPlacement implements Placement {
+  readonly only = undefined;
+  readonly all: readonly Site[];
+
+  constructor(groups: readonly RaftGroup[], evaluators: readonly Evaluator[]) {
+    this.all = groups.map((group, at) => ({
+      group: group.id,
+      evaluator: evaluators[at],
+      get leader() {
+        return group.leader;
+      },
+    }));
+  }
+
+  siteOf(slot: number): Site {
+    return this.all[slot % this.all.length]!;
+  }
+}
+
+export interface RedisClusterOptions {
+  /** Default: group 1. */
+  readonly groups?: readonly number[];
+  readonly level?: number;
+  readonly maxStandIns?: number;
+  readonly settings?: Partial<LiveSettings>;
+}
+
+export class RedisCluster {
+  readonly hosts: HostCluster;
+  readonly nodes: ReadonlyMap<number, ClusterNode>;
+  readonly forwarding: InProcessForwarding;
+  private readonly hops = new TestScheduler();
+  /** Nodes without a connection for the messages between servers, and nodes that lose such messages although they have one. */
+  readonly disconnected = new Set<number>();
+  readonly deaf = new Set<number>();
+
+  constructor(options: RedisClusterOptions = {}) {
+    this.forwarding = new InProcessForwarding(this.hops);
+    this.hosts = new HostCluster([1, 2, 3], options.groups === undefined ? {} : { groups: options.groups });
+    this.nodes = new Map(
+      [...this.hosts.nodes].map(([id, host]) => [
+        id,
+        new ClusterNode(host, this.forwarding, this.busOf(id), this.network, options),
+      ]),
+    );
+  }
+
+  /** Carries the requests of transactions between nodes. Each message arrives in a later turn. */
+  private readonly network: TransactionTransport = {
+    request: (node, group, request, done) => {
+      this.hops.atTurnEnd("evaluate", () =>
+        this.node(node).transactions.serve(group, request, (answer) =>
+          this.hops.atTurnEnd("evaluate", () => done(answer)),
+        ),
+      );
+    },
+  };
+
+  /** Carries messages to the servers of the other nodes, in the next turn. */
+  private busOf(self: number): ClusterBus {
+    const { disconnected } = this;
+    const others = (): number[] =>
+      [1, 2, 3].filter((id) => id !== self && !disconnected.has(id) && !disconnected.has(self));
+    const tell = (node: number, message: Buffer): boolean => {
+      if (!others().includes(node)) return false;
+      if (this.deaf.has(node)) return true;
+      this.hops.atTurnEnd("evaluate", () => this.node(node).server.receive(message));
+      return true;
+    };
+    return {
+      tell,
+      broadcast: (message) => others().filter((node) => !tell(node, message)).length,
+      get connectedNodes() {
+        return others();
+      },
+    };
+  }
+
+  node(id: number): ClusterNode {
+    const node = this.nodes.get(id);
+    assert(node !== undefined, "the node exists");
+    return node;
+  }
+
+  /** Makes node `id` the leader. */
+  lead(id: number): ClusterNode {
+    this.hosts.lead(id);
+    return this.node(id);
+  }
+
+  connect(id: number): ClusterClient {
+    return new ClusterClient(this, this.node(id));
+  }
+
+  /** Runs all nodes and forwarded commands until nothing is left to do. */
+  settle(): void {
+    for (let round = 0; round < 4; round++) {
+      this.hops.endTurn();
+      this.hosts.settle();
+      this.loadAll();
+    }
+  }
+
+  /** Carries the commands and answers that are on their way between the nodes, and does nothing else. */
+  hop(): void {
+    this.hops.endTurn();
+  }
+
+  pass(ms: number): void {
+    for (let passed = 0; passed < ms; passed += TICK_MS) {
+      this.hosts.pass(TICK_MS);
+      this.settle();
+    }
+  }
+
+  private loadAll(): void {
+    for (const { storage, scheduler } of this.hosts.nodes.values()) {
+      while (storage.pendingLoad) {
+        storage.stepLoad();
+        while (storage.deliver());
+        scheduler.endTurn();
+      }
+    }
+  }
+}
+
+/** A cluster with groups 1 to 3. Each is led by the node with its number. */
+export function newShardedCluster(options: Omit<RedisClusterOptions, "groups"> = {}): RedisCluster {
+  const groups = [1, 2, 3];
+  const cluster = new RedisCluster({ ...options, groups });
+  cluster.pass(2 * ELECTION_MS);
+  for (const group of groups) {
+    for (const { host } of cluster.nodes.values()) host.groups[group - 1]!.transferLeadership(group);
+  }
+  cluster.pass(2 * ELECTION_MS);
+  for (const group of groups) {
+    assert(cluster.node(group).evaluators[group - 1]!.available, "each node leads a group");
+  }
+  return cluster;
+}
+
+/** Gives the slot of a key to another group. Its data do not move. */
+export function moveSlot(cluster: RedisCluster, key: string, group: number): void {
+  for (const { server } of cluster.nodes.values()) {
+    const { placement } = server;
+    const siteOf = placement.siteOf.bind(placement);
+    placement.siteOf = (slot) => (slot === slotOfString(key) ? placement.all[group - 1]! : siteOf(slot));
+  }
+}

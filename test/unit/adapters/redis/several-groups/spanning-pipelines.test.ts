@@ -1,0 +1,115 @@
+// Commands over several groups that a client sends without waiting for the replies. They share transactions, but each has the reply that a
+// server with one group gives.
+import { slotOfString } from "../../../../../src/base/index";
+import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
+import { newShardedCluster } from "../redis-cluster";
+import { RedisNode } from "../redis-node";
+import type { Words } from "./spanning-cases";
+
+const GROUPS = [1, 2, 3];
+
+/** A key of the given group. */
+function keyOf(group: number, name: string): string {
+  for (let i = 0; ; i++) {
+    const key = `${name}${i}`;
+    if (slotOfString(key) % GROUPS.length === group - 1) return key;
+  }
+}
+
+const [A, B, C] = GROUPS.map((group) => keyOf(group, "k")) as [string, string, string];
+/** Like a script of a job queue: the key of the job is not among its KEYS. */
+const ADD_JOB = `
+  local id = redis.call('INCR', KEYS[1])
+  if redis.call('EXISTS', 'job:' .. id) == 1 then return -1 end
+  redis.call('HSET', 'job:' .. id, 'data', ARGV[1])
+  redis.call('RPUSH', KEYS[2], id)
+  return id`;
+
+function addJob(data: number): Words {
+  return ["EVAL", ADD_JOB, 2, A, B, data];
+}
+
+/** The replies of a cluster and of a single server to the same pipeline, and the transactions that the cluster needed. */
+function runBoth(commands: readonly Words[]): { transactions: number; reads: number } {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const { server, transactions } = cluster.node(1);
+  const request = transactions.request.bind(transactions);
+  let reads = 0;
+  transactions.request = (node, group, message, done): void => {
+    if (message.kind === "read") reads++;
+    request(node, group, message, done);
+  };
+  client.sendAll(...commands);
+  cluster.pass(ELECTION_MS);
+  const single = new RedisNode().connect();
+  expect(client.taken()).toEqual(commands.map((words) => single.call(...words)));
+  for (const key of [A, B, C]) expect(client.call("DUMP", key)).toEqual(single.call("DUMP", key));
+  return { transactions: server.coordinator!.statistics.committed, reads };
+}
+
+test("the scripts of a pipeline share one transaction, and their keys are read together", () => {
+  const { transactions, reads } = runBoth(Array.from({ length: 50 }, (_, data) => addJob(data)));
+  expect(transactions).toBe(1);
+  // Two groups have the named keys. Then three have those of the jobs.
+  expect(reads).toBe(5);
+});
+
+test("errors stay with their commands", () => {
+  const { transactions } = runBoth([
+    ["MSET", A, 1, B, "text"],
+    ["RENAME", C, A],
+    ["EVAL", "return redis.call('INCR', KEYS[2])", 2, A, B],
+    ["EVAL", "return {redis.call('INCR', KEYS[1]), {ok = 'fine'}, false}", 2, A, B],
+    ["MGET", A, B, C],
+    ["EVAL", "this is no script", 2, A, B],
+    ["DEL", A, C],
+  ]);
+  expect(transactions).toBe(1);
+});
+
+test("commands that cannot join run in their turn", () => {
+  runBoth([
+    ["MSET", A, 1, B, 2],
+    ["MSET", A, 2, B],
+    ["INCR", A],
+    ["COPY", A, C],
+    ["BLPOP", A, B, 1],
+    ["MSETNX", A, 1, B, 2],
+    ["SELECT", 1],
+    ["MSET", A, 5, B, 5],
+    ["MGET", A, B, C],
+    ["SELECT", 0],
+    ["MGET", A, B, C],
+    ["MULTI"],
+    ["MSET", A, 7, B, 7],
+    ["COPY", A, C, "REPLACE"],
+    ["EXEC"],
+    ["NO-COMMAND", A, B],
+    ["FLUSHALL"],
+    ["MGET", A, B, C],
+  ]);
+});
+
+test("commands that are too much for one transaction run one by one", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const value = "x".repeat(20 * 1024 * 1024);
+  client.sendAll(...Array.from({ length: 5 }, () => ["MSETNX", A, value, B, 1]), ["STRLEN", A]);
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()).toEqual([1, 0, 0, 0, 0, value.length]);
+});
+
+test("a command over several groups takes effect only when the client's earlier write is committed", () => {
+  const cluster = newShardedCluster();
+  const [writer, reader] = [cluster.connect(1), cluster.connect(2)];
+  // Node 1 can still send transactions to the others, but its own group commits nothing.
+  cluster.hosts.isolate(1);
+  writer.sendAll(["SET", A, "first"], ["MSET", B, "second", C, "second"]);
+  cluster.pass(2 * TICK_MS);
+  expect(reader.call("GET", B)).toBeNull();
+  cluster.hosts.heal();
+  cluster.pass(ELECTION_MS);
+  expect(writer.taken()).toEqual(["OK", "OK"]);
+  expect(reader.call("MGET", A, B)).toEqual(["first", "second"]);
+});

@@ -1,0 +1,89 @@
+// Pipelines of commands whose groups have different leaders (src/adapters/redis/connection/spread-commands.ts). They run at the same time, and have
+// the replies of a single server.
+import { SeededRandom } from "../../../../../src/base/index";
+import type { Reply } from "../../../../../src/resp/index";
+import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
+import { newShardedCluster } from "../redis-cluster";
+import { RedisNode } from "../redis-node";
+import type { Words } from "./spanning-cases";
+
+const GROUPS = [1, 2, 3];
+
+function randomCommand(random: SeededRandom): Words {
+  const key = `key ${random.below(12)}`;
+  return random.pick<Words>([
+    ["SET", key, random.below(100)],
+    ["GET", key],
+    ["INCR", key],
+    ["APPEND", key, "x"],
+    ["DEL", key],
+    ["RPUSH", `list ${key}`, random.below(100)],
+    ["LRANGE", `list ${key}`, 0, -1],
+    ["LPUSH", key, "wrong type"],
+    ["MSET", key, 1, "key 3", 2],
+    ["GET"],
+    ["PING"],
+    ["SELECT", random.below(2)],
+  ]);
+}
+
+test.each([1, 2, 3])("random pipelines have the replies of a single server (seed %i)", (seed) => {
+  const random = new SeededRandom(seed);
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const single = new RedisNode().connect();
+  for (let round = 0; round < 20; round++) {
+    const commands = Array.from({ length: random.between(2, 100) }, () => randomCommand(random));
+    client.sendAll(...commands);
+    cluster.pass(ELECTION_MS);
+    expect(client.taken()).toEqual(commands.map((words) => single.call(...words)));
+  }
+});
+
+test("a pipeline over three nodes needs one request for each of them", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(2);
+  const { forwarder } = cluster.node(2);
+  const before = forwarder.statistics.answered;
+  client.sendAll(...Array.from({ length: 100 }, (_, i): Words => ["SET", `key ${i}`, i]));
+  cluster.pass(TICK_MS);
+  expect(client.taken()).toEqual(Array.from({ length: 100 }, () => "OK"));
+  expect(forwarder.statistics.answered - before).toBe(3);
+});
+
+test("commands that a node refuses are sent again, and all replies keep their order", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const replies: Reply[] = [];
+  const expected: Reply[] = [];
+  for (let round = 0; round < 30; round++) {
+    if (round % 5 === 2) {
+      // The node that leads now refuses what is on its way to it.
+      const to = GROUPS[round % 3]!;
+      for (const { host } of cluster.nodes.values())
+        for (const group of host.groups) group.transferLeadership(to);
+    }
+    client.sendAll(...Array.from({ length: 12 }, (_, i): Words => ["INCR", `key ${i}`]));
+    for (let i = 0; i < 12; i++) expected.push(round + 1);
+    cluster.pass(TICK_MS);
+    replies.push(...client.taken());
+  }
+  cluster.pass(4 * ELECTION_MS);
+  replies.push(...client.taken());
+  expect(replies).toEqual(expected);
+});
+
+test("a command that uses keys without naming them sees the writes before it, and none behind it", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const ids = [1, 2, 3, 4, 5, 6];
+  const setAll = (value: string): Words[] => ids.map((id) => ["SET", `name ${id}`, value]);
+  client.sendAll(
+    ["RPUSH", "ids", ...ids],
+    ...setAll("before"),
+    ["SORT", "ids", "GET", "name *"],
+    ...setAll("behind"),
+  );
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()[ids.length + 1]).toEqual(ids.map(() => "before"));
+});

@@ -1,0 +1,120 @@
+// Nodes that join a group of real Raft nodes over in-memory storage. Their clocks advance by hand.
+import type { NodeRow } from "../../../../src/cluster/index";
+import { createLogger } from "../../../../src/observability/index";
+import { Membership } from "../../../../src/cluster/membership/membership";
+import type { RaftGroup } from "../../../../src/raft/host/index";
+import type { Replica } from "../../../../src/cluster/shards/shard-groups";
+import { KvNode } from "../../kv/kv-node";
+import { HostCluster, TICK_MS } from "../../raft/host/host-cluster";
+
+/** Nobody runs commands in these groups. */
+function replicaOf(raft: RaftGroup): Replica {
+  return { group: raft.id, raft, leader: raft.leader, evaluator: new KvNode().evaluator };
+}
+
+/** A directory that stores each row at once. */
+class WrittenRows {
+  readonly nodes = new Map<number, NodeRow>();
+  /** Rows that another leader has written. They are read when somebody waits for them. */
+  readonly unread: NodeRow[] = [];
+
+  reaches(): boolean {
+    const isCurrent = this.unread.length === 0;
+    for (const row of this.unread.splice(0)) this.tell(row);
+    return isCurrent;
+  }
+
+  tell(row: NodeRow): void {
+    this.nodes.set(row.node, row);
+  }
+
+  has(row: NodeRow): boolean {
+    return this.nodes.get(row.node) === row;
+  }
+}
+
+const NEWCOMER: NodeRow = {
+  node: 4,
+  incarnation: 44,
+  address: "host4:7379",
+  redisAddress: "",
+  isRemoved: false,
+  isLeaving: false,
+  becomesVoter: true,
+};
+
+class JoinedCluster extends HostCluster {
+  readonly directory = new WrittenRows();
+
+  /** Asks node `id` to let the newcomer join. Returns "joined" or the code of the error. */
+  async join(id: number): Promise<unknown> {
+    const { group, scheduler } = this.node(id);
+    const membership = new Membership({
+      replicas: [replicaOf(group)],
+      scheduler,
+      directory: this.directory,
+      upkeep: { hasLeftOthers: () => true },
+      logger: createLogger("silent"),
+    });
+    let outcome: unknown;
+    void membership.join(NEWCOMER).then(
+      () => (outcome = "joined"),
+      (error: { readonly code: string }) => (outcome = error.code),
+    );
+    for (let ticks = 0; ticks < 1000; ticks++) {
+      for (let promises = 0; promises < 20; promises++) await Promise.resolve();
+      if (outcome !== undefined) return outcome;
+      this.pass(TICK_MS);
+    }
+    throw new Error("there was no answer");
+  }
+}
+
+test("a node joins as a learner", async () => {
+  const cluster = new JoinedCluster();
+  const leader = cluster.lead(1);
+  expect(await cluster.join(1)).toBe("joined");
+  expect(leader.group.configuration).toMatchObject({ voters: [1, 2, 3], learners: [4] });
+});
+
+test("a node that asks while leadership changes is told to ask again", async () => {
+  const cluster = new JoinedCluster();
+  cluster.lead(1);
+  expect(await cluster.join(2)).toBe("NO_LEADER");
+});
+
+test("a node that asks a leader without followers is told to ask again", async () => {
+  const cluster = new JoinedCluster();
+  cluster.lead(1);
+  cluster.isolate(1);
+  expect(await cluster.join(1)).toBe("NO_LEADER");
+  cluster.heal();
+  cluster.lead(1);
+  expect(await cluster.join(1)).toBe("joined");
+});
+
+test("a node whose id belongs to another one is refused for good", async () => {
+  const cluster = new JoinedCluster();
+  cluster.lead(1);
+  cluster.directory.tell({ ...NEWCOMER, incarnation: 55 });
+  expect(await cluster.join(1)).toBe("MEMBERSHIP_REFUSED");
+});
+
+test("a removal counts although the leader has not read it yet", async () => {
+  const cluster = new JoinedCluster();
+  cluster.lead(1);
+  const earlier = { ...NEWCOMER, incarnation: 55 };
+  cluster.directory.tell(earlier);
+  cluster.directory.unread.push({ ...earlier, isRemoved: true });
+  expect(await cluster.join(1)).toBe("joined");
+});
+
+test("a node joins again only when it has left", async () => {
+  const cluster = new JoinedCluster();
+  cluster.lead(1);
+  const earlier = { ...NEWCOMER, incarnation: 55, isLeaving: true };
+  cluster.directory.tell(earlier);
+  expect(await cluster.join(1)).toBe("NO_LEADER");
+  cluster.directory.tell({ ...earlier, isLeaving: false, isRemoved: true });
+  expect(await cluster.join(1)).toBe("joined");
+});

@@ -1,0 +1,113 @@
+// Tests the formats of transactions: golden vectors, and records that are damaged or long.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { bytesOf } from "../../../src/base/index";
+import { decodeEffects, encodeEffects } from "../../../src/transactions/effects";
+import type { Effect } from "../../../src/transactions/effects";
+import type { Attempt, Moment } from "../../../src/transactions/protocol";
+import {
+  decodeRecords,
+  floorRow,
+  outcomeRow,
+  preparedRows,
+  takesPart,
+} from "../../../src/transactions/group/records";
+import { textOf, vectorsFolder } from "../vectors";
+import { attemptOf } from "./groups";
+
+interface Row {
+  readonly key: string;
+  readonly value: string;
+}
+
+interface TransactionVectors {
+  /** Bytes within the effects are in hex. */
+  readonly effects: readonly { readonly effects: readonly Effect[]; readonly bytes: string }[];
+  readonly prepared: readonly (Row & {
+    readonly attempt: Attempt;
+    readonly participants: readonly number[];
+    readonly read: readonly { readonly database: number; readonly userKey: string }[];
+    readonly expiresMs: number;
+    readonly effects: string;
+  })[];
+  readonly outcomes: readonly (Row & { readonly attempt: Attempt; readonly unfinished: readonly number[] })[];
+  readonly floors: readonly (Row & { readonly floor: Moment })[];
+}
+
+const file = join(vectorsFolder(), "transactions.json");
+const vectors = JSON.parse(readFileSync(file, "utf8")) as TransactionVectors;
+
+const rowOf = ({ key, value }: Row): [string, string] => [textOf(key), textOf(value)];
+
+function unhex(effect: Effect): Effect {
+  const fields = Object.entries(effect).map(([name, value]: [string, unknown]) => [
+    name,
+    typeof value === "string" && name !== "kind" ? textOf(value) : value,
+  ]);
+  return Object.fromEntries(fields) as Effect;
+}
+
+test("effects have the bytes of the golden vectors", () => {
+  for (const { effects, bytes } of vectors.effects) {
+    const expected = effects.map(unhex);
+    expect(encodeEffects(expected).toString("hex")).toBe(bytes);
+    expect(decodeEffects(Buffer.from(bytes, "hex"))).toEqual(expected);
+  }
+});
+
+test("records have the bytes of the golden vectors", () => {
+  for (const vector of vectors.prepared) {
+    const read = vector.read.map(({ database, userKey }) => ({ database, userKey: textOf(userKey) }));
+    const { attempt, participants, expiresMs } = vector;
+    const record = { attempt, participants, read, expiresMs, effects: Buffer.from(vector.effects, "hex") };
+    expect(preparedRows(record)).toEqual([rowOf(vector)]);
+    expect(decodeRecords([rowOf(vector)]).prepared).toEqual([{ ...record, rowKeys: [textOf(vector.key)] }]);
+  }
+  for (const vector of vectors.outcomes) {
+    expect(outcomeRow(vector)).toEqual(rowOf(vector));
+    expect(decodeRecords([rowOf(vector)]).outcomes).toMatchObject([{ unfinished: vector.unfinished }]);
+  }
+  for (const vector of vectors.floors) {
+    expect(floorRow(vector.floor)).toEqual(rowOf(vector));
+    expect(decodeRecords([rowOf(vector)]).floor).toEqual(vector.floor);
+  }
+});
+
+test("a long record is cut into several rows", () => {
+  const effects = bytesOf("x".repeat(2_500_000));
+  const rows = preparedRows({ attempt: attemptOf(1), participants: [1, 2], read: [], expiresMs: 0, effects });
+  expect(rows.length).toBe(3);
+  expect(decodeRecords(rows).prepared[0]!.effects.equals(effects)).toBe(true);
+});
+
+test("damaged effects and records are refused", () => {
+  const { bytes } = vectors.effects[1]!;
+  for (const damaged of [bytes.slice(0, -2), "02" + bytes.slice(2), "0109", "01030110"])
+    expect(() => decodeEffects(Buffer.from(damaged, "hex"))).toThrow(/cannot be decoded/);
+  const [key, value] = rowOf(vectors.prepared[1]!);
+  for (const row of [
+    [key, value.slice(0, 20)],
+    [key, "\x02" + value],
+    ["\x30\x09", ""],
+    ["\x30\x02ab", "\x01\0\0"],
+  ] as const)
+    expect(() => decodeRecords([row])).toThrow(/cannot be decoded/);
+});
+
+test("a group takes part in a transaction until every replica has forgotten it", () => {
+  const attempt = attemptOf(1);
+  const effects = Buffer.alloc(0);
+  const prepared = preparedRows({ attempt, participants: [2, 3], read: [], expiresMs: 0, effects });
+  const outcome = outcomeRow({ attempt, unfinished: [3] });
+  const isBusy = (group: number, rows: Readonly<Record<number, readonly (readonly [string, string])[]>>) => {
+    const scan = (replica: number) => {
+      const found = [...(rows[replica] ?? []), floorRow({ ms: 9, counter: 0 })];
+      return { keys: found.map(([key]) => key), values: found.map(([, value]) => value), done: true };
+    };
+    return takesPart({ scan }, [1, 2, 3, 4], group);
+  };
+  expect([2, 3, 4].map((group) => isBusy(group, {}))).toEqual([false, false, false]);
+  // Group 2 is the home. Group 3 waits for the outcome, or has to answer.
+  expect([2, 3, 4].map((group) => isBusy(group, { 3: prepared }))).toEqual([true, true, false]);
+  expect([2, 3, 4].map((group) => isBusy(group, { 2: [outcome] }))).toEqual([true, true, false]);
+});
