@@ -11,10 +11,14 @@ export const Level = {
   sharedState: 2,
   /** Views of all groups at one moment. */
   commonMoment: 2,
+  /** Receipts of forwarded writes, with which a request can be sent again after a failure. */
+  receipts: 3,
+  /** Ordered keys, and operations on rows that belong to no Redis key. */
+  orderedKeys: 3,
 } as const;
 
 /** The highest level that this release can run. */
-export const HIGHEST_LEVEL = 2;
+export const HIGHEST_LEVEL = 3;
 
 export interface ClusterLevel {
   /** The level that the cluster has reached, as far as this node knows. It never falls. */

@@ -6,3 +6,5 @@ export type {
   ForwardingTransport,
   WatchedState,
 } from "./forwarding";
+export type { NotRunReason, Outcome } from "./outcome";
+export type { Codec, Operation, OperationRunner, Rows, RunOptions, Target } from "./operations/operation";

@@ -1,0 +1,20 @@
+// What became of a request. Every protocol translates these three cases into its own replies.
+
+/** Why a request has certainly not run. */
+export type NotRunReason =
+  /** No leader was found in time. */
+  | "noLeader"
+  /** A queue or a limit on memory is full. */
+  | "overloaded"
+  /** The request adds data, and the disks are short. */
+  | "noSpace"
+  /** The request, its effects or its reply exceed a limit. */
+  | "tooLarge";
+
+export type Outcome<Value> =
+  /** The request has run once. `index` is a committed entry of its group that includes its effects; 0 if there is none. */
+  | { readonly kind: "done"; readonly value: Value; readonly index: number }
+  /** The request has not run, and never will. */
+  | { readonly kind: "notRun"; readonly reason: NotRunReason }
+  /** The request may have run, or may still run. */
+  | { readonly kind: "unknown" };
