@@ -28,23 +28,23 @@ import {
 import { loadAddon } from "../addon/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
-import { Cluster } from "./cluster/cluster";
+import { Cluster } from "../node/cluster/cluster";
 import type { ClusterStart, Replica } from "../cluster/index";
-import { checkBeforeJoining } from "./cluster/join-check";
-import { loadAskToJoin } from "./cluster/grpc-network";
-import { DiskSpaceMonitor, readDisk } from "./disk-space-monitor";
+import { checkBeforeJoining } from "./join-check";
+import { loadAskToJoin } from "./grpc-network";
+import { DiskSpaceMonitor, readDisk } from "../node/disk-space-monitor";
 import { clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { memoryShares } from "./memory-budget";
 import { nodeMetrics } from "./metrics/node-metrics";
-import { whyNotReady } from "./readiness";
+import { whyNotReady } from "../node/readiness";
 import {
   configRewriter,
   loadRedisTable,
   parametersOf,
   settingsOf,
   tellOfStoredSettings,
-} from "./redis-config";
+} from "../node/redis-config";
 import { redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 

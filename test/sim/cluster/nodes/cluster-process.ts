@@ -17,7 +17,7 @@ import { RoutePlacement, ShardCatalog, SlotOffers } from "../../../../src/cluste
 import type { StoredEntry } from "../../../../src/storage/index";
 import type { MemoryStorage } from "../../../../src/storage/memory/index";
 import { createLogger } from "../../../../src/observability/index";
-import { Cluster } from "../../../../src/server/cluster/cluster";
+import { Cluster } from "../../../../src/node/cluster/cluster";
 import { TransactionGroups } from "../../../../src/cluster/shards/transaction-groups";
 import type { ClusterStart } from "../../../../src/cluster/start/cluster-start";
 import { ShardGroups } from "../../../../src/cluster/shards/shard-groups";

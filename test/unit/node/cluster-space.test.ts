@@ -1,6 +1,6 @@
 // Tests when a cluster refuses more data, from the free disk space of its nodes. The nodes are real Raft hosts over
 // in-memory storage. Their reports are delivered at once, unless a connection is cut.
-import { ClusterSpace } from "../../../src/server/cluster/cluster-space";
+import { ClusterSpace } from "../../../src/node/cluster/cluster-space";
 import { decodeDiskReport, encodeDiskReport } from "../../../src/cluster/disk-report";
 import { ELECTION_MS, HostCluster } from "../raft/host/host-cluster";
 

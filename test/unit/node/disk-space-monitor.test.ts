@@ -1,5 +1,5 @@
 // Tests when a disk counts as short of space, with readings that the test provides.
-import { DiskSpaceMonitor, readDisk } from "../../../src/server/disk-space-monitor";
+import { DiskSpaceMonitor, readDisk } from "../../../src/node/disk-space-monitor";
 import { settingsWith } from "../../../src/adapters/redis/index";
 import { TestScheduler } from "../kv/kv-node";
 

@@ -2,11 +2,11 @@
 import { rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { BasaltError, errorText } from "../../base/index";
-import { optionName } from "../../config/index";
-import type { ServerConfig } from "../../config/index";
+import { BasaltError, errorText } from "../base/index";
+import { optionName } from "../config/index";
+import type { ServerConfig } from "../config/index";
 import { checkProtection } from "./grpc-network";
-import { grpcPortOf } from "../../cluster/index";
+import { grpcPortOf } from "../cluster/index";
 
 type StartAlone = (config: ServerConfig) => Promise<{ stop(): Promise<void> }>;
 

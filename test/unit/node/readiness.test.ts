@@ -1,5 +1,5 @@
 // Load balancers send clients to nodes that are ready.
-import { whyNotReady } from "../../../src/server/readiness";
+import { whyNotReady } from "../../../src/node/readiness";
 
 const member = { host: "", redisPort: 0, grpcPort: 0, role: "voter", syncedIndex: 0 } as const;
 const cluster = {

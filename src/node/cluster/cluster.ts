@@ -27,8 +27,8 @@ import type { RedisPorts, Replica, ShardCatalog, SlotOffers } from "../../cluste
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
-import { loadLinks } from "./grpc-network";
-import type { Links } from "./grpc-network";
+import { loadLinks } from "../../server/grpc-network";
+import type { Links } from "../../server/grpc-network";
 import { ServerClusterView } from "./cluster-view";
 
 type Given =

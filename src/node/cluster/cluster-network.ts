@@ -22,7 +22,7 @@ import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import { FirstMeeting, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { ClusterSpace } from "./cluster-space";
-import type { CreateLinks, Links, LinksOptions } from "./grpc-network";
+import type { CreateLinks, Links, LinksOptions } from "../../server/grpc-network";
 
 export interface ClusterNetworkOptions {
   readonly config: ServerConfig;
