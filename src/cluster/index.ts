@@ -31,7 +31,7 @@ export { ShardAdministration } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";
 export { foundShards } from "./shards/shard-founding";
 export { ShardGroups } from "./shards/shard-groups";
-export type { Replica } from "./shards/shard-groups";
+export type { OpenGroup, Replica, ShardGroupsOptions } from "./shards/shard-groups";
 export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";

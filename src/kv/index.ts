@@ -1,6 +1,6 @@
 // The door of kv/: the evaluator of a group, its sessions, pinned views and the sweeper.
 export { Evaluator } from "./evaluator";
-export type { EvaluatorOptions } from "./evaluator-options";
+export type { EvaluatorLimits, EvaluatorOptions } from "./evaluator-options";
 export { EvaluatorStatistics } from "./evaluator-statistics";
 export type { HeaderRow } from "./rows/header-row";
 export { ELEMENT_MAX_BYTES, Session } from "./session";

@@ -2,7 +2,6 @@
 //
 // A write that fails because the disk is full ends the node. So the leader refuses commands that add data before that
 // happens. What remains of the disk is needed for deletions, and by the compactions that turn them into free space.
-import { statfs } from "node:fs/promises";
 import type { Scheduler } from "../base/index";
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
 
@@ -134,10 +133,4 @@ export class DiskSpaceMonitor implements DiskSpace {
       logger.info(figures, "the disk has enough space again");
     }
   }
-}
-
-/** Reads the disk that holds `directory`. A thread of Node's pool waits for it, not the JavaScript thread. */
-export async function readDisk(directory: string): Promise<DiskReading> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }

@@ -1,32 +1,37 @@
 // Loads `src/peers`, the network between nodes. A node alone does not need it.
-//
-// The other files of this folder get these functions handed in, so a simulation can replace the network.
 import { BasaltError } from "../base/index";
 import type { Clock } from "../base/index";
 import { readTlsFiles } from "../config/index";
 import type { ServerConfig } from "../config/index";
-import type { AdministeredNode } from "../adapters/grpc/index";
-import type { NodeLinks, NodeLinksOptions } from "../peers/index";
+import type { NodeNetwork } from "../node/index";
 import type { Logger } from "../observability/index";
 import { renewed } from "./certificate-renewal";
-import { isLoopback } from "../cluster/index";
-import type { AskToJoin } from "../cluster/index";
+import { closedPort, grpcPortOf, isLoopback } from "../cluster/index";
+import type { AskToJoin, ClusterStart } from "../cluster/index";
 
-/** The connections to the other nodes. */
-export type Links = Pick<NodeLinks, keyof NodeLinks>;
-export type LinksOptions = Omit<NodeLinksOptions, "secret" | "tls" | "services">;
-export type CreateLinks = (options: LinksOptions, administered: AdministeredNode) => Links;
-
-/** Throws a BasaltError if strangers could reach the port for nodes. */
-export async function loadLinks(config: ServerConfig, clock: Clock, logger: Logger): Promise<CreateLinks> {
+/** Returns undefined if the node is alone and its port for others is closed. Throws a BasaltError if strangers could reach that port. */
+export async function loadNetwork(
+  config: ServerConfig,
+  start: ClusterStart,
+  clock: Clock,
+  logger: Logger,
+): Promise<NodeNetwork | undefined> {
+  const isAlone = start.kind === "member" && start.isAlone;
+  const port = grpcPortOf(config, isAlone);
+  if (port === "off") {
+    if (isAlone) return undefined;
+    throw closedPort();
+  }
   const { NodeLinks: GrpcLinks } = await import("../peers/index.js");
   const { adminServices } = await import("../adapters/grpc/index.js");
   const given = readTlsFiles(config, clock.wallMs());
   const tls = given && renewed(() => readTlsFiles(config, clock.wallMs()) ?? given, logger);
   const secret = config.clusterSecret;
   checkProtection(config);
-  return (options, administered) => {
-    return new GrpcLinks({ ...options, secret, tls, services: adminServices(administered, secret) });
+  return {
+    port,
+    createLinks: (options, administered) =>
+      new GrpcLinks({ ...options, secret, tls, services: adminServices(administered, secret) }),
   };
 }
 

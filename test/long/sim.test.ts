@@ -9,8 +9,8 @@ const FIRST_SEED = Number(process.env["BASALT_SIM_SEED"] ?? 1_000_000);
 const SEEDS = Number(process.env["BASALT_SIM_SEEDS"] ?? 20_000);
 const CANARY_SEEDS = 200;
 
-test("thousands of ordinary seeds pass", () => {
-  const { summary } = runSeeds(FIRST_SEED, SEEDS, (done) => {
+test("thousands of ordinary seeds pass", async () => {
+  const { summary } = await runSeeds(FIRST_SEED, SEEDS, (done) => {
     if (done % 2000 === 0) console.log(`${done} of ${SEEDS} seeds have passed`);
   });
   console.log(summary);
@@ -18,11 +18,11 @@ test("thousands of ordinary seeds pass", () => {
 
 test.each(CANARIES.map((canary) => [canary.name, canary] as const))(
   "ordinary seeds find this bug: %s",
-  (name, { sabotage }) => {
+  async (name, { sabotage }) => {
     let found = 0;
     for (let seed = FIRST_SEED; seed < FIRST_SEED + CANARY_SEEDS; seed++) {
       try {
-        runSimulation({ seed, sabotage });
+        await runSimulation({ seed, sabotage });
       } catch (error) {
         if (!(error instanceof SimulationFailure)) throw error;
         found++;

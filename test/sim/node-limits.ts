@@ -1,7 +1,7 @@
 // The limits of a run's processes, drawn from its seed. Many are small, so that rare paths become common.
 import type { SeededRandom } from "../../src/base/index";
-import { NodeMemory } from "../../src/kv/index";
-import type { EvaluatorOptions } from "../../src/kv/index";
+import type { ServerConfig } from "../../src/config/index";
+import type { EvaluatorLimits } from "../../src/kv/index";
 import { limitCollections } from "./collection-limits";
 
 /** The limits and probabilities that differ from run to run. */
@@ -29,17 +29,19 @@ export interface NodeLimits {
 }
 
 /** The limits that belong to the evaluator. */
-export function evaluatorLimits({
-  hotRowsBytes,
-  maxInFlightBytes,
-  maxBatchBytes,
-  maxEntryBytes,
-  maxEffectsBytes,
-  stageBytes,
-}: NodeLimits): Omit<EvaluatorOptions, "storage" | "clock" | "scheduler"> {
-  const memory = new NodeMemory({ hotRowsBytes, maxInFlightBytes });
-  return { memory, maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes };
+export function evaluatorLimits(limits: NodeLimits): EvaluatorLimits {
+  const { maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes } = limits;
+  return { maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes };
 }
+
+/** The limits that are options of a server. */
+export function configuredLimits(limits: NodeLimits): Partial<ServerConfig> {
+  const { maxInFlightBytes, outputLimitBytes, sweptRowsPerSecond: sweepRate } = limits;
+  return { maxInFlightBytes, outputLimitBytes, sweepRate, maxClients: 1000 };
+}
+
+/** What a simulated process tells Redis clients about itself. */
+export const SIMULATED_PROCESS = { version: "0.0.0", dataDirectory: "/data", shutdown: () => undefined };
 
 /** Draws the limits of a run, and applies those that are constants in src/. */
 export function randomLimits(random: SeededRandom): NodeLimits {

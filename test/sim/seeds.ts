@@ -11,7 +11,11 @@ export interface SeedsResult {
   readonly summary: string;
 }
 
-export function runSeeds(firstSeed: number, seeds: number, every?: (done: number) => void): SeedsResult {
+export async function runSeeds(
+  firstSeed: number,
+  seeds: number,
+  every?: (done: number) => void,
+): Promise<SeedsResult> {
   const started = performance.now();
   const totals = {
     acknowledged: 0,
@@ -24,7 +28,7 @@ export function runSeeds(firstSeed: number, seeds: number, every?: (done: number
   const transactions = { run: 0, runWatching: 0, givenUp: 0, longWrites: 0 };
   const faults: Record<string, number> = {};
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const result = runSimulation({ seed });
+    const result = await runSimulation({ seed });
     totals.acknowledged += result.acknowledged;
     totals.unknown += result.unknown;
     totals.refused += result.refused;

@@ -1,33 +1,38 @@
 // One node of the simulation: a disk that stays, a clock that may jump, and one process after another on them.
 //
-// A process consists of the production parts (Raft host and core, evaluator, sweeper, Redis adapter) over the in-memory
-// twin of storage. It does nothing by itself: the world decides when a turn ends or a thread advances. Hooks note when
+// A process is the production node (src/node), without a network, over the in-memory twin of storage.
+// It does nothing by itself: the world decides when a turn ends or a thread advances. Hooks note when
 // each command was evaluated and which entries were committed.
-import { BasaltError, SeededRandom, assert } from "../../src/base/index";
-import { Evaluator, Sweeper } from "../../src/kv/index";
-import { NodeHost } from "../../src/raft/host/index";
-import type { RaftGroup } from "../../src/raft/host/index";
-import type { Message } from "../../src/raft/core/index";
-import { CommandTable, RedisServer, settingsWith } from "../../src/adapters/redis/index";
+import { BasaltError, HIGHEST_LEVEL, assert } from "../../src/base/index";
+import type { SeededRandom } from "../../src/base/index";
 import type { Connection } from "../../src/adapters/redis/connection/connection";
-import { ALL_COMMANDS } from "../../src/adapters/redis/commands/index";
+import type { RedisServer } from "../../src/adapters/redis/index";
+import { NodeLevel } from "../../src/cluster/index";
+import type { OpenGroup } from "../../src/cluster/index";
+import { serverConfigWith } from "../../src/config/index";
+import type { Evaluator, Sweeper } from "../../src/kv/index";
+import { assembleNode } from "../../src/node/index";
+import type { Node, NodeDisk } from "../../src/node/index";
+import { createLogger } from "../../src/observability/index";
+import type { RaftGroup } from "../../src/raft/host/index";
 import { OutputBlockPool } from "../../src/resp/index";
 import { MemoryDisk, MemoryStorage } from "../../src/storage/memory/index";
 import type { CommittedLog } from "./checks/committed-log";
 import { EvaluationNotes } from "./checks/evaluation-notes";
 import type { Operation, Order } from "./checks/history";
-import { evaluatorLimits } from "./node-limits";
+import { SIMULATED_PROCESS, configuredLimits, evaluatorLimits } from "./node-limits";
 import type { NodeLimits } from "./node-limits";
-import { noteCommits, noteSweeps } from "./checks/process-notes";
+import { noteCommits, noteLeading, noteLosses, noteSweeps } from "./checks/process-notes";
 import { Proposals } from "./checks/proposals";
 import type { Proposal } from "./checks/proposals";
-import { SimClock, SimScheduler, WorkingClock } from "./sim-time";
+import { SimClock, SimScheduler, WorkingClock, promisesSettled } from "./sim-time";
 import type { WorldTime } from "./sim-time";
 import { DATABASES } from "./workload/workload";
 import { SimLink } from "./sim-link";
 import { STAGED_HASH } from "./workload/staged-hash";
 
 export const GROUP = 1;
+const SILENT = createLogger("silent");
 
 /** Greater than any sequence that an evaluator reaches. */
 const BEHIND_ALL_BATCHES = 2 ** 40;
@@ -46,7 +51,6 @@ export interface NodeSurroundings {
   readonly limits: NodeLimits;
   readonly sabotage: Sabotage;
   readonly committed: CommittedLog;
-  readonly send: (message: Message) => void;
   /** A process has begun to lead. The fate of everything proposed before is settled. */
   readonly leading: (epoch: number, term: number) => void;
   readonly following: () => void;
@@ -63,22 +67,24 @@ export interface NodeSurroundings {
 export class SimProcess {
   readonly scheduler: SimScheduler;
   readonly storage: MemoryStorage;
-  readonly host: NodeHost;
-  readonly group: RaftGroup;
-  readonly evaluator: Evaluator;
-  readonly sweeper: Sweeper;
+  readonly assembled: Node;
   readonly server: RedisServer;
+  /** The parts of the only group. They are set while the node is assembled. */
+  group!: RaftGroup;
+  evaluator!: Evaluator;
+  sweeper!: Sweeper;
+  private notes!: EvaluationNotes;
   readonly pool = new OutputBlockPool();
   readonly links: SimLink[] = [];
-  /** Set when the host reports that the node cannot continue. */
-  failure: Error | undefined;
+  /** The node is replaying its log. That is the only work that uses promises. */
+  isStarting = true;
+  private startFailure: { readonly error: unknown } | undefined;
   /** Counts this node's periods of leadership across all its processes. */
   epoch: number;
-  private readonly notes: EvaluationNotes;
   private readonly proposals = new Proposals();
 
   constructor(
-    node: SimNode,
+    private readonly node: SimNode,
     private readonly surroundings: NodeSurroundings,
   ) {
     const { time, random, limits, sabotage, committed } = surroundings;
@@ -97,85 +103,71 @@ export class SimProcess {
     });
     noteCommits(this.storage, GROUP, (entry) => committed.record(entry));
     sabotage.storage?.(this.storage);
-    this.host = new NodeHost({
-      nodeId,
-      storage: this.storage,
-      scheduler: this.scheduler,
+    this.assembled = assembleNode({
+      config: serverConfigWith({ ...configuredLimits(limits), nodeId }),
+      logger: SILENT,
       clock,
+      scheduler: this.scheduler,
       random: random.fork(),
-      transport: {
-        send: ({ messages }) => {
-          for (const { message } of messages) surroundings.send(message);
-        },
-      },
-      failed: (error) => (this.failure = error),
-      compaction: { keepEntries: limits.keepEntries },
-      maxLogBytes: limits.maxLogBytes,
-    });
-    this.group = this.host.openGroup(GROUP, [nodeId]);
-    const { group } = this;
-    const handle = {
-      id: GROUP,
-      get leader(): number {
-        return group.leader;
-      },
-      get hasLease(): boolean {
-        return group.hasLease;
-      },
-      get logIsBusy(): boolean {
-        return group.logIsBusy;
-      },
-      awaitLogSync: () => group.awaitLogSync(),
-      confirmLeadership: (done: (confirmed: boolean) => void): void => group.confirmLeadership(done),
-      propose: (payload: Buffer, term: number, isAwaited?: boolean): number => {
-        const waits = isAwaited === true || memory.chance(limits.awaited);
-        const index = this.group.propose(payload, term, waits);
-        const { sequence } = this.evaluator["overlay"].open;
-        this.proposals.note(this.epoch, sequence, index === 0 ? undefined : { index, term });
-        return index;
-      },
-    };
-    this.evaluator = new Evaluator(handle, {
-      storage: this.storage,
-      clock: new WorkingClock(clock, time, random.fork(), limits.slowSteps),
-      scheduler: this.scheduler,
-      ...evaluatorLimits(limits),
-    });
-    this.notes = new EvaluationNotes(this, this.evaluator, random.fork());
-    this.noteLosses();
-    sabotage.evaluator?.(this.evaluator);
-    this.evaluator.onLeading = (term) => {
-      this.epoch = ++node.epoch;
-      surroundings.leading(this.epoch, term);
-    };
-    this.group.listen(this.evaluator);
-    this.sweeper = new Sweeper(this.evaluator, {
-      storage: this.storage,
-      scheduler: this.scheduler,
-      group: GROUP,
-      rowsPerSecond: limits.sweptRowsPerSecond,
-    });
-    this.server = new RedisServer({
-      evaluator: this.evaluator,
-      storage: this.storage,
-      clock,
-      scheduler: this.scheduler,
-      random: new SeededRandom(nodeId),
+      processNumber: node.epoch,
+      disk: diskOfOneNode(this.storage, nodeId),
+      network: undefined,
+      hotRowsBytes: limits.hotRowsBytes,
       pool: this.pool,
-      table: new CommandTable([...ALL_COMMANDS, STAGED_HASH].map((spec) => this.notes.observed(spec))),
-      settings: settingsWith({ maxClients: 1000, outputLimitBytes: limits.outputLimitBytes }),
-      version: "0.0.0",
-      nodeId,
-      dataDirectory: "/data",
-      shutdown: () => undefined,
+      redis: SIMULATED_PROCESS,
+      tuning: {
+        host: { compaction: { keepEntries: limits.keepEntries }, maxLogBytes: limits.maxLogBytes },
+        evaluator: () => ({
+          ...evaluatorLimits(limits),
+          clock: new WorkingClock(clock, time, random.fork(), limits.slowSteps),
+        }),
+        opened: (group) => this.watch(group, random.fork()),
+        commands: (all) => [...all, STAGED_HASH].map((spec) => this.notes.observed(spec)),
+      },
+    });
+    this.server = this.assembled.redis;
+    this.assembled.start().then(
+      () => (this.isStarting = false),
+      (error: unknown) => (this.startFailure = { error }),
+    );
+  }
+
+  private watch({ raft, evaluator, sweeper }: OpenGroup, random: SeededRandom): void {
+    const { surroundings } = this;
+    const { limits, sabotage } = surroundings;
+    this.group = raft;
+    this.evaluator = evaluator;
+    this.sweeper = sweeper;
+    this.notes = new EvaluationNotes(this, evaluator, random.fork());
+    const propose = raft.propose.bind(raft);
+    raft.propose = (payload, term, isAwaited): number => {
+      const index = propose(payload, term, isAwaited === true || random.chance(limits.awaited));
+      const { sequence } = evaluator["overlay"].open;
+      this.proposals.note(this.epoch, sequence, index === 0 ? undefined : { index, term });
+      return index;
+    };
+    noteLosses(evaluator, surroundings.following);
+    noteLeading(evaluator, (term) => {
+      this.epoch = ++this.node.epoch;
+      surroundings.leading(this.epoch, term);
     });
     // Clients see that a key has gone when the sweeper deletes it, so the deletion belongs in the history.
-    noteSweeps(this.sweeper, this.evaluator, (database, userKey) => {
-      this.expiredAhead(database, userKey, this.evaluator.session.nowMs, this.notes.openOrder);
+    noteSweeps(sweeper, evaluator, (database, userKey) => {
+      this.expiredAhead(database, userKey, evaluator.session.nowMs, this.notes.openOrder);
     });
-    sabotage.sweeper?.(this.sweeper, this.evaluator);
-    this.host.start();
-    this.sweeper.start();
+    sabotage.evaluator?.(evaluator);
+    sabotage.sweeper?.(sweeper, evaluator);
+  }
+
+  /** Lets the start go on after promises that the last step has resolved. */
+  async goOnStarting(): Promise<void> {
+    await promisesSettled();
+    if (this.startFailure !== undefined && this.failure === undefined) throw this.startFailure.error;
+  }
+
+  /** Set when the storage has failed. */
+  get failure(): Error | undefined {
+    return this.assembled.storageFailure;
   }
 
   get longExecs(): number {
@@ -212,20 +204,20 @@ export class SimProcess {
     if (logical !== undefined) this.surroundings.swept(this, logical, userKey, nowMs, order);
   }
 
-  private noteLosses(): void {
-    const { evaluator } = this;
-    // A refused proposal can also end leadership, before the group reports it.
-    const following = evaluator.following.bind(evaluator);
-    evaluator.following = (): void => {
-      if (evaluator["leads"]) this.surroundings.following();
-      following();
-    };
-  }
-
   /** The last batch that storage has applied. */
   get appliedSequence(): number {
     return this.proposals.lastWithin(this.epoch, this.storage.readApplied(GROUP).index);
   }
+}
+
+/** The data of a node that has always been alone. */
+function diskOfOneNode(storage: MemoryStorage, nodeId: number): NodeDisk {
+  const { incarnation } = storage;
+  const founders = new Map([[nodeId, incarnation]]);
+  const record = { clusterId: "simulated", incarnation, founders, shards: 1, isFounded: true };
+  const level = new NodeLevel(storage, SILENT);
+  level.begin(HIGHEST_LEVEL);
+  return { storage, level, start: { kind: "member", record, isAlone: true } };
 }
 
 export class SimNode {
@@ -265,8 +257,7 @@ export class SimNode {
   stop(): void {
     const { process } = this;
     assert(process !== undefined, "only a running process stops");
-    process.sweeper.stop();
-    process.host.stop();
+    process.assembled.shards.stop();
     process.scheduler.die();
     // A real process would report a failing disk by its exit code, so that is no error here. Corruption always is.
     process.storage.close().catch(() => undefined);

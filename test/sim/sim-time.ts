@@ -100,3 +100,12 @@ export class SimScheduler implements Scheduler {
     this.timers = [];
   }
 }
+
+/**
+ * Resolves when nothing goes on any more after promises that were resolved. Node.js runs a next tick when the queue of
+ * promises is empty. It does so only for callers that have awaited a promise themselves.
+ */
+export async function promisesSettled(): Promise<void> {
+  await Promise.resolve();
+  await new Promise<void>((resolve) => process.nextTick(resolve));
+}

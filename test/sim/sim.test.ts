@@ -8,8 +8,8 @@ import { runSimulation } from "./world";
 const FIRST_SEED = Number(process.env["BASALT_SIM_SEED"] ?? 1);
 const SEEDS = Number(process.env["BASALT_SIM_SEEDS"] ?? 40);
 
-test("ordinary seeds pass, and together they try every kind of fault", () => {
-  const { acknowledged, unknown, transactions, faults, summary } = runSeeds(FIRST_SEED, SEEDS);
+test("ordinary seeds pass, and together they try every kind of fault", async () => {
+  const { acknowledged, unknown, transactions, faults, summary } = await runSeeds(FIRST_SEED, SEEDS);
   console.log(summary);
   if (SEEDS < 40) return;
   expect(acknowledged).toBeGreaterThan(SEEDS * 100);
@@ -29,8 +29,9 @@ test("ordinary seeds pass, and together they try every kind of fault", () => {
   ]);
 });
 
-test("a seed replays exactly, and another seed gives another run", () => {
-  const hashes = [0, 0, 1].map((offset) => runSimulation({ seed: FIRST_SEED + offset }).traceHash);
+test("a seed replays exactly, and another seed gives another run", async () => {
+  const hashes: number[] = [];
+  for (const offset of [0, 0, 1]) hashes.push((await runSimulation({ seed: FIRST_SEED + offset })).traceHash);
   expect(hashes[1]).toBe(hashes[0]);
   expect(hashes[2]).not.toBe(hashes[0]);
 });
@@ -43,6 +44,6 @@ describe("an ordinary seed finds this bug, and passes without it:", () => {
     // The history shows the clients' commands with their replies, and all other events. A node that never comes up again has no commands.
     expect(failure.history).toMatch(/\d+ c\d+ #\d+ db\d+ [A-Z]+ |---- starts$/);
     // The first test has already run the first seeds without the canary.
-    if (seed < FIRST_SEED || seed >= FIRST_SEED + SEEDS) runSimulation({ seed });
+    if (seed < FIRST_SEED || seed >= FIRST_SEED + SEEDS) await runSimulation({ seed });
   });
 });

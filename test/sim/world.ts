@@ -66,7 +66,7 @@ interface Pace {
   readonly time: number;
 }
 
-export function runSimulation(options: RunOptions): RunResult {
+export function runSimulation(options: RunOptions): Promise<RunResult> {
   return new World(options).run();
 }
 
@@ -107,7 +107,6 @@ export class World {
       limits: randomLimits(random),
       sabotage: options.sabotage ?? {},
       committed: this.committed,
-      send: () => undefined,
       leading: (epoch, term) => this.leading(epoch, term),
       following: () => this.following(),
       swept: (process, logical, userKey, nowMs, order) =>
@@ -117,14 +116,17 @@ export class World {
     this.faults = new Faults(random.fork(), trace, this.node, this.clients);
   }
 
-  run(): RunResult {
+  async run(): Promise<RunResult> {
     try {
       this.node.start();
-      for (let i = 0; i < this.mainSteps; i++) this.takeStep();
-      this.comeToRest();
-      this.readEverything();
-      this.sweepEverything();
-      this.judge();
+      for (let i = 0; i < this.mainSteps; i++) {
+        this.takeStep();
+        if (this.node.process?.isStarting === true) await this.node.process.goOnStarting();
+      }
+      await this.comeToRest();
+      await this.readEverything();
+      await this.sweepEverything();
+      await this.judge();
     } catch (error) {
       throw this.failure(error);
     }
@@ -255,11 +257,11 @@ export class World {
   // ── The end ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Ends all faults. Every command must then be answered, and everything must come to rest. */
-  private comeToRest(): void {
+  private async comeToRest(): Promise<void> {
     this.calm = true;
     this.node.disk.failing.clear();
     this.trace.note("calm");
-    this.runUntil("every command is answered", () => this.clients.allAnswered && this.isIdle());
+    await this.runUntil("every command is answered", () => this.clients.allAnswered && this.isIdle());
     // All batches are applied, so the commands of disconnected clients have either happened or never will.
     this.clients.decideAll();
   }
@@ -271,10 +273,11 @@ export class World {
     return !storage.pending && !scheduler.hasTurn && !evaluator.busy && evaluator.inFlightBytes === 0;
   }
 
-  private runUntil(what: string, reached: () => boolean): void {
+  private async runUntil(what: string, reached: () => boolean): Promise<void> {
     for (let i = 0; i < CALM_STEPS; i++) {
       if (reached()) return;
       this.takeStep();
+      if (this.node.process?.isStarting === true) await this.node.process.goOnStarting();
     }
     throw new Error(`the run never reached this state: ${what}`);
   }
@@ -286,7 +289,7 @@ export class World {
   }
 
   /** A last client reads all keys of all databases. */
-  private readEverything(): void {
+  private async readEverything(): Promise<void> {
     for (const database of DATABASES) {
       const link = this.clients.connect(new SimClient(), this.process, database);
       this.clients.send(link, { words: ["KEYS", "*"] });
@@ -294,21 +297,21 @@ export class World {
         this.clients.send(link, { words: ["GET", key] });
         this.clients.send(link, { words: ["HGETALL", key] });
       }
-      this.runUntil("the last reads are answered", () => link.outstanding === 0 && this.isIdle());
+      await this.runUntil("the last reads are answered", () => link.outstanding === 0 && this.isIdle());
     }
   }
 
-  private sweepEverything(): void {
+  private async sweepEverything(): Promise<void> {
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
     this.time.nowMs += LONGER_THAN_ANY_TIME_TO_LIVE_MS;
-    this.runUntil(
+    await this.runUntil(
       "the sweeper finds nothing more to delete",
       () => this.isIdle() && this.process.sweeper.isResting,
     );
     this.clients.decideAll();
   }
 
-  private judge(): void {
+  private async judge(): Promise<void> {
     const { process } = this;
     for (const link of process.links) if (!link.isClosed) link.disconnect();
     const { watches } = process.evaluator;
@@ -334,7 +337,7 @@ export class World {
     // After a power loss, the same rows must come back from disk.
     this.faults.crash("powerLoss");
     this.start();
-    this.runUntil("the node leads again", () => this.isIdle());
+    await this.runUntil("the node leads again", () => this.isIdle());
     this.compareWithLog(this.process, "after a power loss");
   }
 

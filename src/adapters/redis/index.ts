@@ -22,6 +22,7 @@ export { immutableParameter, wordParameter } from "./parameters/parameter";
 export type { Parameter } from "./parameters/parameter";
 export type { ChangedParameter, ConfigRewriter } from "./parameters/parameter-registry";
 export { shownText, textOfBytes } from "./parameters/redis-parameters";
+export { UNMEASURED_DISK } from "./accounting/disk-space";
 export type { DiskSpace } from "./accounting/disk-space";
 export { groupFigures } from "./accounting/group-figures";
 export type { GroupFigures } from "./accounting/group-figures";

@@ -1,7 +1,14 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
 import type { Clock, Scheduler } from "../../base/index";
 import { Evaluator, Sweeper, idlePause } from "../../kv/index";
-import type { EvaluatorStatistics, NodeMemory, SharedPause, Site, SweeperStatistics } from "../../kv/index";
+import type {
+  EvaluatorLimits,
+  EvaluatorStatistics,
+  NodeMemory,
+  SharedPause,
+  Site,
+  SweeperStatistics,
+} from "../../kv/index";
 import type { NodeHost, RaftGroup } from "../../raft/host/index";
 import type { ShardGroup } from "../../routing/index";
 import { packStrings, unpackStrings } from "../../storage/index";
@@ -15,8 +22,6 @@ export interface Replica extends Site {
 }
 
 export interface ShardGroupsOptions {
-  /** Group 1, which always exists. */
-  readonly first: Replica;
   readonly host: NodeHost;
   readonly storage: Storage;
   readonly clock: Clock;
@@ -29,13 +34,15 @@ export interface ShardGroupsOptions {
   readonly rowsPerSecond: number;
   /** Whether clients are paused. */
   readonly isHeld: () => boolean;
-  /** Hears of each further group, before any client can use it. */
-  readonly opened: (replica: Replica) => void;
+  /** Other limits and another clock for an evaluator. Called for each group. */
+  readonly evaluatorOptions?: (() => Partial<EvaluatorLimits & { readonly clock: Clock }>) | undefined;
+  /** Hears of each group, before any client can use it. */
+  readonly opened: (group: OpenGroup) => void;
   /** This node begins to lead one of them. No command has run yet. */
-  readonly leading: (replica: Replica) => void;
+  readonly leading: (group: OpenGroup, term: number) => void;
 }
 
-interface OpenGroup extends Replica {
+export interface OpenGroup extends Replica {
   readonly sweeper: Sweeper;
   /** Resolves when this node leads the group for the first time, and has replayed its log. */
   readonly leading: Promise<void>;
@@ -48,7 +55,7 @@ const REMOVED = "removed groups";
 
 export class ShardGroups {
   private readonly open = new Map<number, OpenGroup>();
-  private readonly replicas: Replica[];
+  private readonly replicas: OpenGroup[] = [];
   private readonly removed: Set<number>;
   private readonly idle: SharedPause;
   private isSweeping = false;
@@ -56,22 +63,21 @@ export class ShardGroups {
 
   constructor(private readonly options: ShardGroupsOptions) {
     this.idle = idlePause(options.scheduler);
-    this.replicas = [options.first];
     const removed = options.storage.readMetadata(REMOVED);
     this.removed = options.transactions.removed;
     for (const id of unpackStrings(removed ?? "")) this.removed.add(Number(id));
   }
 
   /** All groups. Group 1 comes first. This is always the same array. */
-  get all(): readonly Replica[] {
+  get all(): readonly OpenGroup[] {
     return this.replicas;
   }
 
-  /** Opens groups that are not open yet. `isRestoring` is explained at `NodeHost.openGroup`. */
+  /** Opens groups that are not open yet. Group 1 must be the first one. `isRestoring` is explained at `NodeHost.openGroup`. */
   add(groups: readonly Founded[], isRestoring = false): void {
-    const { first, opened } = this.options;
+    const { opened } = this.options;
     for (const group of groups) {
-      if (group.id === first.group || this.open.has(group.id) || this.removed.has(group.id)) continue;
+      if (this.open.has(group.id) || this.removed.has(group.id)) continue;
       const replica = this.openOne(group, isRestoring);
       this.open.set(group.id, replica);
       this.replicas.push(replica);
@@ -118,11 +124,12 @@ export class ShardGroups {
   private openOne({ id, founders }: Founded, isRestoring: boolean): OpenGroup {
     const { host, storage, clock, scheduler, memory, statistics, sweeperStatistics, isHeld } = this.options;
     const raft = host.openGroup(id, founders, isRestoring);
-    const evaluator = new Evaluator(raft, { storage, clock, scheduler, memory, statistics });
     const { open, options } = this;
+    const shared = { storage, clock, scheduler, memory, statistics };
+    const evaluator = new Evaluator(raft, { ...shared, ...options.evaluatorOptions?.() });
     const leading = new Promise<void>((resolve) => {
-      evaluator.onLeading = () => {
-        options.leading(replica);
+      evaluator.onLeading = (term) => {
+        options.leading(replica, term);
         resolve();
       };
     });
@@ -133,7 +140,7 @@ export class ShardGroups {
       scheduler,
       group: id,
       get rowsPerSecond() {
-        return options.rowsPerSecond / (open.size + 1);
+        return options.rowsPerSecond / open.size;
       },
       isHeld,
       statistics: sweeperStatistics,

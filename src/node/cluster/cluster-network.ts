@@ -22,7 +22,7 @@ import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import { FirstMeeting, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { ClusterSpace } from "./cluster-space";
-import type { CreateLinks, Links, LinksOptions } from "../../server/grpc-network";
+import type { CreateLinks, Links, LinksOptions } from "./links";
 
 export interface ClusterNetworkOptions {
   readonly config: ServerConfig;
@@ -49,6 +49,7 @@ export interface ClusterNetworkOptions {
   readonly transactions: TransactionRouter;
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
+  readonly maxStandIns?: number | undefined;
 }
 
 const NEW_MEMBER = { isRemoved: false, isLeaving: false, becomesVoter: false } as const;
@@ -125,7 +126,7 @@ export class ClusterNetwork {
   /** Opens the port for other nodes, and runs the commands of their clients. */
   async listen(redis: RedisServer): Promise<void> {
     this.redis = redis;
-    this.standIns = new StandIns(redis);
+    this.standIns = new StandIns(redis, this.options.maxStandIns);
     await this.links.listen();
     this.options.directory.tell(this.row);
   }

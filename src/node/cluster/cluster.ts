@@ -14,8 +14,6 @@ import {
   ShardAdministration,
   ShardDistribution,
   Upgrade,
-  closedPort,
-  grpcPortOf,
   leave,
   listReplicas,
   notLeading,
@@ -27,8 +25,7 @@ import type { RedisPorts, Replica, ShardCatalog, SlotOffers } from "../../cluste
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
-import { loadLinks } from "../../server/grpc-network";
-import type { Links } from "../../server/grpc-network";
+import type { Links } from "./links";
 import { ServerClusterView } from "./cluster-view";
 
 type Given =
@@ -62,18 +59,6 @@ export class Cluster implements PeerTransport, ClusterBus {
   private readonly balance: LeadershipBalance;
   private cancelWatch: (() => void) | undefined;
   private isAsking = false;
-
-  /** Returns undefined if the node is alone and its port for others is closed. */
-  static async create(options: Omit<ClusterOptions, "port" | "createLinks">): Promise<Cluster | undefined> {
-    const { config, start, clock, logger } = options;
-    const isAlone = start.kind === "member" && start.isAlone;
-    const port = grpcPortOf(config, isAlone);
-    if (port === "off") {
-      if (isAlone) return undefined;
-      throw closedPort();
-    }
-    return new Cluster({ ...options, port, createLinks: await loadLinks(config, clock, logger) });
-  }
 
   constructor(private readonly options: ClusterOptions) {
     const { config, storage, scheduler, logger, clock, catalog, replicas } = options;

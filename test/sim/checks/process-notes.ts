@@ -49,6 +49,15 @@ export function noteSweeps(
   };
 }
 
+/** Calls `leading` whenever leadership begins, after the node's own listener. */
+export function noteLeading(evaluator: Evaluator, leading: (term: number) => void): void {
+  const { onLeading } = evaluator;
+  evaluator.onLeading = (term): void => {
+    onLeading?.(term);
+    leading(term);
+  };
+}
+
 /** Calls `lost` whenever leadership ends. A refused proposal can also end it, before the group reports that. */
 export function noteLosses(evaluator: Evaluator, lost: () => void): void {
   const following = evaluator.following.bind(evaluator);

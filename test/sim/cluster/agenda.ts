@@ -4,6 +4,7 @@
 //
 // Some production code uses promises. Everything that goes on after one belongs to the event that has resolved it, so the
 // run awaits `settled` before the next event.
+import { promisesSettled } from "../sim-time";
 
 interface Item {
   readonly dueMs: number;
@@ -52,14 +53,10 @@ export class Agenda {
     work().catch((error: unknown) => (this.failure ??= { error }));
   }
 
-  /**
-   * Resolves when nothing goes on any more after promises that were resolved. Node.js runs a next tick when the queue of
-   * promises is empty. It does so only for callers that have awaited a promise themselves.
-   */
+  /** Resolves when nothing goes on any more after promises that were resolved. */
   async settled(): Promise<void> {
     this.hasPromises = false;
-    await Promise.resolve();
-    await new Promise<void>((resolve) => process.nextTick(resolve));
+    await promisesSettled();
     if (this.failure !== undefined) throw this.failure.error;
   }
 

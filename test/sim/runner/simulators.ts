@@ -54,8 +54,8 @@ export const ONE_NODE: Simulator = {
   name: "node",
   canaries: CANARIES,
   async run(seed, canary) {
-    const { acknowledged, unknown, faults } = runSimulation({ seed, ...sabotageOf(CANARIES, canary) });
-    return Promise.resolve({ acknowledged, unknown, faults: total(faults) });
+    const { acknowledged, unknown, faults } = await runSimulation({ seed, ...sabotageOf(CANARIES, canary) });
+    return { acknowledged, unknown, faults: total(faults) };
   },
 };
 

@@ -111,7 +111,7 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   {
     name: "a node runs commands in a group that does not own their slot",
     sabotage: ({ node, placement, shards }) => {
-      if (placement !== undefined) placement.serves = (): boolean => true;
+      placement.serves = (): boolean => true;
       if (node.nodeId !== 2) return;
       const { routes } = shards;
       const groupOf = routes.groupOf.bind(routes);
@@ -197,14 +197,14 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     name: "a new group gets slots without a copy of the libraries and scripts",
     needsAddedGroup: true,
     sabotage: ({ offers }) => {
-      offers!["haveSharedRows"] = (): boolean => true;
+      offers["haveSharedRows"] = (): boolean => true;
     },
   },
   {
     name: "a group goes on serving slots that it has released",
     needsAddedGroup: true,
     sabotage: ({ placement }) => {
-      placement!.release = (): void => undefined;
+      placement.release = (): void => undefined;
     },
   },
   {

@@ -83,7 +83,7 @@ export class ShardEnding {
     if (processes.length < nodes.length || processes.some(({ isIdle }) => !isIdle)) return false;
     const [first] = processes;
     const isSettled = ({ replicas, shards, offers }: ClusterProcess): boolean =>
-      replicas.length === first!.replicas.length && shards.isCurrent && offers!.areSettled;
+      replicas.length === first!.replicas.length && shards.isCurrent && offers.areSettled;
     if (!processes.every(isSettled)) return false;
     return first!.replicas.every(({ group }) => {
       const replicas = processes.map((process) =>

@@ -204,14 +204,10 @@ export class ShardWorld extends SimulatedCluster {
       observed: (process, spec) =>
         this.transactions.observed(spec, (connection) => process.operationOf(connection)),
       replying: (process, operation) => this.transactions.replying(process, operation),
-      open: (process, group, voters, random) =>
-        new ShardReplica(
-          process,
-          voters,
-          records.find(({ id }) => id === group)!,
-          limits,
-          random,
-        ),
+      watch: (process, opened, random) => {
+        const own = records.find(({ id }) => id === opened.group)!;
+        return new ShardReplica(process, opened, own, limits, random);
+      },
     };
   }
 
@@ -297,7 +293,7 @@ export class ShardWorld extends SimulatedCluster {
   private ran(process: ClusterProcess): void {
     for (const replica of process.replicas) this.checksOf(replica).ran(replica, this.replicasOf);
     const { offers, awaitedCalls } = process;
-    if (awaitedCalls > 0 || offers!["isAssigning"] || offers!["offering"].size > 0)
+    if (awaitedCalls > 0 || offers["isAssigning"] || offers["offering"].size > 0)
       this.agenda.expectPromises();
     this.exitAfterFailure(process);
   }

@@ -1,5 +1,6 @@
 // Tests when a disk counts as short of space, with readings that the test provides.
-import { DiskSpaceMonitor, readDisk } from "../../../src/node/disk-space-monitor";
+import { DiskSpaceMonitor } from "../../../src/node/disk-space-monitor";
+import { readDisk } from "../../../src/server/start-server";
 import { settingsWith } from "../../../src/adapters/redis/index";
 import { TestScheduler } from "../kv/kv-node";
 

@@ -62,7 +62,7 @@ export class ForwardingPath implements ForwardingTransport {
         if (process === undefined || process !== receiver) return back({ kind: "unknown" });
         const run = (): void => {
           forwarded.ran(operations, process);
-          process.standIns.run(request, back);
+          process.peers.served.forwarded(request, back);
         };
         process.life.post(0, run, "clients");
       },
@@ -73,7 +73,7 @@ export class ForwardingPath implements ForwardingTransport {
   release(node: number, client: ForwardedRequest["client"]): void {
     this.carry(node, () => {
       const { process } = this.surroundings.nodeOf(node);
-      process?.life.post(0, () => process.standIns.release(client), "clients");
+      process?.life.post(0, () => process.peers.served.released(client), "clients");
     });
   }
 

@@ -6,6 +6,7 @@ import type { ServerConfig } from "../../../../src/config/index";
 import { createLogger } from "../../../../src/observability/index";
 import { clusterStart } from "../../../../src/cluster/start/cluster-start";
 import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { configuredLimits } from "../../node-limits";
 import type { Agenda } from "../agenda";
 import { ClusterProcess } from "./cluster-process";
 import type { ClusterSurroundings } from "./cluster-process";
@@ -52,7 +53,12 @@ export class ClusterNode {
   /** Changes the options with which the next process starts. */
   configure(options: Partial<ServerConfig>): void {
     const { nodeId } = this;
-    this.config = serverConfigWith({ ...options, nodeId, advertiseHost: hostOfNode(nodeId) });
+    this.config = serverConfigWith({
+      ...configuredLimits(this.surroundings.limits),
+      ...options,
+      nodeId,
+      advertiseHost: hostOfNode(nodeId),
+    });
   }
 
   get isUp(): boolean {
@@ -99,8 +105,7 @@ export class ClusterNode {
   stop(): void {
     const { process } = this;
     assert(process !== undefined, "only a running process stops");
-    process.sweeper.stop();
-    process.host.stop();
+    process.assembled.shards.stop();
     process.life.die();
     // A real process would report a failing disk by its exit code, so that is no error here. Corruption always is.
     process.storage.close().catch(() => undefined);

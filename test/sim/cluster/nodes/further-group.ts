@@ -1,7 +1,6 @@
 // A Raft group of a process besides group 1, with its evaluator.
-import type { Clock } from "../../../../src/base/index";
-import { Evaluator } from "../../../../src/kv/index";
-import type { EvaluatorOptions } from "../../../../src/kv/index";
+import type { OpenGroup } from "../../../../src/cluster/index";
+import type { Evaluator } from "../../../../src/kv/index";
 import { StateType } from "../../../../src/raft/core/index";
 import type { NodeHost, RaftGroup } from "../../../../src/raft/host/index";
 import type { StoredEntry } from "../../../../src/storage/index";
@@ -19,36 +18,26 @@ export interface GroupRecords {
   readonly proposals: Proposals;
 }
 
-export type GroupLimits = Omit<EvaluatorOptions, "storage" | "clock" | "scheduler">;
-
 export class FurtherGroup implements Replica {
   readonly group: RaftGroup;
   readonly evaluator: Evaluator;
+  readonly id: number;
 
-  /** Call `listen` next. */
   constructor(
     readonly process: ClusterProcess,
-    readonly id: number,
-    voters: readonly number[],
+    { raft, evaluator }: OpenGroup,
     { checks, proposals }: GroupRecords,
-    clock: Clock,
-    limits: GroupLimits,
   ) {
-    const { host, storage, life } = process;
-    this.group = host.openGroup(id, voters);
-    noteCommits(this.group, (entry) => this.committed(entry, checks.committed(this, entry)));
-    noteProposals(this.group, proposals, () => this.evaluator["overlay"].open.sequence);
-    this.evaluator = new Evaluator(this.group, { storage, clock, scheduler: life, ...limits });
+    this.id = raft.id;
+    this.group = raft;
+    this.evaluator = evaluator;
+    noteCommits(raft, (entry) => this.committed(entry, checks.committed(this, entry)));
+    noteProposals(raft, proposals, () => evaluator["overlay"].open.sequence);
   }
 
   /** This process knows now that an entry is committed. `isNew` if no other process knew it before. */
   protected committed(_entry: StoredEntry, _isNew: boolean): void {
     // Some groups note it.
-  }
-
-  /** From now on, the evaluator follows the group. */
-  protected listen(): void {
-    this.group.listen(this.evaluator);
   }
 
   get node(): ClusterNode {

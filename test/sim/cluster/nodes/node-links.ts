@@ -24,7 +24,7 @@ import type {
 } from "../../../../src/transactions/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { endpointOf } from "../../../../src/cluster/addresses";
-import type { Links, LinksOptions } from "../../../../src/server/grpc-network";
+import type { Links, LinksOptions } from "../../../../src/node/index";
 import type { Agenda } from "../agenda";
 import type { ForwardingPath } from "../clients/forwarding-path";
 import type { Network } from "../network";
@@ -291,6 +291,11 @@ export class NodeLinks implements Links {
   request(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
     if (this.peers.has(node)) this.path.request(node, request, done);
     else this.life.post(0, () => done({ kind: "notSent" }));
+  }
+
+  /** The commands of another node's client arrive. */
+  get served(): Pick<LinksOptions, "forwarded" | "released"> {
+    return this.options;
   }
 
   requestTransaction(

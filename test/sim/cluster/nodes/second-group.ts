@@ -8,6 +8,7 @@
 //   acknowledged: 4      an increment begins, reads 3 and writes 4      wrong: an acknowledged one was lost, or the read is stale
 import { assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
+import type { OpenGroup } from "../../../../src/cluster/index";
 import { notReady } from "../../../../src/kv/index";
 import { ValueEncoding, ValueType } from "../../../../src/storage/index";
 import { Proposals } from "../../checks/proposals";
@@ -15,7 +16,6 @@ import type { Agenda } from "../agenda";
 import type { ClusterProcess } from "./cluster-process";
 import { GroupChecks } from "../checks/group-checks";
 import { FurtherGroup } from "./further-group";
-import type { GroupLimits } from "./further-group";
 
 export const SECOND_GROUP = 2;
 const NAMES = ["a", "b", "c"];
@@ -52,13 +52,11 @@ export class Counters {
 export class SecondGroup extends FurtherGroup {
   constructor(
     process: ClusterProcess,
-    voters: readonly number[],
+    opened: OpenGroup,
     private readonly counters: Counters,
-    limits: GroupLimits,
     private readonly random: SeededRandom,
   ) {
-    super(process, SECOND_GROUP, voters, counters, process.node.clock, limits);
-    this.listen();
+    super(process, opened, counters);
     this.actLater();
   }
 

@@ -1,7 +1,7 @@
 // One process's replica of a group that owns keys besides group 1, with its sweeper.
 import type { SeededRandom } from "../../../../src/base/index";
-import { Sweeper } from "../../../../src/kv/index";
-import type { Evaluator } from "../../../../src/kv/index";
+import type { OpenGroup } from "../../../../src/cluster/index";
+import type { Evaluator, Sweeper } from "../../../../src/kv/index";
 import type { CommandSpec } from "../../../../src/adapters/redis/index";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import type { CommandContext, EvaluatedFunction } from "../../../../src/adapters/redis/table/context";
@@ -9,13 +9,11 @@ import type { StoredEntry } from "../../../../src/storage/index";
 import { EvaluationNotes } from "../../checks/evaluation-notes";
 import type { EvaluationNumbers, NotedProcess } from "../../checks/evaluation-notes";
 import type { Operation, Order } from "../../checks/history";
-import { evaluatorLimits } from "../../node-limits";
 import type { NodeLimits } from "../../node-limits";
-import { logicalDatabase, noteLosses, noteSweeps } from "../../checks/process-notes";
+import { logicalDatabase, noteLeading, noteLosses, noteSweeps } from "../../checks/process-notes";
 import type { ClusterProcess } from "./cluster-process";
 import { FurtherGroup } from "./further-group";
 import type { GroupRecords } from "./further-group";
-import { WorkClock } from "./work-clock";
 
 /** How the keys of a run are spread over groups. */
 export interface Sharding {
@@ -24,8 +22,8 @@ export interface Sharding {
   observed(process: ClusterProcess, spec: CommandSpec): CommandSpec;
   /** The process writes the reply to a command of its own client. */
   replying(process: ClusterProcess, operation: Operation): void;
-  /** Opens a group besides group 1. */
-  open(process: ClusterProcess, group: number, voters: readonly number[], random: SeededRandom): ShardReplica;
+  /** Follows a group besides group 1. */
+  watch(process: ClusterProcess, opened: OpenGroup, random: SeededRandom): ShardReplica;
 }
 
 /** The events that the replicas of a group report. */
@@ -45,28 +43,21 @@ export class ShardReplica extends FurtherGroup implements NotedProcess {
 
   constructor(
     process: ClusterProcess,
-    voters: readonly number[],
+    opened: OpenGroup,
     private readonly records: ShardRecords,
     limits: NodeLimits,
     random: SeededRandom,
   ) {
-    const clock = new WorkClock(process.node.clock, random.fork(), limits.slowSteps);
-    super(process, records.id, voters, records, clock, evaluatorLimits(limits));
-    const { evaluator, storage, id: group } = this;
+    super(process, opened, records);
+    const { evaluator, sweeper } = opened;
+    this.sweeper = sweeper;
     this.longExecs = limits.longExecs;
     this.notes = new EvaluationNotes(this, evaluator, random.fork(), records.numbers);
     noteLosses(evaluator, () => records.lost(this));
-    evaluator.onLeading = (term): void => {
-      process.leads(group);
-      records.leading(this, term);
-    };
-    const { sweptRowsPerSecond: rowsPerSecond } = limits;
-    this.sweeper = new Sweeper(evaluator, { storage, scheduler: process.life, group, rowsPerSecond });
+    noteLeading(evaluator, (term) => records.leading(this, term));
     noteSweeps(this.sweeper, evaluator, (database, userKey) => {
       this.expiredAhead(database, userKey, evaluator.session.nowMs, this.notes.openOrder);
     });
-    process.transactions.add(this.group, evaluator);
-    this.listen();
   }
 
   protected override committed(entry: StoredEntry, isNew: boolean): void {

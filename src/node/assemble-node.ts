@@ -1,0 +1,155 @@
+// Builds a node from a clock, a disk and a network. The server and all simulators call this function, so they run the same wiring.
+//
+//   adapters     Redis
+//   cluster      members, connections to other nodes        only with a network
+//   shards       groups, transactions, catalog
+//   Raft host
+//
+// Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
+import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../adapters/redis/index";
+import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
+import { snapshotLog } from "../cluster/index";
+import { NodeHost } from "../raft/host/index";
+import { Cluster } from "./cluster/cluster";
+import { DiskSpaceMonitor } from "./disk-space-monitor";
+import { Node } from "./node";
+import type { NodeOptions } from "./node-options";
+import { NodeShards } from "./node-shards";
+import { configRewriter, parametersOf, settingsOf } from "./redis-config";
+
+interface Above {
+  cluster?: Cluster | undefined;
+  redis?: RedisServer;
+  node?: Node;
+}
+
+/** The levels of redis.log: debug, verbose, notice, warning. */
+const SCRIPT_LOG_LEVELS = ["debug", "debug", "info", "warn"] as const;
+
+/** The node does nothing until `start`. Throws a BasaltError if the options cannot work. The storage then stays open. */
+export function assembleNode(options: NodeOptions): Node {
+  const above: Above = {};
+  const shards = newShards(newHost(options, above), options, above);
+  try {
+    const settings = settingsOf(options.config);
+    const monitor = newDiskMonitor(settings, options, above);
+    const diskSpace = monitor ?? UNMEASURED_DISK;
+    const cluster = (above.cluster = newCluster(shards, diskSpace, options, above));
+    const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace }, options));
+    return (above.node = new Node({ shards, monitor, cluster, redis }, options));
+  } catch (error) {
+    shards.stop();
+    throw error;
+  }
+}
+
+function newHost(options: NodeOptions, above: Above): NodeHost {
+  const { config, logger, clock, scheduler, random, disk, tuning } = options;
+  return new NodeHost({
+    nodeId: config.nodeId,
+    storage: disk.storage,
+    scheduler,
+    clock,
+    random: random.fork(),
+    transport: { send: (batch) => above.cluster?.send(batch) },
+    beforeWaiting: () => above.redis?.flushSockets(),
+    snapshotEvent: snapshotLog(logger),
+    diskRoom: {
+      get takesEntries() {
+        return above.cluster?.space.takesEntries ?? true;
+      },
+      takesSnapshot: (node) => above.cluster?.space.takesSnapshot(node) ?? true,
+    },
+    failed: (error) => above.node?.storageFailed(error),
+    ...tuning?.host,
+  });
+}
+
+function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShards {
+  const { scheduler, tuning } = options;
+  return new NodeShards(host, options, {
+    network: {
+      request: (node, group, request, done) => {
+        if (above.cluster === undefined) scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
+        else above.cluster.links.requestTransaction(node, group, request, done);
+      },
+    },
+    isHeld: () => above.redis?.pause.isActive === true,
+    opened: (group) => {
+      above.redis?.serve(group.evaluator);
+      tuning?.opened?.(group);
+    },
+  });
+}
+
+function newDiskMonitor(
+  settings: LiveSettings,
+  { config, logger, scheduler, disk: { storage, readSpace } }: NodeOptions,
+  above: Above,
+): DiskSpaceMonitor | undefined {
+  if (readSpace === undefined) return undefined;
+  return new DiskSpaceMonitor({
+    settings,
+    minFreeBytes: config.minFreeDisk,
+    read: readSpace,
+    reclaim: () => storage.reclaimSpace(),
+    reclaimDeletions: () => storage.reclaimDeletions(),
+    measured: () => above.cluster?.space.measured(),
+    scheduler,
+    logger,
+  });
+}
+
+function newCluster(
+  { host, groups, foundedCount, catalog, offers, transactions }: NodeShards,
+  diskSpace: DiskSpace,
+  { config, logger, clock, scheduler, processNumber, disk, network, tuning }: NodeOptions,
+  above: Above,
+): Cluster | undefined {
+  if (network === undefined) return undefined;
+  return new Cluster({
+    ...{ config, logger, clock, scheduler, processNumber },
+    ...disk,
+    ...network,
+    host,
+    replicas: groups.all,
+    shards: foundedCount,
+    catalog,
+    offers,
+    transactions: transactions.router,
+    diskSpace,
+    maxStandIns: tuning?.maxStandIns,
+    failed: (error) => above.node?.fail(error),
+  });
+}
+
+function newRedis(
+  { first, groups, placement, transactions }: NodeShards,
+  cluster: Cluster | undefined,
+  { settings, diskSpace }: { readonly settings: LiveSettings; readonly diskSpace: DiskSpace },
+  { config, logger, clock, scheduler, random, processNumber, disk, pool, redis, tuning }: NodeOptions,
+): RedisServer {
+  return new RedisServer({
+    ...redis,
+    evaluator: first.evaluator,
+    placement,
+    transactions: { processNumber, transport: transactions.router },
+    level: disk.level,
+    storage: disk.storage,
+    clock,
+    scheduler,
+    random: random.fork(),
+    pool,
+    table: new CommandTable(tuning?.commands?.(ALL_COMMANDS) ?? ALL_COMMANDS),
+    settings,
+    diskSpace: cluster?.space ?? diskSpace,
+    parameters: parametersOf(config, logger),
+    rewriteConfig: configRewriter(config),
+    configFile: config.configFile,
+    setActiveExpiry: (active) => void (groups.expires = active),
+    nodeId: config.nodeId,
+    socketLayer: config.socketLayer,
+    scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),
+    ...(cluster !== undefined && { forwarder: cluster.forwarder, cluster: cluster.view, bus: cluster }),
+  });
+}

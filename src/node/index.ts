@@ -1,0 +1,6 @@
+// The door of node/: assembles a node from a clock, a disk and a network.
+export { assembleNode } from "./assemble-node";
+export type { CreateLinks, Links, LinksOptions } from "./cluster/links";
+export type { DiskReading } from "./disk-space-monitor";
+export type { Node } from "./node";
+export type { NodeDisk, NodeNetwork, NodeOptions, NodeTuning } from "./node-options";

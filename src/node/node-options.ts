@@ -1,0 +1,62 @@
+// Everything that a node gets from outside.
+import type { CommandSpec, RedisServerOptions } from "../adapters/redis/index";
+import type { Clock, Scheduler, SeededRandom } from "../base/index";
+import type { ClusterStart, NodeLevel, OpenGroup, ShardGroupsOptions } from "../cluster/index";
+import type { ServerConfig } from "../config/index";
+import type { Logger } from "../observability/index";
+import type { NodeHostOptions } from "../raft/host/index";
+import type { OutputBlockPool } from "../resp/index";
+import type { Storage } from "../storage/index";
+import type { CreateLinks } from "./cluster/links";
+import type { DiskReading } from "./disk-space-monitor";
+
+export interface NodeOptions {
+  readonly config: ServerConfig;
+  readonly logger: Logger;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly random: SeededRandom;
+  /** A number that differs between successive processes of this node. */
+  readonly processNumber: number;
+  readonly disk: NodeDisk;
+  /** Absent if the node is alone and listens for no others. */
+  readonly network: NodeNetwork | undefined;
+  /** The memory for cached rows of all groups. */
+  readonly hotRowsBytes: number;
+  /** The buffers of replies. Sockets return them when they are sent. */
+  readonly pool: OutputBlockPool;
+  /** The parts of the Redis server that concern the process and its files. */
+  readonly redis: Pick<
+    RedisServerOptions,
+    "version" | "dataDirectory" | "shutdown" | "allocator" | "userFile" | "configuredUsers"
+  >;
+  readonly tuning?: NodeTuning;
+}
+
+export interface NodeDisk {
+  readonly storage: Storage;
+  readonly level: NodeLevel;
+  /** To which cluster the data belong: the result of `clusterStart`. */
+  readonly start: ClusterStart;
+  /** Measures the free space. Without it, the disk is never short of space. */
+  readonly readSpace?: () => Promise<DiskReading>;
+}
+
+export interface NodeNetwork {
+  /** The port on which other nodes connect. */
+  readonly port: number;
+  readonly createLinks: CreateLinks;
+}
+
+/** For simulators: small limits, which make rare paths common, and hooks for their checks. The server uses none of this. */
+export interface NodeTuning {
+  readonly host?: Pick<NodeHostOptions, "compaction" | "snapshotLimits" | "snapshotEvent" | "maxLogBytes">;
+  readonly evaluator?: ShardGroupsOptions["evaluatorOptions"];
+  readonly maxStandIns?: number;
+  /** Hears of each group before it does anything. Group 1 comes first. */
+  readonly opened?: (group: OpenGroup) => void;
+  /** Replaces the Redis commands. Called once, after the first groups are open. */
+  readonly commands?: (all: readonly CommandSpec[]) => readonly CommandSpec[];
+  /** A further group that is not in the catalog. It owns no keys, but follows the members. Only beside a single shard. */
+  readonly keylessGroup?: number | undefined;
+}

@@ -1,0 +1,133 @@
+// The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
+import type { RedisServer } from "../adapters/redis/index";
+import { completeRestoring, foundShards } from "../cluster/index";
+import type { RedisPorts } from "../cluster/index";
+import type { Cluster } from "./cluster/cluster";
+import type { DiskSpaceMonitor } from "./disk-space-monitor";
+import type { NodeOptions } from "./node-options";
+import type { NodeShards } from "./node-shards";
+import { whyNotReady } from "./readiness";
+import { loadRedisTable, tellOfStoredSettings } from "./redis-config";
+
+export interface NodeParts {
+  readonly shards: NodeShards;
+  readonly monitor: DiskSpaceMonitor | undefined;
+  /** Undefined if the node has no network. */
+  readonly cluster: Cluster | undefined;
+  readonly redis: RedisServer;
+}
+
+export class Node {
+  readonly shards: NodeShards;
+  readonly cluster: Cluster | undefined;
+  readonly redis: RedisServer;
+  /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
+  readonly failed: Promise<Error>;
+  /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
+  storageFailure: Error | undefined;
+  /** Resolves `failed`. */
+  fail: (error: Error) => void = () => undefined;
+  private readonly monitor: DiskSpaceMonitor | undefined;
+  /** The node is the only member, so it leads without an election. */
+  private readonly isAlone: boolean;
+
+  constructor(
+    { shards, monitor, cluster, redis }: NodeParts,
+    private readonly options: NodeOptions,
+  ) {
+    this.shards = shards;
+    this.monitor = monitor;
+    this.cluster = cluster;
+    this.redis = redis;
+    this.failed = new Promise((resolve) => (this.fail = resolve));
+    this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
+  }
+
+  /** Resolves when clients may connect. If it rejects, call `stop`. */
+  async start(): Promise<void> {
+    const { shards, monitor, redis } = this;
+    const { config, logger } = this.options;
+    if (this.isAlone) {
+      const failure = await Promise.race([this.replay(), this.failed]);
+      if (failure !== undefined) throw failure;
+    } else {
+      void shards.catalog.start();
+    }
+    shards.startUpkeep();
+    if (monitor !== undefined) await monitor.start();
+    loadRedisTable(config, redis);
+    redis.start();
+    tellOfStoredSettings(redis, logger);
+  }
+
+  /** A node alone applies its whole log first, so that no client sees an older state. */
+  private async replay(): Promise<undefined> {
+    const { config, logger, disk } = this.options;
+    const { storage, start } = disk;
+    const { host, first, groups, catalog } = this.shards;
+    host.start();
+    await first.leading;
+    const { term, appliedIndex, persistedIndex } = first.raft.status;
+    logger.info({ term, appliedIndex, replayedFrom: persistedIndex }, "leading");
+    if (start.kind === "member" && start.isRestoring === true) {
+      const { evaluator, group } = first;
+      await completeRestoring({ storage, evaluator, group }, config.nodeId, start.record);
+      logger.info(
+        { cluster: start.record.clusterId },
+        "this node has begun a new cluster with the data of a checkpoint",
+      );
+    }
+    await catalog.start();
+    await foundShards(config, catalog, storage, logger);
+    await groups.leading();
+    // The log may have changed users and passwords.
+    this.redis.access.refresh();
+    return undefined;
+  }
+
+  /**
+   * Opens the port for other nodes, and takes part in elections as soon as the cluster exists. Until it has a leader, clients
+   * are told to try again. `ports` are those for Redis clients, which other nodes learn.
+   */
+  async listen(ports: RedisPorts): Promise<void> {
+    const { cluster, redis, shards } = this;
+    if (cluster === undefined) return;
+    await cluster.listen(redis, ports);
+    if (this.isAlone) return;
+    void cluster
+      .connected()
+      .then((isMember) => isMember && shards.host.start())
+      .catch(this.fail);
+  }
+
+  /** Why clients of this node cannot reach all keys; undefined if they can. */
+  whyNotReady(): string | undefined {
+    const { first, groups } = this.shards;
+    return whyNotReady(first.evaluator, this.cluster?.view) ?? groups.whyNotReady();
+  }
+
+  /** The Raft host calls this. All groups have stopped by then. */
+  storageFailed(error: Error): void {
+    this.storageFailure = error;
+    this.cluster?.halt();
+    this.shards.catalog.stop();
+    this.shards.offers.stop();
+    // Every unanswered command has received its error reply by now. Closing the server lets the sockets send them.
+    void this.redis.close().finally(() => this.fail(error));
+  }
+
+  /** Hands over leadership, finishes the commands under way, and closes the storage. Rejects if the storage has failed. */
+  async stop(): Promise<void> {
+    const { cluster, redis } = this;
+    const { scheduler, disk } = this.options;
+    await cluster?.leave(redis);
+    await redis.close();
+    this.monitor?.stop();
+    this.shards.stop();
+    await cluster?.stop();
+    // The end of this turn may still request rows. Storage must stay open until then; closing it drops the requests.
+    await new Promise<void>((resolve) => scheduler.atTurnEnd("send", resolve));
+    await disk.storage.close();
+    if (this.storageFailure !== undefined) throw this.storageFailure;
+  }
+}
