@@ -13,6 +13,8 @@ export const Level = {
   commonMoment: 2,
   /** Receipts of forwarded writes, with which a request can be sent again after a failure. */
   receipts: 3,
+  /** The home of a transaction remembers its outcome until the coordinator has confirmed it. */
+  rememberedOutcomes: 3,
   /** Ordered keys, and operations on rows that belong to no Redis key. */
   orderedKeys: 3,
 } as const;

@@ -13,6 +13,14 @@ import type { ByteString } from "../base/index";
 import { u32String } from "../storage/index";
 
 export const LOGICAL_DATABASES = 16;
+
+/**
+ * Locks and watches name a plain row (storage/plain-rows.ts) as a key of this logical pseudo-database. Its user key is the whole key of
+ * the row.
+ */
+export const PLAIN_DATABASE = 255;
+/** The physical id of that database. It is negative, because FLUSHDB may hand out every other number. */
+export const PLAIN_PHYSICAL = -1;
 /** Ids are never reused, and the next one is stored in four bytes. */
 const MAX_NEXT_ID = 0xffff_ffff;
 const FORMAT = 1;

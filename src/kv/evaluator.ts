@@ -47,6 +47,7 @@ import { RowCache } from "./rows/row-cache";
 import { Session } from "./session";
 import type { KeyEvents, SessionScope } from "./session";
 import { KeyLocks } from "./locks/key-locks";
+import type { Moment } from "./locks/attempt";
 
 /** After this many attempts, the next one may block on the disk, so that every command ends. */
 const ATTEMPTS_IN_MEMORY = 3;
@@ -384,6 +385,18 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   /** The clock value of the newest committed batch. No later leader judges expiry at an earlier time. */
   get committedClockMs(): number {
     return this.batches.committedClockMs;
+  }
+
+  /** Whether a committed batch has a clock at or above `time`. Then every later write of this group gets a later time, under any leader. */
+  isClosed({ ms, counter }: Moment): boolean {
+    const { committedClockMs, committedClockCounter } = this.batches;
+    return ms < committedClockMs || (ms === committedClockMs && counter <= committedClockCounter);
+  }
+
+  /** Returns the same as `finish`. The time is closed when that batch is committed. */
+  closeTime({ ms, counter }: Moment): number {
+    this.hlc.observe(ms, counter);
+    return this.logTime();
   }
 
   /** Registers a client that has found no data. Call it directly behind the evaluation. */

@@ -2,6 +2,7 @@
 //
 // While there is one group, `only` answers it, and nothing is hashed. With several groups, a command's slot leads to its site.
 // A slot may move to another group at any time, so ask again after every wait.
+import type { ByteString } from "../base/index";
 import type { Evaluator } from "./evaluator";
 
 /** A group, as one node sees it. */
@@ -17,6 +18,7 @@ export interface Placement {
   /** The site of all keys while there is only one group. */
   readonly only: Site | undefined;
   siteOf(slot: number): Site;
+  groupOfOrderedKey(key: ByteString): number;
   /** Group 1 comes first. It always exists and has a replica on every node. */
   readonly all: readonly Site[];
   /** On the leader of group 1: false while it has changed the catalog, and `all` may lack a new group. */
@@ -33,5 +35,9 @@ export class SinglePlacement implements Placement {
 
   siteOf(): Site {
     return this.only;
+  }
+
+  groupOfOrderedKey(): number {
+    return this.only.group;
   }
 }

@@ -1,8 +1,17 @@
 // What a session reads, in one of its two views (session.ts explains them).
 import { assert, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
-import { MAX_KEY_BYTES, Space, headerKey, mayBeRowKey, notInMemory, rowBound } from "../storage/index";
+import {
+  MAX_KEY_BYTES,
+  Space,
+  headerKey,
+  isPlainRow,
+  mayBeRowKey,
+  notInMemory,
+  rowBound,
+} from "../storage/index";
 import type { ReadTier, RowStorage, ScanRequest, SlotSample } from "../storage/index";
+import { PLAIN_PHYSICAL } from "./databases";
 import type { Databases } from "./databases";
 import { sampleByPages } from "./long/slot-samples";
 import { countByPages } from "./reader";
@@ -136,7 +145,11 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
 
   /** The value of any other row; null if there is none. A key beyond the size limit has no row. */
   get(key: ByteString): ByteString | null | NotReady {
-    if (this.locks.count !== 0 && this.meetsLockOfAll(key)) return notReady;
+    if (
+      this.locks.count !== 0 &&
+      (isPlainRow(key) ? this.meetsLock(PLAIN_PHYSICAL, key) : this.meetsLockOfAll(key))
+    )
+      return notReady;
     const row = this.overlay.element(key, this.committed);
     if (row !== undefined) {
       this.observe(row.sequence);
@@ -209,7 +222,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     return this.awaits(this.locks.on(database, userKey, this.passesReadLocks, !this.committed));
   }
 
-  /** A row that belongs to no key, such as a library, is locked by a transaction that locks all keys. Others are found through a header. */
+  /** A row that belongs to no key, such as a library, is locked by a transaction that locks all keys. Elements are found through a header. */
   private meetsLockOfAll(key: ByteString): boolean {
     return (
       key.charCodeAt(0) === Space.meta &&

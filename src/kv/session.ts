@@ -19,6 +19,7 @@ import {
   elementPrefix,
   hasElementRows,
   headerKey,
+  isPlainRow,
   mayBeRowKey,
   metaKey,
   rowBound,
@@ -29,6 +30,7 @@ import type { ReadTier, ValueHeader } from "../storage/index";
 import type { Batch, ChangeListener } from "./batches/batch";
 import type { HeldValue } from "./batches/held-value";
 import type { ReleaseSource, ReleaseWaiter } from "./batches/release";
+import { PLAIN_PHYSICAL } from "./databases";
 import type { HybridClock } from "./hybrid-clock";
 import { authorRow } from "./key-events/key-changes";
 import type { Announcement } from "./reader";
@@ -40,6 +42,9 @@ import type { NotReady } from "./steps";
 
 /** The largest value of one element. It must fit into a Raft entry. */
 export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
+
+/** A plain row has room for a value of that size, and for the fields around it. */
+const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
 
 /** Receives events about keys that commands do not report themselves. Databases are logical. */
 export interface KeyEvents {
@@ -265,6 +270,12 @@ export class Session extends SessionReads<SessionScope> {
       return notReady;
   }
 
+  /** Call this before a put or a deletion of a plain row: the row may be locked, also for reading. */
+  beforeRowChange(key: ByteString): void | NotReady {
+    if (this.locks.count !== 0 && this.awaits(this.locks.on(PLAIN_PHYSICAL, key, false, true)))
+      return notReady;
+  }
+
   /** Whether transactions have locked keys. If not, and if nobody wants events, `beforePut` may be left out. */
   get hasLocks(): boolean {
     return this.locks.count !== 0;
@@ -308,11 +319,11 @@ export class Session extends SessionReads<SessionScope> {
   }
 
   /**
-   * Puts any other row. If the value exceeds `ELEMENT_MAX_BYTES` or the key its limit, the whole evaluation ends as too
-   * large.
+   * Puts any other row. If the value or the key exceeds its limit, the whole evaluation ends as too large.
    */
   put(key: ByteString, value: ByteString): void {
-    if (value.length > ELEMENT_MAX_BYTES || !mayBeRowKey(key)) return this.refuseAsTooLarge();
+    const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
+    if (value.length > maxBytes || !mayBeRowKey(key)) return this.refuseAsTooLarge();
     this.batch.put(key, value);
     this.wrote();
   }

@@ -89,6 +89,8 @@ export interface TransactionRequestFields {
   readonly consumerGroup: ByteString | null;
   readonly since: CommitMark;
   readonly isWatch: boolean;
+  readonly isRemembered: boolean;
+  readonly time: Moment | undefined;
 }
 
 export interface TransactionAnswerFields {
@@ -102,6 +104,8 @@ export interface TransactionAnswerFields {
   readonly readyKey: ByteString | null;
   readonly mark: CommitMark;
   readonly isTentative: boolean;
+  readonly time: Moment | undefined;
+  readonly index: number;
 }
 
 /** A request to the leader of `group`, or the answer to the request with this id. */
@@ -161,6 +165,8 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   consumerGroup: optional(text(16)),
   since: nested(17, MARK),
   isWatch: flag(18),
+  isRemembered: flag(19),
+  time: time(20),
 });
 const ROW = new MessageFormat<{ value: ByteString | null }>({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });
@@ -175,7 +181,21 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
   readyKey: optional(text(8)),
   mark: nested(9, MARK),
   isTentative: flag(10),
+  time: time(11),
+  index: integer(12),
 });
+
+/** A time that may be missing. */
+function time(number: number): Field<Moment | undefined> {
+  const { tag, absent, write, read } = nested(number, MOMENT);
+  return {
+    tag,
+    absent: undefined,
+    isAbsent: (value) => value === undefined,
+    write: (writer, value) => write(writer, value ?? absent),
+    read: (reader) => read(reader, absent),
+  };
+}
 
 /** A row that may be missing. */
 function row(number: number): Field<ByteString | null> {

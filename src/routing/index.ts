@@ -7,3 +7,5 @@ export { slotsOnRing } from "./ring";
 export type { RingOptions } from "./ring";
 export { RouteEngine } from "./route-engine";
 export type { RouteWatcher } from "./route-engine";
+export { ownerOfRow } from "./row-owner";
+export type { RowRoutes } from "./row-owner";

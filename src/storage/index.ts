@@ -32,6 +32,18 @@ export {
   userKeyOfHeader,
 } from "./keys";
 export type { ElementKeyParts } from "./keys";
+export {
+  COMMIT_TIME,
+  SLOTTED_SPACES,
+  groupRowKey,
+  isPlainRow,
+  isPlainSpace,
+  needsStamp,
+  orderedKeyOfRow,
+  slotOfRow,
+  slotOffset,
+  stamped,
+} from "./plain-rows";
 export { SnapshotFamily, decodeSnapshotDescription, encodeSnapshotDescription } from "./group-snapshot";
 export type {
   ExportOptions,

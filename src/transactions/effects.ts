@@ -35,6 +35,11 @@ const FORMAT = 1;
 const FLUSH_TAG = 3;
 const SWAP_TAG = 4;
 
+/** A change of the map of databases locks all keys. */
+export function locksAllKeys({ kind }: Effect): boolean {
+  return kind === "flush" || kind === "swap";
+}
+
 /** Without effects, the result is empty. */
 export function encodeEffects(effects: readonly Effect[]): Buffer {
   if (effects.length === 0) return Buffer.alloc(0);

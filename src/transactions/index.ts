@@ -21,3 +21,4 @@ export type {
   TransactionRequest,
   TransactionTransport,
 } from "./protocol";
+export { keyOfRow, rowOfKey } from "./transaction-keys";

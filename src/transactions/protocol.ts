@@ -7,6 +7,7 @@ import type { Attempt, Moment } from "../kv/index";
 
 export type { Attempt, Moment };
 
+/** A Redis key, or a plain row in the pseudo-database 255 (transaction-keys.ts). */
 export interface TransactionKey {
   readonly database: number;
   readonly userKey: ByteString;
@@ -20,7 +21,7 @@ export interface ReadRequest {
   readonly hasRead: boolean;
   /** The keys that the rows belong to. The group's leader watches them from this evaluation on. */
   readonly keys: readonly TransactionKey[];
-  /** Other rows than headers. */
+  /** Other rows than headers and plain rows. */
   readonly rows: readonly ByteString[];
   readonly ranges: readonly RowRange[];
   /** The command has been refused before. Lock the keys in the leader's memory, before reading them. */
@@ -93,12 +94,16 @@ export interface PrepareRequest {
   readonly hasRead: boolean;
   /** The time at which the command has judged expiry. */
   readonly judgedMs: number;
+  /** The home is to remember a commit until the coordinator has confirmed it. From cluster level 3 on. */
+  readonly isRemembered?: boolean;
 }
 
-/** To the home, when every group has prepared. The answer is `done` when the outcome is logged. */
+/** To the home, when every group has prepared. It also confirms that the coordinator knows the outcome. The answer is `done` when that is logged. */
 export interface CommitRequest {
   readonly kind: "commit";
   readonly attempt: Attempt;
+  /** The commit time. Only if the transaction stamps rows. */
+  readonly time?: Moment | undefined;
 }
 
 /** A group has refused, or the client is gone before the first prepare. Ends the attempt in this group. */
@@ -112,6 +117,8 @@ export interface FinishRequest {
   readonly kind: "finish";
   readonly attempt: Attempt;
   readonly isCommitted: boolean;
+  /** The commit time. Only if the transaction stamps rows. */
+  readonly time?: Moment | undefined;
 }
 
 /** From the home, to learn whether a group has prepared. If it has not, it never will: it raises its floor first. */
@@ -124,6 +131,8 @@ export interface StateRequest {
 export interface OutcomeRequest {
   readonly kind: "outcome";
   readonly attempt: Attempt;
+  /** The coordinator asks, and its prepares had this flag. So a commit would still be remembered. */
+  readonly isRemembered?: boolean;
 }
 
 export type TransactionRequest =
@@ -139,7 +148,7 @@ export type TransactionRequest =
   | OutcomeRequest;
 
 export type TransactionAnswer =
-  /** To `read`. The values of `rows` and the pages of `ranges`, in their order. */
+  /** To `read`. `headers` has the rows of `keys`. Then the values of `rows` and the pages of `ranges`, in their order. */
   | {
       readonly kind: "rows";
       /** The group's clock. Expiry is judged by the highest clock of all groups. */
@@ -167,11 +176,21 @@ export type TransactionAnswer =
       readonly clock: Moment;
       /** To `await`: the key that has data, if that is certain. */
       readonly readyKey?: ByteString | null;
+      /** To `prepare` and `state`, if the group stamps rows: the time in its record. The latest of these is the commit time. */
+      readonly time?: Moment | undefined;
+      /** To `prepare`: the group's commit index. */
+      readonly index?: number;
     }
   /** A definite no: this attempt will never take effect in this group. The next one must start above `floor`. */
   | { readonly kind: "refused"; readonly floor: Moment }
-  /** To `outcome`. `unknown` if the home knows nothing of the attempt. To a participant this means "aborted". */
-  | { readonly kind: "outcome"; readonly outcome: "committed" | "aborted" | "undecided" | "unknown" }
+  /** To `outcome`. `unknown` if the home may have forgotten a commit. To a participant this means "aborted". */
+  | {
+      readonly kind: "outcome";
+      readonly outcome: "committed" | "aborted" | "undecided" | "unknown";
+      /** With `committed`: the commit time, if there is one, and the home's commit index. */
+      readonly time?: Moment | undefined;
+      readonly index?: number;
+    }
   /** This node does not lead the group, and has done nothing. */
   | { readonly kind: "notLeader" }
   /** No answer will come, because a connection or the leadership was lost. The request may have been served. */

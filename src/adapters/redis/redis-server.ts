@@ -282,9 +282,9 @@ export class RedisServer implements ConnectionServer {
   }
 
   private newCoordinator(links: TransactionLinks): Coordinator {
-    const { clock, evaluator, nodeId: node, notifications: events, placement, scheduler } = this;
+    const { clock, evaluator, level, nodeId: node, notifications: events, placement, scheduler } = this;
     const { statistics } = evaluator;
-    return new Coordinator({ ...links, clock, events, node, placement, scheduler, statistics });
+    return new Coordinator({ ...links, clock, events, level, node, placement, scheduler, statistics });
   }
 
   /** Clients can use this group of the node. Groups that are added while the server runs have to be announced, too. */

@@ -1,6 +1,8 @@
 // Finds the group of a slot by this node's copy of the catalog.
 import { SLOT_COUNT, assert } from "../../base/index";
+import type { ByteString } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
+import { FIRST_GROUP, ownerOfRow } from "../../routing/index";
 import type { RouteEngine } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import { releasedBy } from "./released-slots";
@@ -99,10 +101,13 @@ export class RoutePlacement implements Placement {
     return hasSharedRows(this.storage, group, ownsSlots);
   }
 
-  /** Whether the group owns the slot, as far as this node knows. Leaders ask this about their own groups. */
-  serves(group: number, slot: number): boolean {
-    if (this.only !== undefined) return true;
-    return this.isDistributed && this.held?.[slot] !== 1 && this.routes.groupOf(slot) === group;
+  /** Whether the group owns the row, as far as this node knows. Leaders ask this about their own groups. */
+  serves(group: number, row: ByteString): boolean {
+    return ownerOfRow(row, this) === group;
+  }
+
+  groupOfOrderedKey(): number {
+    return FIRST_GROUP;
   }
 
   siteOf(slot: number): Site {

@@ -6,15 +6,15 @@
 //
 // Between 2 and 3, nobody serves these slots, and commands wait. Every step follows from what is committed. So if a leader fails, the next one
 // goes on from there.
-import { SLOT_COUNT, slotOfString } from "../../base/index";
+import { SLOT_COUNT } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { eachPage, loaded } from "../../kv/index";
-import type { Evaluator, Session, Site, Steps } from "../../kv/index";
-import { slotOfHeaderKey, slotPrefix } from "../../storage/index";
+import { loaded } from "../../kv/index";
+import type { Evaluator, Site, Steps } from "../../kv/index";
 import type { SlotSample, Storage } from "../../storage/index";
 import { reassign, slotsOnRing } from "../../routing/index";
 import type { Catalog, Route, RouteEngine } from "../../routing/index";
 import type { CatalogWriter } from "./catalog-writer";
+import { emptySlots } from "./empty-slots";
 import { OWNERSHIP_KEY, ReleasedSlots, releasedBy } from "./released-slots";
 import { copySharedRows, hasSharedRows } from "./shared-rows";
 import type { SharedRowsSource } from "./shared-rows";
@@ -31,7 +31,6 @@ export interface SlotOffersOptions {
 }
 
 const LOOK_MS = 200;
-const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 
 export class SlotOffers {
   private cancel: (() => void) | undefined;
@@ -208,36 +207,4 @@ class Plan {
     }
     return slots;
   }
-}
-
-/** The slots without keys in any database, and without clients that watch a key or wait for one. */
-function* emptySlots(
-  { watches, keyWaits, databases }: Evaluator,
-  session: Session,
-  slots: readonly number[],
-): Steps<ReadonlySet<number>> {
-  const empty = new Set(slots);
-  for (const key of [...watches.keys, ...keyWaits.keys]) empty.delete(slotOfString(key));
-  for (const database of databases.all()) {
-    // Usually, one scan finds that all slots up to the next key are empty.
-    let used = -1;
-    for (const slot of slots) {
-      if (slot <= used) continue;
-      used = yield* firstUsedSlot(session, database, slot);
-      empty.delete(used);
-    }
-  }
-  return empty;
-}
-
-/** The first slot from `slot` on that has a key, or SLOT_COUNT. */
-function* firstUsedSlot(session: Session, database: number, slot: number): Steps<number> {
-  let found = SLOT_COUNT;
-  const upper = slotPrefix(database, SLOT_COUNT);
-  yield* eachPage(session, slotPrefix(database, slot), upper, ONE_KEY, ({ keys: [key] }) => {
-    if (key === undefined) return true;
-    found = slotOfHeaderKey(key);
-    return false;
-  });
-  return found;
 }

@@ -1,13 +1,17 @@
-// Refuses the reads of transactions for slots that their group does not own. The coordinator may have an old copy of the catalog. Then it
+// Refuses the reads of transactions for keys that their group does not own. The coordinator may have an old copy of the catalog. Then it
 // tries again until it has heard of the change. The participant checks its prepares itself.
 //
 // A group releases only slots without watched keys (cluster/catalog/slot-offers.ts). So a key that was read here stays here until the
 // transaction has ended.
 //
 // A new group also refuses to lock all keys until it has copied the libraries and scripts (cluster/catalog/shared-rows.ts).
-import { slotOfString } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
-import type { TransactionAnswer, TransactionParticipant, TransactionRequest } from "../../transactions/index";
+import type {
+  TransactionAnswer,
+  TransactionKey,
+  TransactionParticipant,
+  TransactionRequest,
+} from "../../transactions/index";
 
 const REFUSAL: TransactionAnswer = { kind: "refused", floor: { ms: 0, counter: 0 } };
 
@@ -15,7 +19,7 @@ export class SlotGuard implements TransactionParticipant {
   constructor(
     private readonly participant: TransactionParticipant,
     private readonly evaluator: Evaluator,
-    private readonly owns: (slot: number) => boolean,
+    private readonly owns: (key: TransactionKey) => boolean,
     private readonly hasSharedRows: () => boolean,
   ) {}
 
@@ -32,6 +36,6 @@ export class SlotGuard implements TransactionParticipant {
   }
 
   private ownsAll({ keys }: TransactionRequest & { kind: "glance" | "read" }): boolean {
-    return keys.every(({ userKey }) => this.owns(slotOfString(userKey)));
+    return keys.every(this.owns);
   }
 }

@@ -1,8 +1,8 @@
 // Lets this node's groups take part in transactions over several groups, and carries the messages of transactions.
 import type { Clock, Scheduler } from "../../base/index";
-import { Participant, TransactionRouter } from "../../transactions/index";
+import { Participant, TransactionRouter, rowOfKey } from "../../transactions/index";
 import type { Evaluator } from "../../kv/index";
-import type { TransactionTransport } from "../../transactions/index";
+import type { TransactionKey, TransactionTransport } from "../../transactions/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { RoutePlacement } from "../catalog/route-placement";
 import { FIRST_GROUP } from "../../routing/index";
@@ -35,7 +35,7 @@ export class TransactionGroups {
   add(raft: RaftGroup, evaluator: Evaluator): void {
     const { storage, clock, scheduler, placement } = this.options;
     this.groups.set(raft.id, raft);
-    const owns = (slot: number): boolean => placement()?.serves(raft.id, slot) === true;
+    const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
     const hasSharedRows = (): boolean => placement()?.hasSharedRows(raft.id) === true;
     const participant = new Participant(evaluator, {
       group: raft.id,

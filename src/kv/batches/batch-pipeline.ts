@@ -72,6 +72,7 @@ export class BatchPipeline {
   private appliedJudgedMs = 0;
   /** The clock value of the newest committed batch. */
   committedClockMs = 0;
+  committedClockCounter = 0;
 
   constructor(owner: BatchOwner, limits: EvaluatorLimits, parts: PipelineParts) {
     this.owner = owner;
@@ -199,6 +200,7 @@ export class BatchPipeline {
       owner.onCommit?.(nowMs - batch.sealedAtMs);
       overlay.committedSequence = batch.sequence;
       this.committedClockMs = batch.clockMs;
+      this.committedClockCounter = batch.clockCounter;
       owner.databases.committed(batch.sequence);
       const { waiters } = batch;
       for (let i = 0; i < waiters.length; i++) waiters[i]!.released();

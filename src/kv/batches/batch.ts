@@ -18,6 +18,7 @@ import {
   VALUE_HEADER_MAX_BYTES,
   ValueEncoding,
   ValueType,
+  isPlainSpace,
   putHeaderKey,
   putHeaderKeyOfText,
   putPayloadHeader,
@@ -37,6 +38,8 @@ import { ChangedElements } from "../rows/changed-elements";
 export interface ChangeListener {
   /** `isHeader` is false if only an element has changed. `isWatched` is false if WATCH ignores the change. */
   keyChanged(database: number, userKey: ByteString, isHeader: boolean, isWatched: boolean): void;
+  /** A plain row has changed. */
+  rowChanged(key: ByteString): void;
   /** `map` is the row with the new map of databases. */
   databasesChanged(map: ByteString): void;
 }
@@ -71,13 +74,14 @@ export class Batch implements ViewedBytes {
   judgedMs = 0;
   /** The clock value of the batch's last entry. 0 until it is sealed. */
   clockMs = 0;
+  clockCounter = 0;
   /** The overlay has indexed the operations before this offset. */
   indexedLength = PAYLOAD_HEADER_BYTES;
   /** How many operations the overlay has indexed. */
   indexedCount = 0;
   /** Keys of indexed elements with long values, which stay in this buffer. The index forgets them on apply. */
   readonly longElements: ByteString[] = [];
-  /** For scans of collections. */
+  /** For scans of collections and of plain rows. */
   private changedElements: ChangedElements | undefined;
   /** Log index of the batch's last entry. 0 until it is proposed. */
   index = 0;
@@ -215,7 +219,7 @@ export class Batch implements ViewedBytes {
     for (let operation = markCount; reader.next(); operation++) {
       const { tag, keyStart, keyEnd } = reader;
       if (tag === OperationTag.deleteRange) continue;
-      const space = buffer[keyStart];
+      const space = buffer[keyStart]!;
       const isWatched = !this.unwatched.some(({ from, to }) => from <= operation && operation < to);
       if (space === Space.header) {
         const userKey = textOf(buffer, keyStart + HEADER_KEY_PREFIX_BYTES, keyEnd);
@@ -225,6 +229,8 @@ export class Batch implements ViewedBytes {
         const start = keyStart + ELEMENT_KEY_PREFIX_BYTES;
         const userKey = textOf(buffer, start, start + length);
         listener.keyChanged(buffer.readUInt32BE(keyStart + 1), userKey, false, isWatched);
+      } else if (isPlainSpace(space)) {
+        listener.rowChanged(textOf(buffer, keyStart, keyEnd));
       } else if (space === Space.meta && buffer[keyStart + 1] === MetaField.databases) {
         listener.databasesChanged(buffer.toString("latin1", reader.valueStart, reader.valueEnd));
       }
@@ -236,6 +242,13 @@ export class Batch implements ViewedBytes {
     if (this.operationCount === 0) return;
     this.changedElements ??= new ChangedElements();
     this.changedElements.collect(this, lower, upper, prefixBytes, found);
+  }
+
+  /** Adds the changed plain rows in [lower, upper) to `found`. */
+  collectPlainRows(lower: ByteString, upper: ByteString, found: Set<ByteString>): void {
+    if (this.operationCount === 0) return;
+    this.changedElements ??= new ChangedElements();
+    this.changedElements.collectPlain(this, lower, upper, found);
   }
 
   /** Drops the operations after the mark, which is a length and a count taken earlier. */
@@ -266,6 +279,7 @@ export class Batch implements ViewedBytes {
       hlc.advance();
       this.putHead(bytes, term, routeEpoch, hlc, { flags: 0, operationCount: total, fragment: 0 });
       this.clockMs = hlc.ms;
+      this.clockCounter = hlc.counter;
       return [bytes.subarray(0, length)];
     }
     const cuts = cutsOf(operations, maxEntryBytes);
@@ -282,6 +296,7 @@ export class Batch implements ViewedBytes {
       return payload;
     });
     this.clockMs = hlc.ms;
+    this.clockCounter = hlc.counter;
     return payloads;
   }
 

@@ -1,5 +1,6 @@
 // Waiting for a batch to be committed. Each group numbers its batches itself, so a batch is named by its source and its
 // sequence.
+import type { Scheduler } from "../../base/index";
 
 /** Waits for the outcome of a batch. One of its methods is called, once. */
 export interface ReleaseWaiter {
@@ -28,6 +29,24 @@ export interface AwaitedBatch {
 
 export function isReleased({ source, sequence }: AwaitedBatch): boolean {
   return sequence <= source.releasedSequence;
+}
+
+/**
+ * Calls `committed` when a batch is committed, or `lost` if leadership is lost first. `isProposed` means that the batch may still be
+ * committed. The callbacks may evaluate commands, so they never run within a call of the evaluator.
+ */
+export function whenCommitted(
+  { source, sequence }: AwaitedBatch,
+  scheduler: Scheduler,
+  committed: () => void,
+  lost?: (isProposed: boolean) => void,
+): void {
+  if (sequence <= source.releasedSequence) return committed();
+  source.waitFor(sequence, {
+    released: () => scheduler.atTurnEnd("evaluate", committed),
+    lost: (_firstUnknown, firstNotProposed) =>
+      scheduler.atTurnEnd("evaluate", () => lost?.(sequence < firstNotProposed)),
+  });
 }
 
 /**

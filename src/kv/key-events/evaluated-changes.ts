@@ -2,7 +2,7 @@
 // pays for four comparisons.
 import type { ByteString } from "../../base/index";
 import type { ChangeListener } from "../batches/batch";
-import { physicalDatabases } from "../databases";
+import { PLAIN_PHYSICAL, physicalDatabases } from "../databases";
 import type { KeyLocks } from "../locks/key-locks";
 import type { KeyWaits } from "./key-waits";
 import type { RecentChanges } from "./recent-changes";
@@ -26,6 +26,11 @@ export class EvaluatedChanges implements ChangeListener {
     this.recent.touch(userKey);
     // New data always changes the header. XREADGROUP only changes elements, and must not wake the others.
     if (isHeader) this.keyWaits.touch(database, userKey);
+  }
+
+  rowChanged(key: ByteString): void {
+    this.locks.checkChange(PLAIN_PHYSICAL, key);
+    this.watches.touch(PLAIN_PHYSICAL, key);
   }
 
   /** One evaluation may change the map several times, and write keys in between. */

@@ -6,6 +6,7 @@
 // EXEC may abort without need, but it must never miss a change. So a change counts even if its batch is lost later.
 // When leadership is lost, all watched keys count as changed.
 import type { ByteString } from "../../base/index";
+import { PLAIN_DATABASE } from "../databases";
 import { KeyIndex } from "./key-index";
 
 /** A client between WATCH and EXEC, with all keys that it watches. Or a transaction, with all keys that it has read. */
@@ -71,8 +72,8 @@ export class Watches {
   }
 
   /** All watched keys, in any order. */
-  get keys(): readonly ByteString[] {
-    return [...this.all].flatMap(({ keys }) => keys.map(({ userKey }) => userKey));
+  get keys(): readonly WatchedKey[] {
+    return [...this.all].flatMap(({ keys }) => keys);
   }
 
   get watcherCount(): number {
@@ -115,6 +116,7 @@ export class Watches {
   databasesChanged(physicalOf: (logical: number) => number): void {
     for (const watcher of this.all) {
       for (const key of watcher.keys) {
+        if (key.logical === PLAIN_DATABASE) continue;
         const physical = physicalOf(key.logical);
         if (physical === key.physical) continue;
         if (key.seen !== null || watcher.seesAll) watcher.touch();

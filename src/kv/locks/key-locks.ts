@@ -15,12 +15,14 @@
 // all keys. A transaction that reads all keys, as KEYS does, locks all of them, too.
 import { assert } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
-import { Space, headerKey } from "../../storage/index";
+import { Space, headerKey, isPlainRow } from "../../storage/index";
+import { PLAIN_PHYSICAL } from "../databases";
 import { KeyIndex } from "../key-events/key-index";
-import type { Attempt } from "./attempt";
+import { isLater } from "../moments";
+import type { Attempt, Moment } from "./attempt";
 
 export interface LockedKey {
-  /** The physical database. */
+  /** The physical database. `PLAIN_PHYSICAL` for a plain row. */
   readonly database: number;
   readonly userKey: ByteString;
   /** Others may read a key that is locked only for reading, as long as it has not expired. */
@@ -35,6 +37,8 @@ export interface LockRequest {
   readonly locksAll: false | "reading" | "writing";
   /** The transaction has seen a key alive that expires at this time. 0 if there is none. Of several keys, the first one counts. */
   readonly expiresMs: number;
+  /** The transaction stamps rows in this group, and its commit time is not below this time. */
+  readonly time?: Moment | undefined;
 }
 
 /** One transaction's locks. */
@@ -63,6 +67,8 @@ export class KeyLocks {
   count = 0;
   /** The attempt for which rows are being read. Its own locks do not stop it. */
   reader: Attempt | undefined;
+  /** The closed time at which rows are being read. Transactions that will commit after it do not stop the read. */
+  readTime: Moment | undefined;
   private readonly locks = new Set<KeyLock>();
   /** The lock of a transaction that has locked all keys. It is the only one. */
   private whole: KeyLock | undefined;
@@ -137,21 +143,27 @@ export class KeyLocks {
     return onlyReads && whole.request.locksAll === "reading" ? undefined : whole;
   }
 
-  /** Whether a lock does not stop the present evaluation: its own attempt holds it, or the latest view shows the effects already. */
+  /**
+   * Whether a lock does not stop the present evaluation: the latest view shows the effects already, they lie after the time of the read,
+   * or the reading attempt holds the lock itself.
+   */
   private isPassed({ isEnding, request }: KeyLock, isLatest: boolean): boolean {
     if (isLatest && isEnding) return true;
+    const { readTime } = this;
+    if (readTime !== undefined && request.time !== undefined && isLater(request.time, readTime)) return true;
     return this.reader !== undefined && isSameAttempt(request.attempt, this.reader);
   }
 
-  /** A lock that conflicts with a read of [lower, upper): its transaction changes headers there, or has locked all keys. */
+  /** A lock that conflicts with a read of [lower, upper): its transaction changes headers or plain rows there, or has locked all keys. */
   inRange(lower: ByteString, upper: ByteString, onlyReads: boolean, isLatest: boolean): KeyLock | undefined {
-    if (lower.charCodeAt(0) !== Space.header || this.whole !== undefined)
+    const isPlain = isPlainRow(lower);
+    if ((!isPlain && lower.charCodeAt(0) !== Space.header) || this.whole !== undefined)
       return this.wholeFor(onlyReads, isLatest);
     for (const lock of this.locks) {
-      if (isLatest && lock.isEnding) continue;
+      if (this.isPassed(lock, isLatest)) continue;
       for (const { database, userKey, isWritten } of lock.request.keys) {
-        if (!isWritten) continue;
-        const key = headerKey(database, userKey);
+        if (!isWritten || isPlain !== (database === PLAIN_PHYSICAL)) continue;
+        const key = isPlain ? userKey : headerKey(database, userKey);
         if (key >= lower && key < upper) return lock;
       }
     }

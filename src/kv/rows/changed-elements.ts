@@ -1,8 +1,9 @@
-// The elements that a batch changes, so that a scan finds those in its range without reading the whole batch.
+// The elements and plain rows that a batch changes, so that a scan finds those in its range without reading the whole batch.
 //
 // The index is built when the first scan asks, and later scans extend it. A load that never scans does not pay for it.
 // The keys of one collection are divided by the first byte behind their prefix. In a hash or a set this byte is part of
 // the member's hash. So a scan of a narrow range looks at few keys, however many members are being written.
+// Plain rows are kept in one sorted list, because their keys have no hash that would spread them.
 import type { ByteString } from "../../base/index";
 import {
   OperationReader,
@@ -10,6 +11,7 @@ import {
   PAYLOAD_HEADER_BYTES,
   Space,
   elementPrefixLength,
+  isPlainSpace,
 } from "../../storage/index";
 
 /** The part of a batch that is read here. */
@@ -24,6 +26,7 @@ type Siblings = Map<number, ByteString[]>;
 
 export class ChangedElements {
   private readonly collections = new Map<ByteString, Siblings>();
+  private readonly plainRows: ByteString[] = [];
   /** The operations before this offset are in the index. */
   private length = PAYLOAD_HEADER_BYTES;
   private count = 0;
@@ -52,6 +55,14 @@ export class ChangedElements {
     }
   }
 
+  /** The same for a range of plain rows. */
+  collectPlain(operations: Operations, lower: ByteString, upper: ByteString, found: Set<ByteString>): void {
+    if (this.length < operations.length) this.extend(operations);
+    const { plainRows } = this;
+    for (let at = firstFrom(plainRows, lower); at < plainRows.length && plainRows[at]! < upper; at++)
+      found.add(plainRows[at]!);
+  }
+
   /** The operations from `length` on were taken back, and others may follow in their place. */
   truncate(length: number, operationCount: number): void {
     if (this.length <= length) return;
@@ -63,8 +74,14 @@ export class ChangedElements {
     const reader = new OperationReader(bytes, this.length, length, operationCount - this.count);
     while (reader.next()) {
       const { tag, keyStart, keyEnd } = reader;
-      if (tag === OperationTag.deleteRange || bytes[keyStart] !== Space.element) continue;
+      const space = bytes[keyStart]!;
+      if (tag === OperationTag.deleteRange || (space !== Space.element && !isPlainSpace(space))) continue;
       const key = bytes.toString("latin1", keyStart, keyEnd);
+      if (space !== Space.element) {
+        const at = firstFrom(this.plainRows, key);
+        if (this.plainRows[at] !== key) this.plainRows.splice(at, 0, key);
+        continue;
+      }
       const prefixBytes = elementPrefixLength(key);
       const prefix = key.slice(0, prefixBytes);
       let siblings = this.collections.get(prefix);
@@ -77,6 +94,17 @@ export class ChangedElements {
     this.length = length;
     this.count = operationCount;
   }
+}
+
+/** The position of the first key that is not below `lower`. */
+function firstFrom(sorted: readonly ByteString[], lower: ByteString): number {
+  let from = 0;
+  for (let to = sorted.length; from < to;) {
+    const middle = (from + to) >>> 1;
+    if (sorted[middle]! < lower) from = middle + 1;
+    else to = middle;
+  }
+  return from;
 }
 
 function collectWithin(

@@ -42,6 +42,7 @@ import {
   databaseOfKey,
   elementPrefixLength,
   headerKey,
+  isPlainRow,
   userKeyOfHeader,
 } from "../../storage/index";
 import type { Batch } from "../batches/batch";
@@ -232,6 +233,7 @@ export class Overlay {
     for (let i = 0; i <= this.unapplied.length; i++) {
       const batch = i === this.unapplied.length ? this.open : this.unapplied.at(i)!;
       if (collection !== undefined) batch.collectElements(lower, upper, collection.length, keys);
+      else if (isPlainRow(lower)) batch.collectPlainRows(lower, upper, keys);
       else collectKeys(batch, lower, upper, keys);
     }
     const rows: OverlayRow[] = [];

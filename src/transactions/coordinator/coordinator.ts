@@ -3,9 +3,10 @@
 // A transaction consists of attempts (transaction-attempt.ts). A refused one has had no effect, and the next one begins at
 // once. Its start lies above the floors that the refusals have named. It keeps the age of the first attempt, so it wins
 // against younger transactions in the end. After two refusals, it locks its keys before it reads them.
-import type { ByteString, Clock, Scheduler } from "../../base/index";
+import { Level } from "../../base/index";
+import type { ByteString, Clock, ClusterLevel, Scheduler } from "../../base/index";
+import { FIRST_MOMENT, isLater, laterMoment } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement } from "../../kv/index";
-import { FIRST_MOMENT, isLater, laterMoment } from "../moments";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
 import { Glances } from "./glances";
 import { TransactionAttempt } from "./transaction-attempt";
@@ -18,6 +19,7 @@ export interface CoordinatorOptions {
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
   readonly placement: Placement;
+  readonly level: Pick<ClusterLevel, "current">;
   readonly transport: TransactionTransport;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -31,9 +33,11 @@ export type TransactionEnd = "committed" | "unknown" | "leaderless" | "tooLarge"
 
 const REFUSALS_BEFORE_LOCKS = 2;
 /** How long a transaction waits for the election of a leader. */
-const PATIENCE_MS = 2000;
+const LEADER_TIMEOUT_MS = 10_000;
+/** The same below cluster level 3. */
+const SHORT_LEADER_TIMEOUT_MS = 2000;
 const LOOK_EVERY_MS = 10;
-/** A slower attempt counts only this much against the patience. It has mostly waited for something else, such as a lock. */
+/** A slower attempt counts only this much against the timeout. It has mostly waited for something else, such as a lock. */
 const MAX_COUNTED_MS = 200;
 /** The first retry begins at once. Later ones wait a little longer each time. */
 const MAX_DELAY_MS = 10;
@@ -46,21 +50,22 @@ export class Coordinator {
   private lastStart = FIRST_MOMENT;
 
   constructor(private readonly options: CoordinatorOptions) {
-    const { clock, scheduler, statistics, events, placement, transport } = options;
+    const { clock, scheduler, statistics, events, placement, transport, level } = options;
+    const leaderOf = (group: number): number =>
+      placement.all.find((site) => site.group === group)?.leader ?? 0;
     this.glances = new Glances(placement, transport);
     this.attemptScope = {
       clock,
       scheduler,
       statistics,
       events,
-      groupOfSlot: (slot) => placement.siteOf(slot).group,
+      routes: placement,
       memory: { readBytes: 0 },
       // Groups come and go.
       allGroups: () => placement.all.map(({ group }) => group),
-      send: (group, request, done) => {
-        const leader = placement.all.find((site) => site.group === group)?.leader ?? 0;
-        transport.request(leader, group, request, done);
-      },
+      remembersOutcomes: () => level.current >= Level.rememberedOutcomes,
+      hasLeader: (group) => leaderOf(group) !== 0,
+      send: (group, request, done) => transport.request(leaderOf(group), group, request, done),
     };
   }
 
@@ -88,7 +93,11 @@ export class Coordinator {
     const { scheduler } = this.options;
     return new WatchedKeys(scheduler, (ended) => {
       const attempt = this.newAttempt(undefined, FIRST_MOMENT);
-      return new TransactionAttempt(this.attemptScope, attempt, "nothing", ended);
+      return new TransactionAttempt(this.attemptScope, attempt, "nothing", (end) => {
+        // The watches are gone with their leader. EXEC answers as if a key had changed, and the client tries again.
+        const isLost = end.kind === "leaderless" && this.attemptScope.remembersOutcomes();
+        ended(isLost ? { kind: "refused", floor: FIRST_MOMENT } : end);
+      });
     });
   }
 
@@ -111,6 +120,8 @@ interface TransactionScope {
 
 /** One command, with all its attempts. */
 export class Transaction {
+  /** The commit index of the home, once the command has taken effect. 0 if it had no effects. */
+  commitIndex = 0;
   private age: Moment | undefined;
   private floor = FIRST_MOMENT;
   private refusals = 0;
@@ -153,6 +164,11 @@ export class Transaction {
     this.current?.callOff();
   }
 
+  /** Whether groups are preparing the command. Otherwise it has no effect once it is called off. */
+  get isPreparing(): boolean {
+    return this.current?.isPreparing === true;
+  }
+
   /** The command waits for data. Calls `found` when there may be some. Until `close`, its client keeps its place. */
   awaitData(found: (readyKey: ByteString | undefined) => void): void {
     this.current?.awaitData(found);
@@ -180,6 +196,7 @@ export class Transaction {
     if (end.kind === "waiting") return this.scope.ended("waiting");
     this.known = this.current?.known ?? [];
     this.needsAllKeys ||= this.current?.needsAllKeys === true;
+    this.commitIndex = this.current?.commitIndex ?? 0;
     this.current = undefined;
     if (end.kind === "refused") {
       this.scope.refused();
@@ -193,7 +210,10 @@ export class Transaction {
     const nowMs = clock.monotonicMs();
     this.waitedMs += Math.min(nowMs - (this.leaderlessAtMs ?? nowMs), MAX_COUNTED_MS);
     this.leaderlessAtMs = nowMs;
-    if (this.waitedMs >= PATIENCE_MS) return this.end("leaderless");
+    const timeoutMs = this.scope.attemptScope.remembersOutcomes()
+      ? LEADER_TIMEOUT_MS
+      : SHORT_LEADER_TIMEOUT_MS;
+    if (this.waitedMs >= timeoutMs) return this.end("leaderless");
     scheduler.after(LOOK_EVERY_MS, () => this.begin());
   }
 }

@@ -1,13 +1,13 @@
 // Asks the groups of awaited keys for data. The command of the attempt has found none.
 import type { ByteString } from "../../base/index";
 import type { AwaitedKeys } from "../../kv/index";
+import { ownerOfRow } from "../../routing/index";
+import type { RowRoutes } from "../../routing/index";
 import type { Attempt, TransactionKey, TransactionOutcome, TransactionRequest } from "../protocol";
-import { headerOfKey } from "./read-set";
-import { groupOfRow } from "./row-groups";
-import type { SlotGroups } from "./row-groups";
+import { rowOfKey } from "../transaction-keys";
 
 interface QuestionScope {
-  readonly groupOfSlot: SlotGroups;
+  readonly routes: RowRoutes;
   send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
 }
 
@@ -21,7 +21,7 @@ export function askForData(
   const byGroup = new Map<number, TransactionKey[]>();
   for (const userKey of userKeys) {
     const key = { database, userKey };
-    const group = groupOfRow(headerOfKey(key), scope.groupOfSlot);
+    const group = ownerOfRow(rowOfKey(key), scope.routes);
     byGroup.set(group, [...(byGroup.get(group) ?? []), key]);
   }
   for (const [group, keys] of byGroup) {

@@ -6,11 +6,11 @@
 //        └─ otherwise ────────────────────────────▶ `replied`, or `proposed` with the effects
 import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import type { RowRoutes } from "../../routing/index";
 import type { Effect } from "../effects";
 import type { Moment } from "../protocol";
 import { divideEffects } from "./group-effects";
 import type { ReadSet } from "./read-set";
-import type { SlotGroups } from "./row-groups";
 import { Scratch } from "./scratch";
 import type { ScratchOptions } from "./scratch";
 import type { TransactionCommand } from "./transaction-command";
@@ -21,7 +21,7 @@ const GUESSING_RUNS = 3;
 const MAX_GUESSING_MS = 500;
 
 export interface EvaluationSurroundings extends Omit<ScratchOptions, "rows" | "proposed"> {
-  readonly groupOfSlot: SlotGroups;
+  readonly routes: RowRoutes;
   readonly allGroups: () => readonly number[];
 }
 
@@ -115,8 +115,8 @@ export class Evaluation {
 
   private proposed(payload: Buffer): void {
     if (!this.isRunning) return;
-    const { groupOfSlot, allGroups } = this.surroundings;
-    const { clock, byGroup, headers } = divideEffects(payload, groupOfSlot, allGroups());
+    const { routes, allGroups } = this.surroundings;
+    const { clock, byGroup, headers } = divideEffects(payload, routes, allGroups());
     // Versions must be above those that a changed key has had. So its header must have been read before the run.
     const unread = [...headers].filter((header) => !this.rows.mayWrite(header));
     if (unread.length > 0 || this.rows.hasGuessed) return this.runAgain(unread);

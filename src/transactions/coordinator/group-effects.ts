@@ -12,7 +12,8 @@
 // No logical database has the rows of a any more, so they are left out. Only its deletion remains, for clients that watch it.
 import { textOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { FIRST_GROUP } from "../../routing/index";
+import { FIRST_GROUP, ownerOfRow } from "../../routing/index";
+import type { RowRoutes } from "../../routing/index";
 import {
   MetaField,
   OperationReader,
@@ -28,8 +29,6 @@ import { LOGICAL_DATABASES, authorOf, authorRow, physicalDatabases } from "../..
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { Moment } from "../protocol";
-import { groupOfRow } from "./row-groups";
-import type { SlotGroups } from "./row-groups";
 
 export interface DividedEffects {
   /** Above all versions in the effects. */
@@ -47,7 +46,7 @@ const DATABASE_TOMBSTONE = String.fromCharCode(Space.tombstone, TombstoneKind.da
 
 export function divideEffects(
   payload: Buffer,
-  groupOfSlot: SlotGroups,
+  routes: RowRoutes,
   allGroups: readonly number[],
 ): DividedEffects {
   const { operationCount, hlcMs, hlcCounter } = readPayloadHeader(payload);
@@ -66,7 +65,7 @@ export function divideEffects(
   };
   if (physical !== undefined) {
     for (const key of flushedHeaders(payload, operations(), physical))
-      effectsOf(groupOfRow(key, groupOfSlot)).push({ kind: "delete", key });
+      effectsOf(ownerOfRow(key, routes)).push({ kind: "delete", key });
     toAllGroups(changesOf(physical));
   }
   let changesShared = false;
@@ -81,7 +80,7 @@ export function divideEffects(
       if (!changesShared) toAllGroups([LOCK_ALL_KEYS]);
       changesShared = true;
       toAllGroups([effect]);
-    } else effectsOf(groupOfRow(key, groupOfSlot)).push(effect);
+    } else effectsOf(ownerOfRow(key, routes)).push(effect);
     const space = key.charCodeAt(0);
     if (space === Space.header) headers.add(key);
     else if (space === Space.element) headers.add(headerKeyOfElement(key));
@@ -101,11 +100,11 @@ function sign(byGroup: ReadonlyMap<number, Effect[]>, author: ByteString): void 
 /** Divides puts and deletes of headers among the groups of their keys. */
 export function effectsByGroup(
   effects: readonly Effect[],
-  groupOfSlot: SlotGroups,
+  routes: RowRoutes,
 ): ReadonlyMap<number, readonly Effect[]> {
   const byGroup = new Map<number, Effect[]>();
   for (const effect of effects) {
-    const group = "key" in effect ? groupOfRow(effect.key, groupOfSlot) : FIRST_GROUP;
+    const group = "key" in effect ? ownerOfRow(effect.key, routes) : FIRST_GROUP;
     const others = byGroup.get(group);
     if (others === undefined) byGroup.set(group, [effect]);
     else others.push(effect);

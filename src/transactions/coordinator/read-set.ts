@@ -27,10 +27,9 @@ import {
   Space,
   databaseOfKey,
   decodeValueHeader,
-  headerKey,
+  isPlainRow,
   metaKey,
   notInMemory,
-  userKeyOfHeader,
 } from "../../storage/index";
 import type {
   AppliedRecord,
@@ -41,12 +40,12 @@ import type {
   Snapshot,
   ValueHeader,
 } from "../../storage/index";
-import { LOGICAL_DATABASES, scanName } from "../../kv/index";
-import { FIRST_MOMENT, laterMoment } from "../moments";
+import { FIRST_MOMENT, LOGICAL_DATABASES, laterMoment, scanName } from "../../kv/index";
+import { ownerOfRow } from "../../routing/index";
+import type { RowRoutes } from "../../routing/index";
 import type { Moment, ReadRequest, RowRange, TransactionAnswer, TransactionKey } from "../protocol";
 import { joinedPage } from "./joined-page";
-import { groupOfRow } from "./row-groups";
-import type { SlotGroups } from "./row-groups";
+import { isKeyRow, keyOfRow, rowOfKey } from "../transaction-keys";
 
 /** The rows that are needed from one group. */
 export type WantedRows = Pick<ReadRequest, "keys" | "rows" | "ranges">;
@@ -54,7 +53,7 @@ export type FoundRows = Extract<TransactionAnswer, { kind: "rows" }>;
 
 export interface ReadSetScope {
   readonly scheduler: Scheduler;
-  readonly groupOfSlot: SlotGroups;
+  readonly routes: RowRoutes;
   readonly allGroups: () => readonly number[];
   /** All keys are locked. */
   readonly hasAllKeys: () => boolean;
@@ -171,7 +170,7 @@ export class ReadSet implements RowStorage {
 
   /** The header of a key that was fetched. */
   header(key: TransactionKey): ValueHeader | null {
-    const row = this.find(headerOfKey(key));
+    const row = this.find(rowOfKey(key));
     assert(row !== undefined, "the header was fetched");
     return row.value === null ? null : decodeValueHeader(row.value);
   }
@@ -257,6 +256,10 @@ export class ReadSet implements RowStorage {
 
   private findPage(request: ScanRequest): ScanPage | undefined {
     const { lower } = request;
+    assert(
+      !isPlainRow(lower),
+      "a transaction does not scan plain rows, because nobody would watch the range",
+    );
     if (isNew(lower)) return NO_ROWS;
     if (isOneRow(request)) {
       const row = this.find(lower);
@@ -285,7 +288,7 @@ export class ReadSet implements RowStorage {
     };
     if (unanswered === 0) return tell();
     for (const [group, { headers, rows, ranges }] of byGroup) {
-      const keys = headers.map(keyOfHeader);
+      const keys = headers.map((row) => keyOfRow(row)!);
       this.hasEarlyRows ||= !this.isWatching && rows.length + ranges.length > 0 && !scope.hasAllKeys();
       scope.read(group, { keys, rows, ranges }, (found) => {
         this.clock = laterMoment(this.clock, found.clock);
@@ -298,7 +301,7 @@ export class ReadSet implements RowStorage {
   }
 
   private takeWanted(): Map<number, Wanted> {
-    const { groupOfSlot, allGroups } = this.scope;
+    const { routes, allGroups } = this.scope;
     const byGroup = new Map<number, Wanted>();
     const wantedOf = (group: number): Wanted => {
       let wanted = byGroup.get(group);
@@ -306,12 +309,12 @@ export class ReadSet implements RowStorage {
       return wanted;
     };
     for (const key of this.wantedRows) {
-      const { headers, rows } = wantedOf(groupOfRow(key, groupOfSlot));
-      (key.charCodeAt(0) === Space.header ? headers : rows).push(key);
+      const { headers, rows } = wantedOf(ownerOfRow(key, routes));
+      (isKeyRow(key) ? headers : rows).push(key);
     }
     for (const request of this.wantedPages.values()) {
       const { reverse = false, valuePrefixBytes = 0 } = request;
-      const groups = isOfHeaders(request) ? allGroups() : [groupOfRow(request.lower, groupOfSlot)];
+      const groups = isOfHeaders(request) ? allGroups() : [ownerOfRow(request.lower, routes)];
       for (const group of groups) wantedOf(group).ranges.push({ ...request, reverse, valuePrefixBytes });
     }
     this.wantedRows = new Set();
@@ -322,7 +325,7 @@ export class ReadSet implements RowStorage {
   private addHeader(key: ByteString, value: ByteString | null): void {
     this.isWatching = true;
     this.lateHeaders.add(key);
-    this.add(key, value, value === null ? 0 : decodeValueHeader(value).expiryMs);
+    this.add(key, value, value === null || isPlainRow(key) ? 0 : decodeValueHeader(value).expiryMs);
   }
 
   private add(key: ByteString, value: ByteString | null, expiryMs: number): void {
@@ -342,6 +345,7 @@ export class ReadSet implements RowStorage {
 }
 
 interface Wanted {
+  /** Headers and plain rows. The group watches their keys. */
   readonly headers: ByteString[];
   readonly rows: ByteString[];
   readonly ranges: (ScanRequest & RowRange)[];
@@ -377,12 +381,4 @@ function isOfHeaders({ lower }: Pick<ScanRequest, "lower">): boolean {
 function nameOf(request: ScanRequest): string {
   // Between nodes, 0 stands for whole values.
   return scanName(request.lower, request.upper, { valuePrefixBytes: 0, ...request });
-}
-
-function keyOfHeader(key: ByteString): TransactionKey {
-  return { database: databaseOfKey(key), userKey: userKeyOfHeader(key) };
-}
-
-export function headerOfKey({ database, userKey }: TransactionKey): ByteString {
-  return headerKey(database, userKey);
 }

@@ -5,31 +5,25 @@
 //                           └── it needs further rows (evaluation.ts), or all keys must be locked
 //
 // Any definite "no" ends the attempt in all groups, and the coordinator begins another one. After a lost answer to a
-// prepare, only the home knows the outcome.
+// prepare, only the home knows the outcome (decision.ts).
 import { assert } from "../../base/index";
-import type { ByteString, Scheduler } from "../../base/index";
-import { FIRST_GROUP } from "../../routing/index";
+import type { ByteString } from "../../base/index";
+import { FIRST_GROUP, ownerOfRow } from "../../routing/index";
+import { laterMoment } from "../../kv/index";
 import type { KeyWaiter } from "../../kv/index";
-import { laterMoment } from "../moments";
 import type { ValueHeader } from "../../storage/index";
-import { encodeEffects } from "../effects";
 import type { Effect } from "../effects";
 import { askForData } from "./data-question";
+import { Decision } from "./decision";
+import type { DecisionScope } from "./decision";
 import { Evaluation } from "./evaluation";
 import type { EvaluationSurroundings } from "./evaluation";
 import { LOCK_ALL_KEYS, effectsByGroup } from "./group-effects";
-import type {
-  Attempt,
-  Moment,
-  TransactionAnswer,
-  TransactionKey,
-  TransactionOutcome,
-  TransactionRequest,
-} from "../protocol";
-import { ReadSet, headerOfKey, sizeOf } from "./read-set";
+import type { Attempt, Moment, TransactionAnswer, TransactionKey, TransactionOutcome } from "../protocol";
+import { ReadSet, sizeOf } from "./read-set";
 import type { WantedRows } from "./read-set";
-import { groupOfRow, ownsSlots } from "./row-groups";
 import type { ShortForm, TransactionCommand } from "./transaction-command";
+import { rowOfKey } from "../transaction-keys";
 
 export type AttemptEnd =
   | { readonly kind: "committed" }
@@ -43,10 +37,9 @@ export type AttemptEnd =
   /** The command has found nothing. The attempt still watches its keys, until `close`. */
   | { readonly kind: "waiting" };
 
-export interface AttemptScope extends EvaluationSurroundings {
+export interface AttemptScope extends EvaluationSurroundings, DecisionScope {
   /** The size of the rows that all present attempts have read. */
   readonly memory: { readBytes: number };
-  send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
 }
 
 const MIB = 1024 * 1024;
@@ -54,15 +47,12 @@ const MIB = 1024 * 1024;
 const MAX_READ_BYTES = 64 * MIB;
 const MAX_READ_BYTES_OF_ALL = 256 * MIB;
 const NO_ROWS: WantedRows = { keys: [], rows: [], ranges: [] };
-const ASK_HOME_EVERY_MS = 100;
-const ASK_HOME_TIMES = 100;
 
 /** What an attempt locks before it reads. */
 export type FirstLocks = "nothing" | "keys" | "allKeys";
 
 export class TransactionAttempt {
   private readonly rows: ReadSet;
-  private readonly scheduler: Scheduler;
   private command: TransactionCommand | undefined;
   /** Undefined until the command runs. Its short form needs none. */
   private evaluation: Evaluation | undefined;
@@ -81,8 +71,10 @@ export class TransactionAttempt {
   private hasAllKeys = false;
   /** The data for which the command waits. */
   private awaited: KeyWaiter | undefined;
+  private decision: Decision | undefined;
   private isPrepared = false;
-  private isAskingHome = false;
+  /** The commit index of the home, once all groups have prepared. */
+  commitIndex = 0;
   private readBytes = 0;
   private unanswered = 0;
   private hasEnded = false;
@@ -93,10 +85,9 @@ export class TransactionAttempt {
     private readonly firstLocks: FirstLocks,
     private readonly ended: (end: AttemptEnd) => void,
   ) {
-    this.scheduler = scope.scheduler;
     this.rows = new ReadSet({
       scheduler: scope.scheduler,
-      groupOfSlot: scope.groupOfSlot,
+      routes: scope.routes,
       allGroups: scope.allGroups,
       hasAllKeys: () => this.hasAllKeys,
       lockAllKeys: () => scope.scheduler.atTurnEnd("evaluate", () => this.lockAllKeys()),
@@ -106,7 +97,7 @@ export class TransactionAttempt {
 
   /** Watches keys from now on. `arrived` is not called if the attempt ends first. */
   watch(keys: readonly TransactionKey[], arrived: () => void): void {
-    this.rows.fetch(keys.map(headerOfKey), arrived);
+    this.rows.fetch(keys.map(rowOfKey), arrived);
   }
 
   /**
@@ -127,7 +118,7 @@ export class TransactionAttempt {
   run(command: TransactionCommand, known: readonly ByteString[] = []): void {
     this.command = command;
     if (command.short?.isBlind === true && this.evaluateShort(command.short, [])) return;
-    const headers = (this.headers = [...new Set([...command.keys.map(headerOfKey), ...known])]);
+    const headers = (this.headers = [...new Set([...command.keys.map(rowOfKey), ...known])]);
     // Time has passed since WATCH.
     this.isWatched = this.watching.size > 0;
     if (this.isWatched) return this.check(() => this.rows.fetch(headers, () => this.evaluate()));
@@ -136,7 +127,7 @@ export class TransactionAttempt {
     if (this.firstLocks === "nothing") return this.rows.fetch(headers, () => this.evaluate());
     const byGroup = new Map<number, ByteString[]>();
     for (const header of headers) {
-      const group = groupOfRow(header, this.scope.groupOfSlot);
+      const group = ownerOfRow(header, this.scope.routes);
       byGroup.set(group, [...(byGroup.get(group) ?? []), header]);
     }
     lockInOrder(
@@ -170,6 +161,11 @@ export class TransactionAttempt {
     return this.rows.keys;
   }
 
+  /** The prepares have left, so the attempt may take effect. */
+  get isPreparing(): boolean {
+    return this.decision !== undefined;
+  }
+
   /** The command names no key, so no group has told the time yet. */
   private readClock(): void {
     this.read(FIRST_GROUP, NO_ROWS, ({ clock }) => {
@@ -180,7 +176,7 @@ export class TransactionAttempt {
 
   /** The client has left, or watches its keys no more. What is being prepared may still take effect. */
   callOff(): void {
-    if (this.unanswered === 0 && !this.isPrepared) this.fail({ kind: "leaderless" });
+    if (this.unanswered === 0 && !this.isPreparing) this.fail({ kind: "leaderless" });
   }
 
   private read(group: number, wanted: WantedRows, arrived: (found: Rows) => void, locksAll = false): void {
@@ -232,7 +228,7 @@ export class TransactionAttempt {
     const effects = short.effectsOf(headers);
     if (effects === undefined) return false;
     if (effects.length === 0) this.replied();
-    else this.prepare(this.rows.clock, effectsByGroup(effects, this.scope.groupOfSlot));
+    else this.prepare(this.rows.clock, effectsByGroup(effects, this.scope.routes));
     return true;
   }
 
@@ -295,57 +291,27 @@ export class TransactionAttempt {
   private prepare(clock: Moment, byGroup: ReadonlyMap<number, readonly Effect[]>): void {
     if (this.hasLostWatchedKey()) return;
     for (const group of byGroup.keys()) this.groups.add(group);
-    const participants = [...this.groups].sort((one, other) => one - other);
-    this.unanswered = participants.length;
     const locks = this.hasAllKeys ? [LOCK_ALL_KEYS] : [];
-    for (const group of participants) {
-      const request = {
-        kind: "prepare",
-        attempt: this.attempt,
-        participants,
-        clock,
-        effects: encodeEffects([...locks, ...(byGroup.get(group) ?? [])]),
-        hasRead: this.watching.has(group),
-        judgedMs: this.rows.judgedMs,
-      } as const;
-      this.scope.send(group, request, (outcome) => this.prepareAnswered(group, participants[0]!, outcome));
-    }
-  }
-
-  private prepareAnswered(group: number, home: number, outcome: TransactionOutcome): void {
-    if (this.hasEnded || this.isPrepared) return;
-    if (outcome.kind === "unanswered") return this.askHome(home);
-    if (outcome.kind !== "done") {
-      // If the group is removed, the home commits without it. So its "no" is not definite.
-      const mayBeRemoved = group !== home && !ownsSlots(group, this.scope.groupOfSlot);
-      return mayBeRemoved ? this.askHome(home) : this.refused(outcome, group);
-    }
-    if (--this.unanswered > 0) return;
-    this.committed();
-    // If this message is lost, the home asks the others.
-    this.scope.send(home, { kind: "commit", attempt: this.attempt }, () => undefined);
+    this.decision = new Decision(this.scope, this.attempt, this.groups, {
+      committed: (index) => this.committed(index),
+      refused: (outcome, group) => this.refused(outcome, group),
+      aborted: () => this.fail({ kind: "refused", floor: this.attempt.started }),
+      unknown: () => this.fail({ kind: "unknown" }),
+    });
+    this.decision.prepare((group) => ({
+      clock,
+      effects: [...locks, ...(byGroup.get(group) ?? [])],
+      hasRead: this.watching.has(group),
+      judgedMs: this.rows.judgedMs,
+    }));
   }
 
   /** Every group has prepared, so the transaction will take effect everywhere. */
-  private committed(): void {
+  private committed(index: number): void {
     this.isPrepared = true;
+    this.commitIndex = index;
     if (this.evaluation === undefined) this.replied();
     else this.evaluation.commit();
-  }
-
-  /** A group may have prepared or not. The home finds out. */
-  private askHome(home: number, times = ASK_HOME_TIMES): void {
-    if (times === ASK_HOME_TIMES && this.isAskingHome) return;
-    this.isAskingHome = true;
-    const { attempt } = this;
-    this.scope.send(home, { kind: "outcome", attempt }, (outcome) => {
-      if (this.hasEnded || this.isPrepared) return;
-      const answer = outcome.kind === "outcome" ? outcome.outcome : "undecided";
-      if (answer === "committed") this.committed();
-      else if (answer === "aborted") this.fail({ kind: "refused", floor: attempt.started });
-      else if (answer === "unknown" || times === 1) this.fail({ kind: "unknown" });
-      else this.scheduler.after(ASK_HOME_EVERY_MS, () => this.askHome(home, times - 1));
-    });
   }
 
   /** A group has certainly not prepared, and never will. */
@@ -400,6 +366,7 @@ export class TransactionAttempt {
 
   private release(): void {
     this.hasEnded = true;
+    this.decision?.abandon();
     this.evaluation?.end();
     this.scope.memory.readBytes -= this.readBytes;
   }

@@ -2,8 +2,7 @@
 // coordinator/glances.ts explains why that is enough.
 import type { ByteString } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
-import { notReady } from "../../kv/index";
-import { FIRST_MOMENT } from "../moments";
+import { FIRST_MOMENT, notReady } from "../../kv/index";
 import type { GlanceRequest, TransactionAnswer } from "../protocol";
 import type { Answer, GroupWrites } from "./group-writes";
 

@@ -2,18 +2,17 @@
 // them in memory, together with the locks. Rows in the group's state survive a change of leadership (records.ts).
 //
 //   prepare ──▶ prepared ──▶ end ──▶ forgotten             in every group of the transaction
-//                              └───▶ outcome ──▶ forgotten   in the home, when all others have finished
+//                              └───▶ outcome ──▶ forgotten   in the home, when all others have finished and the coordinator knows
 import type { ByteString, Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { Evaluator, LockRequest } from "../../kv/index";
 import type { GroupWrites } from "./group-writes";
-import { KeyLock } from "../../kv/index";
-import { FIRST_MOMENT, isLater } from "../moments";
+import { FIRST_MOMENT, KeyLock, isLater, laterMoment } from "../../kv/index";
 import { applyEffect, changesOf, lockedKeys } from "./physical-rows";
 import type { Changes } from "./physical-rows";
 import type { Attempt, Moment } from "../protocol";
 import { floorRow, nameOf, outcomeRow, preparedRows, readRecords } from "./records";
-import type { PreparedRecord } from "./records";
+import type { OutcomeRecord, PreparedRecord } from "./records";
 
 export interface PreparedTransaction {
   readonly record: PreparedRecord;
@@ -26,16 +25,25 @@ export interface PreparedTransaction {
   end: { readonly isCommitted: boolean; readonly sequence: number } | undefined;
   /** Only in the home: the groups that are known to have prepared. */
   readonly ready: Set<number>;
+  /** The latest time that a group is known to have in its record. When all have prepared, this is the commit time. */
+  time: Moment | undefined;
+  /** Only in the home: the coordinator wants a commit to be remembered, and has not confirmed one. */
+  isRemembered: boolean;
   /** When this node has prepared it, or last asked others about it. */
   heardMs: number;
 }
 
-/** Only in the home: the transaction is committed, but some groups may not know yet. */
+/** Only in the home: the transaction is committed, but some groups or the coordinator may not know yet. */
 export interface CommittedTransaction {
   readonly attempt: Attempt;
   readonly unfinished: Set<number>;
   /** The batch with the outcome. 0 if an earlier leader has logged it. */
   readonly sequence: number;
+  readonly time: Moment | undefined;
+  /** The coordinator has not confirmed the commit. */
+  isRemembered: boolean;
+  /** When this node has logged or loaded the outcome. */
+  readonly sinceMs: number;
   /** When this node last told the others. */
   heardMs: number;
 }
@@ -46,6 +54,8 @@ export class GroupRecords {
   /** Attempts that started at or before this moment can no longer prepare. */
   floor: Moment = FIRST_MOMENT;
   private floorSequence = 0;
+  /** An attempt that started at or before this moment may have been committed and forgotten, without its coordinator knowing. */
+  forgottenFloor: Moment = FIRST_MOMENT;
 
   constructor(
     private readonly evaluator: Evaluator,
@@ -61,13 +71,14 @@ export class GroupRecords {
 
   /** A term begins. Locks the keys of all prepared transactions. */
   load(): void {
-    const { prepared, outcomes, floor } = readRecords(this.storage, this.group);
+    const { prepared, outcomes, floor, forgottenFloor } = readRecords(this.storage, this.group);
     for (const { rowKeys, ...record } of prepared) {
       const changes = changesOf(record.effects);
       this.hold(record, changes, this.lockOf(record, changes), rowKeys, 0);
     }
-    for (const { attempt, unfinished } of outcomes) this.remember(attempt, unfinished, 0);
+    for (const outcome of outcomes) this.remember(outcome, 0);
     this.floor = floor;
+    this.forgottenFloor = forgottenFloor;
     this.floorSequence = 0;
   }
 
@@ -78,10 +89,10 @@ export class GroupRecords {
   }
 
   /** The locks that a transaction needs. */
-  lockOf({ attempt, read, expiresMs }: PreparedRecord, changes: Changes): LockRequest {
+  lockOf({ attempt, read, expiresMs, time }: PreparedRecord, changes: Changes): LockRequest {
     // The physical ids stay true, because no other transaction can change the map of databases while the lock lasts.
     const keys = lockedKeys(this.evaluator.databases.all(), changes.keys, read);
-    return { attempt, keys, locksAll: changes.locksAll && "writing", expiresMs };
+    return { attempt, keys, locksAll: changes.locksAll && "writing", expiresMs, time };
   }
 
   /** Logs a prepared record and locks its keys. Returns the record's batch. */
@@ -113,13 +124,26 @@ export class GroupRecords {
       preparedIn,
       end: undefined,
       ready: new Set([this.group]),
+      time: record.time,
+      isRemembered: record.isRemembered === true && record.participants[0] === this.group,
       heardMs: this.clock.monotonicMs(),
     });
   }
 
-  private remember(attempt: Attempt, unfinished: readonly number[], sequence: number): void {
-    const heardMs = this.clock.monotonicMs();
-    this.committed.set(nameOf(attempt), { attempt, unfinished: new Set(unfinished), sequence, heardMs });
+  private remember(
+    { attempt, unfinished, time, isRemembered = false }: OutcomeRecord,
+    sequence: number,
+  ): void {
+    const nowMs = this.clock.monotonicMs();
+    this.committed.set(nameOf(attempt), {
+      attempt,
+      unfinished: new Set(unfinished),
+      sequence,
+      time,
+      isRemembered,
+      sinceMs: nowMs,
+      heardMs: nowMs,
+    });
   }
 
   /**
@@ -128,18 +152,23 @@ export class GroupRecords {
    */
   end(transaction: PreparedTransaction, isCommitted: boolean, unfinished: readonly number[] = []): number {
     const { evaluator, writes } = this;
-    const { record, changes, rowKeys, lock } = transaction;
+    const { record, changes, rowKeys, lock, time, isRemembered } = transaction;
     const { attempt } = record;
+    const hasOutcome = isCommitted && (unfinished.length > 0 || isRemembered);
+    const outcome = { attempt, unfinished, time, isRemembered };
+    // Later writes of the keys must get later times.
+    if (isCommitted && time !== undefined) evaluator.hlc.observe(time.ms, time.counter);
     lock.isEnding = true;
     const sequence = writes.write((session) => {
-      if (isCommitted) for (const effect of changes.effects) applyEffect(session, effect);
+      if (isCommitted)
+        for (const effect of changes.effects) applyEffect(session, effect, time ?? FIRST_MOMENT);
       for (const key of rowKeys) session.delete(key);
-      if (unfinished.length > 0) session.put(...outcomeRow({ attempt, unfinished }));
+      if (hasOutcome) session.put(...outcomeRow(outcome));
     }, lock.waiters.length === 0);
     if (sequence < 0) return sequence;
     evaluator.locks.endEvaluated(lock);
     transaction.end = { isCommitted, sequence };
-    if (unfinished.length > 0) this.remember(attempt, unfinished, sequence);
+    if (hasOutcome) this.remember(outcome, sequence);
     writes.onCommit(sequence, () => {
       this.prepared.delete(nameOf(attempt));
       evaluator.locks.end(lock, sequence);
@@ -149,11 +178,15 @@ export class GroupRecords {
     return sequence;
   }
 
-  /** All groups have finished, so nobody will ask for the outcome any more. */
-  forget({ attempt }: CommittedTransaction): void {
+  /** All groups have finished. If the coordinator has not confirmed the commit, the forgotten floor rises in the same batch. */
+  forget({ attempt, isRemembered }: CommittedTransaction): void {
     const [key] = outcomeRow({ attempt, unfinished: [] });
     this.committed.delete(nameOf(attempt));
-    this.writes.write((session) => session.delete(key), true);
+    if (isRemembered) this.forgottenFloor = laterMoment(this.forgottenFloor, attempt.started);
+    this.writes.write((session) => {
+      session.delete(key);
+      if (isRemembered) session.put(...floorRow(this.forgottenFloor, "forgottenFloor"));
+    }, true);
   }
 
   /** From now on, no attempt can prepare that started at or before `moment`. Returns the batch that makes this certain. */

@@ -1,7 +1,7 @@
 // Evaluations that a participant makes for transactions, and waiting until they are committed.
 import { assert } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { effectsNotProposed, effectsTooLarge } from "../../kv/index";
+import { effectsNotProposed, effectsTooLarge, whenCommitted } from "../../kv/index";
 import type { Evaluator, Session } from "../../kv/index";
 import type { TransactionAnswer } from "../protocol";
 
@@ -55,15 +55,8 @@ export class GroupWrites {
 
   /** Calls `committed` when a batch is committed, or `lost` if leadership is lost first. */
   whenCommitted(sequence: number, committed: () => void, lost?: (isProposed: boolean) => void): void {
-    const { evaluator, scheduler } = this;
-    if (sequence === effectsNotProposed) return lost?.(false);
-    if (sequence <= evaluator.releasedSequence) return committed();
-    // The receiver may evaluate commands, so it does not run within the evaluator's call.
-    evaluator.waitFor(sequence, {
-      released: () => scheduler.atTurnEnd("evaluate", committed),
-      lost: (_firstUnknown, firstNotProposed) =>
-        scheduler.atTurnEnd("evaluate", () => lost?.(sequence < firstNotProposed)),
-    });
+    if (sequence === effectsNotProposed) lost?.(false);
+    else whenCommitted({ source: this.evaluator, sequence }, this.scheduler, committed, lost);
   }
 
   /** Calls `committed` within the evaluator's call that commits the batch, before any reply that waits for it. */

@@ -5,8 +5,8 @@
 //   T1 (older) has locked a in group 1, and wants b          T1 waits for T2
 //   T2 (younger) has locked b in group 2, and wants a        T2 is refused in group 1 and gives b back
 import type { ByteString } from "../../base/index";
+import { isLater } from "../../kv/index";
 import type { KeyLocks, LockRequest } from "../../kv/index";
-import { isLater } from "../moments";
 import type { Attempt } from "../protocol";
 import { nameOf } from "./records";
 

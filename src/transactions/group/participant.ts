@@ -8,21 +8,22 @@
 //   state, outcome            questions after a silence (recovery.ts asks them)
 //
 // An answer waits until everything on which it rests is committed. A leader that has proposed something never denies it.
-import { slotOfString } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { Storage } from "../../storage/index";
-import type { Evaluator, GroupTransactions } from "../../kv/index";
+import { isLater, laterIfAny } from "../../kv/index";
+import type { Evaluator, GroupTransactions, Moment } from "../../kv/index";
 import { serveGlance } from "./glance";
 import { GroupRecords } from "./group-records";
 import { GroupWrites } from "./group-writes";
 import type { Answer } from "./group-writes";
 import { LockQueue } from "./lock-queue";
-import { isLater } from "../moments";
-import { changesOf, keyName } from "./physical-rows";
+import { changesOf, keyName, physicalOf } from "./physical-rows";
 import type { Changes } from "./physical-rows";
 import type {
   Attempt,
+  CommitRequest,
   FinishRequest,
+  OutcomeRequest,
   PrepareRequest,
   TransactionAnswer,
   TransactionKey,
@@ -42,8 +43,8 @@ export interface ParticipantOptions {
   readonly transport: TransactionTransport;
   /** The node that leads a group, as far as this node knows. 0 if it knows none. */
   leaderOf(group: number): number;
-  /** Whether the group owns a slot now. Default: it owns all. */
-  readonly owns?: (slot: number) => boolean;
+  /** Whether the group owns a key now. Default: it owns all. */
+  readonly owns?: (key: TransactionKey) => boolean;
   /** Whether a transaction that locks all keys names all groups. Group 1 knows that. Default: yes. */
   readonly namesAllGroups?: (participants: readonly number[]) => boolean;
   /** Whether the catalog has removed a group. */
@@ -57,7 +58,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   private readonly reads: TransactionReads;
   private readonly recovery: Recovery;
   private readonly clock: Clock;
-  private readonly owns: (slot: number) => boolean;
+  private readonly owns: (key: TransactionKey) => boolean;
   private readonly namesAllGroups: (participants: readonly number[]) => boolean;
 
   /** Create it before the group can lead, because it locks the keys of prepared transactions when a term begins. */
@@ -120,7 +121,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
       case "prepare":
         return writes.whenFree(() => this.prepare(request, done), notLeader);
       case "commit":
-        return this.whenCertain(attempt, () => this.commit(attempt, done), notLeader);
+        return this.whenCertain(attempt, () => this.commit(request, done), notLeader);
       case "abort":
         return this.whenCertain(
           attempt,
@@ -132,7 +133,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
       case "state":
         return writes.whenFree(() => this.tellState(attempt, done), notLeader);
       case "outcome":
-        return writes.whenFree(() => this.tellOutcome(attempt, done), notLeader);
+        return writes.whenFree(() => this.tellOutcome(request, done), notLeader);
     }
   }
 
@@ -163,7 +164,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
 
   private prepare(request: PrepareRequest, done: Answer): void {
     const { evaluator, records, reads } = this;
-    const { attempt, clock, effects, participants } = request;
+    const { attempt, clock, effects, participants, isRemembered = false } = request;
     const again = (): void => this.serve(request, done);
     // From now on, nothing is judged at an earlier time than by the command, and no version is used twice.
     evaluator.hlc.observe(clock.ms, clock.counter);
@@ -175,14 +176,15 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     if (evaluator.congested) return evaluator.whenRelieved(this.queue.join(attempt, again, refuse));
     const changes = changesOf(effects);
     // The group may have released slots while the request waited.
-    if (!changes.keys.every(({ userKey }) => this.owns(slotOfString(userKey)))) return refuse();
+    if (!changes.keys.every(this.owns)) return refuse();
     // A new group would miss the change for good. The coordinator tries again until it has heard of the group.
     if (changes.locksAll && !this.namesAllGroups(participants)) return refuse();
     const seen = this.keysSeen(request);
     if (seen === undefined || !isLater(attempt.started, records.floor)) return refuse();
     const changed = new Set(seen.keys.length === 0 ? [] : changes.keys.map(keyName));
     const read = seen.keys.filter((key) => !changed.has(keyName(key)));
-    const record = { attempt, participants, read, expiresMs: seen.expiresMs, effects };
+    const time = changes.stamps ? this.freshTime() : undefined;
+    const record = { attempt, participants, read, expiresMs: seen.expiresMs, effects, time, isRemembered };
     const locked = records.lockOf(record, changes);
     if (!this.queue.passes(locked, again, refuse)) return;
     reads.end(attempt);
@@ -191,9 +193,17 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const beganMs = this.clock.monotonicMs();
     const prepared = (): TransactionAnswer => {
       this.recovery.committedIn(this.clock.monotonicMs() - beganMs);
-      return this.done();
+      return { ...this.done(), time, index: evaluator.committedIndex };
     };
     this.writes.answerAfter(sequence, prepared, done);
+  }
+
+  /** A time above all that this group has closed or stamped. */
+  private freshTime(): Moment {
+    const { hlc } = this.evaluator;
+    hlc.nowMs();
+    hlc.advance();
+    return { ms: hlc.ms, counter: hlc.counter };
   }
 
   /**
@@ -222,25 +232,34 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     else if (locksAll) this.reads.touchCommands();
     if (watches.isEmpty) return;
     const physical = databases.all();
-    for (const { database, userKey } of keys) watches.touch(physical[database]!, userKey);
+    for (const { database, userKey } of keys) watches.touch(physicalOf(physical, database), userKey);
   }
 
-  /** Every group has prepared. This one is the home, so it decides. */
-  private commit(attempt: Attempt, done: Answer): void {
+  /** Every group has prepared, and the coordinator knows it. This group is the home, so it decides. */
+  private commit({ attempt, time }: CommitRequest, done: Answer): void {
     const { records, recovery, writes } = this;
-    const transaction = records.prepared.get(nameOf(attempt));
+    const name = nameOf(attempt);
+    const committed = records.committed.get(name);
+    if (committed?.isRemembered === true) {
+      committed.isRemembered = false;
+      recovery.forgetIfKnown(committed);
+    }
+    const transaction = records.prepared.get(name);
     // An attempt that is not known was committed earlier: only the home could end it, and every group had prepared.
     if (transaction === undefined) return done(this.done());
+    transaction.isRemembered = false;
+    transaction.time = laterIfAny(transaction.time, time);
     writes.answerAfter(transaction.end?.sequence ?? recovery.commit(transaction), this.done, done);
   }
 
   /** Ends a transaction as the home has decided, or as the coordinator has, because a group has refused. */
-  private finish({ attempt, isCommitted }: FinishRequest, done: Answer): void {
+  private finish({ attempt, isCommitted, time }: FinishRequest, done: Answer): void {
     const { records, reads, writes } = this;
     this.queue.leave(attempt);
     reads.end(attempt);
     const transaction = records.prepared.get(nameOf(attempt));
     if (transaction === undefined) return done(this.done());
+    transaction.time = laterIfAny(transaction.time, time);
     const sequence = transaction.end?.sequence ?? records.end(transaction, isCommitted);
     writes.answerAfter(sequence, this.done, done);
   }
@@ -250,22 +269,36 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { records, writes } = this;
     const transaction = records.prepared.get(nameOf(attempt));
     if (transaction !== undefined && transaction.end?.isCommitted !== false)
-      return writes.answerAfter(transaction.preparedIn, this.done, done);
+      return writes.answerAfter(
+        transaction.preparedIn,
+        () => ({ ...this.done(), time: transaction.record.time }),
+        done,
+      );
     writes.answerAfter(records.raiseFloor(attempt.started), () => this.refusal(), done);
   }
 
-  private tellOutcome(attempt: Attempt, done: Answer): void {
-    const { records, writes } = this;
-    const outcome = (is: "committed" | "aborted" | "undecided" | "unknown") => (): TransactionAnswer => ({
-      kind: "outcome",
-      outcome: is,
-    });
+  private tellOutcome({ attempt, isRemembered = false }: OutcomeRequest, done: Answer): void {
+    const { evaluator, records, writes } = this;
+    const tell = (sequence: number, outcome: "aborted" | "unknown"): void =>
+      writes.answerAfter(sequence, () => ({ kind: "outcome", outcome }), done);
+    const tellCommitted = (sequence: number, time: Moment | undefined): void =>
+      writes.answerAfter(
+        sequence,
+        () => ({ kind: "outcome", outcome: "committed", time, index: evaluator.committedIndex }),
+        done,
+      );
     const committed = records.committed.get(nameOf(attempt));
-    if (committed !== undefined) return writes.answerAfter(committed.sequence, outcome("committed"), done);
+    if (committed !== undefined) return tellCommitted(committed.sequence, committed.time);
     const transaction = records.prepared.get(nameOf(attempt));
-    if (transaction === undefined)
-      return writes.answerAfter(records.raiseFloor(attempt.started), outcome("unknown"), done);
-    if (transaction.end === undefined) return done(outcome("undecided")());
-    writes.answerAfter(transaction.end.sequence, outcome("aborted"), done);
+    if (transaction === undefined) {
+      const isCertain = isRemembered && isLater(attempt.started, records.forgottenFloor);
+      return tell(records.raiseFloor(attempt.started), isCertain ? "aborted" : "unknown");
+    }
+    const { end, time } = transaction;
+    if (end !== undefined)
+      return end.isCommitted ? tellCommitted(end.sequence, time) : tell(end.sequence, "aborted");
+    done({ kind: "outcome", outcome: "undecided" });
+    // A client is waiting, so the home does not wait for a silence.
+    if (isRemembered) this.recovery.askOthers(transaction);
   }
 }

@@ -2,11 +2,21 @@
 // of a transaction take place.
 import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { Space, databaseRange, decodeValueHeader, hasElementRows, withVersion } from "../../storage/index";
-import type { LockedKey, Session } from "../../kv/index";
-import { databaseOfRow, decodeEffects, rowInDatabase, userKeyOfRow } from "../effects";
+import {
+  Space,
+  databaseRange,
+  decodeValueHeader,
+  hasElementRows,
+  needsStamp,
+  stamped,
+  withVersion,
+} from "../../storage/index";
+import { PLAIN_DATABASE, PLAIN_PHYSICAL } from "../../kv/index";
+import type { LockedKey, Moment, Session } from "../../kv/index";
+import { databaseOfRow, decodeEffects, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { TransactionKey } from "../protocol";
+import { keyOfRow } from "../transaction-keys";
 
 export function physicalRow(session: Session, key: ByteString): ByteString {
   const logical = databaseOfRow(key);
@@ -31,10 +41,10 @@ export function physicalRange(
   };
 }
 
-export function applyEffect(session: Session, effect: Effect): void {
+export function applyEffect(session: Session, effect: Effect, commitTime: Moment): void {
   switch (effect.kind) {
     case "put":
-      return session.put(physicalRow(session, effect.key), versioned(session, effect));
+      return session.put(physicalRow(session, effect.key), versioned(session, effect, commitTime));
     case "delete":
       return session.delete(physicalRow(session, effect.key));
     case "deleteRange": {
@@ -50,10 +60,17 @@ export function applyEffect(session: Session, effect: Effect): void {
 }
 
 /**
+ * The rows of ordered keys get the commit time.
+ *
  * A header without element rows gets a new version. So the coordinator needs to know nothing about a key to replace it by such a
  * value. Other versions come from the coordinator, which has read the key and therefore uses none twice.
  */
-function versioned(session: Session, { key, value }: { key: ByteString; value: ByteString }): ByteString {
+function versioned(
+  session: Session,
+  { key, value }: { key: ByteString; value: ByteString },
+  commitTime: Moment,
+): ByteString {
+  if (needsStamp(key, value)) return stamped(value, commitTime.ms, commitTime.counter);
   if (key.charCodeAt(0) !== Space.header || hasElementRows(decodeValueHeader(value))) return value;
   const { versionMs, versionCounter } = session.newVersion();
   return withVersion(value, versionMs, versionCounter);
@@ -67,6 +84,8 @@ export interface Changes {
   readonly locksAll: boolean;
   /** It changes the map of databases, and with it all keys. */
   readonly changesDatabases: boolean;
+  /** Some of its rows get the commit time. */
+  readonly stamps: boolean;
 }
 
 export function changesOf(encoded: Buffer): Changes {
@@ -74,23 +93,27 @@ export function changesOf(encoded: Buffer): Changes {
   const keys = new Map<string, TransactionKey>();
   let locksAll = false;
   let changesDatabases = false;
+  let stamps = false;
   for (const effect of effects) {
     if (effect.kind === "flush" || effect.kind === "swap") {
       locksAll = true;
       changesDatabases ||= effect.kind === "flush" || effect.first !== effect.second;
     }
     if (effect.kind !== "put" && effect.kind !== "delete") continue;
-    const userKey = userKeyOfRow(effect.key);
-    const database = databaseOfRow(effect.key);
-    if (userKey === undefined || database === undefined) continue;
-    const key = { database, userKey };
-    keys.set(keyName(key), key);
+    const key = keyOfRow(effect.key);
+    if (key !== undefined) keys.set(keyName(key), key);
+    stamps ||= effect.kind === "put" && needsStamp(effect.key, effect.value);
   }
-  return { effects, keys: [...keys.values()], locksAll, changesDatabases };
+  return { effects, keys: [...keys.values()], locksAll, changesDatabases, stamps };
 }
 
 export function keyName({ database, userKey }: TransactionKey): string {
   return `${database}:${userKey}`;
+}
+
+/** `physical` has the ids of the logical databases. */
+export function physicalOf(physical: readonly number[], logical: number): number {
+  return logical === PLAIN_DATABASE ? PLAIN_PHYSICAL : physical[logical]!;
 }
 
 /** The locks of a transaction. `physical` has the ids of the logical databases. */
@@ -102,7 +125,7 @@ export function lockedKeys(
   const locked =
     (isWritten: boolean) =>
     ({ database, userKey }: TransactionKey): LockedKey => ({
-      database: physical[database]!,
+      database: physicalOf(physical, database),
       userKey,
       isWritten,
     });

@@ -8,7 +8,7 @@
 import { assert } from "../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../base/index";
 import { hasElementRows } from "../../storage/index";
-import { KeyLock, Watcher, notReady } from "../../kv/index";
+import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, notReady } from "../../kv/index";
 import type { NotReady, Session } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Answer, GroupWrites } from "./group-writes";
@@ -43,7 +43,7 @@ interface AttemptReads {
   sequence: number;
 }
 
-/** A copy of a live header. */
+/** A copy of a live header, or a plain row. */
 interface SeenHeader {
   readonly value: ByteString;
   readonly expiryMs: number;
@@ -247,7 +247,7 @@ export class TransactionReads {
     keys.forEach(({ database, userKey }, at) => {
       const header = headers[at]!;
       const seen = header === null ? null : { expiryMs: header.expiryMs };
-      const physical = session.database(database);
+      const physical = database === PLAIN_DATABASE ? PLAIN_PHYSICAL : session.database(database);
       this.scope.writes.evaluator.watches.watch(watcher, { logical: database, userKey, seen, physical });
     });
   }
@@ -258,6 +258,10 @@ function headerOf(
   { database, userKey }: TransactionKey,
   isWatch: boolean,
 ): SeenHeader | null | NotReady {
+  if (database === PLAIN_DATABASE) {
+    const row = session.get(userKey);
+    return row === notReady || row === null ? row : { value: row, expiryMs: 0 };
+  }
   const header = session.header(session.database(database), userKey);
   if (header === notReady || header === null) return header;
   // Elements change without their header, and the client reads them from committed data. So WATCH waits for all earlier writes.

@@ -3,6 +3,7 @@
 //   prepared record   the group has promised to take part. It is deleted when the transaction ends in this group.
 //   outcome           only in the home: the transaction is committed, and these groups have not answered yet
 //   floor             the group refuses every attempt that started at or before it
+//   forgotten floor   only in the home: it may have forgotten the commit of an attempt that started at or before it
 import {
   BasaltError,
   ByteReader,
@@ -17,8 +18,7 @@ import {
 import type { ByteString } from "../../base/index";
 import { Space, notInMemory, packString, u16String, u32String, versionBytes } from "../../storage/index";
 import type { Storage } from "../../storage/index";
-import { NAMED_KEY_BYTES, PREPARED_RECORD } from "../../kv/index";
-import { FIRST_MOMENT } from "../moments";
+import { FIRST_MOMENT, NAMED_KEY_BYTES, PREPARED_RECORD, isLater } from "../../kv/index";
 import type { Attempt, Moment, TransactionKey } from "../protocol";
 
 export interface PreparedRecord {
@@ -29,20 +29,33 @@ export interface PreparedRecord {
   /** The transaction has seen a key alive that expires at this time. 0 if there is none. Of several keys, the first one counts. */
   readonly expiresMs: number;
   readonly effects: Buffer;
+  /** Only if the effects stamp rows: a fresh value of the group's clock. */
+  readonly time?: Moment | undefined;
+  /** The home remembers a commit until the coordinator has confirmed it. */
+  readonly isRemembered?: boolean;
 }
 
 export interface OutcomeRecord {
   readonly attempt: Attempt;
   /** The groups that have not logged the end yet. */
   readonly unfinished: readonly number[];
+  /** The commit time, if the transaction stamps rows. */
+  readonly time?: Moment | undefined;
+  /** The coordinator has not confirmed the commit, and may still ask for it. */
+  readonly isRemembered?: boolean;
 }
+
+/** The fields that format 2 adds to both kinds of records. */
+type Additions = Pick<OutcomeRecord, "time" | "isRemembered">;
 
 type Row = readonly [key: ByteString, value: ByteString];
 
 const PAGE = { maxRows: 1000, maxBytes: 4 * 1024 * 1024 } as const;
 
 const FORMAT = 1;
-const RecordKind = { prepared: PREPARED_RECORD, outcome: 2, floor: 3 } as const;
+const FORMAT_WITH_ADDITIONS = 2;
+const REMEMBERED_FLAG = 1;
+const RecordKind = { prepared: PREPARED_RECORD, outcome: 2, floor: 3, forgottenFloor: 4 } as const;
 /** A longer prepared record is cut into several rows. */
 const PART_BYTES = 1024 * 1024;
 
@@ -77,7 +90,7 @@ function keyOf(kind: number, attempt: Attempt): ByteString {
 export function preparedRows(record: PreparedRecord): Row[] {
   const { attempt, participants, read, expiresMs, effects } = record;
   const head =
-    String.fromCharCode(FORMAT) +
+    formatOf(record) +
     versionBytes(attempt.age.ms, attempt.age.counter) +
     u64String(expiresMs) +
     u16String(participants.length) +
@@ -92,15 +105,24 @@ export function preparedRows(record: PreparedRecord): Row[] {
   return rows;
 }
 
-export function outcomeRow({ attempt, unfinished }: OutcomeRecord): Row {
-  const value =
-    String.fromCharCode(FORMAT) + u16String(unfinished.length) + unfinished.map(u32String).join("");
+export function outcomeRow(record: OutcomeRecord): Row {
+  const { attempt, unfinished } = record;
+  const value = formatOf(record) + u16String(unfinished.length) + unfinished.map(u32String).join("");
   return [keyOf(RecordKind.outcome, attempt), value];
 }
 
-export function floorRow({ ms, counter }: Moment): Row {
+/** A record without additions has format 1, which every release can read. */
+function formatOf({ time, isRemembered = false }: Additions): ByteString {
+  if (time === undefined && !isRemembered) return String.fromCharCode(FORMAT);
+  const { ms, counter } = time ?? FIRST_MOMENT;
+  return (
+    String.fromCharCode(FORMAT_WITH_ADDITIONS, isRemembered ? REMEMBERED_FLAG : 0) + versionBytes(ms, counter)
+  );
+}
+
+export function floorRow({ ms, counter }: Moment, kind: "floor" | "forgottenFloor" = "floor"): Row {
   return [
-    String.fromCharCode(Space.transaction, RecordKind.floor),
+    String.fromCharCode(Space.transaction, RecordKind[kind]),
     String.fromCharCode(FORMAT) + versionBytes(ms, counter),
   ];
 }
@@ -112,6 +134,7 @@ export interface StoredRecords {
   readonly prepared: readonly (PreparedRecord & { readonly rowKeys: readonly ByteString[] })[];
   readonly outcomes: readonly OutcomeRecord[];
   readonly floor: Moment;
+  readonly forgottenFloor: Moment;
 }
 
 /** Reads what this node's replica of a group remembers. */
@@ -151,6 +174,7 @@ export function decodeRecords(rows: readonly Row[]): StoredRecords {
   const parts = new Map<ByteString, Row[]>();
   const outcomes: OutcomeRecord[] = [];
   let floor = FIRST_MOMENT;
+  let forgottenFloor = FIRST_MOMENT;
   for (const row of rows) {
     const [key, value] = row;
     switch (key.charCodeAt(1)) {
@@ -167,6 +191,9 @@ export function decodeRecords(rows: readonly Row[]): StoredRecords {
       case RecordKind.floor:
         floor = decodeFloor(value);
         break;
+      case RecordKind.forgottenFloor:
+        forgottenFloor = decodeFloor(value);
+        break;
       default:
         throw corrupt();
     }
@@ -175,12 +202,13 @@ export function decodeRecords(rows: readonly Row[]): StoredRecords {
     ...decodePrepared(key, values.map(([, value]) => value).join("")),
     rowKeys: values.map(([rowKey]) => rowKey),
   }));
-  return { prepared, outcomes, floor };
+  return { prepared, outcomes, floor, forgottenFloor };
 }
 
 function decodePrepared(key: ByteString, value: ByteString): PreparedRecord {
   const bytes = bytesOf(value);
-  const reader = readerOf(bytes);
+  const reader = new ByteReader(bytes);
+  const additions = additionsIn(reader);
   const age = momentIn(reader);
   const expiresMs = reader.u64();
   const participants = Array.from({ length: reader.u16() }, () => reader.u32());
@@ -192,28 +220,35 @@ function decodePrepared(key: ByteString, value: ByteString): PreparedRecord {
     read.push({ database, userKey: reader.failed ? "" : byteString(bytes, start, start + length) });
   }
   if (reader.failed) throw corrupt();
-  return { attempt: attemptIn(key, age), participants, read, expiresMs, effects: bytes.subarray(reader.at) };
+  const effects = bytes.subarray(reader.at);
+  return { attempt: attemptIn(key, age), participants, read, expiresMs, effects, ...additions };
 }
 
 function decodeOutcome(key: ByteString, value: ByteString): OutcomeRecord {
-  const reader = readerOf(bytesOf(value));
+  const reader = new ByteReader(bytesOf(value));
+  const additions = additionsIn(reader);
   const unfinished = Array.from({ length: reader.u16() }, () => reader.u32());
   if (reader.failed || reader.remaining > 0) throw corrupt();
   const attempt = attemptIn(key, FIRST_MOMENT);
-  return { attempt: { ...attempt, age: attempt.started }, unfinished };
+  return { attempt: { ...attempt, age: attempt.started }, unfinished, ...additions };
 }
 
 function decodeFloor(value: ByteString): Moment {
-  const reader = readerOf(bytesOf(value));
+  const reader = new ByteReader(bytesOf(value));
+  if (reader.u8() !== FORMAT) throw corrupt();
   const floor = momentIn(reader);
   if (reader.failed || reader.remaining > 0) throw corrupt();
   return floor;
 }
 
-function readerOf(bytes: Buffer): ByteReader {
-  const reader = new ByteReader(bytes);
-  if (reader.u8() !== FORMAT) throw corrupt();
-  return reader;
+/** Reads the format of a record, and the additions if it has some. */
+function additionsIn(reader: ByteReader): Additions {
+  const format = reader.u8();
+  if (format === FORMAT) return {};
+  const flags = reader.u8();
+  if (format !== FORMAT_WITH_ADDITIONS || flags > REMEMBERED_FLAG) throw corrupt();
+  const time = momentIn(reader);
+  return { time: isLater(time, FIRST_MOMENT) ? time : undefined, isRemembered: flags === REMEMBERED_FLAG };
 }
 
 function momentIn(reader: ByteReader): Moment {

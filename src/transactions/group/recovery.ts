@@ -5,13 +5,13 @@
 //
 //   home, prepared       asks the others whether they have prepared: if all have, it commits; if one has not, it aborts
 //   other, prepared      asks the home for the outcome; "unknown" means aborted
-//   home, committed      tells those again that have not answered
+//   home, committed      tells those again that have not answered; waits a minute for the coordinator's confirmation
 //
 // Only the home decides. An "unknown" is safe: the home has first raised its floor, so it can no longer prepare.
 import type { Clock, Scheduler } from "../../base/index";
+import { FIRST_MOMENT, laterIfAny } from "../../kv/index";
 import type { CommittedTransaction, GroupRecords, PreparedTransaction } from "./group-records";
 import type { GroupWrites } from "./group-writes";
-import { FIRST_MOMENT } from "../moments";
 import type { TransactionOutcome, TransactionRequest, TransactionTransport } from "../protocol";
 import type { TransactionReads } from "./reads";
 import { nameOf } from "./records";
@@ -31,8 +31,12 @@ const SILENCE_PER_COMMIT = 10;
 const LONGEST_SILENCE_MS = 3000;
 /** How far one slow commit moves the measured time. A fast one counts at once, so a short disturbance is soon forgotten. */
 const SLOW_COMMIT_SHARE = 1 / 8;
+/** How long the home remembers a commit that the coordinator has not confirmed. */
+const REMEMBER_MS = 60_000;
 
 export class Recovery {
+  /** Simulations shorten this time. */
+  rememberMs = REMEMBER_MS;
   private cancelLook: (() => void) | undefined;
   private isStopped = false;
   /**
@@ -102,21 +106,26 @@ export class Recovery {
   }
 
   private tellOthers(transaction: CommittedTransaction): void {
-    const { records, writes } = this;
-    const { attempt, unfinished } = transaction;
+    const { attempt, unfinished, time } = transaction;
+    this.forgetIfKnown(transaction);
+    for (const group of [...unfinished]) {
+      this.request(group, { kind: "finish", attempt, isCommitted: true, time }, ({ kind }) => {
+        if (kind === "done" && unfinished.delete(group)) this.forgetIfKnown(transaction);
+      });
+    }
+  }
+
+  /** Forgets a commit if all groups have finished, and the coordinator has confirmed it or has had its time. */
+  forgetIfKnown(transaction: CommittedTransaction): void {
+    const { records, writes, options } = this;
+    const { attempt, unfinished, isRemembered, sinceMs } = transaction;
+    if (unfinished.size > 0) return;
+    if (isRemembered && options.clock.monotonicMs() - sinceMs < this.rememberMs) return;
     const forget = (): void => {
       if (records.committed.get(nameOf(attempt)) === transaction) records.forget(transaction);
     };
     // During a handover nothing can be written. If it fails, the next look comes here again.
-    const forgetIfFinished = (): void => {
-      if (unfinished.size === 0) writes.whenFree(forget, () => undefined);
-    };
-    forgetIfFinished();
-    for (const group of [...unfinished]) {
-      this.request(group, { kind: "finish", attempt, isCommitted: true }, ({ kind }) => {
-        if (kind === "done" && unfinished.delete(group)) forgetIfFinished();
-      });
-    }
+    writes.whenFree(forget, () => undefined);
   }
 
   private ask(transaction: PreparedTransaction): void {
@@ -126,7 +135,8 @@ export class Recovery {
     else this.askHome(transaction, home);
   }
 
-  private askOthers(transaction: PreparedTransaction): void {
+  /** This group is the home. Finds out whether all others have prepared, and decides. */
+  askOthers(transaction: PreparedTransaction): void {
     const { record, ready } = transaction;
     const { attempt, participants } = record;
     const commitIfReady = (): void => {
@@ -136,9 +146,10 @@ export class Recovery {
       // A removed group had no keys, so commands for all groups go on without it (README.md, "Removing a group").
       if (transaction.changes.locksAll && this.options.isRemoved?.(group) === true) ready.add(group);
       if (ready.has(group)) continue;
-      this.request(group, { kind: "state", attempt }, ({ kind }) => {
-        if (kind === "refused") this.decide(transaction, () => this.records.end(transaction, false));
-        if (kind !== "done") return;
+      this.request(group, { kind: "state", attempt }, (answer) => {
+        if (answer.kind === "refused") this.decide(transaction, () => this.records.end(transaction, false));
+        if (answer.kind !== "done") return;
+        transaction.time = laterIfAny(transaction.time, answer.time);
         ready.add(group);
         commitIfReady();
       });
@@ -150,6 +161,7 @@ export class Recovery {
     this.request(home, { kind: "outcome", attempt: transaction.record.attempt }, (answer) => {
       if (answer.kind !== "outcome" || answer.outcome === "undecided") return;
       const isCommitted = answer.outcome === "committed";
+      transaction.time = laterIfAny(transaction.time, answer.time);
       this.decide(transaction, () => this.records.end(transaction, isCommitted));
     });
   }

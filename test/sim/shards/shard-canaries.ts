@@ -55,6 +55,13 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     }),
   },
   {
+    name: "the home forgets a commit that the coordinator has not confirmed, without raising its forgotten floor",
+    sabotage: inGroups(({ records }) => {
+      const forget = records.forget.bind(records);
+      records.forget = (transaction): void => forget({ ...transaction, isRemembered: false });
+    }),
+  },
+  {
     name: "a read passes the lock of a transaction",
     sabotage: (process) => {
       for (const { evaluator } of process.replicas) {

@@ -2,7 +2,7 @@
 // history and the rows of all groups are checked together.
 import { assert } from "../../../src/base/index";
 import { MetaField, metaKey } from "../../../src/storage/index";
-import { FIRST_MOMENT } from "../../../src/transactions/moments";
+import { FIRST_MOMENT } from "../../../src/kv/index";
 import { floorRow } from "../../../src/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
@@ -20,14 +20,14 @@ import { evalsha } from "./shard-workload";
 import type { ShardWorld } from "./shard-world";
 import { Subscribers } from "./subscribers";
 
-/** The groups remember up to which time they have refused attempts. All other records of transactions must be gone. */
-const [FLOOR] = floorRow(FIRST_MOMENT);
+/** The groups remember up to which time they have refused or forgotten attempts. All other records of transactions must be gone. */
+const FLOORS = [floorRow(FIRST_MOMENT)[0], floorRow(FIRST_MOMENT, "forgottenFloor")[0]];
 /** Each group has a copy of these rows. */
 const SHARED_ROWS = [MetaField.library, MetaField.script].map((field) => metaKey(field));
 /** These rows hold no value of a key. */
 const OTHER_ROWS = [
   ...SHARED_ROWS,
-  FLOOR,
+  ...FLOORS,
   ...[MetaField.catalog, MetaField.ownership, MetaField.user, MetaField.settings].map((field) =>
     metaKey(field),
   ),

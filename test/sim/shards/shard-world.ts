@@ -31,7 +31,7 @@ import { ADDED_GROUPS, FIRST_GROUPS, SHARD_KEYS } from "./shard-keys";
 import { ShardOperator } from "./shard-operator";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
 import { Subscribers } from "./subscribers";
-import { TransactionNotes } from "./transaction-notes";
+import { TransactionNotes, participantOf } from "./transaction-notes";
 
 export interface ShardOptions {
   readonly seed: number;
@@ -151,6 +151,7 @@ export class ShardWorld extends SimulatedCluster {
       sabotage: (process) => {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
+        this.shortenMemory(process);
         this.options.sabotage?.(process);
       },
       links: {
@@ -182,6 +183,22 @@ export class ShardWorld extends SimulatedCluster {
       snapshotEvent: () => undefined,
       swept: (logical, userKey, nowMs, order) => history.swept(logical, userKey, nowMs, order),
     };
+  }
+
+  /** In every second run, homes forget commits at once, as if each coordinator that loses an answer had paused for a minute. */
+  get isForgetful(): boolean {
+    return this.options.seed % 2 === 0;
+  }
+
+  /** The other runs do not wait for that minute at their end. */
+  private shortenMemory(process: ClusterProcess): void {
+    process.eachReplica(({ group }) => {
+      const { recovery } = participantOf(process, group.id);
+      const { rememberMs } = recovery;
+      const get = (): number =>
+        this.isForgetful || (this.faults["isCalm"] && this.clients.allAnswered) ? 0 : rememberMs;
+      Object.defineProperty(recovery, "rememberMs", { get });
+    });
   }
 
   private sharding(limits: NodeLimits): Sharding {

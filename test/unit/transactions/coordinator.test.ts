@@ -46,10 +46,17 @@ class Groups {
   /** Answers a request in place of the usual answer. */
   answer: (request: TransactionRequest, group: number) => TransactionOutcome | undefined = () => undefined;
   ended: TransactionEnd | undefined;
+  readonly level = { current: 2 };
   readonly coordinator = new Coordinator({
     node: 1,
     processNumber: 9,
-    placement: { only: undefined, all: this.sites, siteOf: (slot) => this.sites[slot % 2]! },
+    level: this.level,
+    placement: {
+      only: undefined,
+      all: this.sites,
+      groupOfOrderedKey: () => 1,
+      siteOf: (slot) => this.sites[slot % 2]!,
+    },
     clock: this.clock,
     scheduler: this.scheduler,
     statistics: new EvaluatorStatistics(),

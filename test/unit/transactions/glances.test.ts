@@ -9,7 +9,12 @@ class Glancing extends Groups {
   values: (string | null)[] | "needs a transaction" | undefined;
   private readonly sites = [1, 2].map((group) => ({ group, leader: 1, evaluator: undefined }));
   private readonly glances = new Glances(
-    { only: undefined, all: this.sites, siteOf: (slot) => this.sites[slot === slotOfString("a") ? 0 : 1]! },
+    {
+      only: undefined,
+      all: this.sites,
+      groupOfOrderedKey: () => 1,
+      siteOf: (slot) => this.sites[slot === slotOfString("a") ? 0 : 1]!,
+    },
     {
       request: (_node, group, request, done) => {
         this.requests++;

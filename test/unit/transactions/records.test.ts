@@ -87,7 +87,8 @@ test("damaged effects and records are refused", () => {
   const [key, value] = rowOf(vectors.prepared[1]!);
   for (const row of [
     [key, value.slice(0, 20)],
-    [key, "\x02" + value],
+    [key, "\x03" + value],
+    [key, "\x02\x02" + "\0".repeat(8) + value.slice(1)],
     ["\x30\x09", ""],
     ["\x30\x02ab", "\x01\0\0"],
   ] as const)

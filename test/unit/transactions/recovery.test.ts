@@ -112,7 +112,7 @@ test("a new leader of the home remembers that a transaction was committed until 
   groups.answerTo(HOME, { kind: "commit", attempt });
   groups.messages = [];
   groups.replaceLeader(HOME);
-  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toEqual({
+  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toMatchObject({
     kind: "outcome",
     outcome: "committed",
   });
@@ -133,7 +133,7 @@ test("the home remembers a commit until the last group has finished", () => {
   // Group 2 finishes. The message to group 3 is lost.
   groups.messages = groups.messages.filter(({ group }) => group === 2);
   groups.deliver();
-  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toEqual({
+  expect(groups.answerTo(HOME, { kind: "outcome", attempt })).toMatchObject({
     kind: "outcome",
     outcome: "committed",
   });

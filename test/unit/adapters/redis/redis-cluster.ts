@@ -249,6 +249,10 @@ class SpreadPlacement implements Placement {
   siteOf(slot: number): Site {
     return this.all[slot % this.all.length]!;
   }
+
+  groupOfOrderedKey(): number {
+    return 1;
+  }
 }
 
 export interface RedisClusterOptions {

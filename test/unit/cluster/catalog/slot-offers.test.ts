@@ -1,9 +1,16 @@
 // How a new group gets empty slots and the rows that every group has, while clients use the others.
 import { slotOfString } from "../../../../src/base/index";
-import { Watcher } from "../../../../src/kv/index";
+import { PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher } from "../../../../src/kv/index";
 import { RoutePlacement, ShardCatalog, SlotOffers } from "../../../../src/cluster/index";
 import { addGroup, slotsOnRing } from "../../../../src/routing/index";
-import { MetaField, ValueEncoding, ValueType, metaKey } from "../../../../src/storage/index";
+import {
+  MetaField,
+  ValueEncoding,
+  ValueType,
+  headerKey,
+  metaKey,
+  u16String,
+} from "../../../../src/storage/index";
 import { endlessLongWrites } from "../../kv/endless-long-writes";
 import { KvNode } from "../../kv/kv-node";
 
@@ -82,7 +89,7 @@ test("a new group gets its share of the slots, except those with keys or with wa
   let released = false;
   for (let time = 0; time < 30; time++) {
     await node.pass();
-    const isServed = [1, 2].some((group) => node.placement.serves(group, slotOfString(free)));
+    const isServed = [1, 2].some((group) => node.placement.serves(group, headerKey(0, free)));
     released ||= node.catalog.routes.catalog.groups.length === 2 && !isServed;
   }
   expect(node.offers.areSettled).toBe(true);
@@ -91,6 +98,34 @@ test("a new group gets its share of the slots, except those with keys or with wa
   expect(released).toBe(true);
   const copied = [LIBRARIES, `${LIBRARIES}lib`, SCRIPT].map((key) => second.storage.get(2, key, "anywhere"));
   expect(copied).toEqual(["version 1", "code", "script"]);
+});
+
+test("a slot stays in its group if it has only plain rows, or a transaction watches one", async () => {
+  const node = new GrowingNode();
+  const [{ evaluator }] = node.groups;
+  const ring = slotsOnRing([1, 2], node.catalog.routes.catalog.ring);
+  const slots = [...ring.keys()].filter((slot) => ring[slot] === 2).slice(0, 7);
+  const [crowded, item, indexed, streamed, state, watched] = slots.map(u16String);
+  const session = evaluator.beginLatest();
+  for (let at = 0; at < 250; at++) {
+    session.put(`\x12\0\0\0\x01${crowded}${at}`, "item");
+    session.put(`\x14\0\0\0\x01${at}${at === 99 ? streamed : crowded}`, "record");
+  }
+  session.put(`\x12\0\0\0\x02${item}key`, "item");
+  session.put(`\x13\0\0\0\x03keys${indexed}`, "");
+  session.put(`\x23${state}12345678`, "state");
+  const key = {
+    logical: PLAIN_DATABASE,
+    physical: PLAIN_PHYSICAL,
+    userKey: `\x23${watched}12345678`,
+    seen: null,
+  };
+  evaluator.watches.watch(new Watcher(true), key);
+  evaluator.finish();
+  await node.pass();
+  void node.catalog.writer.change(node.catalog.routes.catalog.version, (catalog) => addGroup(catalog, [1]));
+  for (let time = 0; time < 30; time++) await node.pass();
+  expect(slots.map((slot) => node.placement.siteOf(slot).group)).toEqual([1, 1, 1, 1, 1, 1, 2]);
 });
 
 test("a group that runs one long write after another still gives its empty slots away", async () => {

@@ -1,5 +1,5 @@
 // The order of clock values.
-import type { Moment } from "./protocol";
+import type { Moment } from "./locks/attempt";
 
 export const FIRST_MOMENT: Moment = { ms: 0, counter: 0 };
 
@@ -9,4 +9,9 @@ export function isLater(one: Moment, other: Moment): boolean {
 
 export function laterMoment(one: Moment, other: Moment): Moment {
   return isLater(other, one) ? other : one;
+}
+
+/** The later one of two times that may be missing. */
+export function laterIfAny(one: Moment | undefined, other: Moment | undefined): Moment | undefined {
+  return one === undefined || other === undefined ? (one ?? other) : laterMoment(one, other);
 }

@@ -1,0 +1,85 @@
+// Plain rows are the rows of all protocols other than Redis: those in the spaces from 0x12 to 0x2f. They have no header and no
+// database, and each one is locked and watched by itself. This file knows the parts of them that other rooms need: what decides the
+// owner of a row, and where its commit time stands. README.md, "Key spaces", has the layout.
+import type { ByteString } from "../base/index";
+import { Space, VERSION_BYTES, u32String } from "./keys";
+import { versionBytes } from "./value-header";
+
+/** The spaces of plain rows that belong to a slot. */
+export const SLOTTED_SPACES = [
+  Space.item,
+  Space.globalIndex,
+  Space.streamRecord,
+  Space.clientTransaction,
+] as const;
+
+export function isPlainSpace(space: number): boolean {
+  return space > Space.element && space < Space.transaction;
+}
+
+export function isPlainRow(key: ByteString): boolean {
+  return isPlainSpace(key.charCodeAt(0));
+}
+
+/** The key of a row that belongs to one group, whichever keys that group owns. */
+export function groupRowKey(group: number, name: ByteString): ByteString {
+  return String.fromCharCode(Space.groupRow) + u32String(group) + name;
+}
+
+/** The offset of the slot (u16) in the key of any row. undefined if the row belongs to no slot. */
+export function slotOffset(key: ByteString): number | undefined {
+  switch (key.charCodeAt(0)) {
+    case Space.header:
+    case Space.element:
+    case Space.item:
+      return 5;
+    case Space.tombstone:
+      return 6;
+    case Space.clientTransaction:
+      return 1;
+    case Space.globalIndex:
+    case Space.streamRecord:
+      return key.length - 2;
+    default:
+      return undefined;
+  }
+}
+
+/** The slot of any row. undefined if the row belongs to no slot. */
+export function slotOfRow(key: ByteString): number | undefined {
+  const at = slotOffset(key);
+  return at === undefined ? undefined : (key.charCodeAt(at) << 8) | key.charCodeAt(at + 1);
+}
+
+/** The ordered key to which a row belongs. undefined for all other rows. */
+export function orderedKeyOfRow(key: ByteString): ByteString | undefined {
+  switch (key.charCodeAt(0)) {
+    case Space.ordered:
+    case Space.intent:
+      return key.slice(1);
+    case Space.orderedVersion:
+    case Space.orderedValue: {
+      // The key is escaped: 00 ff stands for 00, and 00 01 ends it.
+      const end = key.indexOf("\0\x01", 1);
+      return key.slice(1, end < 0 ? key.length : end).replaceAll("\0\xff", "\0");
+    }
+    default:
+      return undefined;
+  }
+}
+
+// ── Commit times ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** Stands for the commit time in the value of a head or an older version, after the format byte. */
+export const COMMIT_TIME: ByteString = "\xff".repeat(VERSION_BYTES);
+
+/** Whether the value has to get its commit time before it is stored. */
+export function needsStamp(key: ByteString, value: ByteString): boolean {
+  const space = key.charCodeAt(0);
+  return (space === Space.ordered || space === Space.orderedVersion) && value.startsWith(COMMIT_TIME, 1);
+}
+
+/** Replaces `COMMIT_TIME` by a time. */
+export function stamped(value: ByteString, ms: number, counter: number): ByteString {
+  return value.charAt(0) + versionBytes(ms, counter) + value.slice(1 + VERSION_BYTES);
+}

@@ -1,0 +1,140 @@
+// The coordinator's side of two-phase commit: it sends the prepares of an attempt, and finds out whether all groups have prepared.
+//
+//   every group says yes ──▶ committed ──▶ tell the home, which thereby also learns that the coordinator knows
+//   a group says no ───────▶ refused
+//   an answer is lost ─────▶ ask the home until it knows ──▶ committed, refused or unknown
+import { SLOT_COUNT } from "../../base/index";
+import type { Scheduler } from "../../base/index";
+import { laterIfAny } from "../../kv/index";
+import type { RowRoutes } from "../../routing/index";
+import { encodeEffects, locksAllKeys } from "../effects";
+import type { Effect } from "../effects";
+import type { Attempt, Moment, PrepareRequest, TransactionOutcome, TransactionRequest } from "../protocol";
+
+export interface DecisionScope {
+  readonly scheduler: Scheduler;
+  readonly routes: RowRoutes;
+  /** Whether homes can remember outcomes for coordinators. They can from cluster level 3 on. */
+  remembersOutcomes(): boolean;
+  /** Whether this node knows a leader of the group. */
+  hasLeader(group: number): boolean;
+  send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
+}
+
+/** One of the methods is called, once. */
+export interface DecisionListener {
+  /** Every group has prepared. `index` is the commit index of the home. */
+  committed(index: number): void;
+  /** A group has certainly not prepared, and never will. */
+  refused(outcome: TransactionOutcome, group: number): void;
+  aborted(): void;
+  unknown(): void;
+}
+
+/** One group's part of the attempt. */
+export interface Part extends Pick<PrepareRequest, "clock" | "hasRead" | "judgedMs"> {
+  readonly effects: readonly Effect[];
+}
+
+const RETRY_MS = 100;
+/** Ten seconds. */
+const MAX_TRIES = 100;
+
+export class Decision {
+  private readonly participants: readonly number[];
+  private readonly home: number;
+  private readonly isRemembered: boolean;
+  private phase: "preparing" | "askingHome" | "decided" = "preparing";
+  private unanswered: number;
+  /** The latest time in the answers. When all have come, it is the commit time. */
+  private time: Moment | undefined;
+  private index = 0;
+
+  constructor(
+    private readonly scope: DecisionScope,
+    private readonly attempt: Attempt,
+    groups: ReadonlySet<number>,
+    private readonly listener: DecisionListener,
+  ) {
+    this.participants = [...groups].sort((one, other) => one - other);
+    this.home = this.participants[0]!;
+    this.unanswered = groups.size;
+    this.isRemembered = scope.remembersOutcomes();
+  }
+
+  prepare(partOf: (group: number) => Part): void {
+    const { attempt, participants, isRemembered, scope } = this;
+    for (const group of participants) {
+      const part = partOf(group);
+      const effects = encodeEffects(part.effects);
+      const locksAll = part.effects.some(locksAllKeys);
+      const request = { kind: "prepare", attempt, participants, ...part, effects, isRemembered } as const;
+      scope.send(group, request, (outcome) => this.answered(group, locksAll, outcome));
+    }
+  }
+
+  /** The attempt has ended. Answers do not matter any more. */
+  abandon(): void {
+    this.phase = "decided";
+  }
+
+  private answered(group: number, locksAll: boolean, outcome: TransactionOutcome): void {
+    if (this.phase === "decided") return;
+    if (outcome.kind === "done") {
+      this.time = laterIfAny(this.time, outcome.time);
+      if (group === this.home) this.index = outcome.index ?? 0;
+      if (--this.unanswered === 0) this.committed();
+    } else if (outcome.kind !== "unanswered" && !(locksAll && this.mayBeRemoved(group))) {
+      this.phase = "decided";
+      this.listener.refused(outcome, group);
+    } else if (this.phase === "preparing") {
+      this.phase = "askingHome";
+      this.askHome(1);
+    }
+  }
+
+  /** The home commits a transaction over all keys without a group that is removed. So the "no" of a group without slots is not definite. */
+  private mayBeRemoved(group: number): boolean {
+    if (group === this.home) return false;
+    for (let slot = 0; slot < SLOT_COUNT; slot++)
+      if (this.scope.routes.siteOf(slot).group === group) return false;
+    return true;
+  }
+
+  /** A group may have prepared or not. The home finds out. */
+  private askHome(tries: number): void {
+    const { attempt, isRemembered, scope } = this;
+    scope.send(this.home, { kind: "outcome", attempt, isRemembered }, (answer) => {
+      if (this.phase === "decided") return;
+      if (answer.kind === "outcome" && answer.outcome === "committed") {
+        this.time = answer.time;
+        this.index = answer.index ?? 0;
+        return this.committed();
+      }
+      const outcome = answer.kind === "outcome" ? answer.outcome : undefined;
+      // While all groups have leaders, the decision will come. A long write may delay it.
+      const isOnItsWay =
+        isRemembered && outcome === "undecided" && this.participants.every((group) => scope.hasLeader(group));
+      if (outcome === "aborted" || outcome === "unknown" || (tries === MAX_TRIES && !isOnItsWay)) {
+        this.phase = "decided";
+        return outcome === "aborted" ? this.listener.aborted() : this.listener.unknown();
+      }
+      scope.scheduler.after(RETRY_MS, () => this.askHome(isOnItsWay ? 1 : tries + 1));
+    });
+  }
+
+  private committed(): void {
+    this.phase = "decided";
+    this.listener.committed(this.index);
+    this.tellHome(1);
+  }
+
+  /** If no message arrives, the home asks the others. But then it has to remember the outcome for a minute. */
+  private tellHome(tries: number): void {
+    const { attempt, scope, time } = this;
+    scope.send(this.home, { kind: "commit", attempt, time }, ({ kind }) => {
+      if (kind !== "done" && this.isRemembered && tries < MAX_TRIES)
+        scope.scheduler.after(RETRY_MS, () => this.tellHome(tries + 1));
+    });
+  }
+}
