@@ -8,3 +8,4 @@ export type {
 } from "./forwarding";
 export type { NotRunReason, Outcome } from "./outcome";
 export type { Codec, Operation, OperationRunner, Rows, RunOptions, Target } from "./operations/operation";
+export { Operations } from "./operations/operations";

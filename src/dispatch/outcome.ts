@@ -4,6 +4,8 @@
 export type NotRunReason =
   /** No leader was found in time. */
   | "noLeader"
+  /** The deadline has passed. */
+  | "timeout"
   /** A queue or a limit on memory is full. */
   | "overloaded"
   /** The request adds data, and the disks are short. */

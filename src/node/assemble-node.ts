@@ -10,6 +10,8 @@ import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../ada
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
 import { snapshotLog } from "../cluster/index";
 import { NodeHost } from "../raft/host/index";
+import { Operations } from "../dispatch/index";
+import { assert } from "../base/index";
 import { Cluster } from "./cluster/cluster";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
 import { Node } from "./node";
@@ -36,7 +38,8 @@ export function assembleNode(options: NodeOptions): Node {
     const diskSpace = monitor ?? UNMEASURED_DISK;
     const cluster = (above.cluster = newCluster(shards, diskSpace, options, above));
     const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace }, options));
-    return (above.node = new Node({ shards, monitor, cluster, redis }, options));
+    const operations = newOperations(shards, redis, options);
+    return (above.node = new Node({ shards, monitor, cluster, redis, operations }, options));
   } catch (error) {
     shards.stop();
     throw error;
@@ -152,4 +155,14 @@ function newRedis(
     scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),
     ...(cluster !== undefined && { forwarder: cluster.forwarder, cluster: cluster.view, bus: cluster }),
   });
+}
+
+/** Operations share the coordinator of Redis, so that all attempts of this process have different numbers. */
+function newOperations(
+  { placement }: NodeShards,
+  { coordinator, diskSpace: disks }: RedisServer,
+  { clock, scheduler }: NodeOptions,
+): Operations {
+  assert(coordinator !== undefined, "a node coordinates transactions");
+  return new Operations({ placement, coordinator, clock, scheduler, disks });
 }

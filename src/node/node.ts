@@ -2,6 +2,7 @@
 import type { RedisServer } from "../adapters/redis/index";
 import { completeRestoring, foundShards } from "../cluster/index";
 import type { RedisPorts } from "../cluster/index";
+import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
 import type { DiskSpaceMonitor } from "./disk-space-monitor";
 import type { NodeOptions } from "./node-options";
@@ -15,12 +16,15 @@ export interface NodeParts {
   /** Undefined if the node has no network. */
   readonly cluster: Cluster | undefined;
   readonly redis: RedisServer;
+  readonly operations: Operations;
 }
 
 export class Node {
   readonly shards: NodeShards;
   readonly cluster: Cluster | undefined;
   readonly redis: RedisServer;
+  /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
+  readonly operations: Operations;
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
@@ -32,13 +36,14 @@ export class Node {
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, redis }: NodeParts,
+    { shards, monitor, cluster, redis, operations }: NodeParts,
     private readonly options: NodeOptions,
   ) {
     this.shards = shards;
     this.monitor = monitor;
     this.cluster = cluster;
     this.redis = redis;
+    this.operations = operations;
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
   }

@@ -154,7 +154,7 @@ function listenForMetrics(node: Node, host: string, port: number): Promise<Metri
   return startMetricsServer({
     host,
     port,
-    metrics: nodeMetrics({ ...parts, group, evaluator, sweeper }),
+    metrics: nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations }),
     probes: { whyUnhealthy: () => node.storageFailure?.message, whyNotReady: () => node.whyNotReady() },
     pages: { "/routes": () => routesPage(shards.catalog.routes.catalog) },
   });

@@ -1,11 +1,26 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString } from "../../base/index";
-import type { Session, Steps } from "../../kv/index";
+import type { Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import type { Outcome } from "../outcome";
 
 export type Target = { readonly row: ByteString } | { readonly group: number } | "allGroups";
 
-export type Rows = Pick<Session, "get" | "scan" | "put" | "delete" | "nowMs" | "newVersion">;
+/** An operation sees plain rows (storage/plain-rows.ts). Locks and owners are checked on every access. */
+export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "newVersion"> {
+  /** A page of this group's rows, whoever owns them. Only for an operation of one group. */
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
+  /** The group's clock. It is not below the time of any write that the group has acknowledged. */
+  readonly clock: Moment;
+  /** Whether a client's time is above the group's clock, and more than a second ahead of the wall clock. */
+  isFuture(time: Moment): boolean;
+  /**
+   * Makes sure that the group never gives a write this time or an earlier one. After it, a `read` waits only for transactions that may
+   * commit at or before this time. Only for an operation of one group.
+   */
+  closeTime(time: Moment): Steps;
+  /** The group that owns a row. */
+  groupOf(key: ByteString): number;
+}
 
 /** Turns input and output into bytes, for the way to another node and back. */
 export interface Codec<In, Out> {
@@ -21,19 +36,21 @@ export interface Operation<In, Out> {
   /** A `remove` frees space, so it also runs while disks are short. */
   readonly kind: "read" | "write" | "remove";
   readonly codec: Codec<In, Out>;
+  /** If the operation reaches for a row of a further group, it runs again as a transaction. */
   targets(input: In): readonly Target[];
-  /** May run many times. Only the last run has effects. */
+  /** May run many times. Only the last run has effects. After "load" it starts again. */
   run(rows: Rows, input: In): Steps<Out>;
 }
 
 export interface RunOptions {
+  /** An eventual read is answered by a leader even if it has no lease. */
   readonly consistency: "strong" | "eventual";
   /** Monotonic. */
   readonly deadlineMs: number;
 }
 
 export interface OperationRunner {
-  /** Calls `done` once, unless the run is cancelled. */
+  /** Calls `done` once, unless the run is cancelled. That may happen before this call returns. */
   run<In, Out>(
     operation: Operation<In, Out>,
     input: In,

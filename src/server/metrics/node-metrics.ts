@@ -6,6 +6,7 @@ import type { NodeHost, RaftGroup } from "../../raft/host/index";
 import { groupFigures } from "../../adapters/redis/index";
 import type { GroupFigures, RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
+import type { Operations } from "../../dispatch/index";
 import { addClusterMetrics, addElectionMetrics } from "./cluster-metrics";
 import type { MeasuredCluster } from "./cluster-metrics";
 import { addRedisMetrics } from "./redis-metrics";
@@ -21,6 +22,7 @@ export interface MeasuredNode {
   readonly evaluator: Evaluator;
   readonly sweeper: Sweeper;
   readonly redis: RedisServer;
+  readonly operations: Operations;
   /** undefined if the node is alone and listens for no others. */
   readonly cluster: MeasuredCluster | undefined;
 }
@@ -31,6 +33,15 @@ export function nodeMetrics(node: MeasuredNode): Metrics {
   metrics.addProcessMetrics();
 
   addRedisMetrics(metrics, redis);
+  metrics.totals(
+    "basalt_operations_total",
+    "Operations of protocols other than Redis, by their outcome",
+    ["operation", "outcome"],
+    function* () {
+      for (const [operation, counts] of node.operations.counts)
+        for (const [outcome, count] of counts) yield [{ operation, outcome }, count];
+    },
+  );
 
   // All groups of the node count together.
   const { statistics } = evaluator;

@@ -1,0 +1,164 @@
+// Runs an operation on one evaluator of this node, and tells what became of it. It neither looks for a leader nor repeats anything.
+//
+//   evaluate ── has its result ──▶ wait for the commit of what it has read and written ──▶ done
+//      ├─ no lease ──────────────▶ confirm the leadership ──┐
+//      ├─ a long write, or too many bytes in flight ─▶ wait ─┤
+//      ├─ a row is on disk, or locked ─▶ load it, or wait ───┼──▶ evaluate again, from the start
+//      ├─ a time is not closed ──▶ log it ───────────────────┘
+//      ├─ this node does not lead, or a target has moved ──▶ notRun: noLeader
+//      └─ it reaches for a row of another group ───────────▶ spansGroups
+import { assert } from "../../base/index";
+import { effectsNotProposed, effectsTooLarge, notReady, whenCommitted } from "../../kv/index";
+import type { Evaluator, NotReady, Placement } from "../../kv/index";
+import type { NotRunReason, Outcome } from "../outcome";
+import type { Operation, RunOptions } from "./operation";
+import { OperationRows } from "./operation-rows";
+import type { Place } from "./operation-rows";
+import { onlyGroupOf } from "./targets";
+
+export interface OperationRequest<In, Out> {
+  readonly operation: Operation<In, Out>;
+  readonly input: In;
+  readonly consistency: RunOptions["consistency"];
+}
+
+/** `spansGroups`: the operation has not run, and needs a transaction. */
+export type LocalOutcome<Out> = Outcome<Out> | { readonly kind: "spansGroups" };
+
+export interface LocalPlace extends Place {
+  readonly routes: Placement;
+  /** This node refuses operations that add data. */
+  readonly disks: { readonly refusesData: boolean };
+}
+
+/** Lets the caller make a write happen once, although it is sent several times. */
+export interface RunHooks<Out> {
+  /** Asked before every evaluation. false ends the run as `noLeader`. */
+  mayRun(): boolean;
+  /** The last evaluation has effects, and they fit into a batch. It is still open, so the caller can add rows to it. */
+  wrote(output: Out): void;
+}
+
+/** One try to run an operation, here or elsewhere. */
+export interface Run {
+  /** Its outcome is not wanted any more. Returns whether the operation may have effects nevertheless. */
+  cancel(): boolean;
+}
+
+export class LocalRun<In, Out> implements Run {
+  private readonly evaluator: Evaluator;
+  private hasEnded = false;
+  private hasEffects = false;
+  private isConfirmed = false;
+  private loads = 0;
+
+  /** `done` is called once, unless the run is cancelled. It may be called within `start`. */
+  constructor(
+    private readonly place: LocalPlace,
+    private readonly request: OperationRequest<In, Out>,
+    private readonly done: (outcome: LocalOutcome<Out>) => void,
+    private readonly hooks?: RunHooks<Out>,
+  ) {
+    this.evaluator = place.evaluator;
+  }
+
+  /** Every wait ends here, so everything is checked again. */
+  readonly start = (): void => {
+    if (this.hasEnded) return;
+    const { evaluator, place, request } = this;
+    const { kind } = request.operation;
+    if (!evaluator.available || this.hooks?.mayRun() === false || !this.ownsTargets())
+      return this.refuse("noLeader");
+    if (kind === "write" && place.disks.refusesData) return this.refuse("noSpace");
+    const needsLease = kind !== "read" || request.consistency === "strong";
+    if (needsLease && !this.isConfirmed && !evaluator.isCurrent) return this.confirm();
+    if (kind !== "read" && evaluator.busy) return evaluator.whenIdle(this.start);
+    if (kind !== "read" && evaluator.congested) return evaluator.whenRelieved(this.start);
+    this.evaluate();
+  };
+
+  cancel(): boolean {
+    this.hasEnded = true;
+    return this.hasEffects;
+  }
+
+  private ownsTargets(): boolean {
+    const { group, routes } = this.place;
+    const { operation, input } = this.request;
+    return group === undefined || onlyGroupOf(operation.targets(input), routes) === group;
+  }
+
+  private confirm(): void {
+    this.evaluator.confirm((isConfirmed) => {
+      this.isConfirmed = isConfirmed;
+      if (isConfirmed) this.start();
+      else this.refuse("noLeader");
+    });
+  }
+
+  private evaluate(): void {
+    const { evaluator, loads } = this;
+    const isRead = this.request.operation.kind === "read";
+    const session = isRead ? evaluator.beginCommitted(loads) : evaluator.beginLatest(loads);
+    const rows = new OperationRows(this.place, session);
+    const value = this.runSteps(rows);
+    if (rows.spansGroups) {
+      evaluator.abandon();
+      this.end({ kind: "spansGroups" });
+    } else if (rows.unclosed !== undefined) {
+      evaluator.abandon();
+      if (evaluator.busy) evaluator.whenIdle(this.start);
+      else this.afterCommit(evaluator.closeTime(rows.unclosed), this.start);
+    } else if (value === notReady || session.awaitedLock !== undefined) {
+      if (session.awaitedLock === undefined) this.loads++;
+      evaluator.loadThen(this.start);
+    } else {
+      this.hasEffects = session.hasWritten;
+      if (this.hasEffects && session.fits) this.hooks?.wrote(value);
+      this.afterCommit(evaluator.finish(), () =>
+        this.end({ kind: "done", value, index: evaluator.committedIndex }),
+      );
+    }
+  }
+
+  /** Operations read pages, so they run to their end without a pause. */
+  private runSteps(rows: OperationRows): Out | NotReady {
+    const { evaluator, request } = this;
+    try {
+      const steps = request.operation.run(rows, request.input);
+      for (;;) {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+        if (step.value === "load") return notReady;
+        assert(typeof step.value !== "function", "an operation waits only for rows and for closed times");
+      }
+    } catch (error) {
+      // The caller may survive the error. Half an operation must not stay in the open batch.
+      evaluator.abandon();
+      throw error;
+    } finally {
+      evaluator.locks.readTime = undefined;
+    }
+  }
+
+  /** `sequence` is the result of `Evaluator.finish`. */
+  private afterCommit(sequence: number, committed: () => void): void {
+    const { evaluator } = this;
+    if (sequence === effectsTooLarge) return this.refuse("tooLarge");
+    if (sequence === effectsNotProposed) return this.refuse("noLeader");
+    whenCommitted({ source: evaluator, sequence }, evaluator.scheduler, committed, (isProposed) => {
+      if (isProposed && this.hasEffects) this.end({ kind: "unknown" });
+      else this.refuse("noLeader");
+    });
+  }
+
+  private refuse(reason: NotRunReason): void {
+    this.end({ kind: "notRun", reason });
+  }
+
+  private end(outcome: LocalOutcome<Out>): void {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    this.done(outcome);
+  }
+}

@@ -1,0 +1,106 @@
+// The rows of one evaluation of an operation. Every access checks the owner and the locks of its row.
+//
+// A put cannot answer "not ready". So an obstacle is only noted here, and the caller takes the whole evaluation back.
+import { assert } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { isLater, notReady } from "../../kv/index";
+import type { Evaluator, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
+import { ownerOfRow } from "../../routing/index";
+import type { RowRoutes } from "../../routing/index";
+import { isPlainRow, needsStamp, stamped } from "../../storage/index";
+import type { Rows } from "./operation";
+
+/** A client may read at a time that is this far ahead of the leader's wall clock. */
+const MAX_AHEAD_MS = 1000;
+
+/** Where an operation is evaluated. */
+export interface Place {
+  readonly evaluator: Evaluator;
+  /** undefined for the evaluator of a transaction, which shows the rows of all groups. */
+  readonly group: number | undefined;
+  readonly routes: RowRoutes;
+}
+
+export class OperationRows implements Rows {
+  /** The operation has reached for a row of another group. */
+  spansGroups = false;
+  /** The operation needs this time to be closed. */
+  unclosed: Moment | undefined;
+  private commitTime: Moment | undefined;
+
+  constructor(
+    private readonly place: Place,
+    private readonly session: Session,
+  ) {
+    // Changes are checked by themselves.
+    session.passesReadLocks = true;
+  }
+
+  get nowMs(): number {
+    return this.session.nowMs;
+  }
+
+  get clock(): Moment {
+    return this.place.evaluator.hlc.read();
+  }
+
+  newVersion(): { versionMs: number; versionCounter: number } {
+    return this.session.newVersion();
+  }
+
+  groupOf(key: ByteString): number {
+    return ownerOfRow(key, this.place.routes);
+  }
+
+  get(key: ByteString): ByteString | null | NotReady {
+    return this.isHere(key) ? this.session.get(key) : notReady;
+  }
+
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {
+    assert(isPlainRow(lower), "an operation scans plain rows");
+    return this.session.scan(lower, upper, limits);
+  }
+
+  put(key: ByteString, value: ByteString): void {
+    if (!this.mayChange(key)) return;
+    // In a transaction, each group stamps its rows when it knows the commit time.
+    if (this.place.group === undefined || !needsStamp(key, value)) return this.session.put(key, value);
+    if (this.commitTime === undefined) {
+      const { versionMs, versionCounter } = this.newVersion();
+      this.commitTime = { ms: versionMs, counter: versionCounter };
+    }
+    this.session.put(key, stamped(value, this.commitTime.ms, this.commitTime.counter));
+  }
+
+  delete(key: ByteString): void {
+    if (this.mayChange(key)) this.session.delete(key);
+  }
+
+  isFuture(time: Moment): boolean {
+    return isLater(time, this.clock) && time.ms > this.place.evaluator.clock.wallMs() + MAX_AHEAD_MS;
+  }
+
+  *closeTime(time: Moment): Steps {
+    const { evaluator, group } = this.place;
+    assert(group !== undefined, "only an operation of one group closes a time");
+    if (!evaluator.isClosed(time)) {
+      this.unclosed = time;
+      yield "load";
+    }
+    // A write has to see every transaction that it overwrites.
+    if (!this.session.mayWrite) evaluator.locks.readTime = time;
+  }
+
+  private mayChange(key: ByteString): boolean {
+    assert(this.session.mayWrite, "an operation that reads does not write");
+    return this.isHere(key) && this.session.beforeRowChange(key) !== notReady;
+  }
+
+  private isHere(key: ByteString): boolean {
+    assert(isPlainRow(key), "an operation uses plain rows");
+    const { group } = this.place;
+    if (group === undefined || this.groupOf(key) === group) return true;
+    this.spansGroups = true;
+    return false;
+  }
+}
