@@ -30,8 +30,10 @@ export {
   DISTRIBUTION,
   DISTRIBUTION_SCHEMA,
   MAX_BATCH_SIZE,
-  deltaEvent,
+  KeySpace,
+  mutationsOf,
   routeMessage,
+  routeMessages,
   snapshotEvent,
   timestampMessage,
 } from "./admin/distribution-messages";

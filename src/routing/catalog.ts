@@ -1,35 +1,16 @@
-// The catalog: which groups there are, and which slots each of them owns.
+// The catalog: which groups there are, and which slots and ordered keys each of them owns.
 //
 // A catalog is a value. Every change makes a new one, whose version is one higher. Each slot always belongs to exactly one route:
 //
 //   slots    0 ──────────── 5000 ─────── 9000 ───────────── 16384
 //   routes   │ 3: group 1   │ 5: group 2 │ 4: group 1       │
 import { SLOT_COUNT, assert } from "../base/index";
+import type { ByteString } from "../base/index";
+import { FIRST_ORDERED_ROUTE, checkedOrderedRoutes } from "./ordered-routes";
+import type { OrderedRoute } from "./ordered-routes";
 import type { RingOptions } from "./ring";
-
-/** The numbers appear in the stored format and in the Distribution service. */
-export const RouteState = { active: 1, writeFenced: 2, migratingSource: 3, migratingTarget: 4 } as const;
-export type RouteState = (typeof RouteState)[keyof typeof RouteState];
-
-/** A value of the hybrid logical clock of group 1. */
-export interface Timestamp {
-  readonly ms: number;
-  readonly counter: number;
-}
-
-/** Slots from `start` up to, but without, `end`. */
-export interface Route {
-  /** Never used again. */
-  readonly id: number;
-  readonly start: number;
-  readonly end: number;
-  readonly group: number;
-  readonly state: RouteState;
-  /** The route from which this one was split, or 0. */
-  readonly parent: number;
-  /** The time of that split, or NEVER. */
-  readonly splitAt: Timestamp;
-}
+import { FIRST_GROUP, NEVER, RouteState, routeAt } from "./route";
+import type { Route } from "./route";
 
 export interface ShardGroup {
   /** Never used again. */
@@ -43,11 +24,13 @@ export interface ShardGroup {
 export interface Catalog {
   readonly version: number;
   readonly ring: RingOptions;
-  /** Ids for the next route and group. */
+  /** Ids for the next route, of either kind, and for the next group. */
   readonly nextRoute: number;
   readonly nextGroup: number;
   /** By their first slot. */
   readonly routes: readonly Route[];
+  /** By their first key. */
+  readonly orderedRoutes: readonly OrderedRoute[];
   /** By their id. */
   readonly groups: readonly ShardGroup[];
 }
@@ -60,15 +43,14 @@ export interface CatalogChange {
   readonly nextGroup: number;
   /** New and changed routes and groups. */
   readonly routes: readonly Route[];
+  readonly orderedRoutes: readonly OrderedRoute[];
   readonly groups: readonly ShardGroup[];
   /** Ids of routes that are gone. */
   readonly deletedRoutes: readonly number[];
+  readonly deletedOrderedRoutes: readonly number[];
 }
 
-export const FIRST_GROUP = 1;
-export const NEVER: Timestamp = { ms: 0, counter: 0 };
-
-/** The catalog of every cluster before its first change: group 1 owns all slots. */
+/** The catalog of every cluster before its first change: group 1 owns everything. */
 export const FIRST_CATALOG: Catalog = {
   version: 1,
   ring: { hash: "murmur3", virtualNodes: 256 },
@@ -85,21 +67,34 @@ export const FIRST_CATALOG: Catalog = {
       splitAt: NEVER,
     },
   ],
+  orderedRoutes: [FIRST_ORDERED_ROUTE],
   groups: [{ id: FIRST_GROUP, founders: [], isRemoved: false }],
 };
 
 /** Throws an AssertionFailure if the change does not fit: the leader has checked it before it was logged. */
 export function changed(catalog: Catalog, change: CatalogChange): Catalog {
   assert(change.previousVersion === catalog.version, "changes of the catalog follow one another");
-  const gone = new Set([...change.deletedRoutes, ...change.routes.map(({ id }) => id)]);
-  const routes = [...catalog.routes.filter(({ id }) => !gone.has(id)), ...change.routes];
-  const replaced = new Set(change.groups.map(({ id }) => id));
-  const groups = [...catalog.groups.filter(({ id }) => !replaced.has(id)), ...change.groups];
-  const { ring, nextRoute, nextGroup } = change;
-  return checked({ version: catalog.version + 1, ring, nextRoute, nextGroup, routes, groups });
+  return checked({
+    version: catalog.version + 1,
+    ring: change.ring,
+    nextRoute: change.nextRoute,
+    nextGroup: change.nextGroup,
+    routes: updated(catalog.routes, change.routes, change.deletedRoutes),
+    orderedRoutes: updated(catalog.orderedRoutes, change.orderedRoutes, change.deletedOrderedRoutes),
+    groups: updated(catalog.groups, change.groups, []),
+  });
 }
 
-/** Sorts routes and groups, and makes sure that each slot has one owner. */
+function updated<T extends { readonly id: number }>(
+  old: readonly T[],
+  written: readonly T[],
+  deleted: readonly number[],
+): T[] {
+  const gone = new Set([...deleted, ...written.map(({ id }) => id)]);
+  return [...old.filter(({ id }) => !gone.has(id)), ...written];
+}
+
+/** Sorts routes and groups, and makes sure that each slot and each ordered key has one owner. */
 export function checked(catalog: Catalog): Catalog {
   const routes = [...catalog.routes].sort((one, other) => one.start - other.start);
   const groups = [...catalog.groups].sort((one, other) => one.id - other.id);
@@ -111,16 +106,24 @@ export function checked(catalog: Catalog): Catalog {
     slot = end;
   }
   assert(slot === SLOT_COUNT, "every slot belongs to a route");
-  return { ...catalog, routes, groups };
+  const orderedRoutes = checkedOrderedRoutes(catalog.orderedRoutes);
+  for (const { group } of orderedRoutes) assert(owners.has(group), "each route belongs to a group");
+  return { ...catalog, routes, orderedRoutes, groups };
 }
 
 /** The route of a slot. */
 export function routeOf({ routes }: Catalog, slot: number): Route {
-  let low = 0;
-  for (let high = routes.length - 1; low < high;) {
-    const middle = (low + high + 1) >>> 1;
-    if (routes[middle]!.start <= slot) low = middle;
-    else high = middle - 1;
-  }
-  return routes[low]!;
+  return routeAt(routes, slot);
+}
+
+export function orderedRouteOf({ orderedRoutes }: Catalog, key: ByteString): OrderedRoute {
+  return routeAt(orderedRoutes, key);
+}
+
+/** The ids of the groups that exist, and which ordered keys they own. */
+export function orderedRangesOf({ groups, orderedRoutes }: Catalog): {
+  readonly groups: readonly number[];
+  readonly ranges: readonly OrderedRoute[];
+} {
+  return { groups: groups.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id), ranges: orderedRoutes };
 }

@@ -1,15 +1,18 @@
 // Prepares changes of the catalog. Nothing is changed here: the leader of group 1 logs the result, if the catalog still has the
 // version from which it was made.
 import { SLOT_COUNT } from "../base/index";
-import { FIRST_GROUP, NEVER, RouteState } from "./catalog";
-import type { Catalog, CatalogChange, Route, ShardGroup, Timestamp } from "./catalog";
+import type { ByteString } from "../base/index";
+import type { Catalog, CatalogChange, ShardGroup } from "./catalog";
+import { MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "./ordered-routes";
 import { slotsOnRing } from "./ring";
 import type { RingOptions } from "./ring";
+import { FIRST_GROUP, NEVER, RouteState } from "./route";
+import type { Route, RouteOf, Timestamp } from "./route";
 
-export interface Split {
+export interface Split<Bound = number> {
   readonly change: CatalogChange;
-  readonly left: Route;
-  readonly right: Route;
+  readonly left: RouteOf<Bound>;
+  readonly right: RouteOf<Bound>;
 }
 
 /** Splits a route before `slot`. Both halves stay in their group. */
@@ -22,16 +25,45 @@ export function split(
   const route = catalog.routes.find(({ id }) => id === routeId);
   if (route === undefined) return "unknownRoute";
   if (!Number.isInteger(slot) || slot <= route.start || slot >= route.end) return "badSlot";
-  const half = { ...route, parent: route.id, splitAt };
-  const left = { ...half, id: catalog.nextRoute, end: slot };
-  const right = { ...half, id: catalog.nextRoute + 1, start: slot };
-  const change = {
-    ...unchanged(catalog),
-    nextRoute: catalog.nextRoute + 2,
-    routes: [left, right],
-    deletedRoutes: [route.id],
+  const { change, left, right } = halvesOf(catalog, route, slot, splitAt);
+  return { change: { ...change, routes: [left, right], deletedRoutes: [route.id] }, left, right };
+}
+
+/** Splits a route of ordered keys before `key`. Both halves stay in their group. */
+export function splitOrdered(
+  catalog: Catalog,
+  routeId: number,
+  key: ByteString,
+  splitAt: Timestamp,
+): Split<ByteString> | "unknownRoute" | "badKey" | "tooManyRoutes" {
+  const { orderedRoutes } = catalog;
+  const route = orderedRoutes.find(({ id }) => id === routeId);
+  if (route === undefined) return "unknownRoute";
+  const isInside = key > route.start && (route.end === "" || key < route.end);
+  if (!isInside || key.length > MAX_ORDERED_KEY_BYTES) return "badKey";
+  const keysBytes = orderedRoutes.reduce((sum, { start }) => sum + start.length, key.length);
+  if (orderedRoutes.length >= MAX_ORDERED_ROUTES || keysBytes > MAX_SPLIT_KEYS_BYTES) return "tooManyRoutes";
+  const { change, left, right } = halvesOf(catalog, route, key, splitAt);
+  return {
+    change: { ...change, orderedRoutes: [left, right], deletedOrderedRoutes: [route.id] },
+    left,
+    right,
   };
-  return { change, left, right };
+}
+
+/** The change only takes the ids of the halves. */
+function halvesOf<Bound>(
+  catalog: Catalog,
+  route: RouteOf<Bound>,
+  border: Bound,
+  splitAt: Timestamp,
+): Split<Bound> {
+  const half = { ...route, parent: route.id, splitAt };
+  return {
+    change: { ...unchanged(catalog), nextRoute: catalog.nextRoute + 2 },
+    left: { ...half, id: catalog.nextRoute, end: border },
+    right: { ...half, id: catalog.nextRoute + 1, start: border },
+  };
 }
 
 /** Distributes all slots over `groups`. Only for a cluster without data, because no keys are moved. */
@@ -100,18 +132,29 @@ export function reassign(
   return { ...unchanged(catalog), nextRoute: catalog.nextRoute + routes.length, routes, deletedRoutes };
 }
 
-/** Marks a group as removed. Only a group without slots can go, and never group 1, which stores the catalog. */
+/** Marks a group as removed. Only a group that owns nothing can go, and never group 1, which stores the catalog. */
 export function removeGroup(
   catalog: Catalog,
   groupId: number,
-): CatalogChange | "unknownGroup" | "firstGroup" | "ownsSlots" {
+): CatalogChange | "unknownGroup" | "firstGroup" | "ownsSlots" | "ownsOrderedKeys" {
   if (groupId === FIRST_GROUP) return "firstGroup";
   const group = catalog.groups.find(({ id, isRemoved }) => id === groupId && !isRemoved);
   if (group === undefined) return "unknownGroup";
   if (catalog.routes.some((route) => route.group === groupId)) return "ownsSlots";
+  if (catalog.orderedRoutes.some((route) => route.group === groupId)) return "ownsOrderedKeys";
   return { ...unchanged(catalog), groups: [{ ...group, isRemoved: true }] };
 }
 
 function unchanged({ version, ring, nextRoute, nextGroup }: Catalog): CatalogChange {
-  return { previousVersion: version, ring, nextRoute, nextGroup, routes: [], groups: [], deletedRoutes: [] };
+  return {
+    previousVersion: version,
+    ring,
+    nextRoute,
+    nextGroup,
+    routes: [],
+    orderedRoutes: [],
+    groups: [],
+    deletedRoutes: [],
+    deletedOrderedRoutes: [],
+  };
 }

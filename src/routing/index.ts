@@ -1,7 +1,16 @@
 // The door of routing/: the catalog as a value, and a node's copy of it.
-export { FIRST_CATALOG, FIRST_GROUP, NEVER, RouteState, changed, checked, routeOf } from "./catalog";
-export type { Catalog, CatalogChange, Route, ShardGroup, Timestamp } from "./catalog";
-export { addGroup, distribute, reassign, removeGroup, split } from "./changes";
+export { FIRST_CATALOG, changed, checked, orderedRangesOf, orderedRouteOf, routeOf } from "./catalog";
+export type { Catalog, CatalogChange, ShardGroup } from "./catalog";
+export { FIRST_GROUP, NEVER, RouteState } from "./route";
+export type { Route, RouteOf, Timestamp } from "./route";
+export {
+  FIRST_ORDERED_ROUTE,
+  MAX_ORDERED_KEY_BYTES,
+  MAX_ORDERED_ROUTES,
+  MAX_SPLIT_KEYS_BYTES,
+} from "./ordered-routes";
+export type { OrderedRoute } from "./ordered-routes";
+export { addGroup, distribute, reassign, removeGroup, split, splitOrdered } from "./changes";
 export type { Split } from "./changes";
 export { slotsOnRing } from "./ring";
 export type { RingOptions } from "./ring";

@@ -79,6 +79,6 @@ export class RouteEngine {
   }
 }
 
-function sizeOf({ routes, deletedRoutes }: CatalogChange): number {
-  return routes.length + deletedRoutes.length;
+function sizeOf({ routes, deletedRoutes, orderedRoutes, deletedOrderedRoutes }: CatalogChange): number {
+  return routes.length + deletedRoutes.length + orderedRoutes.length + deletedOrderedRoutes.length;
 }

@@ -2,7 +2,7 @@
 import { assert } from "../base/index";
 import type { ByteString } from "../base/index";
 import { Space, getU32String, orderedKeyOfRow, slotOfRow } from "../storage/index";
-import { FIRST_GROUP } from "./catalog";
+import { FIRST_GROUP } from "./route";
 
 /** The two kinds of routes, as a node knows them. Group 0 means that nobody serves the key at the moment. */
 export interface RowRoutes {

@@ -10,7 +10,7 @@ import {
   upgradesService,
 } from "../../peers/index";
 import { distributionService } from "./distribution/distribution-service";
-import type { Distribution } from "./distribution/distribution-service";
+import type { Distribution } from "./distribution/distribution-calls";
 import type {
   NodeReplicas,
   PortService,

@@ -1,4 +1,4 @@
 // The door of adapters/grpc/: the gRPC services that clients call.
 export { adminServices } from "./admin-services";
 export type { AdministeredNode } from "./admin-services";
-export type { Distribution } from "./distribution/distribution-service";
+export type { Distribution } from "./distribution/distribution-calls";

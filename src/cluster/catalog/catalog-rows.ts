@@ -13,19 +13,28 @@ import {
 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { MetaField, metaKey, packStrings, u16String, u32String, unpackStrings } from "../../storage/index";
-import { checked } from "../../routing/index";
-import type { Catalog, CatalogChange, RingOptions, Route, ShardGroup, Timestamp } from "../../routing/index";
+import { FIRST_ORDERED_ROUTE, checked } from "../../routing/index";
+import type {
+  Catalog,
+  CatalogChange,
+  OrderedRoute,
+  RingOptions,
+  Route,
+  RouteState,
+  ShardGroup,
+  Timestamp,
+} from "../../routing/index";
 
 const FORMAT = 1;
 const HASHES = ["murmur3", "xxhash"] as const;
 const IS_REMOVED = 1;
 
 const CATALOG = metaKey(MetaField.catalog);
-const Kind = { head: "\x01", group: "\x02", route: "\x03", change: "\x04" } as const;
+const Kind = { head: "\x01", group: "\x02", route: "\x03", change: "\x04", orderedRoute: "\x05" } as const;
 
 export const HEAD_KEY = CATALOG + Kind.head;
-/** The rows of the catalog itself, without those of changes. */
-export const CATALOG_ROWS = { lower: HEAD_KEY, upper: CATALOG + Kind.change };
+/** All rows of the catalog. Those of changes lie between the others. */
+export const CATALOG_ROWS = { lower: HEAD_KEY, upper: prefixEnd(CATALOG + Kind.orderedRoute)! };
 export const CHANGE_ROWS_END = prefixEnd(CATALOG + Kind.change)!;
 
 /** A key with its new value; undefined deletes the row. */
@@ -43,6 +52,7 @@ function u64String(value: number): ByteString {
 
 const groupKey = (id: number): ByteString => CATALOG + Kind.group + u32String(id);
 const routeKey = (id: number): ByteString => CATALOG + Kind.route + u64String(id);
+const orderedRouteKey = (id: number): ByteString => CATALOG + Kind.orderedRoute + u64String(id);
 
 /** The row of the change that led to this version. */
 export const changeKey = (version: number): ByteString => CATALOG + Kind.change + u64String(version);
@@ -50,7 +60,14 @@ export const changeKey = (version: number): ByteString => CATALOG + Kind.change 
 // ── Writing ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export function rowsOfCatalog(catalog: Catalog): RowChange[] {
-  return [headRow(catalog), ...catalog.groups.map(groupRow), ...catalog.routes.map(routeRow)];
+  // Releases below the level of ordered keys refuse such rows, so there is none until the first split.
+  const ordered = catalog.orderedRoutes.filter(({ id }) => id !== FIRST_ORDERED_ROUTE.id);
+  return [
+    headRow(catalog),
+    ...catalog.groups.map(groupRow),
+    ...catalog.routes.map(routeRow),
+    ...ordered.map(orderedRouteRow),
+  ];
 }
 
 export function rowsOfChange(change: CatalogChange): RowChange[] {
@@ -59,6 +76,8 @@ export function rowsOfChange(change: CatalogChange): RowChange[] {
     ...change.groups.map(groupRow),
     ...change.deletedRoutes.map((id): RowChange => [routeKey(id), undefined]),
     ...change.routes.map(routeRow),
+    ...change.deletedOrderedRoutes.map((id): RowChange => [orderedRouteKey(id), undefined]),
+    ...change.orderedRoutes.map(orderedRouteRow),
   ];
 }
 
@@ -89,16 +108,26 @@ function routeRow({ id, state, start, end, group, parent, splitAt }: Route): Row
   return [routeKey(id), head + u64String(parent) + timestampString(splitAt)];
 }
 
+function orderedRouteRow({ id, state, start, end, group, parent, splitAt }: OrderedRoute): RowChange {
+  const head =
+    String.fromCharCode(FORMAT, state) + u32String(group) + u64String(parent) + timestampString(splitAt);
+  return [orderedRouteKey(id), head + u32String(start.length) + start + u32String(end.length) + end];
+}
+
 function timestampString({ ms, counter }: Timestamp): ByteString {
   return u64String(ms).slice(2) + u16String(counter);
 }
 
 // ── Reading ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Throws BasaltError CORRUPT_ROW. */
+/** Skips the rows of changes. Throws BasaltError CORRUPT_ROW. */
 export function decodeCatalog(keys: readonly ByteString[], values: readonly ByteString[]): Catalog {
-  const { head, groups, routes } = decodeRows(keys.map((key, at) => [key, values[at]]));
-  return checked({ ...head, groups, routes });
+  const rows = keys.map((key, at): RowChange => [key, values[at]]);
+  const { head, groups, routes, orderedRoutes } = decodeRows(
+    rows.filter(([key]) => !key.startsWith(CATALOG + Kind.change)),
+  );
+  if (orderedRoutes.length === 0) orderedRoutes.push(FIRST_ORDERED_ROUTE);
+  return checked({ ...head, groups, routes, orderedRoutes });
 }
 
 /** Takes the row of a change. Throws BasaltError CORRUPT_ROW. */
@@ -123,30 +152,35 @@ function decodeRows(rows: readonly RowChange[]): {
   head: Head;
   groups: ShardGroup[];
   routes: Route[];
+  orderedRoutes: OrderedRoute[];
   deletedRoutes: number[];
+  deletedOrderedRoutes: number[];
 } {
   let head: Head | undefined;
   const groups: ShardGroup[] = [];
   const routes: Route[] = [];
+  const orderedRoutes: OrderedRoute[] = [];
   const deletedRoutes: number[] = [];
+  const deletedOrderedRoutes: number[] = [];
   for (const [key, value] of rows) {
     const kind = key.slice(CATALOG.length, CATALOG.length + 1);
     const id = new ByteReader(bytesOf(key.slice(CATALOG.length + 1)));
     if (value === undefined) {
-      demand(kind === Kind.route);
-      deletedRoutes.push(id.u64());
+      demand(kind === Kind.route || kind === Kind.orderedRoute);
+      (kind === Kind.route ? deletedRoutes : deletedOrderedRoutes).push(id.u64());
     } else {
       const reader = readerOf(value);
       if (kind === Kind.head) head = decodeHead(reader);
       else if (kind === Kind.group) groups.push(decodeGroup(id.u32(), reader));
       else if (kind === Kind.route) routes.push(decodeRoute(id.u64(), reader));
+      else if (kind === Kind.orderedRoute) orderedRoutes.push(decodeOrderedRoute(id.u64(), reader, value));
       else demand(false);
       demand(!reader.failed && reader.remaining === 0);
     }
     demand(!id.failed && id.remaining === 0);
   }
   demand(head !== undefined);
-  return { head, groups, routes, deletedRoutes };
+  return { head, groups, routes, orderedRoutes, deletedRoutes, deletedOrderedRoutes };
 }
 
 function decodeHead(reader: ByteReader): Head {
@@ -165,10 +199,27 @@ function decodeGroup(id: number, reader: ByteReader): ShardGroup {
 }
 
 function decodeRoute(id: number, reader: ByteReader): Route {
-  const state = reader.u8();
-  demand(state === 1 || state === 2 || state === 3 || state === 4);
+  const state = decodeState(reader);
   const [start, end, group, parent] = [reader.u16(), reader.u16(), reader.u32(), reader.u64()];
   return { id, state, start, end, group, parent, splitAt: { ms: reader.u48(), counter: reader.u16() } };
+}
+
+function decodeOrderedRoute(id: number, reader: ByteReader, value: ByteString): OrderedRoute {
+  const [state, group, parent] = [decodeState(reader), reader.u32(), reader.u64()];
+  const splitAt = { ms: reader.u48(), counter: reader.u16() };
+  const key = (): ByteString => {
+    const length = reader.u32();
+    const at = reader.skip(length);
+    return value.slice(at, at + length);
+  };
+  const [start, end] = [key(), key()];
+  return { id, state, start, end, group, parent, splitAt };
+}
+
+function decodeState(reader: ByteReader): RouteState {
+  const state = reader.u8();
+  demand(state === 1 || state === 2 || state === 3 || state === 4);
+  return state;
 }
 
 /** Reads behind the format byte. */

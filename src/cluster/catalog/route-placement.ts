@@ -2,7 +2,7 @@
 import { SLOT_COUNT, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
-import { FIRST_GROUP, ownerOfRow } from "../../routing/index";
+import { orderedRouteOf, ownerOfRow } from "../../routing/index";
 import type { RouteEngine } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import { releasedBy } from "./released-slots";
@@ -106,8 +106,9 @@ export class RoutePlacement implements Placement {
     return ownerOfRow(row, this) === group;
   }
 
-  groupOfOrderedKey(): number {
-    return FIRST_GROUP;
+  groupOfOrderedKey(key: ByteString): number {
+    if (this.only !== undefined) return this.only.group;
+    return this.isDistributed ? orderedRouteOf(this.routes.catalog, key).group : NO_GROUP;
   }
 
   siteOf(slot: number): Site {

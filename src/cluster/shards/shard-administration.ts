@@ -100,6 +100,11 @@ export class ShardAdministration implements Shards {
           "FAILED_PRECONDITION",
           `Group ${id} owns slots. Keys cannot move to other groups yet, so it cannot be removed.`,
         );
+      case "ownsOrderedKeys":
+        return refused(
+          "FAILED_PRECONDITION",
+          `Group ${id} owns ordered keys. Keys cannot move to other groups yet, so it cannot be removed.`,
+        );
       default: {
         const refusal = this.refusalOf(outcome);
         if (refusal !== undefined) return refusal;

@@ -48,8 +48,11 @@ export async function foundShards(
   }
 }
 
+/** Keys of Redis, or transactions of gRPC clients. Both lie in slots. Other rows of ordered keys stay in group 1. */
 function hasKeys(storage: Storage): boolean {
-  const range = { lower: String.fromCharCode(Space.header), upper: String.fromCharCode(Space.header + 1) };
-  const page = storage.scan(1, { ...range, maxRows: 1, maxBytes: 1 }, "anywhere");
-  return page !== notInMemory && page.keys.length > 0;
+  return [Space.header, Space.clientTransaction].some((space) => {
+    const range = { lower: String.fromCharCode(space), upper: String.fromCharCode(space + 1) };
+    const page = storage.scan(1, { ...range, maxRows: 1, maxBytes: 1 }, "anywhere");
+    return page !== notInMemory && page.keys.length > 0;
+  });
 }

@@ -98,6 +98,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       shards: new ShardAdministration({ ...options, directory }),
       distribution: {
         catalog,
+        level,
         whyNotLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)).refusal,
       },
     };

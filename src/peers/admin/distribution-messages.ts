@@ -1,11 +1,14 @@
 // The messages of distribution.proto as types. The schema explains the fields.
-import { getU16, putU16 } from "../../base/index";
-import type { Catalog, CatalogChange, Route, Timestamp } from "../../routing/index";
+import { bytesOf, getU16, putU16 } from "../../base/index";
+import type { Catalog, CatalogChange, OrderedRoute, Route, Timestamp } from "../../routing/index";
 
 export const DISTRIBUTION = "Distribution";
 export const DISTRIBUTION_SCHEMA = "distribution.proto";
 export const CATALOG_PROTOCOL = 1;
 export const MAX_BATCH_SIZE = 4096;
+
+export const KeySpace = { slots: 1, ordered: 2 } as const;
+export type KeySpace = (typeof KeySpace)[keyof typeof KeySpace];
 
 /** A 64-bit timestamp is too large for a number, so it is sent as decimal digits. Received ones are rounded. */
 type SentTimestamp = string | number;
@@ -18,6 +21,7 @@ export interface RouteMessage {
   readonly state: number;
   readonly parentRouteId: number;
   readonly splitAtHlc: SentTimestamp;
+  readonly keySpace: number;
 }
 
 export interface RoutesMessage {
@@ -29,6 +33,7 @@ export interface WatchRequest {
   readonly protocolVersion: number;
   readonly afterVersion: number;
   readonly maxBatchSize: number;
+  readonly keySpace: number;
 }
 
 interface CatalogDelta {
@@ -43,11 +48,11 @@ export type CatalogEvent =
 
 export type DistributionMethods = {
   readonly getRoute: {
-    request: { readonly key: Uint8Array };
+    request: { readonly key: Uint8Array; readonly keySpace: number };
     response: Pick<RouteMessage, "start" | "end" | "raftGroupId">;
   };
   readonly getTimestamp: { request: object; response: { readonly timestamp: SentTimestamp } };
-  readonly listRoutes: { request: object; response: RoutesMessage };
+  readonly listRoutes: { request: { readonly keySpace: number }; response: RoutesMessage };
   readonly splitRange: {
     request: {
       readonly expectedCatalogVersion: number;
@@ -88,28 +93,45 @@ export function timestampMessage({ ms, counter }: Timestamp): string {
   return ((BigInt(ms) << 16n) | BigInt(counter)).toString();
 }
 
-export function routeMessage({ id, start, end, group, state, parent, splitAt }: Route): RouteMessage {
+export function routeMessage({
+  id,
+  start,
+  end,
+  group,
+  state,
+  parent,
+  splitAt,
+}: Route | OrderedRoute): RouteMessage {
+  const bytesOfBound = (bound: number | string): Uint8Array =>
+    typeof bound === "number" ? slotKey(bound) : bytesOf(bound);
   return {
     routeId: id,
-    start: slotKey(start),
-    end: slotKey(end),
+    start: bytesOfBound(start),
+    end: bytesOfBound(end),
     raftGroupId: group,
     state,
     parentRouteId: parent,
     splitAtHlc: timestampMessage(splitAt),
+    keySpace: typeof start === "number" ? KeySpace.slots : KeySpace.ordered,
   };
 }
 
-export function snapshotEvent({ version, routes }: Catalog): CatalogEvent {
-  return { snapshot: { version, routes: routes.map(routeMessage) } };
+/** The routes of one kind in a catalog, or those that a change has written. */
+export function routeMessages(
+  { routes, orderedRoutes }: Catalog | CatalogChange,
+  space: KeySpace,
+): readonly RouteMessage[] {
+  return (space === KeySpace.slots ? routes : orderedRoutes).map(routeMessage);
 }
 
-/** Consecutive changes as one event. */
-export function deltaEvent(changes: readonly CatalogChange[]): CatalogEvent {
-  const previousVersion = changes[0]!.previousVersion;
-  const mutations = changes.flatMap(({ deletedRoutes, routes }) => [
-    ...deletedRoutes.map((routeId) => ({ op: Operation.delete, routeId })),
-    ...routes.map((route) => ({ op: Operation.upsert, routeId: route.id, route: routeMessage(route) })),
-  ]);
-  return { delta: { previousVersion, version: previousVersion + changes.length, mutations } };
+export function snapshotEvent(catalog: Catalog, space: KeySpace): CatalogEvent {
+  return { snapshot: { version: catalog.version, routes: routeMessages(catalog, space) } };
+}
+
+export function mutationsOf(change: CatalogChange, space: KeySpace): readonly object[] {
+  const deleted = space === KeySpace.slots ? change.deletedRoutes : change.deletedOrderedRoutes;
+  return [
+    ...deleted.map((routeId) => ({ op: Operation.delete, routeId })),
+    ...routeMessages(change, space).map((route) => ({ op: Operation.upsert, routeId: route.routeId, route })),
+  ];
 }

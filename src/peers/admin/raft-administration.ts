@@ -13,6 +13,8 @@ export type RefusalStatus =
   | "FAILED_PRECONDITION"
   /** The members have changed meanwhile, or are changing now. Look at them, then decide again. */
   | "ABORTED"
+  /** A limit is reached. */
+  | "RESOURCE_EXHAUSTED"
   /** The log has already passed the given index. */
   | "OUT_OF_RANGE"
   /** The change may still take effect, or may have. */

@@ -1,11 +1,12 @@
 // One watcher of the catalog. Only the version that was sent last is kept for it, so a slow client costs no memory: when it can take more,
 // it gets the changes since then, or the whole catalog if they are no longer known.
-import type { CatalogChange, RouteEngine } from "../../../routing/index";
-import { MAX_BATCH_SIZE, deltaEvent, snapshotEvent } from "../../../peers/index";
-import type { CatalogEvent, WatchRequest } from "../../../peers/index";
+import type { RouteEngine } from "../../../routing/index";
+import { MAX_BATCH_SIZE, mutationsOf, snapshotEvent } from "../../../peers/index";
+import type { CatalogEvent, KeySpace, WatchRequest } from "../../../peers/index";
 
 export interface CatalogStreamOptions extends Pick<WatchRequest, "afterVersion" | "maxBatchSize"> {
   readonly routes: RouteEngine;
+  readonly space: KeySpace;
   /** Returns false if the stream can take no more until `resume`. */
   readonly send: (event: CatalogEvent) => boolean;
 }
@@ -35,24 +36,26 @@ export class CatalogStream {
   }
 
   private flow(): void {
-    const { routes, send } = this.options;
+    const { routes, space, send } = this.options;
     while (!this.isFull && this.sentVersion !== routes.catalog.version) {
-      const changes = this.nextChanges(routes.changesAfter(this.sentVersion) ?? []);
-      const event = changes.length === 0 ? snapshotEvent(routes.catalog) : deltaEvent(changes);
-      this.sentVersion = changes.length === 0 ? routes.catalog.version : this.sentVersion + changes.length;
+      const event = this.nextDelta() ?? snapshotEvent(routes.catalog, space);
+      this.sentVersion = "delta" in event ? event.delta.version : event.snapshot.version;
       this.isFull = !send(event);
     }
   }
 
-  /** As many changes as fit into a delta. */
-  private nextChanges(changes: readonly CatalogChange[]): readonly CatalogChange[] {
-    let count = 0;
-    let mutations = 0;
-    for (const { routes, deletedRoutes } of changes) {
-      mutations += routes.length + deletedRoutes.length;
-      if (mutations > this.maxBatchSize) break;
-      count++;
+  /** As many changes as fit into a delta. Undefined if the next one is too large, or no longer known. */
+  private nextDelta(): CatalogEvent | undefined {
+    const { routes, space } = this.options;
+    const previousVersion = this.sentVersion;
+    let version = previousVersion;
+    const mutations: object[] = [];
+    for (const change of routes.changesAfter(previousVersion) ?? []) {
+      const further = mutationsOf(change, space);
+      if (mutations.length + further.length > this.maxBatchSize) break;
+      mutations.push(...further);
+      version++;
     }
-    return changes.slice(0, count);
+    return version === previousVersion ? undefined : { delta: { previousVersion, version, mutations } };
   }
 }

@@ -1,5 +1,6 @@
 // A gRPC port with the services of administration. The node behind them is a fake that records what it is asked. This file is
 // shared by the tests of this folder and holds no test.
+import { HIGHEST_LEVEL, fixedLevel } from "../../../../src/base/index";
 import type {
   Answer,
   GroupStatus,
@@ -99,11 +100,15 @@ export class FakeReplicas implements Replicas {
 }
 
 /** The catalog of a node that leads group 1, unless the test ends that. */
-export function distributionOf({ storage, scheduler, evaluator }: KvNode): Distribution {
+export function distributionOf(
+  { storage, scheduler, evaluator }: KvNode,
+  level = fixedLevel(HIGHEST_LEVEL),
+): Distribution {
   const catalog = new ShardCatalog({ storage, scheduler, evaluator, group: GROUP });
   void catalog.start();
   return {
     catalog,
+    level,
     whyNotLeading: () => ({ status: "FAILED_PRECONDITION", reason: "Node 2 leads the group." }),
   };
 }

@@ -1,5 +1,6 @@
 // The Distribution service over a real connection, in front of a catalog in memory.
 import { Client, credentials } from "@grpc/grpc-js";
+import { Level, fixedLevel } from "../../../../src/base/index";
 import { AdminClient } from "../../../../src/peers/index";
 import { CLIENT_OPTIONS } from "../../../../src/peers/peer-service";
 import { readSchema } from "../../../../src/peers/admin/schema-file";
@@ -12,6 +13,7 @@ import { FakeAdministration, FakeReplicas, distributionOf, startAdminNode } from
 const TIMEOUT_MS = 10_000;
 const client = new AdminClient({ secret: "", tls: undefined });
 const ends: (() => void)[] = [() => client.close()];
+let isUpgraded = false;
 let node: KvNode;
 let address: string;
 let distribution: ReturnType<typeof distributionOf>;
@@ -20,7 +22,7 @@ const slot = (number: number): Buffer => Buffer.from([number >> 8, number & 0xff
 
 beforeAll(async () => {
   node = new KvNode();
-  distribution = distributionOf(node);
+  distribution = distributionOf(node, { ...fixedLevel(Level.orderedKeys), use: () => isUpgraded });
   ({ address } = await startAdminNode(new FakeAdministration(), "", {}, new FakeReplicas(), distribution));
   // Time passes for the node.
   const timer = setInterval(() => {
@@ -133,9 +135,70 @@ test("a watch that cannot begin is refused", async () => {
   await expect(watch({ afterVersion: 99 }, 1)).rejects.toMatchObject({ code: 11 });
 });
 
+describe("routes of ordered keys", () => {
+  const ordered = { keySpace: 2 };
+  const [none, m] = [Buffer.alloc(0), Buffer.from("m")];
+  const request = { expectedCatalogVersion: 3, routeId: 2 ** 48, splitKey: m };
+
+  test("one route has all keys, and it cannot be split below their level", async () => {
+    await expect(client.call(address, "splitRange", request, TIMEOUT_MS)).rejects.toMatchObject({
+      code: "FAILED_PRECONDITION",
+      message: expect.stringContaining("basalt upgrade finish") as string,
+    });
+    expect(await client.call(address, "listRoutes", ordered, TIMEOUT_MS)).toMatchObject({
+      catalogVersion: 3,
+      routes: [{ routeId: 2 ** 48, start: none, end: none, raftGroupId: 1, state: 1, keySpace: 2 }],
+    });
+  });
+
+  test("a split changes them, and clients of the slots see only a new version", async () => {
+    isUpgraded = true;
+    const slots = await client.call(address, "listRoutes", {}, TIMEOUT_MS);
+    expect(await client.call(address, "splitRange", request, TIMEOUT_MS)).toMatchObject({
+      catalogVersion: 4,
+      left: { routeId: 6, start: none, end: m, parentRouteId: 2 ** 48, keySpace: 2 },
+      right: { routeId: 7, start: m, end: none, raftGroupId: 1 },
+    });
+    const routeOf = (key: string) =>
+      client.call(address, "getRoute", { ...ordered, key: Buffer.from(key) }, TIMEOUT_MS);
+    expect(await routeOf("lzzz")).toEqual({ start: none, end: m, raftGroupId: 1 });
+    expect(await routeOf("m")).toEqual({ start: m, end: none, raftGroupId: 1 });
+    await expect(routeOf("k".repeat(65_537))).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
+    expect(await client.call(address, "listRoutes", {}, TIMEOUT_MS)).toEqual({ ...slots, catalogVersion: 4 });
+  });
+
+  test("a watcher gets the mutations of its kind, and empty deltas for the other", async () => {
+    expect(await watch({ afterVersion: 3 }, 1)).toMatchObject([
+      { delta: { previousVersion: 3, version: 4, mutations: [] } },
+    ]);
+    const mutations = [{ op: 2, routeId: 2 ** 48 }, { route: { end: m } }, { route: { start: m } }];
+    expect(await watch({ ...ordered, afterVersion: 1, maxBatchSize: 3 }, 1)).toMatchObject([
+      { delta: { previousVersion: 1, version: 4, mutations } },
+    ]);
+    expect(await watch(ordered, 1)).toMatchObject([
+      { snapshot: { version: 4, routes: [{ routeId: 6 }, { routeId: 7 }] } },
+    ]);
+  });
+
+  test("a key on or beyond a border, and an unknown key space, are refused", async () => {
+    const invalid = { code: "INVALID_ARGUMENT" };
+    for (const splitKey of [none, m, Buffer.from("n"), Buffer.alloc(65_537, "a")]) {
+      const wrong = { expectedCatalogVersion: 4, routeId: 6, splitKey };
+      await expect(client.call(address, "splitRange", wrong, TIMEOUT_MS)).rejects.toMatchObject(invalid);
+    }
+    await expect(client.call(address, "listRoutes", { keySpace: 3 }, TIMEOUT_MS)).rejects.toMatchObject(
+      invalid,
+    );
+    await expect(client.call(address, "getRoute", { keySpace: 3 }, TIMEOUT_MS)).rejects.toMatchObject(
+      invalid,
+    );
+    await expect(watch({ keySpace: 3 }, 1)).rejects.toMatchObject({ code: 3 });
+  });
+});
+
 test("a node that does not lead names the leader", async () => {
   node.evaluator.following();
-  const request = { expectedCatalogVersion: 3, routeId: 3, splitKey: slot(6000) };
+  const request = { expectedCatalogVersion: 4, routeId: 3, splitKey: slot(6000) };
   const refusal = { code: "FAILED_PRECONDITION", message: "Node 2 leads the group." };
   await expect(client.call(address, "splitRange", request, TIMEOUT_MS)).rejects.toMatchObject(refusal);
   await expect(client.call(address, "getTimestamp", {}, TIMEOUT_MS)).rejects.toMatchObject(refusal);

@@ -1,7 +1,14 @@
 // Tests how the catalog is changed by the leader of group 1 and followed by all nodes.
 import { CatalogFeed } from "../../../../src/cluster/catalog/catalog-feed";
 import { CatalogWriter } from "../../../../src/cluster/catalog/catalog-writer";
-import { FIRST_CATALOG, RouteEngine, distribute, split } from "../../../../src/routing/index";
+import {
+  FIRST_CATALOG,
+  FIRST_ORDERED_ROUTE,
+  RouteEngine,
+  distribute,
+  split,
+  splitOrdered,
+} from "../../../../src/routing/index";
 import type { CatalogChange, ShardGroup } from "../../../../src/routing/index";
 import { GROUP, KvNode } from "../../kv/kv-node";
 
@@ -117,4 +124,27 @@ test("a stopped feed leaves the storage alone", async () => {
   feed.stop();
   expect(await node.after(node.split(1, 1, 5000))).toBe("changed");
   expect(engine.catalog.version).toBe(1);
+});
+
+test("a node that reads the whole catalog finds the routes of ordered keys, also with the longest split key", async () => {
+  const node = new CatalogNode();
+  const key = "k".repeat(64 * 1024);
+  const split = node.writer.change(1, (catalog, now) => {
+    const outcome = splitOrdered(catalog, FIRST_ORDERED_ROUTE.id, key, now);
+    return typeof outcome === "string" ? outcome : outcome.change;
+  });
+  expect(await node.after(split)).toBe("changed");
+  for (let version = 2; version < 260; version++) {
+    const last = node.engine.catalog.routes.at(-1)!;
+    expect(await node.after(node.split(version, last.id, version))).toBe("changed");
+  }
+  const late = new RouteEngine();
+  let isReplaced = false;
+  late.watch({ changed: () => undefined, replaced: () => (isReplaced = true) });
+  feedOf(node, late);
+  pass(node);
+  pass(node);
+  expect(isReplaced).toBe(true);
+  expect(late.catalog).toEqual(node.engine.catalog);
+  expect(late.catalog.orderedRoutes.map(({ start }) => start.length)).toEqual([0, key.length]);
 });

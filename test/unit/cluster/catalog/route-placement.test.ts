@@ -1,6 +1,6 @@
 // The group of each slot, before and after the first leader has distributed them.
 import { RoutePlacement } from "../../../../src/cluster/index";
-import { FIRST_CATALOG, RouteEngine, distribute } from "../../../../src/routing/index";
+import { FIRST_CATALOG, FIRST_ORDERED_ROUTE, RouteEngine, distribute } from "../../../../src/routing/index";
 
 test("no group owns a slot until the slots are distributed", () => {
   const sites = [1, 2, 3].map((group) => ({ group, leader: group, evaluator: undefined }));
@@ -10,4 +10,21 @@ test("no group owns a slot until the slots are distributed", () => {
   const groups = sites.map(({ group }) => ({ id: group, founders: [1, 2, 3], isRemoved: false }));
   routes.change(distribute(FIRST_CATALOG, groups, FIRST_CATALOG.ring));
   expect(placement.siteOf(7)).toBe(sites[routes.groupOf(7) - 1]);
+});
+
+test("an ordered key belongs to the group of its route, once the catalog is known", () => {
+  const sites = [1, 2].map((group) => ({ group, leader: group, evaluator: undefined }));
+  const routes = new RouteEngine();
+  const placement = new RoutePlacement(routes, sites, { get: () => null }, { isCurrent: true });
+  expect(placement.groupOfOrderedKey("z")).toBe(0);
+  const groups = sites.map(({ group }) => ({ id: group, founders: [1], isRemoved: false }));
+  routes.change({
+    ...distribute(FIRST_CATALOG, groups, FIRST_CATALOG.ring),
+    deletedOrderedRoutes: [FIRST_ORDERED_ROUTE.id],
+    orderedRoutes: [
+      { ...FIRST_ORDERED_ROUTE, id: 9001, end: "m" },
+      { ...FIRST_ORDERED_ROUTE, id: 9002, start: "m", group: 2 },
+    ],
+  });
+  expect(["a", "m", "z"].map((key) => placement.groupOfOrderedKey(key))).toEqual([1, 2, 2]);
 });

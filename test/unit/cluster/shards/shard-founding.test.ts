@@ -1,0 +1,20 @@
+import { ShardCatalog, foundShards } from "../../../../src/cluster/index";
+import { createLogger } from "../../../../src/observability/index";
+import { Space } from "../../../../src/storage/index";
+import { GROUP, KvNode } from "../../kv/kv-node";
+
+test("--shards is refused for a directory that has only a transaction of a gRPC client", async () => {
+  const node = new KvNode();
+  const { storage, scheduler, evaluator } = node;
+  evaluator.beginLatest().put(`${String.fromCharCode(Space.clientTransaction)}\x00\x07start_ts`, "\x01");
+  evaluator.finish();
+  node.settle();
+  const catalog = new ShardCatalog({ storage, scheduler, evaluator, group: GROUP });
+  const founding = foundShards(
+    { shards: 3, dataDir: "data", nodeId: 1 },
+    catalog,
+    storage,
+    createLogger("silent"),
+  );
+  await expect(founding).rejects.toThrow("keys cannot move");
+}, 2000);
