@@ -8,7 +8,7 @@ import type { OwnCertificate, TlsFiles } from "../../../src/config/index";
 import { OutputBlockPool } from "../../../src/resp/index";
 import { listenTls } from "../../../src/adapters/redis/sockets/net-sockets";
 import { renewed } from "../../../src/server/certificate-renewal";
-import { eventually, startNode, stopNodes } from "../peers/linked-node";
+import { connected, eventually, startNode, stopNodes } from "../peers/linked-node";
 
 const CERTIFICATES = join(__dirname, "../../../../test/unit/peers/certificates");
 const LOOK_MS = 5;
@@ -50,14 +50,77 @@ test("a renewed certificate takes the place of the old one; a broken one does no
   expect(given.certificate).toEqual(pem("chained"));
 });
 
-test.each(["authority", "clientAuthority"])("a changed %s alone is used, too", async (field) => {
-  let authority = pem("authority");
-  const given = renewed(() => ({ ...ownOf("node"), [field]: authority }), pino({ level: "silent" }), LOOK_MS);
-  let renewals = 0;
-  given.whenRenewed?.(() => renewals++);
-  authority = Buffer.concat([authority, pem("chained")]);
-  await eventually(() => renewals > 0);
-  expect(given).toMatchObject({ [field]: authority });
+/** Files in which only the trusted authorities change. `trust` resolves when they have been read again. */
+function trusting<T extends OwnCertificate>(first: string, filesWith: (authority: Buffer) => T) {
+  let names = [first];
+  const given = renewed(() => filesWith(Buffer.concat(names.map(pem))), pino({ level: "silent" }), LOOK_MS);
+  const trust = (...authorities: string[]): Promise<void> =>
+    new Promise((resolve) => {
+      names = authorities;
+      given.whenRenewed?.(resolve);
+    });
+  return { given, trust };
+}
+
+/** Whether a server that speaks first accepts this certificate. With TLS 1.3, a refusal comes after the client's handshake. */
+function accepts(port: number, name: string): Promise<boolean> {
+  const { certificate: cert, key } = ownOf(name);
+  const socket = connect({
+    host: "127.0.0.1",
+    port,
+    cert,
+    key,
+    rejectUnauthorized: false,
+    ALPNProtocols: ["h2"],
+  });
+  return new Promise((resolve) => {
+    socket.on("error", () => undefined).once("close", () => resolve(false));
+    socket.once("data", () => {
+      resolve(true);
+      socket.destroy();
+    });
+  });
+}
+
+test("nodes of two authorities connect once their --tls-ca names both, and a removed authority is refused", async () => {
+  const one = trusting("authority", (authority) => ({ ...ownOf("node"), authority }));
+  const two = trusting("stranger-authority", (authority) => ({ ...ownOf("stranger"), authority }));
+  const server = await startNode(1, {}, { tls: one.given });
+  const dialler = await startNode(2, { 1: server.address }, { tls: two.given });
+  const answers = () => Promise.all(["node", "stranger"].map((name) => accepts(server.links.port, name)));
+  try {
+    await eventually(() => dialler.arrivals.reasons.length > 0);
+    expect(await answers()).toEqual([true, false]);
+    for (const { trust } of [one, two]) await trust("authority", "stranger-authority");
+    await connected(server, dialler);
+    await one.trust("stranger-authority");
+    expect(await answers()).toEqual([false, true]);
+  } finally {
+    await stopNodes();
+  }
+});
+
+test("the Redis port checks its clients against a replaced --redis-tls-ca", async () => {
+  const { given, trust } = trusting("authority", (clientAuthority) => ({
+    ...ownOf("node"),
+    clientAuthority,
+    needsClientCertificate: true,
+  }));
+  const pool = new OutputBlockPool();
+  const listener = await listenTls("127.0.0.1", 0, given, pool, (socket) => {
+    const greeting = pool.acquire(1);
+    greeting.length = 1;
+    socket.write(greeting);
+    return { chunk: () => undefined, drained: () => undefined, closed: () => undefined };
+  });
+  const answers = () => Promise.all(["node", "stranger"].map((name) => accepts(listener.port, name)));
+  try {
+    expect(await answers()).toEqual([true, false]);
+    await trust("stranger-authority");
+    expect(await answers()).toEqual([false, true]);
+  } finally {
+    await listener.close();
+  }
 });
 
 test("new Redis clients see the renewed certificate", async () => {
