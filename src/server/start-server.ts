@@ -21,6 +21,7 @@ import { loadAskToJoin, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
 import { memoryShares } from "./memory-budget";
 import { nodeMetrics } from "./metrics/node-metrics";
+import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 
@@ -98,6 +99,7 @@ async function openNode(
   const { nodeId, fsync, dataDir } = config;
   const { cacheBytes, writeBufferBytes, hotRowsBytes } = memoryShares(config);
   const users = configuredUsers(config, logger);
+  warnOfMisplacedCheckpoints(dataDir, logger);
   const storage = openStorage({ directory: dataDir, nodeId, fsync, cacheBytes, writeBufferBytes });
   try {
     const disk = await diskOf(storage, surroundings, openStorage);

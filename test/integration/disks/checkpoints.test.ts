@@ -1,7 +1,7 @@
 // Tests SAVE and BGSAVE on a real server. A checkpoint can be started as a data directory. It holds everything that was
 // written before it, even if clients keep writing. The oldest checkpoints are deleted. A failure is reported and harms
 // nothing.
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
@@ -104,3 +104,28 @@ test("a failed checkpoint is reported, and the next one succeeds", async () => {
   expect((await server.exited).code).toBe(0);
   directory.remove();
 }, 60_000);
+
+test("a node warns of a checkpoint that was copied into its directory, and names the path to start on", async () => {
+  const directory = temporaryDirectory("checkpoint");
+  const [original, target] = [join(directory.path, "original"), join(directory.path, "target")];
+  const first = await BasaltProcess.start({ directory: original });
+  const client = await RedisClient.connect(first.redisPort);
+  await client.send("SAVE");
+  await first.stop();
+  const copy = join(target, "backup");
+  cpSync(join(original, "checkpoints", namesIn(original)[0]!), copy, { recursive: true });
+  const warningsOn = async (path: string): Promise<string[]> => {
+    const server = await BasaltProcess.start({ directory: path });
+    await server.stop();
+    return server.output.split("\n").filter((line) => line.includes("does not use the checkpoint"));
+  };
+  expect(await warningsOn(target)).toEqual([expect.stringContaining(`--data-dir ${copy}`)]);
+  // Its own checkpoints are no reason for a warning.
+  expect(await warningsOn(original)).toEqual([]);
+  const bare = join(directory.path, "bare");
+  cpSync(join(original, "checkpoints"), join(bare, "checkpoints"), { recursive: true });
+  expect(await warningsOn(bare)).toEqual([
+    expect.stringContaining(join(bare, "checkpoints", namesIn(bare)[0]!)),
+  ]);
+  directory.remove();
+});
