@@ -5,11 +5,13 @@
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
-import { ERR_NO_SHUTDOWN, ERR_SAVE_RUNS, ERR_SHUTDOWN, ERR_SYNTAX } from "../../errors";
+import { ERR_NO_SHUTDOWN, ERR_SAVE_LAGS, ERR_SAVE_RUNS, ERR_SHUTDOWN, ERR_SYNTAX } from "../../errors";
 import { ADMINISTRATION } from "./administration";
 
 /** SAVE: replies when the checkpoint is complete. Other connections are served meanwhile. */
-function* save({ reply, server }: CommandContext): Steps {
+function* save(context: CommandContext): Steps {
+  const { reply, server } = context;
+  if (mustCatchUp(context) && !(yield* catchUp(context))) return reply.error(ERR_SAVE_LAGS);
   if (server.checkpoints.isRunning) return reply.error(ERR_SAVE_RUNS);
   const failure = yield* answerOf<Error | undefined>((done) => server.checkpoints.begin(done));
   if (failure === undefined) reply.ok();
@@ -17,8 +19,18 @@ function* save({ reply, server }: CommandContext): Steps {
 }
 
 /** BGSAVE [SCHEDULE]. */
-function bgsave({ args, reply, server }: CommandContext): void {
+function bgsave(context: CommandContext): void | Steps {
+  const { args, reply } = context;
   if (args.count > 2 || (args.count === 2 && !args.isWord(1, "SCHEDULE"))) return reply.error(ERR_SYNTAX);
+  return mustCatchUp(context) ? beginWhenCurrent(context) : beginCheckpoint(context);
+}
+
+function* beginWhenCurrent(context: CommandContext): Steps {
+  if (yield* catchUp(context)) beginCheckpoint(context);
+  else context.reply.error(ERR_SAVE_LAGS);
+}
+
+function beginCheckpoint({ args, reply, server }: CommandContext): void {
   if (server.checkpoints.isRunning) {
     if (args.count === 1) return reply.error(ERR_SAVE_RUNS);
     server.checkpoints.whenIdle();
@@ -26,6 +38,20 @@ function bgsave({ args, reply, server }: CommandContext): void {
   }
   server.checkpoints.begin();
   reply.simple("Background saving started");
+}
+
+/** A transaction cannot wait for other nodes. After READONLY, a node saves what it has, even if it is the last one of its cluster. */
+function mustCatchUp({ connection, server }: CommandContext): boolean {
+  const { members, self } = server.topology.view;
+  const isAlone = members.length === 1 && members[0]!.id === self;
+  return !isAlone && !connection.acceptsStaleReads && !connection.transaction.isRunning;
+}
+
+/** Waits until this node has applied every acknowledged write, as a read of all keys does. Returns false if that takes too long. */
+function catchUp({ connection, server }: CommandContext): Steps<boolean> {
+  return server.groupReads.run(connection, function* (): Steps {
+    // There is nothing to read.
+  });
 }
 
 function lastsave({ reply, server }: CommandContext): void {
