@@ -111,7 +111,11 @@ export class LocalRun<In, Out> implements Run {
       else this.afterCommit(evaluator.closeTime(rows.unclosed), this.start);
     } else if (value === notReady || session.awaitedLock !== undefined) {
       if (session.awaitedLock === undefined) this.loads++;
-      evaluator.loadThen(this.start);
+      const waited = rows.lockedRow === undefined ? undefined : evaluator.locks.want(rows.lockedRow);
+      evaluator.loadThen(() => {
+        waited?.();
+        this.start();
+      });
     } else {
       this.hasEffects = session.hasWritten;
       if (this.hasEffects && session.fits) this.hooks?.wrote(value);

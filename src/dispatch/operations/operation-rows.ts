@@ -26,6 +26,8 @@ export class OperationRows implements Rows {
   spansGroups = false;
   /** The operation needs this time to be closed. */
   unclosed: Moment | undefined;
+  /** The first row that the operation could not change, because it is locked. */
+  lockedRow: ByteString | undefined;
   private commitTime: Moment | undefined;
 
   constructor(
@@ -93,7 +95,10 @@ export class OperationRows implements Rows {
 
   private mayChange(key: ByteString): boolean {
     assert(this.session.mayWrite, "an operation that reads does not write");
-    return this.isHere(key) && this.session.beforeRowChange(key) !== notReady;
+    if (!this.isHere(key)) return false;
+    if (this.session.beforeRowChange(key) !== notReady) return true;
+    this.lockedRow ??= key;
+    return false;
   }
 
   private isHere(key: ByteString): boolean {

@@ -78,6 +78,8 @@ export class KeyLocks {
   private ended: { readonly sequence: number; readonly expiresMs: number }[] = [];
   /** They need a moment without locks. No transaction may lock keys while somebody waits here. */
   private readonly awaitNone: (() => void)[] = [];
+  /** Plain rows that operations of this group wait to change, and how many do. */
+  private readonly wantedRows = new Map<ByteString, number>();
   /** They hear of every new lock. */
   readonly listeners = new Set<(lock: KeyLock) => void>();
 
@@ -229,6 +231,28 @@ export class KeyLocks {
       if (expiresMs !== 0 && expiresMs <= nowMs) return lock;
     }
     return undefined;
+  }
+
+  /**
+   * An operation waits to change a plain row. Until it calls the result, no further transaction may lock the row. Otherwise transactions
+   * that only read the row could overlap for ever.
+   */
+  want(row: ByteString): () => void {
+    const { wantedRows } = this;
+    wantedRows.set(row, (wantedRows.get(row) ?? 0) + 1);
+    return () => {
+      const others = wantedRows.get(row)! - 1;
+      if (others === 0) wantedRows.delete(row);
+      else wantedRows.set(row, others);
+    };
+  }
+
+  areWanted(keys: readonly LockedKey[]): boolean {
+    const { wantedRows } = this;
+    return (
+      wantedRows.size > 0 &&
+      keys.some(({ database, userKey }) => database === PLAIN_PHYSICAL && wantedRows.has(userKey))
+    );
   }
 
   /** Whether an attempt holds a lock in this group. */

@@ -22,6 +22,11 @@ export class LockQueue {
   passes(request: Omit<LockRequest, "expiresMs">, again: () => void, refuse: () => void): boolean {
     const { locks } = this;
     const { attempt } = request;
+    // The operation may be waiting for this very attempt, if that holds a lock already.
+    if (locks.areWanted(request.keys) && !locks.holds(attempt)) {
+      refuse();
+      return false;
+    }
     // A long write or FLUSHALL may be waiting until all locks have ended. Attempts that hold one go on, so that this happens. All others
     // are behind it.
     const isBehind = locks.isNoneAwaited && !locks.holds(attempt);

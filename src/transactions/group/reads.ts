@@ -7,7 +7,7 @@
 // does, locks all of them. These locks are only in the leader's memory. They let others read, but not write.
 import { assert } from "../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../base/index";
-import { hasElementRows } from "../../storage/index";
+import { Space, hasElementRows } from "../../storage/index";
 import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, notReady } from "../../kv/index";
 import type { NotReady, Session } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
@@ -128,8 +128,16 @@ export class TransactionReads {
   }
 
   /** Locks the keys of a request, or all keys, unless others have locked them. */
-  private lock({ attempt, keys, locksAll }: ReadRequest, again: () => void, refuse: () => void): boolean {
+  private lock(
+    { attempt, keys: read, locksAll }: ReadRequest,
+    again: () => void,
+    refuse: () => void,
+  ): boolean {
     const { evaluator } = this.scope.writes;
+    // Many transactions read the rows of a group at once, and hardly any changes them. Waiting until none does could take for ever.
+    const keys = read.filter(
+      ({ database, userKey }) => database !== PLAIN_DATABASE || userKey.charCodeAt(0) !== Space.groupRow,
+    );
     const request = {
       attempt,
       // Two attempts that lock a key would block each other later, so the lock conflicts like one for writing.

@@ -15,6 +15,7 @@ import {
   readHeads,
   valuesOf,
 } from "./operation-cluster";
+import type { Call } from "./operation-cluster";
 
 test("an operation over several groups changes all of them, through any node", () => {
   const cluster = new OperationCluster();
@@ -74,6 +75,51 @@ test("a row that a transaction has only read can be read but not changed, also u
   expect(write.outcome).toBeUndefined();
   finish();
   expect(valuesOf(cluster.run(3, getting("a", "b", "b2")))).toEqual(["null", "1", "null"]);
+});
+
+describe("while a stream of transactions reads the row of a group", () => {
+  const row = groupRowKey(2, "horizon");
+  const guarded = (amounts: Record<string, number>) =>
+    operationOf("write", [{ row }, ...headsOf(...Object.keys(amounts))], function* (rows) {
+      yield* loaded(() => rows.get(row));
+      yield* adding(amounts).run(rows);
+    });
+
+  /** Each reader begins before the one before it has ended. Returns after the call has its outcome, or after 20 readers. */
+  function readUntil(cluster: OperationCluster, start: () => Call<void>): Call<void> {
+    const { transactions } = cluster.redis.node(1);
+    const request = transactions.request.bind(transactions);
+    const held: (() => void)[] = [];
+    transactions.request = (...parts) =>
+      void (parts[2].kind === "finish" ? held.push(() => request(...parts)) : request(...parts));
+    let call: Call<void> | undefined;
+    for (let reader = 0; reader < 20 && call?.outcome === undefined; reader++) {
+      const earlier = held.splice(0);
+      cluster.start(3, guarded({ [`a${reader}`]: 1 }));
+      cluster.redis.pass(TICK_MS);
+      call ??= start();
+      for (const finish of earlier) finish();
+      cluster.redis.pass(TICK_MS);
+    }
+    return call!;
+  }
+
+  test("a write of that row gets its turn", () => {
+    const cluster = new OperationCluster();
+    const write = operationOf("write", [{ row }], (rows) => loaded(() => rows.put(row, "1")));
+    expect(readUntil(cluster, () => cluster.start(2, write)).outcome?.kind).toBe("done");
+  });
+
+  test("a transaction that was refused twice, and so locks its rows first, gets its turn", () => {
+    const cluster = new OperationCluster();
+    let runs = 0;
+    const disturbed = operationOf("write", headsOf("a", "b"), function* (rows) {
+      yield* guarded({ a: 1, b: 1 }).run(rows);
+      if (++runs <= 2) cluster.start(2, adding({ b: 1 }));
+    });
+    expect(readUntil(cluster, () => cluster.start(3, disturbed)).outcome?.kind).toBe("done");
+    expect(runs).toBe(3);
+  });
 });
 
 test("an operation that reaches for a row of another group runs as a transaction", () => {
