@@ -9,6 +9,7 @@ import { FIRST_MOMENT, isLater, laterMoment } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement } from "../../kv/index";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
 import { Glances } from "./glances";
+import { LeaderRequests } from "./leader-requests";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
 import type { TransactionCommand } from "./transaction-command";
@@ -50,10 +51,10 @@ export class Coordinator {
   private lastStart = FIRST_MOMENT;
 
   constructor(private readonly options: CoordinatorOptions) {
-    const { clock, scheduler, statistics, events, placement, transport, level } = options;
-    const leaderOf = (group: number): number =>
-      placement.all.find((site) => site.group === group)?.leader ?? 0;
-    this.glances = new Glances(placement, transport);
+    const { clock, scheduler, statistics, events, placement, level } = options;
+    const remembersOutcomes = (): boolean => level.current >= Level.rememberedOutcomes;
+    const requests = new LeaderRequests({ ...options, mayGiveUp: remembersOutcomes });
+    this.glances = new Glances(placement, requests);
     this.attemptScope = {
       clock,
       scheduler,
@@ -63,9 +64,9 @@ export class Coordinator {
       memory: { readBytes: 0 },
       // Groups come and go.
       allGroups: () => placement.all.map(({ group }) => group),
-      remembersOutcomes: () => level.current >= Level.rememberedOutcomes,
-      hasLeader: (group) => leaderOf(group) !== 0,
-      send: (group, request, done) => transport.request(leaderOf(group), group, request, done),
+      remembersOutcomes,
+      hasLeader: (group) => requests.leaderOf(group) !== 0,
+      send: (group, request, done) => requests.request(requests.leaderOf(group), group, request, done),
     };
   }
 
