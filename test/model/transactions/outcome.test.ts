@@ -1,6 +1,6 @@
 import { explore } from "../explore";
-import { OUTCOME_RULES, outcomeModel } from "./outcome";
-import type { OutcomeRules } from "./outcome";
+import { MEMORY_RULES, OUTCOME_RULES, outcomeModel } from "./outcome";
+import type { MemoryRules, OutcomeRules } from "./outcome";
 
 test.each([2, 3])("%i groups agree on the outcome, and the client's reply is true", (groupCount) => {
   const { failure, states } = explore(outcomeModel(groupCount, OUTCOME_RULES));
@@ -41,4 +41,26 @@ test("without the floor, a late prepare is accepted after the others have aborte
     "every group said yes: OK",
     "the home aborts",
   ]);
+});
+
+describe("when the home remembers outcomes for the coordinator", () => {
+  test.each([2, 3])(
+    "%i groups agree, and the client hears unknown only after a pause of a minute",
+    (groupCount) => {
+      const { failure, states } = explore(outcomeModel(groupCount, OUTCOME_RULES, MEMORY_RULES));
+      expect(failure).toBeUndefined();
+      expect(states).toBeGreaterThan(500);
+    },
+  );
+
+  const brokenMemory: Record<keyof MemoryRules, string> = {
+    awaitsConfirmation: "the client heard unknown, although nobody has paused",
+    forgottenFloor: falseRefusal,
+    abortIsFinal: falseRefusal,
+  };
+
+  test.each(Object.entries(brokenMemory))("without the rule %s, %s", (rule, reason) => {
+    const { failure } = explore(outcomeModel(2, OUTCOME_RULES, { ...MEMORY_RULES, [rule]: false }));
+    expect(failure?.reason).toBe(reason);
+  });
 });

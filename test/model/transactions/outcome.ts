@@ -37,6 +37,17 @@ export const OUTCOME_RULES = {
 };
 export type OutcomeRules = typeof OUTCOME_RULES;
 
+/** From cluster level 3 on, the coordinator learns the outcome in spite of lost answers. These rules make that safe. */
+export const MEMORY_RULES = {
+  /** The home keeps a commit until the coordinator has confirmed it, or for a minute. */
+  awaitsConfirmation: true,
+  /** A home that forgets an unconfirmed commit raises its forgotten floor. Below it, the answer is "unknown". */
+  forgottenFloor: true,
+  /** Before the home tells the coordinator that an unknown attempt is aborted, it raises its floor. */
+  abortIsFinal: true,
+};
+export type MemoryRules = typeof MEMORY_RULES;
+
 interface Participant {
   readonly record: "none" | "prepared" | "committed";
   /** Whether the group refuses the attempt if it arrives now. */
@@ -51,11 +62,20 @@ export interface OutcomeState {
   readonly prepares: readonly number[];
   readonly sent: readonly string[];
   readonly reply: "" | "OK" | "did not run" | "unknown";
+  /** The attempt lies below the forgotten floor of the home. */
+  readonly mayBeForgotten: boolean;
+  /** A coordinator has been silent for a minute. The protocol does not know this; the check does. */
+  readonly hasPaused: boolean;
 }
 
 const HOME = 0;
 
-export function outcomeModel(groupCount: number, rules: OutcomeRules): Model<OutcomeState> {
+/** Without `memory`, the cluster is below level 3. */
+export function outcomeModel(
+  groupCount: number,
+  rules: OutcomeRules,
+  memory?: MemoryRules,
+): Model<OutcomeState> {
   const ids = Array.from({ length: groupCount }, (_, id) => id);
   return {
     initial: {
@@ -63,14 +83,22 @@ export function outcomeModel(groupCount: number, rules: OutcomeRules): Model<Out
       prepares: ids,
       sent: [],
       reply: "",
+      mayBeForgotten: false,
+      hasPaused: false,
     },
     steps: (state) => [
       ...coordinatorSteps(state, rules),
       ...ids.flatMap((id) => prepareSteps(state, id, rules)),
       ...homeSteps(state, rules),
+      ...(memory === undefined ? forgetfulSteps(state, rules) : memorySteps(state, rules, memory)),
       ...ids.slice(1).flatMap((id) => participantSteps(state, id, rules)),
     ],
-    wrong,
+    wrong: (state) => {
+      const isNeedless = memory !== undefined && state.reply === "unknown" && !state.hasPaused;
+      return (
+        wrong(state) ?? (isNeedless ? "the client heard unknown, although nobody has paused" : undefined)
+      );
+    },
     ended: (state) => state.groups.every((group) => group.record === "none"),
   };
 }
@@ -111,8 +139,8 @@ function coordinatorSteps(state: OutcomeState, rules: OutcomeRules): Step<Outcom
     reply("every group said yes: OK", "OK", "all prepared");
   if (groups.some((_, id) => sent.includes(`no ${id}`)))
     reply("a group said no: abort", "did not run", ...aborts);
-  if (sent.includes("outcome: committed")) reply("the home has committed: OK", "OK");
-  if (sent.includes("outcome: aborted")) reply("the home has aborted: did not run", "did not run");
+  if (sent.includes("outcome: committed")) reply("the home has committed: OK", "OK", "all prepared");
+  if (sent.includes("outcome: aborted")) reply("the home has aborted: did not run", "did not run", ...aborts);
   if (sent.includes("outcome: not known here")) {
     reply("the home knows nothing", rules.ignoranceIsNoOutcome ? "unknown" : "did not run");
   }
@@ -181,14 +209,7 @@ function homeSteps(state: OutcomeState, rules: OutcomeRules): Step<OutcomeState>
     if (others(state).some((id) => sent.includes(`not prepared ${id}`))) abort("the home aborts");
     if (sent.includes(`abort ${HOME}`)) abort("the home hears of the abort");
   }
-  if (home.record === "committed") {
-    const finished = others(state).every((id) => sent.includes(`finished ${id}`));
-    if (finished || !rules.homeRemembers) step("the home forgets", change(state, HOME, { record: "none" }));
-  }
   if (home.record === "none") {
-    if (sent.includes("outcome?")) {
-      step("the home does not know the coordinator's attempt", send(state, "outcome: not known here"));
-    }
     for (const id of others(state)) {
       if (sent.includes(`outcome? ${id}`)) {
         step(`the home tells group ${id} to abort`, send(deny(state, HOME, rules), `abort ${id}`));
@@ -196,6 +217,48 @@ function homeSteps(state: OutcomeState, rules: OutcomeRules): Step<OutcomeState>
     }
   }
   return steps;
+}
+
+function haveFinished(state: OutcomeState): boolean {
+  return others(state).every((id) => state.sent.includes(`finished ${id}`));
+}
+
+/** Below level 3, the home forgets a commit as soon as the other groups have finished. */
+function forgetfulSteps(state: OutcomeState, rules: OutcomeRules): Step<OutcomeState>[] {
+  const { record } = state.groups[HOME]!;
+  if (record === "committed" && (haveFinished(state) || !rules.homeRemembers))
+    return [{ name: "the home forgets", next: change(state, HOME, { record: "none" }) }];
+  if (record !== "none" || !state.sent.includes("outcome?")) return [];
+  return [
+    {
+      name: "the home does not know the coordinator's attempt",
+      next: send(state, "outcome: not known here"),
+    },
+  ];
+}
+
+/** The coordinator's "all prepared" is also its confirmation. */
+function memorySteps(state: OutcomeState, rules: OutcomeRules, memory: MemoryRules): Step<OutcomeState>[] {
+  const { record } = state.groups[HOME]!;
+  const steps: Step<OutcomeState>[] = [];
+  const step = (name: string, next: OutcomeState): void => void steps.push({ name, next });
+  if (record === "committed" && haveFinished(state)) {
+    const forgotten = change(state, HOME, { record: "none" });
+    const unconfirmed = { ...forgotten, mayBeForgotten: memory.forgottenFloor };
+    if (state.sent.includes("all prepared")) step("the home forgets a confirmed commit", forgotten);
+    step("after a minute, the home forgets", { ...unconfirmed, hasPaused: true });
+    if (!memory.awaitsConfirmation) step("the home forgets at once", unconfirmed);
+  }
+  if (record === "none" && state.sent.includes("outcome?")) {
+    const denied = memory.abortIsFinal ? deny(state, HOME, rules) : state;
+    const answer = state.mayBeForgotten ? "outcome: not known here" : "outcome: aborted";
+    step("the home does not know the coordinator's attempt", send(denied, answer));
+  }
+  const next = { ...state, mayBeForgotten: true, hasPaused: true };
+  return [
+    ...steps,
+    { name: "the home forgets a younger attempt of another coordinator", next, helps: false },
+  ];
 }
 
 function participantSteps(state: OutcomeState, id: number, rules: OutcomeRules): Step<OutcomeState>[] {

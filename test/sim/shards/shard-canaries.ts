@@ -56,9 +56,19 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "the home forgets a commit that the coordinator has not confirmed, without raising its forgotten floor",
+    isRare: true,
     sabotage: inGroups(({ records }) => {
       const forget = records.forget.bind(records);
       records.forget = (transaction): void => forget({ ...transaction, isRemembered: false });
+    }),
+  },
+  {
+    name: "the home forgets a commit without waiting for the coordinator",
+    sabotage: inGroups(({ recovery }) => {
+      const forgetIfKnown = recovery.forgetIfKnown.bind(recovery);
+      recovery.forgetIfKnown = (transaction): void => {
+        forgetIfKnown(Object.assign(transaction, { sinceMs: -Infinity }));
+      };
     }),
   },
   {

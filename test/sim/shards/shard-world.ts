@@ -1,6 +1,6 @@
 // The simulator of a sharded cluster: three nodes, three groups that share the keys, and clients whose commands concern several
 // groups. All of it is production code, as in ../cluster. At the end, one order of all commands must explain every reply.
-import { SeededRandom, assert, slotOf } from "../../../src/base/index";
+import { Level, SeededRandom, assert, slotOf } from "../../../src/base/index";
 import { GroupChecks } from "../cluster/checks/group-checks";
 import type { Replica } from "../cluster/checks/replica";
 import { ClusterClients } from "../cluster/clients/cluster-clients";
@@ -51,6 +51,8 @@ const NODES = [1, 2, 3];
 const GROUPS = [...FIRST_GROUPS, ...ADDED_GROUPS];
 const MAIN_MS = 10_000;
 const COMPARE_MS = 500;
+/** Ten seconds, on a clock that may run fast. */
+const LEADERLESS_MS = 9000;
 
 export class ShardWorld extends SimulatedCluster {
   private readonly records: ReadonlyMap<number, GroupRecords>;
@@ -68,6 +70,8 @@ export class ShardWorld extends SimulatedCluster {
   readonly subscribers: Subscribers;
   readonly exporter: Exporter;
   private readonly network: Network;
+  /** The faults have stopped, and no client waits for a reply. */
+  private hasEnded = false;
   private readonly forwarded = new ForwardedOperations();
 
   constructor(private readonly options: ShardOptions) {
@@ -152,6 +156,7 @@ export class ShardWorld extends SimulatedCluster {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
         this.shortenMemory(process);
+        if (!this.isForgetful) this.forbidEarlyUnknown(process);
         this.options.sabotage?.(process);
       },
       links: {
@@ -190,13 +195,33 @@ export class ShardWorld extends SimulatedCluster {
     return this.options.seed % 2 === 0;
   }
 
+  /** A coordinator learns the outcome of its transaction, unless a group has no leader for ten seconds. */
+  private forbidEarlyUnknown({ server }: ClusterProcess): void {
+    const coordinator = server.coordinator!;
+    const run = coordinator.run.bind(coordinator);
+    coordinator.run = (command, done, earlier) => {
+      const isRemembered = server.level.current >= Level.rememberedOutcomes;
+      const latestMs = this.agenda.nowMs + LEADERLESS_MS;
+      const ended: typeof done = (end) => {
+        assert(
+          end !== "unknown" || !isRemembered || this.hasEnded || this.agenda.nowMs > latestMs,
+          "a transaction has a known outcome",
+        );
+        done(end);
+      };
+      return run(command, ended, earlier);
+    };
+  }
+
   /** The other runs do not wait for that minute at their end. */
   private shortenMemory(process: ClusterProcess): void {
     process.eachReplica(({ group }) => {
       const { recovery } = participantOf(process, group.id);
       const { rememberMs } = recovery;
-      const get = (): number =>
-        this.isForgetful || (this.faults["isCalm"] && this.clients.allAnswered) ? 0 : rememberMs;
+      const get = (): number => {
+        this.hasEnded ||= this.faults["isCalm"] && this.clients.allAnswered;
+        return this.isForgetful || this.hasEnded ? 0 : rememberMs;
+      };
       Object.defineProperty(recovery, "rememberMs", { get });
     });
   }

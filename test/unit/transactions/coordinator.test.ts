@@ -260,6 +260,48 @@ describe("when the answer to a prepare is lost, only the home knows the outcome"
   });
 });
 
+describe("from cluster level 3 on", () => {
+  /** The answer of group 2 to its prepare is lost. The home cannot decide for `undecidedMs`. */
+  function run(undecidedMs: number, leader: number): Groups {
+    const groups = new Groups();
+    groups.level.current = 3;
+    groups.sites[1] = { ...groups.sites[1]!, leader };
+    groups.answer = ({ kind }, group) => {
+      if (kind === "outcome")
+        return { kind, outcome: groups.clock.monotonic < undecidedMs ? "undecided" : "committed" };
+      return kind === "prepare" && group === 2 ? { kind: "unanswered" } : undefined;
+    };
+    groups.run(setBoth);
+    return groups;
+  }
+
+  test("the coordinator waits for the decision as long as all groups have leaders, and confirms it", () => {
+    const groups = run(20_000, 1);
+    expect(groups.ended).toBe("committed");
+    expect(
+      [...groups.of("prepare"), ...groups.of("outcome")].every(({ isRemembered }) => isRemembered === true),
+    ).toBe(true);
+    expect(groups.of("commit").map(({ group }) => group)).toEqual([1]);
+  });
+
+  test("the outcome is unknown after ten seconds without a leader", () => {
+    expect([run(9000, 0).ended, run(11_000, 0).ended]).toEqual(["committed", "unknown"]);
+  });
+
+  test.each([
+    [3, 3],
+    [2, 1],
+  ])("at level %i, a commit that fails twice is sent %i times", (level, times) => {
+    const groups = new Groups();
+    groups.level.current = level;
+    groups.answer = ({ kind }) =>
+      kind === "commit" && groups.of("commit").length < 3 ? { kind: "notLeader" } : undefined;
+    groups.run(setBoth);
+    for (let turns = 0; turns < 20; turns++) groups.scheduler.pass(STEP_MS);
+    expect(groups.of("commit")).toHaveLength(times);
+  });
+});
+
 test("a transaction without effects asks all groups whether its keys are untouched", () => {
   const groups = new Groups();
   groups.values.set(B, stored("x"));

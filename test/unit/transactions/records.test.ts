@@ -20,17 +20,26 @@ interface Row {
   readonly value: string;
 }
 
+/** Only in format 2. */
+interface Additions {
+  readonly time?: Moment;
+  readonly isRemembered?: boolean;
+}
+
 interface TransactionVectors {
   /** Bytes within the effects are in hex. */
   readonly effects: readonly { readonly effects: readonly Effect[]; readonly bytes: string }[];
-  readonly prepared: readonly (Row & {
-    readonly attempt: Attempt;
-    readonly participants: readonly number[];
-    readonly read: readonly { readonly database: number; readonly userKey: string }[];
-    readonly expiresMs: number;
-    readonly effects: string;
-  })[];
-  readonly outcomes: readonly (Row & { readonly attempt: Attempt; readonly unfinished: readonly number[] })[];
+  readonly prepared: readonly (Row &
+    Additions & {
+      readonly attempt: Attempt;
+      readonly participants: readonly number[];
+      readonly read: readonly { readonly database: number; readonly userKey: string }[];
+      readonly expiresMs: number;
+      readonly effects: string;
+    })[];
+  readonly outcomes: readonly (Row &
+    Additions & { readonly attempt: Attempt; readonly unfinished: readonly number[] })[];
+  readonly forgottenFloors: TransactionVectors["floors"];
   readonly floors: readonly (Row & { readonly floor: Moment })[];
 }
 
@@ -58,14 +67,21 @@ test("effects have the bytes of the golden vectors", () => {
 test("records have the bytes of the golden vectors", () => {
   for (const vector of vectors.prepared) {
     const read = vector.read.map(({ database, userKey }) => ({ database, userKey: textOf(userKey) }));
-    const { attempt, participants, expiresMs } = vector;
-    const record = { attempt, participants, read, expiresMs, effects: Buffer.from(vector.effects, "hex") };
-    expect(preparedRows(record)).toEqual([rowOf(vector)]);
-    expect(decodeRecords([rowOf(vector)]).prepared).toEqual([{ ...record, rowKeys: [textOf(vector.key)] }]);
+    const { key, value, ...fields } = vector;
+    const record = { ...fields, read, effects: Buffer.from(vector.effects, "hex") };
+    expect(preparedRows(record)).toEqual([rowOf({ key, value })]);
+    expect(decodeRecords([rowOf(vector)]).prepared).toEqual([{ ...record, rowKeys: [textOf(key)] }]);
   }
   for (const vector of vectors.outcomes) {
+    const { unfinished, time, isRemembered } = vector;
     expect(outcomeRow(vector)).toEqual(rowOf(vector));
-    expect(decodeRecords([rowOf(vector)]).outcomes).toMatchObject([{ unfinished: vector.unfinished }]);
+    expect(decodeRecords([rowOf(vector)]).outcomes).toEqual([
+      { attempt: expect.anything() as Attempt, unfinished, time, isRemembered },
+    ]);
+  }
+  for (const vector of vectors.forgottenFloors) {
+    expect(floorRow(vector.floor, "forgottenFloor")).toEqual(rowOf(vector));
+    expect(decodeRecords([rowOf(vector)]).forgottenFloor).toEqual(vector.floor);
   }
   for (const vector of vectors.floors) {
     expect(floorRow(vector.floor)).toEqual(rowOf(vector));
