@@ -55,7 +55,7 @@ export class Operations implements OperationRunner {
     done: (outcome: Outcome<Out>) => void,
   ): { cancel(): void } {
     let counts = this.counts.get(operation.name);
-    if (counts === undefined) this.counts.set(operation.name, (counts = new Map()));
+    if (counts === undefined) this.counts.set(operation.name, (counts = new Map<Ending, number>()));
     const routed = new RoutedRun(this.options, { operation, input, consistency }, counts, done);
     routed.start(deadlineMs);
     return routed;
