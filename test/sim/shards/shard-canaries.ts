@@ -56,7 +56,6 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "the home forgets a commit that the coordinator has not confirmed, without raising its forgotten floor",
-    isRare: true,
     sabotage: inGroups(({ records }) => {
       const forget = records.forget.bind(records);
       records.forget = (transaction): void => forget({ ...transaction, isRemembered: false });
