@@ -62,6 +62,8 @@ const TABLE: readonly Line[] = [
   { rooms: [room("access", "deterministic", "node:crypto")] },
   { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
   { rooms: [room("cluster", "free", "node:crypto")] },
+  // It comes first, because it lies inside adapters/grpc. Every node loads it, and it loads no gRPC.
+  { rooms: [room("adapters/grpc/ordered", "deterministic")] },
   {
     rooms: [
       room("adapters/redis", "free", "node:*"),

@@ -1,14 +1,17 @@
 // The options of `basalt cluster`. Node 1 gets the ports that are given here, and each further node ports 10 higher.
-import { bytesKind, integerKind, textKind, wordKind } from "./option-kinds";
+import { bytesKind, integerKind, portKind, textKind, wordKind } from "./option-kinds";
+import type { PortSetting } from "./option-kinds";
 import { option } from "./option-table";
 import type { Option } from "./option-table";
+import { DEFAULT_KV_PORT } from "./server-options";
 
 /** The ports of the last node must exist, too. */
 const HIGHEST_FIRST_PORT = 65_400;
+const firstPortKind = integerKind(1, HIGHEST_FIRST_PORT, "PORT");
 
 function firstPort(port: number, meaning: string): Option<number> {
   return option<number>({
-    kind: integerKind(1, HIGHEST_FIRST_PORT, "PORT"),
+    kind: firstPortKind,
     default: { value: port },
     meaning,
     owner: "server",
@@ -51,5 +54,12 @@ export const localClusterOptions = {
   }),
   redisPort: firstPort(6379, "Redis port of node 1; each further node has a port 10 higher"),
   grpcPort: firstPort(7379, "gRPC port of node 1"),
+  kvPort: option<PortSetting | undefined>({
+    kind: { ...portKind, parse: (text) => (text === "off" ? { value: text } : firstPortKind.parse(text)) },
+    default: { value: undefined },
+    shownDefault: `${DEFAULT_KV_PORT}, if it is free`,
+    meaning: "port of node 1 for gRPC clients of ordered keys, or off",
+    owner: "grpc",
+  }),
   routerMetricsPort: firstPort(9090, "metrics port of node 1"),
 };

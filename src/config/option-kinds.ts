@@ -161,6 +161,32 @@ export function bytesKind(minimum: number, maximum: number): OptionKind<number> 
   };
 }
 
+const SECONDS_OF_UNITS: ReadonlyMap<string, number> = new Map([
+  ["d", 86_400],
+  ["h", 3600],
+  ["m", 60],
+  ["s", 1],
+]);
+
+/** A time in seconds, with an optional unit: `90`, `90s`, `30m`, `12h`, `7d`. */
+export function secondsKind(minimum: number, maximum: number): OptionKind<number> {
+  const show = (seconds: number): string => {
+    const [unit, size] = [...SECONDS_OF_UNITS].find(([, each]) => seconds % each === 0)!;
+    return `${seconds / size}${unit}`;
+  };
+  return {
+    placeholder: "TIME",
+    takesNumber: true,
+    parse(text) {
+      const [, digits, unit] = /^([0-9]+) ?([smhd]?)$/.exec(text.toLowerCase()) ?? [];
+      const value = Number(digits) * (SECONDS_OF_UNITS.get(unit ?? "") ?? 1);
+      if (value >= minimum && value <= maximum) return { value };
+      return { expected: `a time from ${show(minimum)} to ${show(maximum)}, such as 90s, 30m or 12h` };
+    },
+    show,
+  };
+}
+
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ...["true", "on", "1"].map((word) => [word, "yes"] as const),
   ...["false", "off", "0"].map((word) => [word, "no"] as const),

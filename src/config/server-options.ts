@@ -10,6 +10,7 @@ import {
   membersKind,
   passwordKind,
   portKind,
+  secondsKind,
   secretKind,
   textKind,
   wordKind,
@@ -24,6 +25,8 @@ const MiB = 2 ** 20;
 const GiB = 2 ** 30;
 const TiB = 2 ** 40;
 const PART_OF_MEMORY = "a part of --memory";
+
+export const DEFAULT_KV_PORT = 50051;
 
 function servedPort(owner: OptionOwner, defaultPort: number, meaning: string): Option<PortSetting> {
   return { kind: portKind, default: { value: defaultPort }, meaning, owner };
@@ -78,7 +81,27 @@ export const serverOptions = {
     kind: portKind,
     default: { value: undefined },
     shownDefault: "7379 in a cluster, else off",
-    meaning: "port for other nodes and gRPC clients",
+    meaning: "port for other nodes and administration",
+    owner: "grpc",
+  }),
+  kvPort: option<PortSetting | undefined>({
+    kind: portKind,
+    default: { value: undefined },
+    shownDefault: `${DEFAULT_KV_PORT}, if it is free`,
+    meaning: "port for gRPC clients of ordered keys",
+    owner: "grpc",
+  }),
+  apiTls: option<"yes" | "no" | undefined>({
+    kind: wordKind("yes", "no"),
+    default: { value: undefined },
+    shownDefault: "yes if Redis has only its TLS port",
+    meaning: "TLS on --kv-port, with the files of --redis-tls-port",
+    owner: "server",
+  }),
+  versionRetention: option<number>({
+    kind: secondsKind(1, 365 * 86_400),
+    default: { value: 30 * 60 },
+    meaning: "how long the replaced values of ordered keys stay readable",
     owner: "grpc",
   }),
   cluster: option<ReadonlyMap<number, string> | undefined>({

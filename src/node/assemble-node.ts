@@ -1,17 +1,19 @@
 // Builds a node from a clock, a disk and a network. The server and all simulators call this function, so they run the same wiring.
 //
-//   adapters     Redis
+//   adapters     Redis, ordered keys
 //   cluster      members, connections to other nodes        only with a network
 //   shards       groups, transactions, catalog
 //   Raft host
 //
 // Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
+import { OrderedStore } from "../adapters/grpc/ordered/index";
 import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../adapters/redis/index";
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
 import { snapshotLog } from "../cluster/index";
 import { NodeHost } from "../raft/host/index";
 import { Operations } from "../dispatch/index";
 import { assert } from "../base/index";
+import { orderedRangesOf } from "../routing/index";
 import { Cluster } from "./cluster/cluster";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
 import { Node } from "./node";
@@ -39,7 +41,8 @@ export function assembleNode(options: NodeOptions): Node {
     const cluster = (above.cluster = newCluster(shards, diskSpace, options, above));
     const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace }, options));
     const operations = newOperations(shards, redis, options);
-    return (above.node = new Node({ shards, monitor, cluster, redis, operations }, options));
+    const ordered = newOrdered(shards, operations, options);
+    return (above.node = new Node({ shards, monitor, cluster, redis, operations, ordered }, options));
   } catch (error) {
     shards.stop();
     throw error;
@@ -165,4 +168,19 @@ function newOperations(
 ): Operations {
   assert(coordinator !== undefined, "a node coordinates transactions");
   return new Operations({ placement, coordinator, clock, scheduler, disks });
+}
+
+function newOrdered(
+  { groups, catalog }: NodeShards,
+  runner: Operations,
+  { config, clock, scheduler, disk: { storage, level }, tuning }: NodeOptions,
+): OrderedStore {
+  return new OrderedStore({
+    ...{ runner, storage, level, clock, scheduler },
+    routes: () => orderedRangesOf(catalog.routes.catalog),
+    ledGroups: () => groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group),
+    retentionMs: config.versionRetention * 1000,
+    rowsPerSecond: config.sweepRate,
+    transactionLifeMs: tuning?.transactionLifeMs,
+  });
 }

@@ -53,6 +53,8 @@ export interface NodeTuning {
   readonly host?: Pick<NodeHostOptions, "compaction" | "snapshotLimits" | "snapshotEvent" | "maxLogBytes">;
   readonly evaluator?: ShardGroupsOptions["evaluatorOptions"];
   readonly maxStandIns?: number;
+  /** How long a client's transaction on ordered keys may live. All nodes need the same value. */
+  readonly transactionLifeMs?: number;
   /** Hears of each group before it does anything. Group 1 comes first. */
   readonly opened?: (group: OpenGroup) => void;
   /** Replaces the Redis commands. Called once, after the first groups are open. */

@@ -1,4 +1,5 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
+import type { OrderedStore } from "../adapters/grpc/ordered/index";
 import type { RedisServer } from "../adapters/redis/index";
 import { completeRestoring, foundShards } from "../cluster/index";
 import type { RedisPorts } from "../cluster/index";
@@ -17,6 +18,7 @@ export interface NodeParts {
   readonly cluster: Cluster | undefined;
   readonly redis: RedisServer;
   readonly operations: Operations;
+  readonly ordered: OrderedStore;
 }
 
 export class Node {
@@ -25,6 +27,7 @@ export class Node {
   readonly redis: RedisServer;
   /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
   readonly operations: Operations;
+  readonly ordered: OrderedStore;
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
@@ -36,7 +39,7 @@ export class Node {
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, redis, operations }: NodeParts,
+    { shards, monitor, cluster, redis, operations, ordered }: NodeParts,
     private readonly options: NodeOptions,
   ) {
     this.shards = shards;
@@ -44,6 +47,7 @@ export class Node {
     this.cluster = cluster;
     this.redis = redis;
     this.operations = operations;
+    this.ordered = ordered;
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
   }
@@ -59,6 +63,7 @@ export class Node {
       void shards.catalog.start();
     }
     shards.startUpkeep();
+    this.ordered.start();
     if (monitor !== undefined) await monitor.start();
     loadRedisTable(config, redis);
     redis.start();
@@ -115,6 +120,7 @@ export class Node {
   storageFailed(error: Error): void {
     this.storageFailure = error;
     this.cluster?.halt();
+    this.ordered.stop();
     this.shards.catalog.stop();
     this.shards.offers.stop();
     // Every unanswered command has received its error reply by now. Closing the server lets the sockets send them.
@@ -125,6 +131,7 @@ export class Node {
   async stop(): Promise<void> {
     const { cluster, redis } = this;
     const { scheduler, disk } = this.options;
+    this.ordered.stop();
     await cluster?.leave(redis);
     await redis.close();
     this.monitor?.stop();

@@ -51,6 +51,9 @@ describe("defaults", () => {
       tlsCa: undefined,
       join: undefined,
       routerPort: "off",
+      kvPort: undefined,
+      apiTls: undefined,
+      versionRetention: 1800,
       managerPort: "off",
       routerMetricsPort: 9090,
       managerMetricsPort: "off",
@@ -106,7 +109,7 @@ describe("flags", () => {
 
   test("off closes every port, even those that nothing serves yet", () => {
     const ports = Object.keys(table).filter((key) => key.endsWith("Port"));
-    expect(ports).toHaveLength(8);
+    expect(ports).toHaveLength(9);
     const config = load(ports.flatMap((key) => [`--${optionName(key)}`, "off"]));
     for (const key of ports) expect(config[key as keyof ServerConfig]).toBe("off");
   });

@@ -1,0 +1,131 @@
+// One page of a scan, from one group. It walks the heads, and looks for an older version only where a head is too new. So the
+// number of versions of a key does not matter to a scan.
+import type { ByteString } from "../../../../base/index";
+import type { Operation, Rows } from "../../../../dispatch/index";
+import { allReady, loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import type { Lifetimes } from "../limits";
+import { firstPart, restAfter } from "../ranges";
+import type { KeyRange, OrderedRoutes } from "../ranges";
+import {
+  DELETED,
+  ROW_PREFIX_BYTES,
+  decodeTimed,
+  headKey,
+  headsBetween,
+  keyOfHead,
+  valueBytesOf,
+} from "../row-formats";
+import type { Content } from "../row-formats";
+import { codecOf, flag, integer, list, nullable, oneOf, record, text } from "./payloads";
+import { READ_STATUSES, admitRead, contentAt, valueOf } from "./versions";
+import type { ReadStatus, ReadTime } from "./versions";
+
+export const MAX_PAGE_HEADS = 512;
+/** A page ends with the entry that reaches this size. */
+const PAGE_BYTES = 1024 * 1024;
+
+export interface Entry {
+  readonly key: ByteString;
+  readonly value: ByteString;
+}
+
+/** The range is not empty. */
+export interface PageInput extends KeyRange, ReadTime {
+  readonly reverse: boolean;
+  readonly keysOnly: boolean;
+  /** The most entries to return. */
+  readonly limit: number;
+  /** The most heads to examine. Some may belong to keys that are absent at that time. */
+  readonly heads: number;
+}
+
+export interface PageOutput {
+  readonly status: ReadStatus;
+  readonly entries: readonly Entry[];
+  /** The part of the range that was not examined. */
+  readonly rest: KeyRange | null;
+}
+
+const CODEC = codecOf(
+  record<PageInput>({
+    start: text,
+    end: text,
+    at: text,
+    isClients: flag,
+    reverse: flag,
+    keysOnly: flag,
+    limit: integer,
+    heads: integer,
+  }),
+  record<PageOutput>({
+    status: oneOf(...READ_STATUSES),
+    entries: list(record<Entry>({ key: text, value: text })),
+    rest: nullable(record<KeyRange>({ start: text, end: text })),
+  }),
+);
+
+export function scanPageOperation(
+  routes: () => OrderedRoutes,
+  lifetimes: Lifetimes,
+): Operation<PageInput, PageOutput> {
+  const partOf = (input: PageInput): KeyRange => firstPart(routes(), input, input.reverse);
+  return {
+    name: "ordered.scanPage",
+    kind: "read",
+    codec: CODEC,
+    targets: (input) => [{ row: headKey(partOf(input).start) }],
+    *run(rows, input) {
+      const part = partOf(input);
+      const status = yield* admitRead(rows, part.start, input, lifetimes);
+      if (status !== "read") return { status, entries: [], rest: null };
+      const { found, examined } = yield* findContents(rows, part, input);
+      const entries = input.keysOnly
+        ? found.map(({ key }) => ({ key, value: "" }))
+        : yield* withValues(rows, found);
+      return { status, entries, rest: restAfter(input, examined, input.reverse) ?? null };
+    },
+  };
+}
+
+interface Found {
+  readonly key: ByteString;
+  readonly content: Content;
+}
+
+function* findContents(
+  rows: Rows,
+  part: KeyRange,
+  { at, reverse, keysOnly, limit, heads }: PageInput,
+): Steps<{ readonly found: readonly Found[]; readonly examined: KeyRange }> {
+  const { lower, upper } = headsBetween(part.start, part.end);
+  const limits = {
+    maxRows: heads,
+    maxBytes: PAGE_BYTES,
+    reverse,
+    ...(keysOnly && { valuePrefixBytes: ROW_PREFIX_BYTES }),
+  };
+  const page = yield* loaded(() => rows.scan(lower, upper, limits));
+  const keys = page.keys.map(keyOfHead);
+  const contents = yield* loaded(() =>
+    allReady(keys.map((key, index) => contentAt(rows, key, decodeTimed(page.values[index]!), at))),
+  );
+  const upTo = (bound: ByteString): KeyRange =>
+    reverse ? { start: bound, end: part.end } : { start: part.start, end: bound };
+  const found: Found[] = [];
+  let bytes = 0;
+  for (const [index, content] of contents.entries()) {
+    if (content === DELETED) continue;
+    const key = keys[index]!;
+    if (found.length === limit || bytes >= PAGE_BYTES)
+      return { found, examined: upTo(reverse ? key + "\0" : key) };
+    found.push({ key, content });
+    bytes += key.length + (keysOnly ? 0 : valueBytesOf(content));
+  }
+  return { found, examined: page.next === undefined ? part : upTo(keyOfHead(page.next)) };
+}
+
+function* withValues(rows: Rows, found: readonly Found[]): Steps<readonly Entry[]> {
+  const values = yield* loaded(() => allReady(found.map(({ key, content }) => valueOf(rows, key, content))));
+  return found.map(({ key }, index) => ({ key, value: values[index]! }));
+}
