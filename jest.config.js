@@ -2,6 +2,9 @@
 // for two cores, because tests that start servers spend most of their time waiting for disks and processes.
 const { readFileSync } = require("node:fs");
 
+// Many servers of tests run at once. None of them opens the default port for ordered keys unless its test asks for it.
+process.env.BASALT_KV_PORT = "off";
+
 // scripts/test chooses the tier: quick, slow or long. Without one, the quick and the slow files are both found.
 const tier = process.env.BASALT_TEST_TIER;
 const long = tier === "long";

@@ -12,3 +12,6 @@ export { UserRules, joinSelectors } from "./user-rules";
 export { DEFAULT_USER, User } from "./user";
 export { Users } from "./users";
 export type { UsersListener } from "./users";
+export { ApiLogin } from "./api-login";
+export type { ApiAccess, DeniedCall, LoginFailure } from "./api-login";
+export { denialOfKey, denialOfRange } from "./api-rights";

@@ -5,8 +5,10 @@ import { createWriteStream, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { BasaltError } from "../base/index";
-import { loadOptions, localClusterOptions, optionsHelp } from "../config/index";
+import { DEFAULT_KV_PORT, loadOptions, localClusterOptions, optionsHelp } from "../config/index";
+import type { PortSetting } from "../config/index";
 import { defaultMemory } from "../server/index";
+import { isFree } from "./free-ports";
 import { ExitCode } from "./serve";
 
 export interface LocalClusterCommandLine {
@@ -21,6 +23,7 @@ interface LocalNode {
   readonly id: number;
   readonly redisPort: number;
   readonly grpcPort: number;
+  readonly kvPort: PortSetting;
   readonly metricsPort: number;
   readonly dataDir: string;
   readonly logFile: string;
@@ -53,7 +56,8 @@ export async function runLocalCluster(
     return ExitCode.stopped;
   }
   mkdirSync(options.dataDir, { recursive: true });
-  const nodes = nodesOf(options);
+  const nodes =
+    options.kvPort === undefined ? await withFreeKvPorts(nodesOf(options), line) : nodesOf(options);
   line.print(introduction(nodes));
   return new LocalCluster(nodes, line).run();
 }
@@ -72,11 +76,12 @@ ${optionsHelp(localClusterOptions)}`;
 
 function nodesOf(options: Options): LocalNode[] {
   const { nodes, shards = nodes, clusterMode, dataDir, redisPort, grpcPort, routerMetricsPort } = options;
-  const { memory = defaultMemory(nodes) } = options;
+  const { memory = defaultMemory(nodes), kvPort = DEFAULT_KV_PORT } = options;
   return Array.from({ length: nodes }, (_, at) => ({
     id: at + 1,
     redisPort: redisPort + at * PORT_DISTANCE,
     grpcPort: grpcPort + at * PORT_DISTANCE,
+    kvPort: kvPort === "off" ? kvPort : kvPort + at * PORT_DISTANCE,
     metricsPort: routerMetricsPort + at * PORT_DISTANCE,
     dataDir: join(dataDir, `n${at + 1}`),
     logFile: join(dataDir, `n${at + 1}.log`),
@@ -86,13 +91,31 @@ function nodesOf(options: Options): LocalNode[] {
   }));
 }
 
-function introduction(nodes: readonly LocalNode[]): string {
-  const rows = nodes.map(({ id, redisPort, grpcPort, logFile }) =>
-    [String(id).padEnd(5), `${HOST}:${redisPort}`.padEnd(16), `${HOST}:${grpcPort}`.padEnd(16), logFile].join(
-      " ",
-    ),
+/** The user has not asked for these ports, so one that is taken must not stop its node. */
+async function withFreeKvPorts(
+  nodes: readonly LocalNode[],
+  line: LocalClusterCommandLine,
+): Promise<LocalNode[]> {
+  const given = new Set(
+    nodes.flatMap(({ redisPort, grpcPort, metricsPort }) => [redisPort, grpcPort, metricsPort]),
   );
-  return `node  Redis            gRPC             log\n${rows.join("\n")}\n\n`;
+  const checked: LocalNode[] = [];
+  for (const node of nodes) {
+    const { id, kvPort } = node;
+    const isTaken = kvPort !== "off" && (given.has(kvPort) || !(await isFree(HOST, kvPort)));
+    if (isTaken)
+      line.complain(`Node ${id} has no port for ordered keys, because ${kvPort} is taken. Use --kv-port.`);
+    checked.push(isTaken ? { ...node, kvPort: "off" } : node);
+  }
+  return checked;
+}
+
+function introduction(nodes: readonly LocalNode[]): string {
+  const address = (port: PortSetting): string => (port === "off" ? port : `${HOST}:${port}`).padEnd(16);
+  const rows = nodes.map(({ id, redisPort, grpcPort, kvPort, logFile }) =>
+    [String(id).padEnd(5), ...[redisPort, grpcPort, kvPort].map(address), logFile].join(" "),
+  );
+  return `node  Redis            gRPC             ordered keys     log\n${rows.join("\n")}\n\n`;
 }
 
 class LocalCluster {
@@ -173,6 +196,7 @@ class LocalCluster {
       "--cluster",
       members,
       ...ports,
+      ...["--kv-port", node.kvPort],
       ...(shards > 1 ? ["--shards", shards] : []),
       ...(clusterMode === "yes" ? ["--cluster-mode", clusterMode] : []),
       "--memory",

@@ -9,3 +9,4 @@ export type { SeriesReader } from "./metrics";
 export type { HistogramUnit, Labels } from "./histogram-export";
 export { startMetricsServer } from "./metrics-server";
 export type { MetricsServer, MetricsServerOptions, Probes } from "./metrics-server";
+export { CallStatistics } from "./call-statistics";

@@ -46,6 +46,22 @@ export function readInteger(reader: Reader): number {
   throw new RangeError("an integer has no end");
 }
 
+export function writeUnsigned64(writer: Writer, value: bigint): void {
+  writer.uint64({ low: Number(value & 0xffff_ffffn), high: Number(value >> 32n), unsigned: true });
+}
+
+export function readUnsigned64(reader: Reader): bigint {
+  let value = 0n;
+  for (let read = 0; read < LONGEST_VARINT && reader.pos < reader.len; read++) {
+    const byte = reader.buf[reader.pos++]!;
+    value |= BigInt(byte & 0x7f) << BigInt(7 * read);
+    if (byte >= 0x80) continue;
+    if (value >> 64n === 0n) return value;
+    throw new RangeError("an integer has more than 64 bits");
+  }
+  throw new RangeError("an integer has no end");
+}
+
 /** Reads a time. One that is not finite would spoil every lease and clock that is computed from it. */
 export function readTime(reader: Reader): number {
   const ms = reader.double();

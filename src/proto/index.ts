@@ -18,3 +18,5 @@ export type { CommandEvent } from "./command-event";
 export type { SentTransactionEvent, TransactionEvent } from "./transaction-event";
 export { ServiceSchema } from "./service-schema";
 export type { MessageFormat, ServiceMethod } from "./service-schema";
+export { KV_SCHEMA, KvMessages } from "./kv-messages";
+export type { MessageFormat as FieldTable } from "./message-format";

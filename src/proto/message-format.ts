@@ -2,8 +2,7 @@
 // own, which is faster.
 //
 //   const KEY = new MessageFormat<Key>({ database: integer(1), userKey: text(2) });
-import { Reader } from "protobufjs/minimal";
-import type { Writer } from "protobufjs/minimal";
+import { Reader, Writer } from "protobufjs/minimal";
 import {
   bytes,
   double,
@@ -11,9 +10,11 @@ import {
   readInteger,
   readNested,
   readText,
+  readUnsigned64,
   varint,
   writeInteger,
   writeTextField,
+  writeUnsigned64,
 } from "./fields";
 
 export interface Field<T> {
@@ -62,6 +63,17 @@ export class MessageFormat<T extends object> {
     }
     return message as T;
   }
+
+  encode(message: Partial<T>): Uint8Array {
+    const writer = Writer.create();
+    this.write(writer, message);
+    return writer.finish();
+  }
+
+  /** Throws if the bytes are invalid. */
+  decode(bytes: Buffer): T {
+    return this.read(Reader.create(bytes));
+  }
 }
 
 export function integer(number: number): Field<number> {
@@ -72,6 +84,18 @@ export function integer(number: number): Field<number> {
     isAbsent: (value) => value === 0,
     write: (writer, value) => writeInteger(writer.uint32(tag), value),
     read: readInteger,
+  };
+}
+
+/** An integer that needs all its 64 bits, such as a timestamp. */
+export function unsigned64(number: number): Field<bigint> {
+  const tag = varint(number);
+  return {
+    tag,
+    absent: 0n,
+    isAbsent: (value) => value === 0n,
+    write: (writer, value) => writeUnsigned64(writer.uint32(tag), value),
+    read: readUnsigned64,
   };
 }
 
@@ -166,7 +190,7 @@ export function nested<T extends object>(number: number, format: MessageFormat<T
   };
 }
 
-export function repeated<T>(field: Field<T>): Field<readonly T[]> {
+export function repeated<T>(field: Field<T>, maxLength = Infinity): Field<readonly T[]> {
   return {
     tag: field.tag,
     absent: [],
@@ -177,6 +201,7 @@ export function repeated<T>(field: Field<T>): Field<readonly T[]> {
     read(reader, before) {
       // Only the empty list is shared by several messages.
       const values = before.length === 0 ? [] : (before as T[]);
+      if (values.length >= maxLength) throw new RangeError(`a list has more than ${maxLength} elements`);
       values.push(field.read(reader, field.absent));
       return values;
     },

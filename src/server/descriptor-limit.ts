@@ -40,6 +40,15 @@ export function clientsWithin(limit: number | undefined, tables: number, wanted:
   return Math.min(wanted, Math.max(left, Math.floor(limit / 4), 1));
 }
 
+/** Each port of another API gets this many connections in any case. They come out of the reserve. */
+const MIN_API_CONNECTIONS = 64;
+
+/** The connections to allow on the ports of other APIs: as many as for Redis, if the limit has room for both. */
+export function apiConnectionsWithin(limit: number | undefined, tables: number, maxClients: number): number {
+  const left = clientsWithin(limit, tables, 2 * maxClients) - maxClients;
+  return Math.min(maxClients, Math.max(left, MIN_API_CONNECTIONS));
+}
+
 function readOwnLimits(): string {
   return readFileSync("/proc/self/limits", "latin1");
 }

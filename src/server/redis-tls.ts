@@ -1,4 +1,4 @@
-// The certificates of the port for Redis clients that use TLS.
+// The certificates of the port for Redis clients that use TLS. The ports of the other APIs use them, too.
 import { BasaltError } from "../base/index";
 import type { Clock } from "../base/index";
 import { readAuthority, readOwnCertificate } from "../config/index";
@@ -7,20 +7,25 @@ import type { Logger } from "../observability/index";
 import type { TlsCertificates } from "../adapters/redis/index";
 import { renewed } from "./certificate-renewal";
 
-/** Returns undefined if the port is off. Throws BasaltError BAD_OPTION if the files cannot work now. */
+/** Unless the user says otherwise, an upgrade must not open a plain port on a node whose clients all need TLS. */
+export function apisUseTls({ apiTls, redisPort, redisTlsPort }: ServerConfig): boolean {
+  return apiTls === undefined ? redisPort === "off" && redisTlsPort !== "off" : apiTls === "yes";
+}
+
+/** Returns undefined if no port needs them. Throws BasaltError BAD_OPTION if the files cannot work now. */
 export function redisCertificates(
   config: ServerConfig,
   clock: Clock,
   logger: Logger,
 ): TlsCertificates | undefined {
   const { redisTlsPort, redisTlsCert, redisTlsKey, redisTlsCa, redisTlsClients, tlsCert, tlsKey } = config;
-  if (redisTlsPort === "off") return undefined;
+  if (redisTlsPort === "off" && !apisUseTls(config)) return undefined;
   const isOwn = redisTlsCert !== undefined || redisTlsKey !== undefined;
   const [certificate, key] = isOwn ? [redisTlsCert, redisTlsKey] : [tlsCert, tlsKey];
   if (certificate === undefined || key === undefined) {
     throw new BasaltError(
       "BAD_OPTION",
-      "--redis-tls-port needs a certificate and its key: give --redis-tls-cert and --redis-tls-key.",
+      `${redisTlsPort === "off" ? "--api-tls" : "--redis-tls-port"} needs a certificate and its key: give --redis-tls-cert and --redis-tls-key.`,
     );
   }
   const prefix = isOwn ? "--redis-tls" : "--tls";

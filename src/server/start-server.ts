@@ -15,14 +15,16 @@ import type { Logger, MetricsServer } from "../observability/index";
 import { OutputBlockPool } from "../resp/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
-import { clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
+import { ApiPorts } from "./api-ports/api-ports";
+import { apiConnectionsWithin, clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadAskToJoin, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
 import { memoryShares } from "./memory-budget";
+import { addApiMetrics } from "./metrics/api-metrics";
 import { nodeMetrics } from "./metrics/node-metrics";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
-import { redisCertificates } from "./redis-tls";
+import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 
 export interface RunningServer {
@@ -63,16 +65,22 @@ export async function startServer(
   const { redis, cluster } = node;
 
   const ports: Record<string, number> = {};
+  const apis = new ApiPorts(node, {
+    ...surroundings,
+    certificates: apisUseTls(config) ? certificates : undefined,
+    maxConnections: apiConnectionsWithin(openFilesLimit(), tablesIn(config.dataDir), config.maxClients),
+  });
   let metricsServer: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
     await metricsServer?.close();
+    await apis.close();
     await node.stop();
   };
   try {
     await node.start();
     warnOfUnusedAccess(config, redis, logger);
     if (config.routerMetricsPort !== "off") {
-      metricsServer = await listenForMetrics(node, config.host, config.routerMetricsPort);
+      metricsServer = await listenForMetrics(node, apis, config.host, config.routerMetricsPort);
       ports["routerMetrics"] = metricsServer.port;
     }
     if (config.redisPort !== "off") ports["redis"] = (await redis.listen(config.host, config.redisPort)).port;
@@ -81,6 +89,7 @@ export async function startServer(
     }
     await node.listen({ plain: ports["redis"], tls: ports["redisTls"] });
     if (cluster !== undefined) ports["grpc"] = cluster.port;
+    Object.assign(ports, await apis.listen());
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.
     await stop().catch(() => undefined);
@@ -149,14 +158,16 @@ export async function readDisk(directory: string): Promise<DiskReading> {
   return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }
 
-function listenForMetrics(node: Node, host: string, port: number): Promise<MetricsServer> {
+function listenForMetrics(node: Node, apis: ApiPorts, host: string, port: number): Promise<MetricsServer> {
   const { shards, redis, cluster } = node;
   const { raft: group, evaluator, sweeper } = shards.first;
   const parts = { storage: redis.storage, host: shards.host, shards: shards.groups.all, redis, cluster };
+  const metrics = nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations });
+  addApiMetrics(metrics, apis, node.ordered);
   return startMetricsServer({
     host,
     port,
-    metrics: nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations }),
+    metrics,
     probes: { whyUnhealthy: () => node.storageFailure?.message, whyNotReady: () => node.whyNotReady() },
     pages: { "/routes": () => routesPage(shards.catalog.routes.catalog) },
   });

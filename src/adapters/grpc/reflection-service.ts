@@ -1,10 +1,11 @@
-// Server reflection: tells tools such as grpcurl which services this port has and how to call them. It needs no secret,
+// Server reflection: tells tools such as grpcurl which services this port has and how to call them. On the port between nodes it needs no secret,
 // because it reveals only the published schemas.
 //
 // The npm package @grpc/reflection was not usable: it reports a service without a package as ".RaftAdmin".
 import { status as Status } from "@grpc/grpc-js";
 import type { ServerDuplexStream } from "@grpc/grpc-js";
 import { ServiceSchema } from "../../proto/index";
+import type { ServiceMethod } from "../../proto/index";
 import { definitionOf, schemaText } from "../../peers/index";
 import type { PortService } from "../../peers/index";
 
@@ -12,7 +13,7 @@ const SCHEMA = "reflection.proto";
 const PACKAGE = "grpc.reflection.v1";
 
 /** Exactly one of the optional fields is present. */
-interface ReflectionRequest {
+export interface ReflectionRequest {
   readonly host: string;
   readonly fileByFilename?: string;
   readonly fileContainingSymbol?: string;
@@ -21,8 +22,14 @@ interface ReflectionRequest {
   readonly listServices?: string;
 }
 
-/** The reflection service in both versions that tools use. It describes `schemas` and itself. */
-export function reflectionServices(schemas: readonly ServiceSchema[]): readonly PortService[] {
+export interface Reflection {
+  /** The one method of the service, in both versions that tools use. */
+  readonly methods: readonly ServiceMethod[];
+  readonly answer: (request: ReflectionRequest) => object;
+}
+
+/** It describes `schemas` and itself. */
+export function reflectionOf(schemas: readonly ServiceSchema[]): Reflection {
   const text = schemaText(SCHEMA);
   const own = ["v1", "v1alpha"].map(
     (version) =>
@@ -32,13 +39,19 @@ export function reflectionServices(schemas: readonly ServiceSchema[]): readonly 
       ),
   );
   const described = [...schemas, ...own];
-  return own.map((schema) => serviceOf(schema, (request) => answerTo(request, described)));
+  return {
+    methods: own.flatMap((schema) => schema.serviceNames.flatMap((name) => schema.methodsOf(name))),
+    answer: (request) => answerTo(request, described),
+  };
 }
 
-function serviceOf(schema: ServiceSchema, answer: (request: ReflectionRequest) => object): PortService {
-  const [name = ""] = schema.serviceNames;
-  const [method] = schema.methodsOf(name);
-  if (method === undefined) return { definition: {}, implementation: {} };
+/** For the port between nodes. */
+export function reflectionServices(schemas: readonly ServiceSchema[]): readonly PortService[] {
+  const { methods, answer } = reflectionOf(schemas);
+  return methods.map((method) => serviceOf(method, answer));
+}
+
+function serviceOf(method: ServiceMethod, answer: Reflection["answer"]): PortService {
   return {
     definition: { [method.name]: definitionOf(method) },
     implementation: {

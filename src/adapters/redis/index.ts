@@ -27,3 +27,4 @@ export type { DiskSpace } from "./accounting/disk-space";
 export { groupFigures } from "./accounting/group-figures";
 export type { GroupFigures } from "./accounting/group-figures";
 export { memoryFigures } from "./accounting/memory-figures";
+export { listenFailure } from "./sockets/listen-failure";

@@ -14,6 +14,8 @@ export interface BasaltOptions {
   readonly directory: string;
   readonly flags?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
+  /** Any free one by default. */
+  readonly redisPort?: string;
   /** The port of the Prometheus metrics. Off by default. */
   readonly metricsPort?: string;
   /** A program to run instead of the usual entry point. It must print the same log. */
@@ -46,7 +48,7 @@ export class BasaltProcess {
   private constructor(options: BasaltOptions) {
     const flags = [
       "--redis-port",
-      "0",
+      options.redisPort ?? "0",
       "--router-metrics-port",
       options.metricsPort ?? "off",
       "--data-dir",

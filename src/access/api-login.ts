@@ -1,0 +1,135 @@
+// Finds out who makes a request on a port that speaks HTTP or gRPC. Each connection has one `ApiLogin`, and each request is checked,
+// so a changed password counts at once.
+//
+// A request names its user in the header `authorization: Basic base64(user:password)`. Without it, the user is `default`.
+//
+// A request that needs no password must come from this machine. A web page in the operator's browser does, too. So its `Host` must
+// name this machine, which defeats DNS rebinding, and its `Origin` must be absent or the port itself.
+import type { ByteString } from "../base/index";
+import { DEFAULT_USER } from "./user";
+import type { User } from "./user";
+import type { Users } from "./users";
+
+/** An entry for `ACL LOG`. */
+export interface DeniedCall {
+  readonly reason: "auth" | "command" | "key";
+  /** The command or key. For a failed login, "AUTH". */
+  readonly object: ByteString;
+  readonly user: ByteString;
+}
+
+export interface ApiAccess {
+  readonly users: Pick<Users, "get" | "areOptional">;
+  denied(call: DeniedCall, remoteAddress: string): void;
+}
+
+export interface LoginHeaders {
+  /** `Host`, or `:authority` in HTTP/2. */
+  readonly host: string | undefined;
+  readonly origin: string | undefined;
+  readonly authorization: string | undefined;
+}
+
+export interface LoginFailure {
+  /** `unauthenticated`: a right password would help. */
+  readonly failure: "unauthenticated" | "forbidden";
+  readonly message: string;
+}
+
+const NO_PASSWORD: LoginFailure = {
+  failure: "unauthenticated",
+  message: "A password is needed. Send the header `authorization: Basic` with the base64 of `user:password`.",
+};
+const WRONG_PASSWORD: LoginFailure = {
+  failure: "unauthenticated",
+  message: "The user or the password is wrong, or the user is disabled.",
+};
+const OTHER_MACHINE: LoginFailure = {
+  failure: "forbidden",
+  message: "Without a password, this port serves only its own machine. Set one with --requirepass.",
+};
+const FOREIGN_NAME: LoginFailure = {
+  failure: "forbidden",
+  message:
+    "Without a password, this port must be called as localhost or by a loopback address, and not by a web page.",
+};
+
+const LOOPBACK_ADDRESS = /^(?:127\.|::1$|::ffff:127\.)/;
+/** Go's gRPC leaves out the name for a target such as ":50051". */
+const LOCAL_HOST =
+  /^(?:localhost\.?|127(?:\.\d{1,3}){3}|0\.0\.0\.0|\[::1?\]|\[::ffff:127(?:\.\d{1,3}){3}\]|)(?::\d{1,5})?$/i;
+
+/** A login that has succeeded. Rules replace their list of passwords whenever it changes. */
+interface Accepted {
+  readonly authorization: string;
+  readonly name: ByteString;
+  readonly passwords: readonly string[];
+}
+
+export class ApiLogin {
+  private readonly isLocal: boolean;
+  private accepted: Accepted | undefined;
+  private localHost: string | undefined;
+  /** Some request on this connection has succeeded in logging in. */
+  isKnown = false;
+
+  constructor(
+    private readonly access: ApiAccess,
+    /** Without a port. */
+    private readonly remoteAddress: string,
+    private readonly becameKnown: () => void,
+  ) {
+    this.isLocal = LOOPBACK_ADDRESS.test(remoteAddress);
+    if (this.isLocal && access.users.areOptional) this.isKnown = true;
+  }
+
+  identify(headers: LoginHeaders): User | LoginFailure {
+    const { users } = this.access;
+    // As on the Redis port, no other user's password opens a server whose default user has none.
+    if (!this.isLocal && users.areOptional) return OTHER_MACHINE;
+    const { authorization } = headers;
+    if (authorization === undefined && !users.areOptional) return NO_PASSWORD;
+    const user = authorization === undefined ? users.get(DEFAULT_USER)! : this.userOf(authorization);
+    if ("failure" in user) return user;
+    if (user.rules.needsNoPassword) {
+      if (!this.isLocal) return OTHER_MACHINE;
+      if (!this.namesThisMachine(headers)) return FOREIGN_NAME;
+    }
+    if (!this.isKnown) {
+      this.isKnown = true;
+      this.becameKnown();
+    }
+    return user;
+  }
+
+  /** Notes a denial in the log. */
+  denied(call: DeniedCall): void {
+    this.access.denied(call, this.remoteAddress);
+  }
+
+  private userOf(authorization: string): User | LoginFailure {
+    const { accepted, access } = this;
+    if (accepted?.authorization === authorization) {
+      const user = access.users.get(accepted.name);
+      if (user?.rules.isEnabled === true && user.rules.passwords === accepted.passwords) return user;
+    }
+    const [, encoded] = /^basic +([a-z0-9+/]+=*)$/i.exec(authorization) ?? [];
+    const credentials = Buffer.from(encoded ?? "", "base64").toString("latin1");
+    const colon = credentials.indexOf(":");
+    if (colon < 0) return NO_PASSWORD;
+    const name = credentials.slice(0, colon) || DEFAULT_USER;
+    const user = access.users.get(name);
+    if (user?.rules.accepts(credentials.slice(colon + 1)) !== true) {
+      this.denied({ reason: "auth", object: "AUTH", user: name });
+      return WRONG_PASSWORD;
+    }
+    this.accepted = { authorization, name, passwords: user.rules.passwords };
+    return user;
+  }
+
+  private namesThisMachine({ host = "", origin }: LoginHeaders): boolean {
+    if (host !== this.localHost && !LOCAL_HOST.test(host)) return false;
+    this.localHost = host;
+    return origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
+  }
+}

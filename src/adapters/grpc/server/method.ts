@@ -1,0 +1,47 @@
+// What a service gives to the server, and what it gets for each call.
+import type { status } from "@grpc/grpc-js";
+import type { DeniedCall, User } from "../../../access/index";
+
+export type StatusName = keyof typeof status;
+
+export interface Method {
+  /** For example `/RawKV/RawPut`. */
+  readonly path: string;
+  readonly maxRequestBytes: number;
+  /** The client may send many requests. The call ends with the client's side. */
+  readonly requestStreams: boolean;
+  /** The call may never end by itself. */
+  readonly responseStreams: boolean;
+  /** Called for each request. A single one is complete: the client has sent nothing after it. */
+  serve(call: Call, request: Buffer): void;
+}
+
+/** After the end of a call, its methods do nothing. */
+export interface Call {
+  readonly user: User;
+  /** Monotonic. The work must end by then. The client's own deadline may end the call earlier. */
+  readonly deadlineMs: number;
+  /** Sends the only answer, and ends the call. A long answer is refused while memory is short, so it must not report a change. */
+  reply(message: Uint8Array): void;
+  /** Sends one of many answers. After false, wait for `whenDrained`. */
+  send(message: Uint8Array): boolean;
+  whenDrained(resume: () => void): void;
+  fail(status: StatusName, message: string): void;
+  /** Fails the call and returns true if there is a denial. */
+  isDenied(denial: DeniedCall | undefined): boolean;
+  /** Counts memory until the call ends. Returns false if the server has none left. */
+  mayKeep(bytes: number): boolean;
+  /** `work` is cancelled when the call ends, also by the client or by its deadline. */
+  owns(work: { cancel(): void }): void;
+}
+
+/** Returns undefined, and fails the call, if the request is malformed. */
+export function decoded<T>(call: Call, format: { decode(bytes: Buffer): T }, request: Buffer): T | undefined {
+  try {
+    return format.decode(request);
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    call.fail("INVALID_ARGUMENT", `The request cannot be decoded: ${error.message}.`);
+    return undefined;
+  }
+}

@@ -1,0 +1,42 @@
+// Methods whose messages are decoded by their schema. That is slower than a table of fields, and right for calls that are rare.
+import type { DeniedCall, User } from "../../../access/index";
+import type { Answer } from "../../../peers/index";
+import type { ServiceMethod } from "../../../proto/index";
+import { decoded } from "./method";
+import type { Call, Method } from "./method";
+
+/** Room for a key of any length. */
+const MAX_REQUEST_BYTES = 256 * 1024;
+
+/** `serve` gets each request. It answers by `call`, with messages that `method.response` has encoded. */
+export function schemaMethod<Request>(
+  method: ServiceMethod,
+  serve: (call: Call, request: Request) => void,
+): Method {
+  return {
+    path: method.path,
+    maxRequestBytes: MAX_REQUEST_BYTES,
+    requestStreams: method.requestStreams,
+    responseStreams: method.responseStreams,
+    serve(call, bytes) {
+      const request = decoded(call, method.request, bytes);
+      // The schema has decoded the request, so it has the method's type.
+      if (request !== undefined) serve(call, request as Request);
+    },
+  };
+}
+
+/** A method with one answer. Any user may call it, unless `denialOf` objects. */
+export function unaryMethod<Request>(
+  method: ServiceMethod,
+  handle: (request: Request) => Answer<object> | Promise<Answer<object>>,
+  denialOf: (user: User) => DeniedCall | undefined = () => undefined,
+): Method {
+  return schemaMethod<Request>(method, (call, request) => {
+    if (call.isDenied(denialOf(call.user))) return;
+    void Promise.resolve(handle(request)).then((answer) => {
+      if ("value" in answer) call.reply(method.response.encode(answer.value));
+      else call.fail(answer.refusal.status, answer.refusal.reason);
+    });
+  });
+}

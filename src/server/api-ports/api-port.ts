@@ -1,0 +1,129 @@
+// A port for an API other than Redis. README.md has the rules that all such ports keep.
+//
+//   accepted ──▶ TLS, if any ──▶ the protocol serves it ──a request logs in──▶ known
+//   └────────────── a stranger: few of them, and not for long ─────────────┘
+import { createServer } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
+import { ApiLogin } from "../../access/index";
+import type { ApiAccess } from "../../access/index";
+import { listenFailure } from "../../adapters/redis/index";
+import type { TlsCertificates } from "../../adapters/redis/index";
+import { WaitingRoom, errorText } from "../../base/index";
+import type { Logger } from "../../observability/index";
+import { TlsHandshakes } from "./tls-handshakes";
+
+export interface ApiProtocol {
+  /** Must ask `login` about every request before it reads the request's body. */
+  serve(socket: Socket, login: ApiLogin): void;
+  /** Lets open requests finish for a moment. */
+  close(): Promise<void>;
+}
+
+export interface ConnectionLimits {
+  readonly connections: number;
+  readonly strangers: number;
+  /** Includes the handshake of TLS. */
+  readonly strangerMs: number;
+}
+
+export const STRANGER_LIMITS = { strangers: 64, strangerMs: 10_000 } as const;
+
+export interface ApiPortOptions {
+  readonly access: ApiAccess;
+  readonly certificates: TlsCertificates | undefined;
+  /** The protocols that TLS offers, such as "h2". */
+  readonly alpn: readonly string[];
+  readonly limits: ConnectionLimits;
+  readonly logger: Logger;
+  /** Called for the first connection. So a node whose clients use only Redis never loads the protocol's code. */
+  readonly load: () => Promise<ApiProtocol>;
+}
+
+/** A machine that disappears without a word must not keep its place for ever. */
+const KEEP_ALIVE_MS = 60_000;
+
+export class ApiPort {
+  private readonly server: Server;
+  private readonly sockets = new Set<Socket>();
+  private readonly strangers = new WaitingRoom<Socket>((socket) => {
+    this.sockets.delete(socket);
+    socket.destroy();
+  });
+  private readonly tls: TlsHandshakes | undefined;
+  private protocol: Promise<ApiProtocol> | undefined;
+
+  constructor(private readonly options: ApiPortOptions) {
+    const { certificates, alpn } = options;
+    this.tls = certificates && new TlsHandshakes(certificates, alpn);
+    const settings = {
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: KEEP_ALIVE_MS,
+      pauseOnConnect: true,
+    };
+    this.server = createServer(settings, (socket) => this.accept(socket));
+  }
+
+  get connections(): number {
+    return this.sockets.size;
+  }
+
+  /** Returns the port. Throws BasaltError LISTEN_FAILED. */
+  listen(host: string, port: number): Promise<number> {
+    const { server, options } = this;
+    return new Promise((resolve, reject) => {
+      server.once("error", (error: NodeJS.ErrnoException) => {
+        reject(listenFailure(host, port, error.code, errorText(error), error));
+      });
+      server.listen({ host, port }, () => {
+        server.removeAllListeners("error");
+        server.on("error", (error) =>
+          options.logger.warn({ err: error }, "a connection could not be accepted"),
+        );
+        resolve((server.address() as AddressInfo).port);
+      });
+    });
+  }
+
+  async close(): Promise<void> {
+    this.server.close();
+    this.strangers.shrinkTo(0);
+    await (await this.protocol)?.close();
+    for (const socket of this.sockets) socket.destroy();
+  }
+
+  private accept(socket: Socket): void {
+    const { access, limits } = this.options;
+    const { remoteAddress } = socket;
+    // Strangers give way to a new connection.
+    if (this.sockets.size >= limits.connections) this.strangers.shrinkTo(this.strangers.size - 1);
+    if (remoteAddress === undefined || this.sockets.size >= limits.connections) return void socket.destroy();
+    const timer = setTimeout(() => socket.destroy(), limits.strangerMs).unref();
+    const known = (): void => {
+      clearTimeout(timer);
+      this.strangers.leave(socket);
+    };
+    this.sockets.add(socket);
+    // A broken connection is closed, and concerns only its client.
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => {
+      known();
+      this.sockets.delete(socket);
+    });
+    const login = new ApiLogin(access, remoteAddress, known);
+    if (!login.isKnown || this.tls !== undefined)
+      this.strangers.enter(socket, remoteAddress, limits.strangers);
+    const ready = (stream: Socket): void => {
+      if (login.isKnown) known();
+      void (this.protocol ??= this.options.load()).then((protocol) => {
+        if (!this.server.listening) stream.destroy();
+        if (stream.destroyed) return;
+        protocol.serve(stream, login);
+        // The socket was accepted paused. Node's HTTP/2 takes it over, but does not start to read.
+        stream.read(0);
+      });
+    };
+    if (this.tls === undefined) ready(socket);
+    else if (!socket.destroyed) this.tls.begin(socket, ready);
+  }
+}

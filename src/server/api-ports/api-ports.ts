@@ -1,0 +1,115 @@
+// Opens and closes the ports of all APIs other than Redis. To add one, add a line to `apisOf`.
+import type { ApiAccess } from "../../access/index";
+import type { TlsCertificates } from "../../adapters/redis/index";
+import { BasaltError } from "../../base/index";
+import type { Clock } from "../../base/index";
+import { notLeading } from "../../cluster/index";
+import { DEFAULT_KV_PORT, optionName } from "../../config/index";
+import type { PortSetting, ServerConfig } from "../../config/index";
+import type { Node } from "../../node/index";
+import { CallStatistics } from "../../observability/index";
+import type { Logger } from "../../observability/index";
+import { ApiPort, STRANGER_LIMITS } from "./api-port";
+import type { ApiProtocol } from "./api-port";
+
+interface Api {
+  /** In the log, and in metrics. */
+  readonly name: "kv";
+  /** undefined: the user has not chosen one. */
+  readonly port: PortSetting | undefined;
+  readonly defaultPort: number;
+  readonly alpn: readonly string[];
+  readonly load: (statistics: CallStatistics) => Promise<ApiProtocol>;
+}
+
+export interface ApiPortsOptions {
+  readonly config: ServerConfig;
+  readonly logger: Logger;
+  readonly clock: Clock;
+  /** undefined unless these ports use TLS. */
+  readonly certificates: TlsCertificates | undefined;
+  /** For each port. */
+  readonly maxConnections: number;
+}
+
+function apisOf(node: Node, { config, clock }: ApiPortsOptions): readonly Api[] {
+  return [
+    {
+      name: "kv",
+      port: config.kvPort,
+      defaultPort: DEFAULT_KV_PORT,
+      alpn: ["h2"],
+      async load(statistics) {
+        const { kvServer } = await import("../../adapters/grpc/index.js");
+        const { catalog, first } = node.shards;
+        // Nodes do not know one another's kv ports, so the refusal names the leader only by its id.
+        const whyNotLeading = () => notLeading(first.raft.report(), () => "").refusal;
+        const distribution = { catalog, level: node.redis.level, whyNotLeading };
+        return kvServer({ keys: node.ordered.keys, distribution, clock, statistics });
+      },
+    },
+  ];
+}
+
+export class ApiPorts {
+  /** Of all ports. */
+  readonly statistics = new CallStatistics();
+  /** By name. */
+  readonly open = new Map<string, ApiPort>();
+
+  constructor(
+    private readonly node: Node,
+    private readonly options: ApiPortsOptions,
+  ) {}
+
+  /** Returns the open ports by name. Call it after all other ports are open, so that a default takes none of their numbers. */
+  async listen(): Promise<Record<string, number>> {
+    const { config, logger, certificates, maxConnections } = this.options;
+    const ports: Record<string, number> = {};
+    const access = accessOf(this.node, this.options.clock);
+    const limits = { ...STRANGER_LIMITS, connections: maxConnections };
+    for (const api of apisOf(this.node, this.options)) {
+      const { name, port = api.defaultPort, alpn } = api;
+      if (port === "off") continue;
+      const warn = (why: string): void =>
+        logger.warn(
+          `The ${name} port stays closed. ${why} Set --${optionName(`${name}Port`)} to another number, or to off.`,
+        );
+      if (
+        api.port === undefined &&
+        [...(config.cluster?.values() ?? [])].some((each) => each.endsWith(`:${port}`))
+      ) {
+        warn(`A member of --cluster uses its default, ${port}.`);
+        continue;
+      }
+      const opened = new ApiPort({
+        access,
+        certificates,
+        alpn,
+        limits,
+        logger,
+        load: () => api.load(this.statistics),
+      });
+      try {
+        ports[name] = await opened.listen(config.host, port);
+        this.open.set(name, opened);
+      } catch (error) {
+        if (api.port !== undefined || !(error instanceof BasaltError)) throw error;
+        warn(error.message);
+      }
+    }
+    return ports;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.open.values()].map((port) => port.close()));
+  }
+}
+
+function accessOf({ redis: { access } }: Node, clock: Clock): ApiAccess {
+  return {
+    users: access.users,
+    denied: (call, address) =>
+      access.log.add({ ...call, context: "toplevel", client: `addr=${address}` }, clock.wallMs()),
+  };
+}

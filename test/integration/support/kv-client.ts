@@ -1,0 +1,118 @@
+// A client of `--kv-port`, as an application would build it: @grpc/grpc-js, and messages from the schemas. It shares no code with the
+// server's messages. Bytes are strings with one character for each byte, and 64-bit integers are `bigint`.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Client, Metadata, credentials, status as Status } from "@grpc/grpc-js";
+import type { ChannelCredentials, ClientUnaryCall } from "@grpc/grpc-js";
+import { Root, parse } from "protobufjs";
+import { REPOSITORY } from "./basalt-process";
+
+const root = new Root();
+for (const file of ["kv.proto", "distribution.proto"])
+  parse(readFileSync(join(REPOSITORY, "src/proto", file), "utf8"), root);
+root.resolveAll();
+
+export interface KvAnswer {
+  /** The name of the gRPC status. All other fields belong to OK, except `details`. */
+  readonly status: string;
+  readonly details?: string;
+  readonly value?: string;
+  readonly exists?: boolean;
+  readonly success?: boolean;
+  readonly commitIndex?: bigint;
+  readonly ts?: bigint;
+  readonly timestamp?: bigint;
+  readonly kv?: readonly { readonly key: string; readonly value: string }[];
+  readonly errors?: readonly { readonly message: string; readonly retryable: boolean }[];
+}
+
+export interface KvClientOptions {
+  /** "user:password". */
+  readonly login?: string;
+  readonly tls?: ChannelCredentials;
+  readonly timeoutMs?: number;
+}
+
+export class KvClient {
+  private readonly client: Client;
+  private readonly metadata = new Metadata();
+  lastCall: ClientUnaryCall | undefined;
+
+  constructor(
+    port: number,
+    private readonly options: KvClientOptions = {},
+  ) {
+    const { login, tls } = options;
+    this.client = new Client(`127.0.0.1:${port}`, tls ?? credentials.createInsecure(), {
+      "grpc.max_receive_message_length": -1,
+      "grpc.use_local_subchannel_pool": 1,
+      "grpc.enable_http_proxy": 0,
+      ...(tls && { "grpc.ssl_target_name_override": "localhost" }),
+    });
+    if (login !== undefined)
+      this.metadata.set("authorization", `Basic ${Buffer.from(login).toString("base64")}`);
+  }
+
+  /** `name` is "RawKV/RawPut", for example. Never rejects. */
+  call(name: string, request: object = {}, timeoutMs = this.options.timeoutMs ?? 20_000): Promise<KvAnswer> {
+    const [service = "", methodName = ""] = name.split("/");
+    const { resolvedRequestType: input, resolvedResponseType: output } =
+      root.lookupService(service).methods[methodName]!;
+    const encode = (message: object): Buffer =>
+      Buffer.from(input!.encode(input!.fromObject(toWire(message) as object)).finish());
+    const decode = (bytes: Buffer): object =>
+      fromWire(output!.toObject(output!.decode(bytes), { longs: BigInt, defaults: true })) as object;
+    const options = { deadline: Date.now() + timeoutMs };
+    return new Promise((resolve) => {
+      this.lastCall = this.client.makeUnaryRequest(
+        `/${name}`,
+        encode,
+        decode,
+        request,
+        this.metadata,
+        options,
+        (error, answer) =>
+          resolve(
+            error === null
+              ? { status: "OK", ...answer }
+              : { status: Status[error.code], details: error.details },
+          ),
+      );
+    });
+  }
+
+  put(key: string, value: string): Promise<KvAnswer> {
+    return this.call("RawKV/RawPut", { key, value });
+  }
+
+  get(key: string, ts = 0n): Promise<KvAnswer> {
+    return this.call("RawKV/RawGet", { key, ts });
+  }
+
+  async timestamp(): Promise<bigint> {
+    const answer = await this.call("Distribution/GetTimestamp");
+    if (answer.timestamp === undefined) throw new Error(`GetTimestamp: ${answer.status} ${answer.details}`);
+    return answer.timestamp;
+  }
+
+  close(): void {
+    this.client.close();
+  }
+}
+
+function toWire(value: unknown): unknown {
+  if (typeof value === "string") return Buffer.from(value, "latin1");
+  return typeof value === "bigint" ? value.toString() : within(value, toWire);
+}
+
+function fromWire(value: unknown): unknown {
+  return ArrayBuffer.isView(value)
+    ? Buffer.from(value as Uint8Array).toString("latin1")
+    : within(value, fromWire);
+}
+
+function within(value: unknown, convert: (inner: unknown) => unknown): unknown {
+  if (Array.isArray(value)) return Array.from(value, convert);
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, convert(inner)]));
+}
