@@ -1,6 +1,5 @@
-// Forwarding lets clients connect to any node: a node that does not lead sends their commands to the leader. This file
-// defines the messages, their outcomes and the transport. It belongs to kv/ because two adapters need it: adapters/redis/ sends
-// and runs the commands, and peers/ carries them between processes.
+// The messages of forwarding, and their transport. A node that does not lead a group sends the requests of its clients to the leader.
+// A request has commands of a Redis client, or one operation of another protocol, or it is an inquiry (forwarder.ts).
 //
 // Only commands travel this way, never their effects. On the leader, a *stand-in* represents the client and runs its
 // commands. Example: node 1 leads, and a client of node 2 uses a transaction.
@@ -22,8 +21,7 @@
 //   1 (first)  2  3      the leader runs 1, then refuses 2. It also refuses 3, because 2 has not run
 //   4 (first)  5         the same commands as 2 and 3, sent again
 //
-// Only an answer proves whether a command ran. Once its bytes have left, it is sent again only if the answer says that it
-// did not run.
+// Once the bytes of a command have left, it is sent again only if an answer says that it did not run.
 import type { ByteString } from "../base/index";
 
 export interface ClientName {
@@ -43,7 +41,26 @@ export interface ClientName {
  */
 export type WatchedState = "kept" | "dropped" | "any";
 
+/** Names a request for one group, so that it runs at most once and its outcome can be found out later. */
+export interface Ticket {
+  readonly group: number;
+  /** The request runs only on the leader of this term. */
+  readonly term: number;
+  /** Rises with every request of the sending process. */
+  readonly id: number;
+  /** The id of the oldest unanswered request in the same pipeline. This request's own id if there is none. */
+  readonly since: number;
+  /** The sender knows the outcomes of all its requests for this group up to this id. */
+  readonly resolved: number;
+}
+
 export interface ForwardedRequest {
+  /** Set by the forwarder. Absent in questions that change nothing, and below the cluster level of receipts. */
+  ticket?: Ticket | undefined;
+  /** The request asks what became of the one with this ticket. */
+  readonly isInquiry?: boolean | undefined;
+  /** The name of an operation, whose input is in `command`. Absent for the commands of a Redis client. */
+  readonly operation?: string | undefined;
   readonly client: ClientName;
   /** The requests of a client are numbered without gaps. Commands that are sent again get a new number. */
   readonly number: number;
@@ -69,16 +86,25 @@ export interface ForwardedRequest {
   readonly count: number;
 }
 
-export type ForwardOutcome =
+export type ForwardAnswer =
   /**
    * The complete replies to the first `replies` commands. The others certainly did not run. `database` is the client's
    * selected database from now on.
    */
-  | { readonly kind: "answered"; readonly reply: Buffer; readonly replies: number; readonly database: number }
+  | {
+      readonly kind: "answered";
+      readonly reply: Buffer;
+      readonly replies: number;
+      readonly database: number;
+      /** A committed entry that includes the effects. Redis does not need it. */
+      readonly index?: number | undefined;
+    }
   /** The bytes have not left, so the command certainly did not run. */
   | { readonly kind: "notSent" }
-  /** The stand-in that watched the client's keys is gone. The command certainly did not run. */
+  /** The stand-in that watched the client's keys is gone, so the command did not run. To an inquiry: the receipts are gone. */
   | { readonly kind: "stateLost" }
+  /** The first command needs keys of other groups, and did not run. The client's node has to coordinate it. */
+  | { readonly kind: "severalGroups" }
   /** The bytes have left but no answer will come. Each command may have run. */
   | { readonly kind: "unknown" };
 
@@ -87,7 +113,32 @@ export interface ForwardingTransport {
    * Sends a request. `done` is called exactly once, on a later turn. Requests to a node arrive in order, but some may be
    * missing.
    */
-  request(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void;
+  request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void;
   /** The stand-in is no longer needed. This message may get lost. */
   release(node: number, client: ClientName): void;
+}
+
+const NOTHING = Buffer.alloc(0);
+
+/** A request without the state of a Redis client. */
+export function plainRequest(
+  client: ClientName,
+  command: Buffer = NOTHING,
+  operation?: string,
+): ForwardedRequest {
+  return {
+    ticket: undefined,
+    operation,
+    client,
+    number: 0,
+    isFirst: true,
+    database: 0,
+    protocol: 2,
+    hasWaited: false,
+    watched: "any",
+    prelude: NOTHING,
+    preludeCommands: 0,
+    command,
+    count: 1,
+  };
 }

@@ -1,11 +1,24 @@
 // The door of dispatch/: the way of a request to its leader, and of its outcome back.
 export type {
   ClientName,
-  ForwardOutcome,
+  ForwardAnswer,
   ForwardedRequest,
   ForwardingTransport,
+  Ticket,
   WatchedState,
 } from "./forwarding";
 export type { NotRunReason, Outcome } from "./outcome";
 export type { Codec, Operation, OperationRunner, Rows, RunOptions, Target } from "./operations/operation";
 export { Operations } from "./operations/operations";
+export { Forwarder } from "./forwarder";
+export type { ForwardOutcome, Replies } from "./forwarder";
+export { LeaderWaits } from "./leader-waits";
+export type { Wait } from "./leader-waits";
+export { NodeReceipts } from "./receipts/node-receipts";
+export type { Receipt } from "./receipts/receipt-rows";
+export { MAX_RECEIPT_BYTES } from "./receipts/receipts";
+export type { Receipts } from "./receipts/receipts";
+export type { Sender } from "./receipts/sender";
+export { Receiver } from "./receiver";
+export type { RequestServer } from "./receiver";
+export { Retries } from "./retries";

@@ -13,10 +13,11 @@ export type NotRunReason =
   /** The request, its effects or its reply exceed a limit. */
   | "tooLarge";
 
-export type Outcome<Value> =
+/** Steps on the way have further reasons, which never reach a client. */
+export type Outcome<Value, Reason = NotRunReason> =
   /** The request has run once. `index` is a committed entry of its group that includes its effects; 0 if there is none. */
   | { readonly kind: "done"; readonly value: Value; readonly index: number }
   /** The request has not run, and never will. */
-  | { readonly kind: "notRun"; readonly reason: NotRunReason }
+  | { readonly kind: "notRun"; readonly reason: Reason }
   /** The request may have run, or may still run. */
   | { readonly kind: "unknown" };

@@ -8,7 +8,7 @@
 // Rules:
 // - Nothing is evaluated before an entry of the leader's own term has been applied.
 // - A batch is proposed only in the term in which it was evaluated.
-// - When leadership is lost, the overlay is dropped. Every reply that was not released becomes an error.
+// - When leadership is lost, the overlay is dropped. Every reply that was not released is in doubt (batches/doubt.ts).
 // - Too many bytes that are not applied cause congestion: adapters then stop reading commands.
 import { assert } from "../base/index";
 import type { Clock, Scheduler } from "../base/index";
@@ -19,6 +19,8 @@ import { Awaiting } from "./batches/awaiting";
 import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 import { BatchPipeline, firstBatch } from "./batches/batch-pipeline";
 import type { BatchOwner } from "./batches/batch-pipeline";
+import type { Doubt } from "./batches/doubt";
+import type { RowWriter } from "./batches/held-value";
 import type { ReleaseWaiter } from "./batches/release";
 import { Databases } from "./databases";
 import { limitsOf } from "./evaluator-options";
@@ -89,7 +91,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   /** The term in which commands are evaluated, or were evaluated last. */
   leadershipTerm = 0;
   /** True from `leading` to `following`: the batches and the overlay belong to the present leadership. */
-  private leads = false;
+  leads = false;
   /** Size of the batches that are proposed and not applied. */
   inFlightBytes = 0;
   /** True while commands may be evaluated. */
@@ -109,6 +111,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   onLeading: ((term: number) => void) | undefined;
   /** Receives the time from sealing to commit for every batch. */
   onCommit: ((ms: number) => void) | undefined;
+  /** Adds the receipts of forwarded commands to a batch. */
+  beforeSeal: ((batch: RowWriter) => void) | undefined;
   readonly statistics: EvaluatorStatistics;
 
   constructor(group: GroupHandle, options: EvaluatorOptions) {
@@ -205,6 +209,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   /** The group was removed from this node. */
   close(): void {
     this.following();
+    this.doubt?.giveUp();
     this.cache.clear(this.overlay.open.sequence);
     this.memory.leave(this, this.cache);
   }
@@ -351,6 +356,10 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.batches.waitFor(sequence, waiter);
   }
 
+  get doubt(): Doubt | undefined {
+    return this.batches.doubt;
+  }
+
   /** True if adapters must stop reading commands until `whenRelieved` calls back. */
   get congested(): boolean {
     return this.memory.isCongested(this);
@@ -445,6 +454,10 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.relieve();
   }
 
+  failing(): void {
+    this.available = false;
+  }
+
   following(): void {
     if (!this.leads) return;
     this.available = this.leads = false;
@@ -463,6 +476,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   /** A snapshot has replaced all rows of the group. No row in memory is valid any more. */
   restored(index: number): void {
     this.following();
+    this.doubt?.giveUp();
     this.committedIndex = this.appliedIndex = index;
     this.batches.clear();
     this.keyChanges.restored();
@@ -475,8 +489,9 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.keyChanges.listen(listener, isBehind ? this.committedIndex : undefined);
   }
 
-  entriesCommitted(entries: readonly CommittedEntry[]): void {
+  entriesCommitted(entries: readonly (CommittedEntry & { readonly term: number })[]): void {
     this.keyChanges.add(entries);
+    if (this.doubt?.isOpen === true) this.doubt.entriesCommitted(entries);
   }
 
   committed(index: number): void {

@@ -10,6 +10,8 @@ export interface Site {
   readonly group: number;
   /** The node that leads the group, as far as this node knows; 0 if it knows none. */
   readonly leader: number;
+  /** The term in which it leads. */
+  readonly term: number;
   /** This node's replica. It runs commands while it is `available`. undefined if this node has no replica. */
   readonly evaluator: Evaluator | undefined;
 }

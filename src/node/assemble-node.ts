@@ -11,7 +11,7 @@ import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../ada
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
 import { snapshotLog } from "../cluster/index";
 import { NodeHost } from "../raft/host/index";
-import { Operations } from "../dispatch/index";
+import { LeaderWaits, NodeReceipts, Operations, Receiver } from "../dispatch/index";
 import { assert } from "../base/index";
 import { orderedRangesOf } from "../routing/index";
 import { Cluster } from "./cluster/cluster";
@@ -27,6 +27,12 @@ interface Above {
   node?: Node;
 }
 
+/** The parts of `dispatch/` that all adapters share. */
+interface Dispatch {
+  readonly leaderWaits: LeaderWaits;
+  readonly receiver: Receiver;
+}
+
 /** The levels of redis.log: debug, verbose, notice, warning. */
 const SCRIPT_LOG_LEVELS = ["debug", "debug", "info", "warn"] as const;
 
@@ -38,9 +44,10 @@ export function assembleNode(options: NodeOptions): Node {
     const settings = settingsOf(options.config);
     const monitor = newDiskMonitor(settings, options, above);
     const diskSpace = monitor ?? UNMEASURED_DISK;
-    const cluster = (above.cluster = newCluster(shards, diskSpace, options, above));
-    const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace }, options));
-    const operations = newOperations(shards, redis, options);
+    const dispatch = newDispatch(shards, options);
+    const cluster = (above.cluster = newCluster(shards, { diskSpace, ...dispatch }, options, above));
+    const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace, ...dispatch }, options));
+    const operations = newOperations(shards, redis, dispatch.receiver, options);
     const ordered = newOrdered(shards, operations, options);
     return (above.node = new Node({ shards, monitor, cluster, redis, operations, ordered }, options));
   } catch (error) {
@@ -106,9 +113,16 @@ function newDiskMonitor(
   });
 }
 
+function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk }: NodeOptions): Dispatch {
+  return {
+    leaderWaits: new LeaderWaits({ nodeId: config.nodeId, clock, scheduler, level: disk.level }),
+    receiver: new Receiver(new NodeReceipts({ placement, storage: disk.storage, scheduler })),
+  };
+}
+
 function newCluster(
   { host, groups, foundedCount, catalog, offers, transactions }: NodeShards,
-  diskSpace: DiskSpace,
+  shared: Dispatch & { readonly diskSpace: DiskSpace },
   { config, logger, clock, scheduler, processNumber, disk, network, tuning }: NodeOptions,
   above: Above,
 ): Cluster | undefined {
@@ -123,7 +137,7 @@ function newCluster(
     catalog,
     offers,
     transactions: transactions.router,
-    diskSpace,
+    ...shared,
     maxStandIns: tuning?.maxStandIns,
     failed: (error) => above.node?.fail(error),
   });
@@ -132,7 +146,11 @@ function newCluster(
 function newRedis(
   { first, groups, placement, transactions }: NodeShards,
   cluster: Cluster | undefined,
-  { settings, diskSpace }: { readonly settings: LiveSettings; readonly diskSpace: DiskSpace },
+  {
+    settings,
+    diskSpace,
+    leaderWaits,
+  }: Dispatch & { readonly settings: LiveSettings; readonly diskSpace: DiskSpace },
   { config, logger, clock, scheduler, random, processNumber, disk, pool, redis, tuning }: NodeOptions,
 ): RedisServer {
   return new RedisServer({
@@ -141,6 +159,7 @@ function newRedis(
     placement,
     transactions: { processNumber, transport: transactions.router },
     level: disk.level,
+    leaderWaits,
     storage: disk.storage,
     clock,
     scheduler,
@@ -163,11 +182,15 @@ function newRedis(
 /** Operations share the coordinator of Redis, so that all attempts of this process have different numbers. */
 function newOperations(
   { placement }: NodeShards,
-  { coordinator, diskSpace: disks }: RedisServer,
+  { coordinator, diskSpace: disks, forwarder, leaderWaits }: RedisServer,
+  receiver: Receiver,
   { clock, scheduler }: NodeOptions,
 ): Operations {
   assert(coordinator !== undefined, "a node coordinates transactions");
-  return new Operations({ placement, coordinator, clock, scheduler, disks });
+  const forwarding = { leaderWaits, receipts: receiver.receipts, forwarder: forwarder?.nodes };
+  const operations = new Operations({ placement, coordinator, clock, scheduler, disks, ...forwarding });
+  receiver.operations = operations;
+  return operations;
 }
 
 function newOrdered(

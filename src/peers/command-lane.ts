@@ -7,7 +7,7 @@
 //   the connection breaks while the request waits      → `notSent`
 //   no connection, or a limit is exceeded              → `notSent`
 import { BusyMap, RingQueue } from "../base/index";
-import type { ClientName, ForwardOutcome, ForwardedRequest } from "../dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import { encodeEvents, lengthOf } from "../proto/index";
 import type { CommandEvent } from "../proto/index";
 import { Departures } from "./departures";
@@ -30,7 +30,7 @@ const FRAME_BYTES = MIB;
 /** The memory that a request or an answer needs besides its bytes, roughly. */
 const EVENT_BYTES = 200;
 
-type Done = (outcome: ForwardOutcome) => void;
+type Done = (outcome: ForwardAnswer) => void;
 
 export interface CommandLaneOptions {
   readonly forwarded: (request: ForwardedRequest, done: Done) => void;
@@ -42,7 +42,7 @@ export interface CommandLaneOptions {
 
 export class CommandLane extends Lane {
   private readonly queue = new RingQueue<CommandEvent>();
-  private readonly unanswered = new BusyMap<number, Unanswered<ForwardOutcome>>();
+  private readonly unanswered = new BusyMap<number, Unanswered<ForwardAnswer>>();
   private unansweredBytes = 0;
   private waitingReplyBytes = 0;
   private waitingBroadcastBytes = 0;
@@ -139,7 +139,7 @@ export class CommandLane extends Lane {
     this.departures.received();
   }
 
-  private answer(id: number, outcome: ForwardOutcome, stream: LaneStream): void {
+  private answer(id: number, outcome: ForwardAnswer, stream: LaneStream): void {
     if (stream !== this.stream) {
       // The other node has already given up this request, and may have used its number again.
       this.statistics.dropped++;
@@ -154,7 +154,7 @@ export class CommandLane extends Lane {
     this.push(event);
   }
 
-  private answered(id: number, outcome: ForwardOutcome): void {
+  private answered(id: number, outcome: ForwardAnswer): void {
     const request = this.unanswered.get(id);
     this.departures.answered(id);
     if (request === undefined) return;

@@ -1,6 +1,6 @@
 // The options of `NodeLinks`, and its statistics.
 import type { Clock } from "../base/index";
-import type { ClientName, ForwardOutcome, ForwardedRequest } from "../dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import type { Logger } from "../observability/index";
 import type { GroupLog, Hello, LaneName } from "../proto/index";
 import type { Introduced } from "./introductions";
@@ -48,7 +48,7 @@ export interface NodeLinksOptions {
   /** Raft messages to this node were lost: call `NodeHost.reportUnreachable`. */
   readonly unreachable: (node: number) => void;
   /** A client of another node has sent a command: call `StandIns.run`. */
-  readonly forwarded: (request: ForwardedRequest, done: (outcome: ForwardOutcome) => void) => void;
+  readonly forwarded: (request: ForwardedRequest, done: (outcome: ForwardAnswer) => void) => void;
   /** A stand-in is no longer needed: call `StandIns.release`. */
   readonly released: (client: ClientName) => void;
   /** The coordinator of a transaction asks a group of this node: call `TransactionRouter.serve`. */

@@ -1,7 +1,7 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, and none waits for another.
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
-import type { ClientName, ForwardOutcome, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";
 import type { LaneName } from "../proto/index";
 import type { PeerBatch, PeerTransport } from "../raft/host/index";
@@ -115,7 +115,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     if (!this.isClosed) this.peer(batch.to)[batch.lane].send(batch);
   }
 
-  request(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+  request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {
     this.peer(node).commands.request(request, done);
   }
 

@@ -18,7 +18,18 @@ export interface Client {
   readonly connection: number;
 }
 
+export interface Ticket {
+  readonly group: number;
+  readonly term: number;
+  readonly id: number;
+  readonly since: number;
+  readonly resolved: number;
+}
+
 export interface Request {
+  readonly ticket?: Ticket | undefined;
+  readonly isInquiry?: boolean | undefined;
+  readonly operation?: string | undefined;
   readonly client: Client;
   readonly database: number;
   readonly protocol: 2 | 3;
@@ -37,8 +48,14 @@ export interface Request {
 }
 
 export type Answer =
-  | { readonly kind: "answered"; readonly reply: Buffer; readonly replies: number; readonly database: number }
-  | { readonly kind: "notSent" | "stateLost" | "unknown" };
+  | {
+      readonly kind: "answered";
+      readonly reply: Buffer;
+      readonly replies: number;
+      readonly database: number;
+      readonly index?: number | undefined;
+    }
+  | { readonly kind: "notSent" | "stateLost" | "severalGroups" | "unknown" };
 
 export type CommandEvent =
   | { readonly kind: "request"; readonly id: number; readonly request: Request }
@@ -49,7 +66,7 @@ export type CommandEvent =
 
 /** The names of the enums' values, in the order of their numbers. */
 const WATCHED = ["any", "kept", "dropped"] as const;
-const OUTCOMES = ["unknown", "answered", "notSent", "stateLost"] as const;
+const OUTCOMES = ["unknown", "answered", "notSent", "stateLost", "severalGroups"] as const;
 
 const EVENT = {
   id: varint(1),
@@ -74,8 +91,24 @@ const REQUEST = {
   author: bytes(12),
   readyKey: bytes(13),
   hasWaited: varint(14),
+  ticket: bytes(15),
+  isInquiry: varint(16),
+  operation: bytes(17),
 } as const;
-const ANSWER = { outcome: varint(1), reply: bytes(2), database: varint(3), replies: varint(4) } as const;
+const TICKET = {
+  group: varint(1),
+  term: varint(2),
+  id: varint(3),
+  since: varint(4),
+  resolved: varint(5),
+} as const;
+const ANSWER = {
+  outcome: varint(1),
+  reply: bytes(2),
+  database: varint(3),
+  replies: varint(4),
+  index: varint(5),
+} as const;
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
 const NO_CLIENT: Client = { node: 0, process: 0, connection: 0 };
@@ -140,6 +173,19 @@ function writeRequest(writer: Writer, request: Request): void {
   if (request.author !== undefined) writeTextField(writer, REQUEST.author, request.author);
   if (request.readyKey !== undefined) writeTextField(writer, REQUEST.readyKey, request.readyKey);
   putInteger(writer, REQUEST.hasWaited, request.hasWaited ? 1 : 0);
+  if (request.ticket !== undefined) writeTicket(writer, request.ticket);
+  if (request.isInquiry === true) putInteger(writer, REQUEST.isInquiry, 1);
+  if (request.operation !== undefined) writeTextField(writer, REQUEST.operation, request.operation);
+}
+
+function writeTicket(writer: Writer, ticket: Ticket): void {
+  writer.uint32(REQUEST.ticket).fork();
+  putInteger(writer, TICKET.group, ticket.group);
+  putInteger(writer, TICKET.term, ticket.term);
+  putInteger(writer, TICKET.id, ticket.id);
+  putInteger(writer, TICKET.since, ticket.since);
+  putInteger(writer, TICKET.resolved, ticket.resolved);
+  writer.ldelim();
 }
 
 function writeAnswer(writer: Writer, answer: Answer): void {
@@ -148,6 +194,7 @@ function writeAnswer(writer: Writer, answer: Answer): void {
   if (answer.reply.length > 0) writer.uint32(ANSWER.reply).bytes(answer.reply);
   putInteger(writer, ANSWER.database, answer.database);
   putInteger(writer, ANSWER.replies, answer.replies);
+  putInteger(writer, ANSWER.index, answer.index ?? 0);
 }
 
 export function readEvent(reader: Reader): CommandEvent {
@@ -203,7 +250,24 @@ function readClient(reader: Reader): Client {
   return { node, process: processNumber, connection };
 }
 
+function readTicket(reader: Reader): Ticket {
+  const ticket = { group: 0, term: 0, id: 0, since: 0, resolved: 0 };
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32();
+    if (tag === TICKET.group) ticket.group = readInteger(reader);
+    else if (tag === TICKET.term) ticket.term = readInteger(reader);
+    else if (tag === TICKET.id) ticket.id = readInteger(reader);
+    else if (tag === TICKET.since) ticket.since = readInteger(reader);
+    else if (tag === TICKET.resolved) ticket.resolved = readInteger(reader);
+    else reader.skipType(tag & 7);
+  }
+  return ticket;
+}
+
 function readRequest(reader: Reader): Request {
+  let ticket: Ticket | undefined;
+  let isInquiry: boolean | undefined;
+  let operation: string | undefined;
   let client = NO_CLIENT;
   let database = 0;
   let protocol = 0;
@@ -263,6 +327,15 @@ function readRequest(reader: Reader): Request {
       case REQUEST.hasWaited:
         hasWaited = readInteger(reader) !== 0;
         break;
+      case REQUEST.ticket:
+        ticket = readNested(reader, readTicket);
+        break;
+      case REQUEST.isInquiry:
+        isInquiry = readInteger(reader) !== 0;
+        break;
+      case REQUEST.operation:
+        operation = readText(reader);
+        break;
       default:
         reader.skipType(tag & 7);
     }
@@ -283,6 +356,9 @@ function readRequest(reader: Reader): Request {
     author,
     readyKey,
     hasWaited,
+    ticket,
+    isInquiry,
+    operation,
   };
 }
 
@@ -291,6 +367,7 @@ function readAnswer(reader: Reader): Answer {
   let reply = NO_BYTES;
   let database = 0;
   let replies = 0;
+  let index: number | undefined;
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     switch (tag) {
@@ -306,12 +383,15 @@ function readAnswer(reader: Reader): Answer {
       case ANSWER.replies:
         replies = readInteger(reader);
         break;
+      case ANSWER.index:
+        index = readInteger(reader);
+        break;
       default:
         reader.skipType(tag & 7);
     }
   }
   const kind = named(OUTCOMES, outcome);
-  return kind === "answered" ? { kind, reply, replies, database } : { kind };
+  return kind === "answered" ? { kind, reply, replies, database, index } : { kind };
 }
 
 function named<T>(names: readonly T[], number: number): T {

@@ -72,7 +72,7 @@ export class ReplyWriter {
   }
 
   /** The memory in which the written bytes lie, from 0 to `length`. Valid until the next call. */
-  get memory(): Uint8Array {
+  get memory(): Buffer {
     return this.bytes;
   }
 

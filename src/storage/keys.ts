@@ -39,6 +39,7 @@ export const Space = {
   groupRow: 0x24,
   orderedValue: 0x25,
   transaction: 0x30,
+  receipt: 0x31,
   tombstone: 0x40,
 } as const;
 

@@ -194,7 +194,11 @@ test("every error text of the sources is asserted", () => {
       "connection/rare-errors",
     ],
     ...["commands/collections/stream-groups", "commands/keys/serialization", "commands/server/scripts"],
-    "commands/collections/long-names",
+    ...[
+      "commands/collections/long-names",
+      "commands/server/checkpoints-in-a-cluster",
+      "forwarding/exactly-once",
+    ],
     ...["forwarding/forwarding", "several-groups/several-groups", "several-groups/spanning-errors"],
     ...["scripting/libraries", "several-groups/one-moment"],
   ];

@@ -10,6 +10,8 @@ export const ERR_UNKNOWN_OUTCOME =
   "UNKNOWN outcome unknown: leadership was lost or the disk failed before the command was committed. It may or may not take effect, so check the data before you send it again";
 export const ERR_LEADER_LOST =
   "UNKNOWN outcome unknown: the command was forwarded to the leader, but no answer came. It may or may not take effect, so check the data before you send it again";
+export const ERR_REPLY_LOST =
+  "UNKNOWN reply lost: the command has taken effect, but its leader was lost, and replies of more than 1 MiB are not kept. Do not send it again";
 export const ERR_FORWARD_CHANGES_CLIENT =
   "ERR A transaction that subscribes or changes the state of its connection cannot be forwarded. Nothing was changed. Connect to the leader and send it again";
 export const ERR_SEVERAL_GROUPS =

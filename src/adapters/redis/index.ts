@@ -13,8 +13,7 @@ export type {
 } from "./sockets/socket-layer";
 export type { ClusterBus } from "./cluster/cluster-bus";
 export type { ClusterMember, ClusterView, LedGroup } from "./cluster/cluster-view";
-export { Forwarder, InProcessForwarding, StandIns } from "./forwarding/index";
-export type { ForwarderOptions } from "./forwarding/index";
+export { StandIns } from "./forwarding/stand-ins";
 export { LiveSettings, settingsWith } from "./parameters/live-settings";
 export type { ClientClass, OutputBufferLimit } from "./parameters/live-settings";
 export { KeyspaceEvent } from "./parameters/keyspace-events";

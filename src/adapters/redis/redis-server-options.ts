@@ -6,10 +6,10 @@ import type { Evaluator, Placement } from "../../kv/index";
 import type { OutputBlockPool } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import type { UserFile, UserSource } from "../../access/index";
+import type { Forwarder, LeaderWaits } from "../../dispatch/index";
 import type { DiskSpace } from "./accounting/disk-space";
 import type { ClusterBus } from "./cluster/cluster-bus";
 import type { ClusterView } from "./cluster/cluster-view";
-import type { Forwarder } from "./forwarding/forwarder";
 import type { LiveSettings } from "./parameters/live-settings";
 import type { Parameter } from "./parameters/parameter";
 import type { ConfigRewriter } from "./parameters/parameter-registry";
@@ -50,6 +50,8 @@ export interface RedisServerOptions {
   readonly shutdown: (request: ShutdownRequest) => void;
   /** Forwards commands to the leader. Absent if there is no other node. */
   readonly forwarder?: Forwarder;
+  /** Default: waits that no other adapter shares. */
+  readonly leaderWaits?: LeaderWaits;
   /** What this node knows about its cluster. Default: a cluster of this node alone. */
   readonly cluster?: ClusterView;
   /** Decides which rows and messages are allowed. Default: the highest level. */
@@ -71,12 +73,15 @@ export interface RedisServerOptions {
 export type TransactionLinks = Pick<CoordinatorOptions, "processNumber" | "transport">;
 
 /** Group 1 owns all keys. */
-export function placementOfOneGroup({ evaluator, forwarder, nodeId }: RedisServerOptions): Placement {
+export function placementOfOneGroup({ cluster, evaluator, nodeId }: RedisServerOptions): Placement {
   return new SinglePlacement({
     group: 1,
     evaluator,
     get leader() {
-      return forwarder?.leader ?? (evaluator.available ? nodeId : 0);
+      return cluster?.leader ?? (evaluator.available ? nodeId : 0);
+    },
+    get term() {
+      return cluster?.term ?? evaluator.leadershipTerm;
     },
   });
 }

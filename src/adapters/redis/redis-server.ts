@@ -2,6 +2,8 @@
 // they need besides their data: settings, statistics, subscriptions, monitors.
 import { randomBytes } from "node:crypto";
 import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
+import { LeaderWaits } from "../../dispatch/index";
+import type { Retries } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom } from "../../base/index";
 import { Coordinator } from "../../transactions/index";
 import { SinglePlacement } from "../../kv/index";
@@ -45,8 +47,9 @@ import { placeholderCommand } from "./accounting/placeholder-command";
 import { TrafficRates } from "./accounting/traffic-rates";
 import type { DocumentedCommand } from "./documentation/documented-command";
 import { documentation } from "./documentation/index";
-import type { Forwarder } from "./forwarding/forwarder";
-import { LeaderWaits } from "./forwarding/leader-wait";
+import { Repetition } from "./connection/recovery/repetition";
+import type { KeptCommand } from "./connection/replies/reply-gate";
+import { CommandForwarder } from "./forwarding/command-forwarder";
 import { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import type { LiveSettings } from "./parameters/live-settings";
@@ -114,7 +117,7 @@ export class RedisServer implements ConnectionServer {
   readonly nodeId: number;
   readonly dataDirectory: string;
   readonly shutdown: (request: ShutdownRequest) => void;
-  readonly forwarder: Forwarder | undefined;
+  readonly forwarder: CommandForwarder | undefined;
   readonly coordinator: Coordinator | undefined;
   readonly leaderWaits: LeaderWaits;
   readonly startedAtMs: number;
@@ -231,10 +234,11 @@ export class RedisServer implements ConnectionServer {
     this.nodeId = options.nodeId;
     this.dataDirectory = options.dataDirectory;
     this.shutdown = options.shutdown;
-    const { forwarder } = options;
-    this.forwarder = forwarder;
-    this.leaderWaits = new LeaderWaits(clock, options.scheduler, forwarder);
     this.placement = options.placement ?? placementOfOneGroup(options);
+    const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement);
+    this.forwarder = forwarder;
+    this.leaderWaits =
+      options.leaderWaits ?? new LeaderWaits({ nodeId, clock, scheduler, level: this.level });
     this.coordinator =
       options.transactions === undefined ? undefined : this.newCoordinator(options.transactions);
     this.groupReads = new GroupReads({
@@ -284,7 +288,17 @@ export class RedisServer implements ConnectionServer {
   private newCoordinator(links: TransactionLinks): Coordinator {
     const { clock, evaluator, level, nodeId: node, notifications: events, placement, scheduler } = this;
     const { statistics } = evaluator;
-    return new Coordinator({ ...links, clock, events, level, node, placement, scheduler, statistics });
+    return new Coordinator({
+      ...links,
+      leaderWaits: this.leaderWaits,
+      clock,
+      events,
+      level,
+      node,
+      placement,
+      scheduler,
+      statistics,
+    });
   }
 
   /** Clients can use this group of the node. Groups that are added while the server runs have to be announced, too. */
@@ -396,7 +410,25 @@ export class RedisServer implements ConnectionServer {
   standInOn(evaluator: Evaluator, connection: number): StandIn {
     const { nodeId: node } = this;
     const client = { node, process: 0, connection };
-    return this.standIn(client, new SinglePlacement({ group: 0, leader: node, evaluator }));
+    return this.standIn(client, new SinglePlacement({ group: 0, leader: node, term: 0, evaluator }));
+  }
+
+  get repeatsCommands(): boolean {
+    return this.forwarder?.nodes.hasReceipts === true && !this.isStopped;
+  }
+
+  newRepetition(
+    commands: readonly KeptCommand[],
+    retries: Retries,
+    done: (replies: readonly Buffer[]) => void,
+  ): Repetition {
+    const { author, database, protocol, user } = commands[0]!;
+    return new Repetition(commands, this.pool, done, (socket) => {
+      const connection = new Connection(this, ++this.lastId, socket, this.pool);
+      connection.reply.protocol = protocol;
+      connection.execution.forwarding.ownRetries = retries;
+      return Object.assign(connection, { author, database, user, authenticated: true });
+    });
   }
 
   /**
@@ -491,6 +523,7 @@ export class RedisServer implements ConnectionServer {
     this.stop();
     const closed = this.ports.close();
     for (const connection of this.connections.values()) connection.finishAndClose();
+    for (const { evaluator } of this.placement.all) evaluator?.doubt?.giveUp();
     this.pause.unpause();
     this.scheduler.after(CLOSING_MS, () => {
       for (const connection of this.connections.values()) connection.socket.destroy();

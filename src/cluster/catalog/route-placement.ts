@@ -39,6 +39,9 @@ export class RoutePlacement implements Placement {
       get leader() {
         return isDecided() ? first!.leader : 0;
       },
+      get term() {
+        return first!.term;
+      },
       get evaluator() {
         return isDecided() ? first!.evaluator : undefined;
       },

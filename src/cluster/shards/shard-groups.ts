@@ -157,6 +157,9 @@ export class ShardGroups {
       get leader() {
         return raft.leader;
       },
+      get term() {
+        return raft.term;
+      },
     };
     return replica;
   }

@@ -8,7 +8,7 @@
 //      ├─ this node does not lead, or a target has moved ──▶ notRun: noLeader
 //      └─ it reaches for a row of another group ───────────▶ spansGroups
 import { assert } from "../../base/index";
-import { effectsNotProposed, effectsTooLarge, notReady, whenCommitted } from "../../kv/index";
+import { awaitVerdict, effectsNotProposed, effectsTooLarge, notReady, whenCommitted } from "../../kv/index";
 import type { Evaluator, NotReady, Placement } from "../../kv/index";
 import type { NotRunReason, Outcome } from "../outcome";
 import type { Operation, RunOptions } from "./operation";
@@ -150,10 +150,17 @@ export class LocalRun<In, Out> implements Run {
     const { evaluator } = this;
     if (sequence === effectsTooLarge) return this.refuse("tooLarge");
     if (sequence === effectsNotProposed) return this.refuse("noLeader");
-    whenCommitted({ source: evaluator, sequence }, evaluator.scheduler, committed, (isProposed) => {
-      if (isProposed && this.hasEffects) this.end({ kind: "unknown" });
-      else this.refuse("noLeader");
-    });
+    const batch = { source: evaluator, sequence };
+    if (!this.hasEffects)
+      return whenCommitted(batch, evaluator.scheduler, committed, () => this.refuse("noLeader"));
+    // If leadership is lost, the log of the next leader shows whether the effects have survived.
+    awaitVerdict(batch, (verdict) =>
+      evaluator.scheduler.atTurnEnd("evaluate", () => {
+        if (verdict === "done") committed();
+        else if (verdict === "notRun") this.refuse("noLeader");
+        else this.end({ kind: "unknown" });
+      }),
+    );
   }
 
   private refuse(reason: NotRunReason): void {

@@ -1,22 +1,34 @@
 // The node's runner of operations. It finds the place where an operation has to run, and finds it again after every refusal.
 //
 //   route ── one group, led by this node ──▶ local-run.ts
-//     ├───── one group, not led here ──────▶ `runElsewhere`
+//     ├───── one group, led by another ────▶ remote-run.ts
+//     ├───── one group without a leader ───▶ wait, and route again
 //     └───── several groups ───────────────▶ spanning-run.ts
 import { assert } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
 import type { Coordinator } from "../../transactions/index";
+import type { Forwarder } from "../forwarder";
+import type { ForwardAnswer, ForwardedRequest } from "../forwarding";
+import type { LeaderWaits } from "../leader-waits";
 import type { NotRunReason, Outcome } from "../outcome";
+import type { NodeReceipts } from "../receipts/node-receipts";
+import type { RequestServer } from "../receiver";
+import { Retries } from "../retries";
 import { LocalRun } from "./local-run";
 import type { LocalOutcome, OperationRequest, Run } from "./local-run";
 import type { Operation, OperationRunner, RunOptions } from "./operation";
+import { runRemotely, serveOperation } from "./remote-run";
 import { SpanningRun } from "./spanning-run";
 import { groupsOf, onlyGroupOf } from "./targets";
 
 export interface OperationsOptions {
   readonly placement: Placement;
   readonly coordinator: Pick<Coordinator, "run">;
+  readonly leaderWaits: LeaderWaits;
+  readonly receipts: NodeReceipts;
+  /** Absent if there is no other node. */
+  readonly forwarder?: Forwarder | undefined;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Whether this node, or another leader, refuses operations that add data. */
@@ -31,7 +43,7 @@ export type OutcomeCounts = Map<Ending, number>;
 /** Node's timers cannot wait longer. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-export class Operations implements OperationRunner {
+export class Operations implements OperationRunner, RequestServer {
   /** By the name of the operation. */
   readonly counts = new Map<string, OutcomeCounts>();
   private readonly registered = new Map<string, Operation<unknown, unknown>>();
@@ -44,8 +56,18 @@ export class Operations implements OperationRunner {
     this.registered.set(operation.name, operation);
   }
 
-  find(name: string): Operation<unknown, unknown> | undefined {
-    return this.registered.get(name);
+  /** Runs an operation for another node, if this one leads its group. */
+  serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
+    const { disks, placement, receipts } = this.options;
+    const operation = this.registered.get(request.operation ?? "");
+    if (operation === undefined) return done({ kind: "notSent" });
+    const input = operation.codec.decodeInput(request.command);
+    const group = onlyGroupOf(operation.targets(input), placement);
+    if (group === undefined) return done({ kind: "severalGroups" });
+    const evaluator = siteOf(placement, group)?.evaluator;
+    if (evaluator === undefined) return done({ kind: "notSent" });
+    const place = { evaluator, group, routes: placement, disks };
+    serveOperation(place, { operation, input, consistency: "strong" }, request, receipts, done);
   }
 
   run<In, Out>(
@@ -66,6 +88,7 @@ export class Operations implements OperationRunner {
 class RoutedRun<In, Out> {
   private current: Run | undefined;
   private cancelTimer: (() => void) | undefined;
+  private retries: Retries | undefined;
   private hasEnded = false;
 
   constructor(
@@ -92,44 +115,49 @@ class RoutedRun<In, Out> {
   }
 
   private route(): void {
-    const { placement, disks } = this.options;
+    const { placement, disks, forwarder, clock } = this.options;
     const { operation, input } = this.request;
-    this.current = undefined;
     const group = onlyGroupOf(operation.targets(input), placement);
     if (group === undefined) return this.transact();
-    const evaluator = this.siteOf(group)?.evaluator;
-    if (evaluator?.available !== true) return this.runElsewhere();
-    const run = new LocalRun({ evaluator, group, routes: placement, disks }, this.request, (outcome) =>
-      this.tried(outcome),
-    );
-    this.current = run;
-    run.start();
+    const site = siteOf(placement, group);
+    const startedMs = clock.monotonicMs();
+    const tried = (outcome: LocalOutcome<Out>): void => {
+      if (outcome.kind === "spansGroups") this.transact();
+      else if (outcome.kind === "notRun" && outcome.reason === "noLeader") this.routeAgain(site, startedMs);
+      else this.end(outcome);
+    };
+    if (site?.evaluator?.available === true) {
+      const run = new LocalRun(
+        { evaluator: site.evaluator, group, routes: placement, disks },
+        this.request,
+        tried,
+      );
+      this.current = run;
+      run.start();
+    } else if (site !== undefined && forwarder?.targetOf(site.leader) !== undefined) {
+      this.current = runRemotely(forwarder, site, this.request, tried);
+    } else {
+      this.routeAgain(site);
+    }
   }
 
-  /** Another node leads the group, or none does. */
-  private runElsewhere(): void {
-    this.end({ kind: "notRun", reason: "noLeader" });
-  }
-
-  private tried(outcome: LocalOutcome<Out>): void {
-    if (outcome.kind === "spansGroups") this.transact();
-    else if (outcome.kind === "notRun" && outcome.reason === "noLeader") this.route();
-    else this.end(outcome);
+  private routeAgain(site: Site | undefined, startedMs?: number): void {
+    this.current = undefined;
+    this.retries ??= new Retries(this.options.leaderWaits);
+    const wait = this.retries.next(site, startedMs);
+    if (wait === undefined) this.end({ kind: "notRun", reason: "noLeader" });
+    else wait(() => (this.hasEnded ? undefined : this.route()));
   }
 
   private transact(): void {
     const { placement, coordinator, disks } = this.options;
     const { operation, input } = this.request;
-    const isRefused = (group: number): boolean => disks.isRefusedBy(this.siteOf(group)?.leader ?? 0);
+    const isRefused = (group: number): boolean => disks.isRefusedBy(siteOf(placement, group)?.leader ?? 0);
     if (operation.kind === "write" && groupsOf(operation.targets(input), placement).some(isRefused))
       return this.end({ kind: "notRun", reason: "noSpace" });
     const run = new SpanningRun(placement, this.request, (outcome) => this.end(outcome));
     this.current = run;
     run.start(coordinator);
-  }
-
-  private siteOf(group: number): Site | undefined {
-    return this.options.placement.all.find((site) => site.group === group);
   }
 
   private timedOut(): void {
@@ -147,4 +175,8 @@ class RoutedRun<In, Out> {
     this.cancelTimer?.();
     this.counts.set(counted, (this.counts.get(counted) ?? 0) + 1);
   }
+}
+
+function siteOf({ all }: Placement, group: number): Site | undefined {
+  return all.find((site) => site.group === group);
 }

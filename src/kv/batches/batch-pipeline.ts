@@ -15,6 +15,8 @@ import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import type { Awaiting } from "./awaiting";
 import { Batch } from "./batch";
+import { Doubt } from "./doubt";
+import type { RowWriter } from "./held-value";
 import type { ReleaseSource, ReleaseWaiter } from "./release";
 
 const MIN_BUFFER_BYTES = 1024;
@@ -35,6 +37,8 @@ export interface BatchOwner extends ReleaseSource {
   readonly databases: Databases;
   /** Receives the time from sealing to commit for every batch. */
   readonly onCommit: ((ms: number) => void) | undefined;
+  /** May add rows to a batch that is about to be sealed. */
+  readonly beforeSeal: ((batch: RowWriter) => void) | undefined;
   /** This node does not lead any more. */
   following(): void;
   /** The size of all batches that are proposed and not applied has changed. */
@@ -72,6 +76,8 @@ export class BatchPipeline {
   private appliedJudgedMs = 0;
   /** The clock value of the newest committed batch. */
   committedClockMs = 0;
+  /** The batches that were in flight when leadership was last lost. */
+  doubt: Doubt | undefined;
   committedClockCounter = 0;
 
   constructor(owner: BatchOwner, limits: EvaluatorLimits, parts: PipelineParts) {
@@ -137,6 +143,7 @@ export class BatchPipeline {
     if (batch.isEmpty) return;
     batch.writeHeld();
     const { limits, owner } = this;
+    owner.beforeSeal?.(batch);
     const { awaiting, clock, group, hlc } = this.parts;
     const term = owner.leadershipTerm;
     const isAwaited = awaiting.seal(batch);
@@ -237,7 +244,11 @@ export class BatchPipeline {
   /** Leadership was lost, and with it every batch that is not committed. */
   lost(): void {
     const { open, committedSequence } = this.overlay;
-    const lost = [...drain(this.uncommitted), open];
+    const proposed = drain(this.uncommitted);
+    const lost = [...proposed, open];
+    const indexes = proposed.map(({ index }) => index);
+    const { leadershipTerm: term } = this.owner;
+    this.doubt = new Doubt({ term, firstSequence: committedSequence + 1, indexes }, this.parts.scheduler);
     this.uncommittedOperations = 0;
     this.unapplied.clear();
     this.waitsForLog = false;

@@ -19,7 +19,12 @@ export interface ReleaseSource {
   readonly releasedSequence: number;
   /** Registers for the outcome of a batch that is not committed. */
   waitFor(sequence: number, waiter: ReleaseWaiter): void;
+  /** Within `lost`: finds out what becomes of the lost batches (doubt.ts). */
+  readonly doubt?: { whenDecided(sequence: number, done: (verdict: Verdict) => void): void } | undefined;
 }
+
+/** What became of a batch. */
+export type Verdict = "done" | "notRun" | "unknown";
 
 /** A batch that must be committed before something is true. */
 export interface AwaitedBatch {

@@ -4,7 +4,7 @@ import type { Clock, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { AdministeredNode } from "../../adapters/grpc/index";
 import type { Introduction } from "../../peers/index";
-import type { ForwardOutcome, ForwardedRequest, ForwardingTransport } from "../../dispatch/index";
+import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } from "../../dispatch/index";
 import type {
   ClusterStart,
   MemberLogs,
@@ -17,7 +17,7 @@ import type {
 import type { TransactionRouter } from "../../transactions/index";
 import type { Logger } from "../../observability/index";
 import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
-import { Forwarder, StandIns } from "../../adapters/redis/index";
+import { StandIns } from "../../adapters/redis/index";
 import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import { FirstMeeting, addressOf, messageOf, toldLevels } from "../../cluster/index";
@@ -49,6 +49,7 @@ export interface ClusterNetworkOptions {
   readonly transactions: TransactionRouter;
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
+  readonly receiver: Receiver;
   readonly maxStandIns?: number | undefined;
 }
 
@@ -126,18 +127,19 @@ export class ClusterNetwork {
   /** Opens the port for other nodes, and runs the commands of their clients. */
   async listen(redis: RedisServer): Promise<void> {
     this.redis = redis;
-    this.standIns = new StandIns(redis, this.options.maxStandIns);
+    const { maxStandIns, receiver } = this.options;
+    receiver.commands = this.standIns = new StandIns(redis, receiver.receipts, maxStandIns);
     await this.links.listen();
     this.options.directory.tell(this.row);
   }
 
-  /** Sends the commands of this node's clients to the leaders of their groups. */
-  forwarder(leader: () => number, hasSeveralGroups: () => boolean): Forwarder {
-    const { config, processNumber, scheduler } = this.options;
+  /** Carries the requests of this node's clients to the leaders of their groups. */
+  transport(): ForwardingTransport {
+    const { config, scheduler } = this.options;
     const { nodeId } = config;
     const { links } = this;
-    // Some commands of a pipeline may belong to groups that this node leads.
-    const transport: ForwardingTransport = {
+    // Some commands of a pipeline may belong to groups that this node leads, and so may an inquiry.
+    return {
       request: (node, request, done) => {
         if (node !== nodeId) return links.request(node, request, done);
         this.serve(request, (outcome) => scheduler.atTurnEnd("evaluate", () => done(outcome)));
@@ -147,13 +149,11 @@ export class ClusterNetwork {
         else links.release(node, client);
       },
     };
-    return new Forwarder({ nodeId, process: processNumber, transport, leader, hasSeveralGroups });
   }
 
-  private serve(request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+  private serve(request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {
     this.servedRequests++;
-    if (this.standIns === undefined) done({ kind: "notSent" });
-    else this.standIns.run(request, done);
+    this.options.receiver.serve(request, done);
   }
 
   /** The row of a node has changed: connects to its present address, or ends the connection if it has left. */

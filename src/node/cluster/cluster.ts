@@ -20,7 +20,9 @@ import {
   redisAddressOf,
 } from "../../cluster/index";
 import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index";
-import type { ClusterBus, ClusterView, DiskSpace, Forwarder, RedisServer } from "../../adapters/redis/index";
+import type { ClusterBus, ClusterView, DiskSpace, RedisServer } from "../../adapters/redis/index";
+import { Forwarder } from "../../dispatch/index";
+import type { LeaderWaits } from "../../dispatch/index";
 import type { RedisPorts, Replica, ShardCatalog, SlotOffers } from "../../cluster/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
@@ -33,6 +35,7 @@ type Given =
 
 export interface ClusterOptions extends Omit<ClusterNetworkOptions, Given> {
   readonly diskSpace: DiskSpace;
+  readonly leaderWaits: LeaderWaits;
   /** The catalog of the groups and their slots. */
   readonly catalog: ShardCatalog;
   readonly offers: Pick<SlotOffers, "areSettled">;
@@ -144,11 +147,9 @@ export class Cluster implements PeerTransport, ClusterBus {
       otherLogs,
     });
     this.network = network;
-    this.periodic = [directory, upkeep, memberLogs, distribution, this.balance];
-    this.forwarder = network.forwarder(
-      () => group.leader,
-      () => replicas.length > 1,
-    );
+    this.periodic = [directory, upkeep, memberLogs, distribution, this.balance, options.receiver.receipts];
+    const { leaderWaits, processNumber } = options;
+    this.forwarder = new Forwarder({ process: processNumber, transport: network.transport(), leaderWaits });
     this.log = new ClusterLog({
       self,
       groups,

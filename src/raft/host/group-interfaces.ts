@@ -27,6 +27,8 @@ export interface GroupListener {
    * `leading`.
    */
   yielding(): void;
+  /** The disk has failed. All groups hear this before the first hears `following`, whose waiters may turn to another group. */
+  failing?(): void;
   /** This node no longer leads, or its disk has failed. The outcome of uncommitted proposals is unknown. */
   following(): void;
   /** These entries are committed. Their data stay unchanged until they are applied. */

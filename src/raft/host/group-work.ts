@@ -320,6 +320,10 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   }
 
   /** The disk has failed, or the group leaves this node. Nothing more is written or answered. */
+  failing(): void {
+    this.listener?.failing?.();
+  }
+
   close(): void {
     this.isClosed = true;
     this.rest.close();

@@ -39,6 +39,10 @@ export class RaftGroup implements GroupHandle {
     return this.work.isClosed;
   }
 
+  get term(): number {
+    return this.node.term;
+  }
+
   get leader(): NodeId {
     return this.failed ? NO_NODE : this.node.leader;
   }

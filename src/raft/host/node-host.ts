@@ -320,6 +320,7 @@ export class NodeHost implements StorageListener {
     if (this.hasFailed) return;
     this.hasFailed = true;
     this.stop();
+    for (const group of this.groups.values()) group.failing();
     for (const group of this.groups.values()) group.close();
     this.options.failed(error);
   }

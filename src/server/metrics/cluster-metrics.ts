@@ -2,7 +2,8 @@
 import type { NodeLinks } from "../../peers/index";
 import type { Metrics } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { ClusterView, Forwarder, RedisServer } from "../../adapters/redis/index";
+import type { ClusterView, RedisServer } from "../../adapters/redis/index";
+import type { Forwarder } from "../../dispatch/index";
 
 /** The part of `Cluster` that the metrics read. */
 export interface MeasuredCluster {
@@ -60,14 +61,19 @@ export function addClusterMetrics(
   });
   addMemberMetrics(metrics, group, cluster);
   addLaneMetrics(metrics, cluster.links);
+  metrics.total(
+    "basalt_cluster_recovered_requests_total",
+    "Forwarded requests whose answer was lost, and whose outcome a leader found in its receipts",
+    () => cluster.forwarder.statistics.recovered,
+  );
   metrics.totals(
     "basalt_cluster_forwarded_commands_total",
     "Commands and transactions for the leader, by outcome",
     ["outcome"],
     () => {
-      const { answered, notSent, stateLost, unknown } = cluster.forwarder.statistics;
+      const { answered, notSent, severalGroups, stateLost, unknown } = cluster.forwarder.statistics;
       return [
-        [{ outcome: "answered" }, answered],
+        [{ outcome: "answered" }, answered + severalGroups],
         [{ outcome: "not_sent" }, notSent],
         [{ outcome: "state_lost" }, stateLost],
         [{ outcome: "unknown" }, unknown],

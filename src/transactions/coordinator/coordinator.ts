@@ -6,7 +6,7 @@
 import { Level } from "../../base/index";
 import type { ByteString, Clock, ClusterLevel, Scheduler } from "../../base/index";
 import { FIRST_MOMENT, isLater, laterMoment } from "../../kv/index";
-import type { EvaluatorStatistics, KeyEvents, Placement } from "../../kv/index";
+import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
 import { Glances } from "./glances";
 import { LeaderRequests } from "./leader-requests";
@@ -22,6 +22,10 @@ export interface CoordinatorOptions {
   readonly placement: Placement;
   readonly level: Pick<ClusterLevel, "current">;
   readonly transport: TransactionTransport;
+  /** The waits that all requests share (dispatch/leader-waits.ts). Undefined if others have waited for this group in vain. */
+  readonly leaderWaits: {
+    of(site: Site | undefined): ((resume: (hasLeader: boolean) => void) => void) | undefined;
+  };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly statistics: EvaluatorStatistics;
@@ -33,13 +37,6 @@ export interface CoordinatorOptions {
 export type TransactionEnd = "committed" | "unknown" | "leaderless" | "tooLarge" | "waiting";
 
 const REFUSALS_BEFORE_LOCKS = 2;
-/** How long a transaction waits for the election of a leader. */
-const LEADER_TIMEOUT_MS = 10_000;
-/** The same below cluster level 3. */
-const SHORT_LEADER_TIMEOUT_MS = 2000;
-const LOOK_EVERY_MS = 10;
-/** A slower attempt counts only this much against the timeout. It has mostly waited for something else, such as a lock. */
-const MAX_COUNTED_MS = 200;
 /** The first retry begins at once. Later ones wait a little longer each time. */
 const MAX_DELAY_MS = 10;
 
@@ -132,13 +129,9 @@ export class Transaction {
   private needsAllKeys = false;
   private current: TransactionAttempt | undefined;
   private isCalledOff = false;
-  /** When a group was last found without a leader; monotonic. */
-  private leaderlessAtMs: number | undefined;
-  /** The time for which a leader has been missing. */
-  private waitedMs = 0;
 
   constructor(
-    private readonly options: Pick<CoordinatorOptions, "clock" | "scheduler">,
+    private readonly options: Pick<CoordinatorOptions, "leaderWaits" | "placement" | "scheduler">,
     private readonly command: TransactionCommand,
     private readonly scope: TransactionScope,
     private earlier?: Transaction,
@@ -193,7 +186,7 @@ export class Transaction {
   }
 
   private attemptEnded(end: AttemptEnd): void {
-    const { clock, scheduler } = this.options;
+    const { leaderWaits, placement, scheduler } = this.options;
     if (end.kind === "waiting") return this.scope.ended("waiting");
     this.known = this.current?.known ?? [];
     this.needsAllKeys ||= this.current?.needsAllKeys === true;
@@ -202,19 +195,12 @@ export class Transaction {
     if (end.kind === "refused") {
       this.scope.refused();
       this.refusals++;
-      this.leaderlessAtMs = undefined;
-      this.waitedMs = 0;
       if (isLater(end.floor, this.floor)) this.floor = end.floor;
       return void scheduler.after(Math.min(this.refusals - 1, MAX_DELAY_MS), () => this.begin());
     }
     if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);
-    const nowMs = clock.monotonicMs();
-    this.waitedMs += Math.min(nowMs - (this.leaderlessAtMs ?? nowMs), MAX_COUNTED_MS);
-    this.leaderlessAtMs = nowMs;
-    const timeoutMs = this.scope.attemptScope.remembersOutcomes()
-      ? LEADER_TIMEOUT_MS
-      : SHORT_LEADER_TIMEOUT_MS;
-    if (this.waitedMs >= timeoutMs) return this.end("leaderless");
-    scheduler.after(LOOK_EVERY_MS, () => this.begin());
+    const wait = leaderWaits.of(placement.all.find(({ group }) => group === end.group));
+    if (wait === undefined) this.end("leaderless");
+    else wait((hasLeader) => (hasLeader ? this.begin() : this.end("leaderless")));
   }
 }

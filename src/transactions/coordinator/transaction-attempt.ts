@@ -30,7 +30,7 @@ export type AttemptEnd =
   /** The attempt has certainly had no effect. The next one must start above `floor`. */
   | { readonly kind: "refused"; readonly floor: Moment }
   /** The same, because a group has no leader at present. */
-  | { readonly kind: "leaderless" }
+  | { readonly kind: "leaderless"; readonly group?: number }
   /** The same, because the command reads too much. */
   | { readonly kind: "tooLarge" }
   | { readonly kind: "unknown" }
@@ -316,7 +316,7 @@ export class TransactionAttempt {
 
   /** A group has certainly not prepared, and never will. */
   private refused(outcome: TransactionOutcome, group: number): void {
-    if (outcome.kind !== "refused") return this.fail({ kind: "leaderless" });
+    if (outcome.kind !== "refused") return this.fail({ kind: "leaderless", group });
     this.groups.delete(group);
     this.fail(outcome);
   }

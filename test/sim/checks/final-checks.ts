@@ -79,7 +79,9 @@ export function stateOfRows(rows: ReadonlyMap<ByteString, ByteString>, nowMs: nu
   left.delete(metaKey(MetaField.applied));
   left.delete(metaKey(MetaField.databases));
   left.delete(metaKey(MetaField.logEnds));
-  for (const key of rows.keys()) if (key.startsWith(metaKey(MetaField.node))) left.delete(key);
+  for (const key of rows.keys()) {
+    if (key.startsWith(metaKey(MetaField.node)) || key.charCodeAt(0) === Space.receipt) left.delete(key);
+  }
   for (const [key, row] of rows) {
     if (key.charCodeAt(0) !== Space.header) continue;
     left.delete(key);

@@ -6,6 +6,7 @@ import { MemberLogs } from "../../../src/cluster/membership/member-logs";
 import { Space, u32String } from "../../../src/storage/keys";
 import { OrderedMap } from "../../../src/storage/memory/ordered-map";
 import { keepLostRows } from "../canaries";
+import { EXACTLY_ONCE_CANARIES } from "./exactly-once-canaries";
 import { GROUP } from "./nodes/cluster-process";
 import type { ClusterSabotage } from "./nodes/cluster-process";
 import { ClusterWorld } from "./cluster-world";
@@ -36,6 +37,7 @@ const AFTER_HEADERS = String.fromCharCode(Space.header + 1);
 export const CANARY_SEEDS = 200;
 
 export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
+  ...EXACTLY_ONCE_CANARIES,
   {
     name: "a vote is sent before it is on disk",
     sabotage: ({ group }) => {

@@ -105,12 +105,7 @@ export class ClusterWorld extends SimulatedCluster {
     const { raft } = checks;
     const limits = randomLimits(random);
     const proposals = new Proposals();
-    this.history = new ClusterHistory(
-      agenda,
-      (order) => proposals.survived(order, raft.committed),
-      this.forwarded,
-      limits,
-    );
+    this.history = new ClusterHistory(agenda, (order) => proposals.survived(order, raft.committed), limits);
     this.changes = random.pick(["none", "none", "members", "members", "nodes"]);
     if (random.chance(0.5)) this.counters = new Counters(agenda);
     const { counters } = this;

@@ -2,7 +2,6 @@
 import type { Order } from "../checks/history";
 import { Agenda } from "../cluster/agenda";
 import { ClusterHistory } from "../cluster/clients/cluster-history";
-import { ForwardedOperations } from "../cluster/clients/forwarded-operations";
 import type { GroupRecords } from "../cluster/nodes/further-group";
 import { GlobalOrder } from "./global-order";
 
@@ -31,7 +30,7 @@ test("a read behind a write is placed before its reply, although the write is co
 });
 
 test("the sweepers of two groups have no order, although their terms are equal", () => {
-  const history = new ClusterHistory(new Agenda(), () => true, new ForwardedOperations(), {
+  const history = new ClusterHistory(new Agenda(), () => true, {
     maxEffectsBytes: 1,
   });
   for (const group of [1, 2, 1]) history.swept(0, "key", 0, { ...BATCH, group });

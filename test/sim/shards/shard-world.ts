@@ -76,7 +76,7 @@ export class ShardWorld extends SimulatedCluster {
 
   constructor(private readonly options: ShardOptions) {
     super(new SeededRandom(options.seed));
-    const { agenda, forwarded, random } = this;
+    const { agenda, random } = this;
     const newRecords = (group: number): GroupRecords => ({
       checks: new GroupChecks(group),
       proposals: new Proposals(),
@@ -87,7 +87,7 @@ export class ShardWorld extends SimulatedCluster {
     this.transactions = new TransactionNotes(this.order, () => this.processes);
     // The catalog needs a batch of some size.
     const limits = { ...randomLimits(random), maxEffectsBytes: 1 << 30 };
-    this.history = new ClusterHistory(agenda, (order) => this.order.survived(order), forwarded, limits);
+    this.history = new ClusterHistory(agenda, (order) => this.order.survived(order), limits);
     this.network = new Network(agenda, random.fork(), randomWeather(random), () => undefined);
     const surroundings = this.surroundings(limits);
     const cluster = new Map(NODES.map((id) => [id, addressOfNode(id)]));

@@ -16,7 +16,6 @@ import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning
 import type { CommandSpec } from "../../../src/adapters/redis/index";
 import type { CommandContext } from "../../../src/adapters/redis/table/context";
 import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
-import { ClusterLink } from "../cluster/clients/cluster-link";
 import { SlotGuard } from "../../../src/cluster/shards/slot-guard";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
@@ -149,7 +148,7 @@ export class TransactionNotes {
       if (command instanceof AllKeysLock) return run(command, done, earlier);
       const operation = operationOf(process, command);
       starting = operation;
-      followersOf(command).forEach((follower, at) => {
+      followersOf(process, command).forEach((follower, at) => {
         this.followers.add(follower);
         shareNotes(operation, follower, at + 1);
       });
@@ -318,11 +317,11 @@ function operationOf(process: ClusterProcess, command: TransactionCommand): Oper
 }
 
 /** The pipelined commands that run in the same transaction as the first one. */
-function followersOf(command: TransactionCommand): readonly Operation[] {
+function followersOf(process: ClusterProcess, command: TransactionCommand): readonly Operation[] {
   if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
-  const { socket } = command["client"] as Connection;
-  assert(socket instanceof ClusterLink, "only the client's own node joins its commands");
-  return socket.operations.slice(socket.runningAt + 1, socket.runningAt + command["together"].length);
+  const origin = process.originOf((command["client"] as Connection).id);
+  assert(origin !== undefined, "only the client's own node joins its commands");
+  return origin.operations.slice(origin.runningAt + 1, origin.runningAt + command["together"].length);
 }
 
 /** A command that shares a transaction has the time and the fate of the first one, and comes `position` places behind it. */

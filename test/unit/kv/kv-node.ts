@@ -220,7 +220,12 @@ export class KvNode {
     if (index <= this.committedIndex) return;
     const entries = Array.from({ length: index - this.committedIndex }, (_, i) => {
       const at = this.committedIndex + 1 + i;
-      return { index: at, type: 0, data: this.group.payloads.get(at) ?? null };
+      return {
+        index: at,
+        term: this.evaluator.leadershipTerm,
+        type: 0,
+        data: this.group.payloads.get(at) ?? null,
+      };
     });
     this.committedIndex = index;
     this.storage.submitApply(this.group.id, index);

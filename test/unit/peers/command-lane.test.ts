@@ -7,7 +7,7 @@ import { LaneStatistics } from "../../../src/peers/lane";
 import { PING_EVERY_MS } from "../../../src/peers/peer-service";
 import { decodeFrame, encodeEvents } from "../../../src/proto/index";
 import { Message, MessageType } from "../../../src/raft/core/index";
-import type { ForwardOutcome, ForwardedRequest } from "../../../src/dispatch/index";
+import type { ForwardAnswer, ForwardedRequest } from "../../../src/dispatch/index";
 import { connected, eventually, outcomeOf, requestOf, startNode, startPair, stopNodes } from "./linked-node";
 import { StallingProxy } from "./stalling-proxy";
 
@@ -35,7 +35,7 @@ test("a request arrives unchanged, and its answer returns", async () => {
 
 test("each outcome of a stand-in is passed on, and answers may come in another order than the requests", async () => {
   const [one, two] = await startPair();
-  const waiting: ((outcome: ForwardOutcome) => void)[] = [];
+  const waiting: ((outcome: ForwardAnswer) => void)[] = [];
   one.arrivals.run = (_request, done) => waiting.push(done);
   const outcomes = ["a", "b", "c"].map((name, index) => outcomeOf(two.links, 1, requestOf(name, index)));
   await eventually(() => waiting.length === 3);
@@ -99,7 +99,7 @@ test("a long command and its long reply travel in parts", async () => {
 
 test("without a connection, a request is not sent, and the client hears it on a later turn", async () => {
   const one = await startNode(1);
-  let outcome: ForwardOutcome | undefined;
+  let outcome: ForwardAnswer | undefined;
   one.links.request(2, requestOf("SET k 1"), (arrived) => (outcome = arrived));
   expect(outcome).toBeUndefined();
   await eventually(() => outcome !== undefined);
@@ -124,7 +124,7 @@ test("requests beyond the limit of unanswered bytes are not sent, until there ar
 
 test("when the other node dies, requests that have reached it end as unknown, and nothing is sent again", async () => {
   const [one, two] = await startPair();
-  let answer: ((outcome: ForwardOutcome) => void) | undefined;
+  let answer: ((outcome: ForwardAnswer) => void) | undefined;
   one.arrivals.run = (_request, done) => (answer = done);
   const outcome = outcomeOf(two.links, 1, requestOf("INCR k"));
   await eventually(() => answer !== undefined);

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { NodeLinks } from "../../../src/peers/index";
 import type { NodeLinksOptions } from "../../../src/peers/index";
-import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../../src/dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../src/dispatch/index";
 import { createLogger } from "../../../src/observability/index";
 import { Message, MessageType } from "../../../src/raft/core/index";
 import type { PeerBatch } from "../../../src/raft/host/index";
@@ -27,7 +27,7 @@ export class Arrivals {
   readonly heard: string[] = [];
   readonly log: LogLine[] = [];
   /** Answers a forwarded command. By default, the reply repeats the command. */
-  run = (request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void =>
+  run = (request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void =>
     done({ kind: "answered", reply: request.command, replies: 1, database: request.database });
 
   /** Answers the requests of transactions. */
@@ -146,6 +146,6 @@ export function requestOf(command: string | Buffer, connection = 1): ForwardedRe
   };
 }
 
-export function outcomeOf(links: NodeLinks, to: number, request: ForwardedRequest): Promise<ForwardOutcome> {
+export function outcomeOf(links: NodeLinks, to: number, request: ForwardedRequest): Promise<ForwardAnswer> {
   return new Promise((resolve) => links.request(to, request, resolve));
 }

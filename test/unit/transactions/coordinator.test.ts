@@ -1,4 +1,5 @@
 // The coordinator of a transaction, with groups that answer as a test says.
+import { LeaderWaits } from "../../../src/dispatch/index";
 import { slotOfString } from "../../../src/base/index";
 import type { ByteString } from "../../../src/base/index";
 import { Coordinator } from "../../../src/transactions/index";
@@ -39,7 +40,7 @@ function stored(rest: ByteString, expiryMs = 0): ByteString {
 class Groups {
   readonly scheduler = new TestScheduler();
   readonly clock = new TestClock();
-  readonly sites: Site[] = [1, 2].map((group) => ({ group, leader: 1, evaluator: undefined }));
+  readonly sites: Site[] = [1, 2].map((group) => ({ group, leader: 1, term: 1, evaluator: undefined }));
   readonly requests: { readonly group: number; readonly request: TransactionRequest }[] = [];
   readonly values = new Map<ByteString, ByteString>();
   readonly clocks = new Map([[2, { ms: 5000, counter: 0 }]]);
@@ -51,6 +52,12 @@ class Groups {
     node: 1,
     processNumber: 9,
     level: this.level,
+    leaderWaits: new LeaderWaits({
+      nodeId: 9,
+      level: this.level,
+      clock: this.clock,
+      scheduler: this.scheduler,
+    }),
     placement: {
       only: undefined,
       all: this.sites,
@@ -156,7 +163,7 @@ test("a transaction reads its keys, prepares all groups, and tells the home", ()
 
 test("a group that was added later takes part in FLUSHALL", () => {
   const groups = new Groups();
-  groups.sites.push({ group: 3, leader: 2, evaluator: undefined });
+  groups.sites.push({ group: 3, leader: 2, term: 1, evaluator: undefined });
   groups.run(commandOf([], (session) => void session.flushDatabases([0, 1])));
   expect(groups.ended).toBe("committed");
   expect(groups.of("prepare").map(({ group }) => group)).toEqual([1, 2, 3]);
@@ -171,7 +178,7 @@ describe("a group without slots may be removed during FLUSHALL, so only the home
   /** Group 3 has no slots. `refuser` answers its first prepare with `no`. */
   function run(refuser: number, no: TransactionOutcome, outcome: "committed" | "aborted"): Groups {
     const groups = new Groups();
-    groups.sites.push({ group: 3, leader: 2, evaluator: undefined });
+    groups.sites.push({ group: 3, leader: 2, term: 1, evaluator: undefined });
     let refusals = 1;
     groups.answer = ({ kind }, group) => {
       if (kind === "outcome") return { kind, outcome };
@@ -358,6 +365,8 @@ test("while a group has no leader, a command waits, but not for ever", () => {
   groups.run(setBoth);
   expect(groups.ended).toBe("leaderless");
   expect(groups.of("prepare")).toEqual([]);
+  // Commands that follow immediately are refused at once.
+  groups.clock.monotonic += 200;
   groups.scheduler.after(1000, () => (hasLeader = true));
   groups.run(setBoth);
   expect(groups.ended).toBe("committed");

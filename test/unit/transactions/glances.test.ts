@@ -7,7 +7,7 @@ class Glancing extends Groups {
   requests = 0;
   /** The result of the last glance. */
   values: (string | null)[] | "needs a transaction" | undefined;
-  private readonly sites = [1, 2].map((group) => ({ group, leader: 1, evaluator: undefined }));
+  private readonly sites = [1, 2].map((group) => ({ group, leader: 1, term: 1, evaluator: undefined }));
   private readonly glances = new Glances(
     {
       only: undefined,

@@ -2,7 +2,7 @@
 // Memory is limited. Messages beyond the limits reach only the clients of this node, and are counted.
 import { Level } from "../../../base/index";
 import type { ClusterLevel } from "../../../base/index";
-import { isReleased } from "../../../kv/index";
+import { awaitVerdict, isReleased } from "../../../kv/index";
 import type { AwaitedBatch } from "../../../kv/index";
 import type { ClusterBus } from "./cluster-bus";
 
@@ -46,12 +46,9 @@ export class Broadcasts {
     else if (this.waitingBytes + length > MAX_WAITING_BYTES) this.statistics.droppedTotal++;
     else {
       this.waitingBytes += length;
-      awaited.source.waitFor(awaited.sequence, {
-        released: () => {
-          this.waitingBytes -= length;
-          this.pass(message);
-        },
-        lost: () => void (this.waitingBytes -= length),
+      awaitVerdict(awaited, (verdict) => {
+        this.waitingBytes -= length;
+        if (verdict === "done") this.pass(message);
       });
     }
   }

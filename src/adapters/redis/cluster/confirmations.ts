@@ -8,7 +8,7 @@
 // without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
 // every second, because its question may have been lost.
 import type { Scheduler } from "../../../base/index";
-import { isReleased } from "../../../kv/index";
+import { awaitVerdict, isReleased } from "../../../kv/index";
 import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../../kv/index";
 import type { Broadcasts } from "./broadcasts";
 import { encodeRound } from "./bus-message";
@@ -41,21 +41,16 @@ export class Confirmations {
   ) {}
 
   /**
-   * A source for the gate of a reply, with the one sequence 1. It is released when `batch` is committed, and all nodes have received the
-   * messages that were sent until then. Undefined if there is no node to wait for.
+   * A source for a gate before a reply, with the one sequence 1. It is released when `batch` is lost, or when it is committed and all nodes have
+   * received the messages that were sent until then. Undefined if there is no node to wait for.
    */
   after(batch: AwaitedBatch): ReleaseSource | undefined {
     if (this.broadcasts.peers.length === 0) return undefined;
-    const outcome = new Outcome();
-    const ask = (): void => this.ask(() => outcome.release());
+    const confirmation = new Confirmation();
+    const ask = (): void => this.ask(() => confirmation.release());
     if (isReleased(batch)) ask();
-    else {
-      batch.source.waitFor(batch.sequence, {
-        released: ask,
-        lost: (_firstUnknown, firstNotProposed) => outcome.lose(batch.sequence < firstNotProposed),
-      });
-    }
-    return outcome;
+    else awaitVerdict(batch, (verdict) => (verdict === "done" ? ask() : confirmation.release()));
+    return confirmation;
   }
 
   /** Another node wants a confirmation. */
@@ -119,8 +114,8 @@ export class Confirmations {
   }
 }
 
-/** The outcome of one command. */
-class Outcome implements ReleaseSource {
+/** The confirmation of one command. */
+class Confirmation implements ReleaseSource {
   releasedSequence = 0;
   private readonly waiters: ReleaseWaiter[] = [];
 
@@ -131,9 +126,5 @@ class Outcome implements ReleaseSource {
   release(): void {
     this.releasedSequence = 1;
     for (const waiter of this.waiters.splice(0)) waiter.released();
-  }
-
-  lose(wasProposed: boolean): void {
-    for (const waiter of this.waiters.splice(0)) waiter.lost(1, wasProposed ? Infinity : 1, this);
   }
 }

@@ -12,6 +12,7 @@
 //      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
 //      └─ no node leads ──▶ wait for an election ──▶ evaluate again
 import { SeededRandom, assert } from "../../../base/index";
+import type { Retries } from "../../../dispatch/index";
 import { effectsTooLarge, notReady } from "../../../kv/index";
 import type { Evaluator, NotReady, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
@@ -26,6 +27,8 @@ import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
+import { keptCommand, keptExec } from "./recovery/kept-command";
+import type { KeptCommand } from "./replies/reply-gate";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import { SpreadCommands } from "./spread-commands";
 
@@ -63,7 +66,9 @@ export class CommandExecution {
   private seed: number | undefined;
   private draws: SeededRandom | undefined;
   readonly waits: CommandWaits;
-  private readonly forwarding: CommandForwarding;
+  readonly forwarding: CommandForwarding;
+  /** The present EXEC, as it was before it ran. */
+  private exec: KeptCommand | undefined;
   /** Created for the first command whose keys lie in several groups. */
   private spanning: SpanningExecution | undefined;
   /** Created for the first command if there are several groups. */
@@ -96,8 +101,8 @@ export class CommandExecution {
     return this.spread.run(command);
   }
 
-  mayRepeat(startedMs: number): boolean {
-    return this.forwarding.mayRepeat(startedMs);
+  get retries(): Retries {
+    return this.forwarding.retries;
   }
 
   run(command: Command): void {
@@ -105,7 +110,10 @@ export class CommandExecution {
     this.seed = this.draws = undefined;
     const definition = command.spec.function;
     if (!command.isShort) {
-      this.connection.server.accounting.settle(this.connection);
+      const { server, transaction } = this.connection;
+      server.accounting.settle(this.connection);
+      if (command.spec.name === "exec" && this.keepsCommands)
+        this.exec = keptExec(this.connection, transaction);
       if (definition.kind === "evaluated" && definition.withoutLeader?.(this.connection) === true) {
         return this.executed(command, 0);
       }
@@ -113,14 +121,50 @@ export class CommandExecution {
     if (this.connection.spansGroups) return this.runOverGroups(command);
     if (definition.kind === "evaluated") return this.evaluate(command, 0);
     const steps = definition.run(this.connection);
-    if (steps === undefined) this.executed(command, 0);
+    if (steps === undefined) this.ranLocally(command);
     else this.suspendUntilDone(command, (done) => runLocally(this.connection, steps, done));
   }
 
-  private runOverGroups(command: Command): void {
+  /** A published message waits for the client's last write, and is lost with it. So the command belongs to the same gate. */
+  private ranLocally(command: Command): void {
+    const { replies } = this.connection;
+    const { source } = replies;
+    const awaited = command.publishes && this.keepsCommands ? replies.lastAwaited : undefined;
+    if (awaited !== undefined) {
+      replies.source = awaited.source;
+      replies.kept = keptCommand(this.connection, false);
+    }
+    this.executed(command, 0);
+    replies.source = source;
+  }
+
+  private get keepsCommands(): boolean {
+    return this.connection.server.repeatsCommands && !this.connection.isStandIn;
+  }
+
+  /** Keeps a copy of an evaluated command while its reply waits for a commit. */
+  private keep(command: Command, sequence: number): void {
+    const { connection } = this;
+    const { name, function: definition } = command.spec;
+    if (sequence === 0 && connection.replies.isUngated) return;
+    if (definition.kind !== "evaluated" || !this.keepsCommands) return;
+    connection.replies.kept = name === "exec" ? this.exec : keptCommand(connection, command.mayBlock);
+  }
+
+  runOverGroups(command: Command): void {
     this.connection.reachesFar = false;
+    if (this.connection.replyLog?.handsBack() === true) return this.handBack(command);
     this.spanning ??= new SpanningExecution(this.connection, this);
     this.spanning.run(command);
+  }
+
+  /** The client's own node will coordinate the command. It may ask this stand-in about the keys that it watches. */
+  private handBack(command: Command): void {
+    const { reply, transaction } = this.connection;
+    if (!transaction.hasWatched) return this.notRun(command);
+    transaction.close();
+    reply.error(ERR_NOT_PROPOSED);
+    this.answered(command, 0);
   }
 
   /** Runs a command that has waited. Its keys may belong to another group by now. */
@@ -136,6 +180,7 @@ export class CommandExecution {
     const { replies, parser } = connection;
     const goesOn = parser.pendingBytes > 0 && !this.isResumed;
     connection.server.accounting.answered(connection, command, replies.replyAt, goesOn);
+    if (connection.replyLog !== undefined) connection.replyLog.replied();
     replies.answered(command, sequence, this.startedMs, changesClient);
     this.forget(command);
   }
@@ -149,6 +194,7 @@ export class CommandExecution {
   /** The command has its reply. */
   private forget(command: Command): void {
     const { server, tracking } = this.connection;
+    this.exec = undefined;
     if (!this.waits.isEmpty) this.waits.end();
     if (tracking !== undefined) server.tracking.end(tracking, command);
   }
@@ -163,12 +209,16 @@ export class CommandExecution {
     const { connection, startedMs } = this;
     this.isSuspended = true;
     connection.server.accounting.settle(connection);
-    wait(() => {
+    const goOn = (): void => {
+      // The command must not overtake earlier ones that run again.
+      if (connection.recovery !== undefined && !connection.isClosed)
+        return connection.recovery.waitFor(1, { released: goOn, lost: goOn });
       this.isSuspended = false;
       if (connection.isClosed) return;
       this.startedMs = startedMs;
       this.resume(again);
-    });
+    };
+    wait(goOn);
   }
 
   /** Continues a suspended command. */
@@ -190,6 +240,8 @@ export class CommandExecution {
         evaluator !== undefined && connection.acceptsStaleReads && command.isRead && !command.mayBlock;
       return readsHere ? this.readLong(command, evaluator, true) : this.forwarding.forward(command);
     }
+    const { replyLog } = connection;
+    if (replyLog !== undefined && !replyLog.mayRun(command, evaluator)) return this.notRun(command);
     if (!confirmed && !evaluator.isCurrent) return this.evaluateConfirmed(command, attempt, evaluator);
     const mark = reply.length;
     const { statistics } = connection.server;
@@ -226,6 +278,7 @@ export class CommandExecution {
       return this.runOverGroups(command);
     }
     if (connection.author !== undefined) connection.session.sign(connection.author);
+    if (replyLog !== undefined) replyLog.evaluated(command, connection.session);
     this.finished(command, evaluator.finish());
   }
 
@@ -347,6 +400,7 @@ export class CommandExecution {
     connection.awaited = undefined;
     if (connection.reachesFar && connection.replies.takeBack()) return this.runOverGroups(command);
     if (sequence >= 0) {
+      if (awaited === undefined && connection.server.forwarder !== undefined) this.keep(command, sequence);
       if (awaited === undefined) this.executed(command, sequence);
       else this.waits.begin(command, awaited, sequence);
       if (keyWaits.hasReady) keyWaits.serve();
@@ -386,20 +440,17 @@ export class CommandExecution {
     const isExec = command.spec.name === "exec";
     const hasWaited = this.waits.blocked !== undefined;
     const changesClient = isExec ? connection.transaction.changesClient : command.changesClient;
-    if (connection.awaitsAllNodes) this.answeredOnAllNodes(command, sequence, changesClient);
-    else this.answered(command, sequence, changesClient);
+    if (connection.awaitsAllNodes) this.awaitAllNodes(sequence);
+    this.answered(command, sequence, changesClient);
     if (!connection.server.monitors.isEmpty && !hasWaited) connection.tellMonitors(command);
   }
 
   /** The reply also waits until all nodes know what the command has told them. */
-  private answeredOnAllNodes(command: Command, sequence: number, changesClient: boolean): void {
+  private awaitAllNodes(sequence: number): void {
     const { replies, server } = this.connection;
-    const { source } = replies;
     this.connection.awaitsAllNodes = false;
-    const confirmed = server.confirmations.after({ source, sequence });
-    replies.source = confirmed ?? source;
-    this.answered(command, confirmed === undefined ? sequence : 1, changesClient);
-    replies.source = source;
+    const confirmation = server.confirmations.after({ source: replies.source, sequence });
+    if (confirmation !== undefined) replies.holdBack({ source: confirmation, sequence: 1 }, this.startedMs);
   }
 
   /** Replies with an error to a command that had no effects. If it is EXEC, the transaction is dropped, too. */

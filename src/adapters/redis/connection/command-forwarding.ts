@@ -1,8 +1,8 @@
 // Sends the commands of one connection to the node that leads their group. Most travel in a pipeline (forwarding/pipeline.ts);
 // EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
+import { Retries } from "../../../dispatch/index";
 import { ForwardedCommand } from "../forwarding/forwarded-command";
-import type { Forwarder } from "../forwarding/forwarder";
-import { Interruptions } from "../forwarding/interruptions";
+import type { CommandForwarder } from "../forwarding/command-forwarder";
 import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
 import type { CommandWaits } from "./command-waits";
@@ -13,6 +13,7 @@ interface ForwardingExecution {
   readonly waits: CommandWaits;
   readonly startedMs: number;
   runAgain(command: Command): void;
+  runOverGroups(command: Command): void;
   notRun(command: Command): void;
   suspend(wait: (resume: () => void) => void, again: () => void): void;
   answered(command: Command, sequence: number): void;
@@ -21,7 +22,10 @@ interface ForwardingExecution {
 export class CommandForwarding {
   /** Commands under way to the leader. Undefined until the first one is forwarded. */
   pipeline: Pipeline | undefined;
-  private interruptions: Interruptions | undefined;
+  /** Undefined until a command has to be repeated. */
+  ownRetries: Retries | undefined;
+  /** The leader has given this command back, because it needs keys of other groups. */
+  private farCommand: Command | undefined;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -33,6 +37,9 @@ export class CommandForwarding {
     const { connection, execution } = this;
     const { forwarder } = connection.server;
     if (forwarder === undefined || connection.isStandIn) return execution.notRun(command);
+    const reachesFar = command === this.farCommand;
+    this.farCommand = undefined;
+    if (reachesFar) return execution.runOverGroups(command);
     const to = forwarder.targetOf(connection.site.leader);
     if (to === undefined) return this.awaitLeader(command, () => execution.notRun(command));
     if (command.isPipelined && !connection.transaction.hasWatched) {
@@ -47,18 +54,16 @@ export class CommandForwarding {
     const { connection, execution } = this;
     const giveUp = (): void => execution.notRun(command);
     const mayForward = connection.server.forwarder !== undefined && !connection.isStandIn;
-    if (mayForward && this.mayRepeat(execution.startedMs)) this.awaitLeader(command, giveUp);
+    if (mayForward) this.awaitLeader(command, giveUp, execution.startedMs);
     else giveUp();
   }
 
-  /** Whether a command that has not run for lack of a leader may be tried again. Its attempt began at `startedMs`. */
-  mayRepeat(startedMs: number): boolean {
+  get retries(): Retries {
     const { replies, server } = this.connection;
-    this.interruptions ??= new Interruptions(server.clock, replies);
-    return this.interruptions.mayRepeat(startedMs);
+    return (this.ownRetries ??= new Retries(server.leaderWaits, () => replies.answeredCount));
   }
 
-  private sendAlone(command: Command, forwarder: Forwarder, to: number): void {
+  private sendAlone(command: Command, forwarder: CommandForwarder, to: number): void {
     const { connection, execution } = this;
     const forwarded = new ForwardedCommand(connection, command, forwarder, to);
     if (forwarded.answeredHere()) return execution.answered(command, 0);
@@ -70,33 +75,31 @@ export class CommandForwarding {
     execution.suspend(
       (resume) => forwarded.send(resume),
       () => {
-        const { wait } = forwarded;
+        const { refusal, wait } = forwarded;
         if (wait !== undefined) execution.waits.beginAt(to, command, wait);
-        else if (forwarded.isRefused && this.mayRepeat(sentMs)) this.awaitLeader(command, answer);
+        else if (refusal === "severalGroups") execution.runOverGroups(command);
+        else if (refusal === "noLeader") this.awaitLeader(command, answer, sentMs);
         else answer();
       },
     );
   }
 
-  private newPipeline(forwarder: Forwarder): Pipeline {
+  private newPipeline(forwarder: CommandForwarder): Pipeline {
     const { connection, execution } = this;
     return new Pipeline({
       client: connection,
       forwarder,
-      leaderWait: () => connection.server.leaderWaits.of(connection.site),
-      mayRepeat: (startedMs) => this.mayRepeat(startedMs),
+      retries: this.retries,
+      reachedFar: (command) => void (this.farCommand = command),
       suspend: (wait) => execution.suspend(wait, () => undefined),
     });
   }
 
-  /** Runs the command again when a node leads. Calls `giveUp` if that takes too long. */
-  private awaitLeader(command: Command, giveUp: () => void): void {
+  /** Runs the command again when a node leads. Calls `giveUp` if it must not be repeated. `startedMs`: when a leader has begun it. */
+  private awaitLeader(command: Command, giveUp: () => void, startedMs?: number): void {
     const { connection, execution } = this;
-    const leaderWait = connection.server.leaderWaits.of(connection.site);
-    if (!leaderWait.mayWait()) return execution.waits.outlastsElection(command) ? undefined : giveUp();
-    execution.suspend(
-      (resume) => leaderWait.wait(resume),
-      () => execution.runAgain(command),
-    );
+    const wait = this.retries.next(connection.site, startedMs);
+    if (wait !== undefined) execution.suspend(wait, () => execution.runAgain(command));
+    else if (!execution.waits.outlastsElection(command)) giveUp();
   }
 }

@@ -13,7 +13,7 @@ export const severalGroups: unique symbol = Symbol("several groups");
 type SeveralGroups = typeof severalGroups;
 
 /** The site of commands that read the keys of all groups. */
-export const ALL_GROUPS: Site = { group: 0, leader: 0, evaluator: undefined };
+export const ALL_GROUPS: Site = { group: 0, leader: 0, term: 0, evaluator: undefined };
 
 /** The site of a command, or the error if it has none. A local command belongs to group 1. */
 export function siteOf(

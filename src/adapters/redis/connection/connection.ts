@@ -4,6 +4,7 @@
 // Back-pressure: the connection runs no further command and stops reading its socket while
 // - its present command is suspended: it waits for a load, a long write or a pause, or takes several turns;
 // - its present command may write, but the evaluator is congested because the disk is slow;
+// - this node has lost a leadership, and earlier commands may have to run again;
 // - the client does not read its replies.
 //
 // Messages from other clients (pub/sub, MONITOR) cannot be held back in this way. A client that does not read them is
@@ -28,7 +29,10 @@ import { CommandExecution } from "./command-execution";
 import { CommandIntake } from "./command-intake";
 import type { IntakeClient } from "./command-intake";
 import type { ConnectionServer } from "./executing-client";
+import type { ReplyLog } from "../forwarding/reply-log";
 import type { Command, CommandContext } from "../table/context";
+import { Recovery } from "./recovery/recovery";
+import type { Loss } from "./replies/lost-replies";
 import { OutputPace } from "./replies/output-pace";
 import { ReplyStream } from "./replies/reply-stream";
 import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
@@ -70,6 +74,10 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   /** MULTI's queue and WATCH's keys. */
   readonly transaction: TransactionState<CommandContext>;
   readonly execution: CommandExecution;
+  /** Only for the stand-in of another node's client. */
+  replyLog: ReplyLog | undefined = undefined;
+  /** Set while the outcome of earlier commands is in doubt. */
+  recovery: Recovery | undefined = undefined;
   private readonly intake: CommandIntake;
   private readonly pace = new OutputPace(this);
   /** Short commands that were answered but not timed yet. They share the time that all of them took. */
@@ -108,6 +116,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
       brokenOff: () => this.cutOff(),
       hasSeveralGroups: () => placement.only === undefined,
       stateLost: () => this.closeAfterReply(),
+      recovers: (loss: Loss) => this.recovers(loss),
       lost: (error: string) => server.accounting.lost(error),
     };
     this.replies = new ReplyStream(stream, evaluator);
@@ -173,6 +182,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   finishAndClose(): void {
     this.closing = true;
     this.execution.waits.callOff();
+    this.recovery?.callOff();
     if (!this.running) this.flush();
   }
 
@@ -253,6 +263,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.inputEnded = true;
     // As in Redis, a client that waits for data has left when it closes its side.
     if (this.execution.waits.callOff()) this.closing = true;
+    this.recovery?.callOff();
     this.run();
   }
 
@@ -268,9 +279,28 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.replies.close();
     this.transaction.discard();
     this.execution.waits.end();
+    this.recovery?.close();
     this.server.forget(this);
     this.callOff?.();
     this.pace.resume();
+  }
+
+  // ── A lost leadership ─────────────────────────────────────────────────────────────────────────────────────────────
+
+  private recovers(loss: Loss): boolean {
+    if (this.replyLog?.hasTickets === true) {
+      // The client's node will ask the next leader which commands have run.
+      this.socket.destroy();
+      return true;
+    }
+    if (this.isStandIn || !this.server.repeatsCommands || loss.source.doubt === undefined) return false;
+    (this.recovery ??= new Recovery(this)).hold(loss);
+    return true;
+  }
+
+  recovered(): void {
+    this.recovery = undefined;
+    this.server.scheduler.atTurnEnd("evaluate", () => this.run());
   }
 
   // ── Running commands ──────────────────────────────────────────────────────────────────────────────────────────────
@@ -294,7 +324,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     if (!execution.isSuspended) this.commandStartedMs = nowMs;
     const startedMs = this.commandStartedMs;
     execution.isResumed = execution.momentIsRead = false;
-    while (!execution.isSuspended && !this.closing && this.mayGoOn()) {
+    while (!execution.isSuspended && !this.closing && this.recovery === undefined && this.mayGoOn()) {
       const status = this.input.next();
       if (status === ParseStatus.needMore) {
         if (this.input !== this.parser) {
@@ -356,7 +386,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     const { isSuspended, waits } = this.execution;
     // A client that waits for data may leave, which only a reader learns.
     const holdsBack =
-      isSuspended && (waits.blocked === undefined || this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
+      (isSuspended && waits.blocked === undefined) ||
+      ((isSuspended || this.recovery !== undefined) && this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
     const stop = !this.closing && (holdsBack || this.pace.isOverLimit);
     if (stop === this.paused) return;
     this.paused = stop;

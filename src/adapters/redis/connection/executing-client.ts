@@ -1,22 +1,25 @@
 // A connection and its server, as the execution of commands sees them.
 import type { CommandParser, ParserLimits } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";
+import type { LeaderWaits } from "../../../dispatch/index";
 import type { KeyWait } from "../blocking/key-wait";
 import type { Stranger } from "../clients/strangers";
 import type { Confirmations } from "../cluster/confirmations";
-import type { Forwarder } from "../forwarding/forwarder";
-import type { LeaderWaits } from "../forwarding/leader-wait";
+import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
+import type { ReplyLog } from "../forwarding/reply-log";
 import type { RequestRunner } from "../forwarding/spanning-command";
 import type { ClientContext, Command, ServerContext } from "../table/context";
+import type { RecoveringClient, Recovery } from "./recovery/recovery";
 
 /** The server, as connections see it. */
 export interface ConnectionServer extends ServerContext {
   readonly parserLimits: Partial<ParserLimits>;
   /** Reply bytes that may wait for one client before its commands stop. */
   readonly outputLimitBytes: number;
-  readonly forwarder: Forwarder | undefined;
+  readonly forwarder: CommandForwarder | undefined;
   readonly leaderWaits: LeaderWaits;
+  readonly newRepetition: RecoveringClient["server"]["newRepetition"];
   readonly confirmations: Confirmations;
   /** Creates a stand-in whose commands run on this evaluator, whatever their keys. */
   standInOn(evaluator: Evaluator, connection: number): RequestRunner;
@@ -38,6 +41,9 @@ export interface ExecutingClient extends PipelinedClient {
   reader: Reader;
   /** The client of another node. Its commands are never forwarded again. */
   readonly isStandIn: boolean;
+  /** Only for the stand-in of another node's client. */
+  readonly replyLog: ReplyLog | undefined;
+  readonly recovery: Recovery | undefined;
   /** Set by a blocking command that has found nothing. */
   awaited: KeyWait | undefined;
   /** The keys of the present command lie in several groups. */

@@ -87,7 +87,8 @@ export function writeLong(client: ExecutingClient, command: Command, evaluator: 
   evaluator.longWrites.run(
     (session) => {
       // It may have waited behind the long write with which the group gave slots away.
-      hasMoved = !ownsKeys(evaluator, client, command);
+      hasMoved =
+        !ownsKeys(evaluator, client, command) || client.replyLog?.mayRun(command, evaluator) === false;
       if (hasMoved) return noSteps();
       client.session = client.reader = session;
       return signedSteps(client, command);
@@ -124,8 +125,11 @@ export function runLocally(client: ExecutingClient, steps: Steps, done: Done): v
 
 function* signedSteps(client: ExecutingClient, command: Command): Steps {
   yield* stepsOf(client, command);
-  if (client.reachesFar) return client.session.rollback();
+  // A stand-in that was closed meanwhile has lost the reply, so it cannot log a receipt.
+  if (client.reachesFar || (client.isClosed && client.replyLog?.hasTicket === true))
+    return client.session.rollback();
   if (client.author !== undefined) client.session.sign(client.author);
+  client.replyLog?.evaluated(command, client.session);
 }
 
 function stepsOf(client: ExecutingClient, command: Command): Steps {

@@ -1,5 +1,5 @@
-// Commands that a client has sent without waiting for the replies, and whose keys belong to groups that different nodes lead. All of them
-// run at the same time, in one request for each node. The replies leave in the order of the commands.
+// Commands that a client has sent without waiting for the replies, and whose keys belong to different groups. All of them
+// run at the same time, in one request for each group. The replies leave in the order of the commands.
 //
 //   client sends   SET a   SET b   SET c   GET a   GET c   SET d
 //   node 1         ├─ a ──────────────────── a ┤
@@ -10,15 +10,15 @@
 // the reply.
 //
 // A node refuses the rest of its commands if it no longer leads, or if its answer has become long. Then further rounds follow. Each asks
-// only the node of the first missing reply, and only when the client has caught up. So at most one answer of each node waits in memory.
+// only the node of the first missing reply, and only when the client has caught up. So at most one answer of each group waits in memory.
 //
-// If all commands ahead go to the same node, they run one after another as usual, which is cheaper (command-execution.ts).
-import type { ForwardOutcome } from "../../../dispatch/index";
+// If all commands ahead go to the same group, or this node leads all of their groups, they run one after another as usual, which is cheaper (command-execution.ts).
+import type { ForwardOutcome, Retries } from "../../../dispatch/index";
 import type { Site } from "../../../kv/index";
 import { ParseStatus, ReplyCounter } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
-import { encodeArguments } from "../forwarding/forwarder";
-import type { Forwarder } from "../forwarding/forwarder";
+import { encodeArguments } from "../forwarding/command-forwarder";
+import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
 import { ALL_GROUPS, severalGroups, siteOf } from "./command-site";
@@ -43,7 +43,7 @@ interface SpreadCommand extends PipelinedCommand {
 interface SuspendableExecution {
   suspend(wait: (resume: () => void) => void, again: () => void): void;
   answeredElsewhere(command: Command): void;
-  mayRepeat(startedMs: number): boolean;
+  readonly retries: Retries;
 }
 
 export class SpreadCommands {
@@ -109,7 +109,7 @@ export class SpreadCommands {
       const its = siteOf(connection, command, args);
       if (its === severalGroups || typeof its === "string" || its === ALL_GROUPS || its.leader === 0) break;
       if (refusalOf(connection, command, args) !== undefined) break;
-      if (its.leader !== site.leader) isAlike = false;
+      if (its !== site && (its.leader !== server.nodeId || site.leader !== server.nodeId)) isAlike = false;
       if (isAlike && commands.length === ALIKE_COMMANDS) break;
       commands.push(newSpread(command, args.copyOut(), its));
     }
@@ -122,52 +122,41 @@ export class SpreadCommands {
   }
 
   /** Sends commands to the leaders of their groups. Calls `done` when all of these nodes have answered. */
-  private send(commands: readonly SpreadCommand[], forwarder: Forwarder, done: () => void): void {
+  private send(commands: readonly SpreadCommand[], forwarder: CommandForwarder, done: () => void): void {
     const { connection } = this;
-    const { database, id, protocol, server, user } = connection;
+    const { server } = connection;
     this.sentMs = server.clock.monotonicMs();
-    const byNode = new Map<number, SpreadCommand[]>();
+    const bySite = new Map<Site, SpreadCommand[]>();
     for (const command of commands) {
-      const { leader } = command.site;
-      if (leader === 0) continue;
-      const others = byNode.get(leader);
-      if (others === undefined) byNode.set(leader, [command]);
+      if (command.site.leader === 0) continue;
+      const others = bySite.get(command.site);
+      if (others === undefined) bySite.set(command.site, [command]);
       else others.push(command);
     }
-    let unanswered = byNode.size;
+    let unanswered = bySite.size;
     if (unanswered === 0 || connection.isClosed) return server.scheduler.atTurnEnd("evaluate", done);
-    for (const [node, its] of byNode) {
-      const isOwn = node === server.nodeId;
-      const outgoing = {
-        connection: id,
-        isFirst: true,
-        database,
-        protocol,
-        user,
-        author: connection.author,
-        watched: "any",
-        queued: undefined,
-        command: Buffer.concat(its.map(({ args }) => encodeArguments(args))),
-        count: its.length,
-      } as const;
-      forwarder.send(node, outgoing, (outcome) => {
-        answer(its, outcome, isOwn);
+    const asked = new Set<number>();
+    for (const [site, its] of bySite) {
+      const { leader } = site;
+      const command = Buffer.concat(its.map(({ args }) => encodeArguments(args)));
+      const outgoing = { command, count: its.length, isBehind: asked.has(leader) };
+      asked.add(leader);
+      forwarder.send(leader, site, connection, outgoing, (outcome) => {
+        answer(its, outcome, leader === server.nodeId);
         if (--unanswered === 0) done();
       });
     }
   }
 
   /** Writes the replies up to the first missing one, and begins the next round if there is one. */
-  private reply(forwarder: Forwarder): void {
+  private reply(forwarder: CommandForwarder): void {
     const { commands, connection, execution } = this;
     const hasProgress = this.writeReplies() > 0;
     const first = commands[0];
     if (first === undefined) return;
-    const leaderWait = connection.server.leaderWaits.of(first.site);
-    if (
-      !hasProgress &&
-      (connection.isClosing || !execution.mayRepeat(this.sentMs) || !leaderWait.mayWait())
-    ) {
+    const wait =
+      hasProgress || connection.isClosing ? undefined : execution.retries.next(first.site, this.sentMs);
+    if (!hasProgress && wait === undefined) {
       for (const command of commands) if (command.site === first.site) command.reply ??= ERR_NOT_PROPOSED;
       return this.reply(forwarder);
     }
@@ -175,8 +164,8 @@ export class SpreadCommands {
     execution.suspend(
       (resume) => {
         const again = (): void => this.send(this.nextRound(), forwarder, resume);
-        if (hasProgress) connection.sendPart(again);
-        else leaderWait.wait(again);
+        if (wait === undefined) connection.sendPart(again);
+        else wait(again);
       },
       () => this.reply(forwarder),
     );
@@ -228,12 +217,13 @@ function answer(commands: readonly SpreadCommand[], outcome: ForwardOutcome, isO
   if (outcome.kind === "unknown") {
     for (const command of commands) command.reply = ERR_LEADER_LOST;
   }
-  if (outcome.kind !== "answered") return;
+  if (outcome.kind !== "done") return;
+  const { reply, replies } = outcome.value;
   const counter = new ReplyCounter();
-  for (let i = 0, at = 0; i < outcome.replies; i++) {
-    const end = counter.next(outcome.reply, at);
+  for (let i = 0, at = 0; i < replies; i++) {
+    const end = counter.next(reply, at);
     const command = commands[i]!;
-    command.reply = outcome.reply.subarray(at, end);
+    command.reply = reply.subarray(at, end);
     command.isOwn = isOwn;
     at = end;
   }

@@ -161,9 +161,14 @@ export class TransactionState<Context> {
 
   /** Ends the transaction, whatever its outcome, and watches no keys any more. */
   discard(): void {
+    this.close();
+    this.unwatch();
+  }
+
+  /** Ends the transaction, but goes on watching. */
+  close(): void {
     this.isOpen = this.isAborted = false;
     this.clearQueue();
-    this.unwatch();
   }
 
   private clearQueue(): void {

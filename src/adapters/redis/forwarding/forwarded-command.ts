@@ -8,9 +8,9 @@ import type { RemoteWait } from "../blocking/key-wait";
 import type { ClientContext, Command } from "../table/context";
 import { answersAlone } from "../commands/transactions/transactions";
 import { ERR_FORWARD_CHANGES_CLIENT, ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
-import { encodeArguments } from "./forwarder";
+import { encodeArguments } from "./command-forwarder";
 import { keysOf } from "./spanning-command";
-import type { Forwarder } from "./forwarder";
+import type { CommandForwarder } from "./command-forwarder";
 import type { ForwardOutcome, WatchedState } from "../../../dispatch/index";
 
 const PLUS = 0x2b;
@@ -24,7 +24,7 @@ export class ForwardedCommand {
   constructor(
     private readonly connection: ClientContext,
     private readonly command: Command,
-    private readonly forwarder: Forwarder,
+    private readonly forwarder: CommandForwarder,
     to: number,
   ) {
     this.to = to;
@@ -62,20 +62,12 @@ export class ForwardedCommand {
     const { connection, to } = this;
     const { transaction } = connection;
     const outgoing = {
-      connection: connection.id,
-      isFirst: true,
-      database: connection.database,
-      protocol: connection.protocol,
-      user: connection.user,
-      author: connection.author,
-      readyKey: connection.readyKey,
-      hasWaited: connection.hasWaited,
       watched: this.watchedState,
       queued: this.isExec ? transaction.queued.map(({ args }) => args) : undefined,
       command: encodeArguments(connection.args),
       count: 1,
     };
-    this.forwarder.send(to, outgoing, (outcome) => {
+    this.forwarder.send(to, connection.site, connection, outgoing, (outcome) => {
       this.outcome = outcome;
       arrived();
     });
@@ -86,45 +78,33 @@ export class ForwardedCommand {
     return this.connection.transaction.watchedAt === this.to ? "kept" : "dropped";
   }
 
-  /** The command certainly did not run, because the node does not lead or cannot be reached. It may be sent again. */
-  get isRefused(): boolean {
-    const { outcome } = this;
-    return outcome?.kind === "notSent" || (outcome?.kind === "answered" && outcome.replies === 0);
+  /** Why the command has certainly not run. */
+  get refusal(): Extract<ForwardOutcome, { kind: "notRun" }>["reason"] | undefined {
+    return this.outcome?.kind === "notRun" ? this.outcome.reason : undefined;
   }
 
   /** Set if the command has found no data and has to wait. A script may return the same error, but it never waits. */
   get wait(): RemoteWait | undefined {
     const { command, outcome } = this;
-    return command.mayBlock && outcome?.kind === "answered" ? waitOfReply(outcome.reply) : undefined;
+    return command.mayBlock && outcome?.kind === "done" ? waitOfReply(outcome.value.reply) : undefined;
   }
 
   answer(): void {
     const { connection, outcome, isExec, isWatch } = this;
     const { reply, transaction } = connection;
-    switch (outcome?.kind) {
-      case "answered":
-        if (outcome.replies === 0) {
-          reply.error(ERR_NOT_PROPOSED);
-          break;
-        }
-        reply.bytesFrom(outcome.reply, 0, outcome.reply.length);
-        if (isExec) connection.database = outcome.database;
-        if (isWatch && outcome.reply[0] === PLUS) {
-          transaction.watchElsewhere(this.to, connection.site.group, keysOf(connection, this.command));
-        }
-        break;
-      case "stateLost":
-        if (isExec) reply.nullArray();
-        else if (isWatch) {
-          transaction.loseWatch();
-          reply.ok();
-        } else reply.error(ERR_NOT_PROPOSED);
-        break;
-      case "unknown":
-        reply.error(ERR_LEADER_LOST);
-        break;
-      default:
-        reply.error(ERR_NOT_PROPOSED);
+    if (outcome?.kind === "done") {
+      const { database, reply: bytes } = outcome.value;
+      reply.bytesFrom(bytes, 0, bytes.length);
+      if (isExec) connection.database = database;
+      if (isWatch && bytes[0] === PLUS)
+        transaction.watchElsewhere(this.to, connection.site.group, keysOf(connection, this.command));
+    } else if (this.refusal === "stateLost" && isExec) {
+      reply.nullArray();
+    } else if (this.refusal === "stateLost" && isWatch) {
+      transaction.loseWatch();
+      reply.ok();
+    } else {
+      reply.error(outcome?.kind === "unknown" ? ERR_LEADER_LOST : ERR_NOT_PROPOSED);
     }
     if (isExec) transaction.discard();
   }

@@ -5,19 +5,19 @@
 //   answers                          ├── 1 ──┤ ├─ 2 ┤  replies leave in the order of the commands
 //
 // If the leader refuses a command, it refuses everything behind it, too. The pipeline then takes those commands back, and the
-// connection runs them again, before all others: here if this node leads by then, otherwise through a new leader. If the
-// outcome of a command is unknown, it gets an error and is never sent again.
+// connection runs them again, before all others: here if this node leads by then, otherwise through a new leader. The same
+// happens when a leader is lost, and the next one tells which commands have run. If nobody can tell, they get an error.
 //
-// Only commands that read or write data join a pipeline. Any other command waits until it is empty. So a client's state, such
+// Only commands that read or write data of the same group join a pipeline. Any other command waits until it is empty. So a client's state, such
 // as its database, never changes while commands are under way.
 import { RingQueue } from "../../../base/index";
-import type { ForwardOutcome } from "../../../dispatch/index";
+import type { ForwardOutcome, Retries, Ticket, Wait } from "../../../dispatch/index";
+import type { Site } from "../../../kv/index";
 import { ReplyCounter, roomFor, writeArguments } from "../../../resp/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import type { ClientContext, Command } from "../table/context";
-import type { Forwarder } from "./forwarder";
-import type { LeaderWait } from "./leader-wait";
+import type { CommandForwarder } from "./command-forwarder";
 
 /** Commands that come while this many requests are not answered travel together in the next one. */
 const MAX_REQUESTS = 4;
@@ -34,11 +34,10 @@ export interface PipelinedClient extends ClientContext {
 
 export interface PipelineScope {
   readonly client: PipelinedClient;
-  readonly forwarder: Forwarder;
-  /** How commands wait for a leader of their group. */
-  leaderWait(): LeaderWait;
-  /** False if the first refused command has been interrupted too often (interruptions.ts). */
-  mayRepeat(startedMs: number): boolean;
+  readonly forwarder: CommandForwarder;
+  readonly retries: Retries;
+  /** When this command runs again, it needs a transaction over several groups. */
+  reachedFar(command: Command): void;
   /** Runs no further command of the client until `wait` calls its argument. */
   suspend(wait: (resume: () => void) => void): void;
 }
@@ -49,6 +48,9 @@ class Bundle {
   private bytes: Buffer;
   /** Where each command ends in `bytes`. */
   private readonly ends: number[];
+  ticket: Ticket | undefined;
+  /** It was sent while an earlier one was not answered. */
+  isBehind = false;
   outcome: ForwardOutcome | undefined;
 
   /** `furtherBytes`: the room for commands behind the first one. */
@@ -90,7 +92,8 @@ class Bundle {
 export class Pipeline {
   private readonly scope: PipelineScope;
   private readonly counter = new ReplyCounter();
-  /** The node that runs the commands. */
+  /** The group of the commands, and the node that runs them. */
+  private site: Site;
   private node = 0;
   private readonly sent = new RingQueue<Bundle>(MAX_REQUESTS);
   /** Takes commands until it can be sent. */
@@ -102,6 +105,7 @@ export class Pipeline {
 
   constructor(scope: PipelineScope) {
     this.scope = scope;
+    this.site = scope.client.site;
   }
 
   get isEmpty(): boolean {
@@ -113,15 +117,17 @@ export class Pipeline {
     const { client, forwarder } = this.scope;
     return (
       command.isPipelined &&
-      forwarder.targetOf(client.site.leader) === this.node &&
+      client.site === this.site &&
+      client.site.leader === this.node &&
       this.bytes < MAX_BYTES &&
-      !forwarder.isBusy
+      !forwarder.nodes.isBusy
     );
   }
 
   /** Adds a command to the next request. If the pipeline is not empty, `takes` must have allowed it. */
   add(command: Command, args: Arguments, to = this.node): void {
     this.node = to;
+    this.site = this.scope.client.site;
     const before = this.open?.length ?? 0;
     if (this.open === undefined) {
       const { parser, server } = this.scope.client;
@@ -139,21 +145,19 @@ export class Pipeline {
     const { client, forwarder } = this.scope;
     const bundle = this.open;
     if (bundle === undefined || this.sent.length >= MAX_REQUESTS) return;
+    const oldest = this.sent.peek();
+    const isBehind = (bundle.isBehind = oldest !== undefined);
     const outgoing = {
-      connection: client.id,
-      isFirst: this.sent.length === 0,
-      database: client.database,
-      protocol: client.protocol,
-      user: client.user,
-      author: client.author,
-      watched: "any",
-      queued: undefined,
       command: bundle.from(0),
       count: bundle.commands.length,
-    } as const;
+      isBehind,
+      oldest: oldest?.ticket,
+    };
     this.open = undefined;
     this.sent.push(bundle);
-    forwarder.send(this.node, outgoing, (outcome) => this.arrived(bundle, outcome));
+    bundle.ticket = forwarder.send(this.node, this.site, client, outgoing, (outcome) =>
+      this.arrived(bundle, outcome),
+    );
   }
 
   /** Runs no further command of the client until everything is answered. */
@@ -192,9 +196,9 @@ export class Pipeline {
       this.refuse(bundle, 0, ERR_LEADER_LOST);
       return commands.length;
     }
-    if (outcome.kind !== "answered") return 0;
+    if (outcome.kind !== "done") return 0;
     const { client } = this.scope;
-    const { reply, replies } = outcome;
+    const { reply, replies } = outcome.value;
     const elapsedUs = (client.server.clock.monotonicMs() - bundle.startedMs) * 1000;
     for (let i = 0, at = 0; i < replies; i++) {
       const end = replies === 1 ? reply.length : this.counter.next(reply, at);
@@ -228,11 +232,13 @@ export class Pipeline {
     if (this.open !== undefined) bundles.push(this.open);
     this.open = undefined;
     this.bytes = 0;
-    // If the leader has run something, it has probably refused the rest only to limit the length of its answer.
-    const mayRepeatNow = from > 0;
-    const mayWait = (): boolean =>
-      this.scope.mayRepeat(refused.startedMs) && this.scope.leaderWait().mayWait();
-    if (client.isClosing || !(mayRepeatNow || mayWait())) {
+    const { outcome } = refused;
+    const hasReachedFar = outcome?.kind === "notRun" && outcome.reason === "severalGroups";
+    if (hasReachedFar) this.scope.reachedFar(refused.commands[0]!);
+    // If the leader has run something, it has probably refused the rest only to limit the length of its answer, or of its receipts.
+    const mayRepeatNow = from > 0 || refused.isBehind || hasReachedFar;
+    const wait = mayRepeatNow ? undefined : this.scope.retries.next(this.site, refused.startedMs);
+    if (client.isClosing || (!mayRepeatNow && wait === undefined)) {
       for (const bundle of bundles) this.refuse(bundle, bundle === refused ? from : 0, ERR_NOT_PROPOSED);
       return;
     }
@@ -242,13 +248,13 @@ export class Pipeline {
       -from,
     );
     client.repeat(Buffer.concat(bundles.map((each) => each.from(each === refused ? from : 0))));
-    if (!mayRepeatNow) this.awaitLeader();
+    if (wait !== undefined) this.awaitLeader(wait);
   }
 
-  private awaitLeader(): void {
+  private awaitLeader(wait: Wait): void {
     this.waitsForLeader = true;
     if (this.resume === undefined) this.hold();
-    this.scope.leaderWait().wait(() => {
+    wait(() => {
       this.waitsForLeader = false;
       this.goOn();
     });

@@ -3,7 +3,7 @@
 // the client sees only the last reply.
 import { assert } from "../../../base/index";
 import type { Evaluator } from "../../../kv/index";
-import type { ForwardOutcome, ForwardedRequest } from "../../../dispatch/index";
+import type { ForwardAnswer, ForwardedRequest } from "../../../dispatch/index";
 import type { TransactionCommand, TransactionKey } from "../../../transactions/index";
 import { waitOfReply } from "../blocking/key-wait";
 import type { RemoteWait } from "../blocking/key-wait";
@@ -13,7 +13,7 @@ import { isDatabase } from "../commands/database-index";
 import { keyPositions } from "../table/command-keys";
 import type { QueuedCommand } from "../connection/transaction-state";
 import type { ClientContext, Command, CommandContext } from "../table/context";
-import { encodeArguments, requestOf } from "./forwarder";
+import { encodeArguments, requestOf } from "./command-forwarder";
 import { shortFormOf } from "./short-forms";
 import type { ShortCommand } from "./short-forms";
 
@@ -21,7 +21,7 @@ const EXEC = encodeCommand(["EXEC"]);
 
 /** A stand-in, which runs one request at a time (stand-in.ts). */
 export interface RequestRunner {
-  run(request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void;
+  run(request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void;
   /** Ends it. A request that is still running may have any outcome. */
   close(): void;
 }
@@ -29,7 +29,7 @@ export interface RequestRunner {
 export class SpanningCommand implements TransactionCommand {
   readonly keys: readonly TransactionKey[];
   private standIn: RequestRunner | undefined;
-  private outcome: ForwardOutcome | undefined;
+  private outcome: ForwardAnswer | undefined;
   readonly short: ShortCommand | undefined;
   /** The command has run, so its short form has given up. */
   private hasRun = false;
@@ -51,22 +51,13 @@ export class SpanningCommand implements TransactionCommand {
   run(evaluator: Evaluator, replied: () => void): void {
     const { client, command, together } = this;
     this.hasRun = true;
-    const { args, author, database, protocol, readyKey, hasWaited, transaction, user } = client;
+    const { args, transaction } = client;
     const queued = together ?? (command.spec.name === "exec" ? transaction.queued : undefined);
     const words = together === undefined ? encodeArguments(args) : EXEC;
-    const state = {
-      isFirst: true,
-      database,
-      protocol,
-      user,
-      author,
-      readyKey,
-      hasWaited,
-      watched: "any",
-    } as const;
     const name = { node: client.server.nodeId, process: 0, connection: client.id };
     const request = requestOf(
-      { queued: queued?.map((each) => each.args), command: words, count: 1, ...state },
+      client,
+      { queued: queued?.map((each) => each.args), command: words, count: 1 },
       name,
       1,
     );
@@ -101,7 +92,7 @@ export class SpanningCommand implements TransactionCommand {
   }
 
   /** The reply of the last run, which is true now. If the command has not run, its short form has the reply. */
-  takeReply(): Extract<ForwardOutcome, { kind: "answered" }> | ShortCommand {
+  takeReply(): Extract<ForwardAnswer, { kind: "answered" }> | ShortCommand {
     if (!this.hasRun && this.short !== undefined) return this.short;
     const { outcome } = this;
     this.drop();

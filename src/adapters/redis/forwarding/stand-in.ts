@@ -15,7 +15,8 @@ import { ReplyCounter } from "../../../resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
 import type { Connection } from "../connection/connection";
 import type { ClientSocket } from "../sockets/socket-layer";
-import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../../dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest, NodeReceipts } from "../../../dispatch/index";
+import { ReplyLog } from "./reply-log";
 
 /** When a request has this many bytes of replies, its remaining commands have to be sent again. */
 const ENOUGH_REPLY_BYTES = 1024 * 1024;
@@ -27,7 +28,7 @@ const TOO_LONG = Buffer.from(
 );
 const NOTHING = Buffer.alloc(0);
 
-type Done = (outcome: ForwardOutcome) => void;
+type Done = (outcome: ForwardAnswer) => void;
 
 /** A request that runs, and its replies so far. */
 class Running {
@@ -57,7 +58,7 @@ class Running {
     this.bytes += end - start;
   }
 
-  outcome(database: number, last: Buffer = NOTHING): ForwardOutcome {
+  outcome(database: number, last: Buffer = NOTHING): ForwardAnswer {
     const { parts, completeBytes, request } = this;
     let reply = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
     if (reply.length > completeBytes) reply = reply.subarray(0, completeBytes);
@@ -89,6 +90,11 @@ export class StandIn implements ClientSocket {
     this.connection.authenticated = true;
   }
 
+  /** From now on, the replies to requests with tickets are logged. */
+  logReplies(receipts: NodeReceipts): void {
+    this.connection.replyLog = new ReplyLog(this.connection, receipts);
+  }
+
   get isBusy(): boolean {
     return this.running !== undefined;
   }
@@ -117,6 +123,7 @@ export class StandIn implements ClientSocket {
       connection.hasWaited = request.hasWaited;
       connection.user = connection.server.access.userOfOtherNode(request.user);
     }
+    connection.replyLog?.expect(request);
     const running = new Running(request, done);
     if (this.running === undefined) this.running = running;
     else this.behind.push(running);
@@ -153,10 +160,11 @@ export class StandIn implements ClientSocket {
     return end;
   }
 
-  private answer(outcome: ForwardOutcome): void {
+  private answer(outcome: ForwardAnswer): void {
     const { running } = this;
     this.running = this.behind.shift();
-    running?.done(outcome);
+    const isHandedBack = running !== undefined && this.connection.replyLog?.handedBack === running.request;
+    running?.done(isHandedBack ? { kind: "severalGroups" } : outcome);
   }
 
   /** Ends the stand-in. Commands without a reply certainly do not run. */

@@ -4,7 +4,13 @@
 // Stand-ins are kept between requests, because they may watch keys. If there are too many, one that was not used
 // lately is closed. If it watched keys, the client's next EXEC answers as if they had changed.
 import type { RedisServer } from "../redis-server";
-import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../../dispatch/index";
+import type {
+  ClientName,
+  ForwardAnswer,
+  ForwardedRequest,
+  NodeReceipts,
+  RequestServer,
+} from "../../../dispatch/index";
 import type { StandIn } from "./stand-in";
 
 const MAX_STAND_INS = 10_000;
@@ -17,7 +23,7 @@ interface Kept {
   isUsed: boolean;
 }
 
-export class StandIns {
+export class StandIns implements RequestServer {
   private readonly server: RedisServer;
   private readonly maxStandIns: number;
   /** The next one to be closed comes first. */
@@ -25,7 +31,11 @@ export class StandIns {
   /** Clients of different nodes may have the same number. */
   private readonly byConnection = new Map<number, readonly Kept[]>();
 
-  constructor(server: RedisServer, maxStandIns = MAX_STAND_INS) {
+  constructor(
+    server: RedisServer,
+    private readonly receipts: NodeReceipts,
+    maxStandIns = MAX_STAND_INS,
+  ) {
     this.server = server;
     this.maxStandIns = maxStandIns;
   }
@@ -34,8 +44,7 @@ export class StandIns {
     return this.all.size;
   }
 
-  /** Runs a request. `done` is called exactly once, possibly before this method returns. */
-  run(request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+  serve(request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {
     const { client } = request;
     const kept = this.find(client);
     const standIn = kept?.standIn;
@@ -81,6 +90,7 @@ export class StandIns {
     this.release(client);
     if (this.all.size >= this.maxStandIns) this.evict();
     const kept = { client, standIn: this.server.standIn(client), isUsed: false };
+    kept.standIn.logReplies(this.receipts);
     this.all.add(kept);
     this.byConnection.set(client.connection, [...this.withNumber(client), kept]);
     return kept.standIn;
@@ -98,6 +108,6 @@ export class StandIns {
   }
 }
 
-function refusalOf({ database }: ForwardedRequest): ForwardOutcome {
+function refusalOf({ database }: ForwardedRequest): ForwardAnswer {
   return { kind: "answered", reply: NOTHING, replies: 0, database };
 }

@@ -6,8 +6,8 @@ import { AllKeysLock } from "../../../transactions/index";
 import { PinnedReader, answerOf, answersOf } from "../../../kv/index";
 import type { Coordinator, LockEvent } from "../../../transactions/index";
 import type { Evaluator, LongReadClient, Placement, Site, Steps } from "../../../kv/index";
-import type { AskingClient, Forwarder } from "../forwarding/forwarder";
-import type { LeaderWaits } from "../forwarding/leader-wait";
+import type { LeaderWaits } from "../../../dispatch/index";
+import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
 import type { GroupView } from "./group-view";
 import { readPoints } from "./read-points";
 import type { ReadPoint, TimeUse } from "./read-points";
@@ -29,7 +29,7 @@ export type ReadScope = "all" | "led" | "oneMoment";
 export interface GroupReadsOptions {
   readonly nodeId: number;
   readonly placement: Placement;
-  readonly forwarder: Forwarder | undefined;
+  readonly forwarder: CommandForwarder | undefined;
   readonly scheduler: Scheduler;
   readonly leaderWaits: LeaderWaits;
   readonly coordinator: Coordinator | undefined;
@@ -148,8 +148,8 @@ export class GroupReads {
         continue;
       }
       const wait = leaderWaits.of(leaderless);
-      if (!wait.mayWait()) return undefined;
-      yield (resume) => wait.wait(resume);
+      if (wait === undefined) return undefined;
+      yield (resume) => wait(resume);
     }
   }
 

@@ -18,7 +18,7 @@ import { assert } from "../../../base/index";
 import { answersOf, effectsNotProposed } from "../../../kv/index";
 import type { Evaluator, LongReadClient, Reader, Site, Steps } from "../../../kv/index";
 import { ReplyParser, encodeCommand } from "../../../resp/index";
-import type { AskingClient, Forwarder } from "../forwarding/forwarder";
+import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
 
 export interface ReadPoint {
   readonly group: number;
@@ -47,7 +47,7 @@ export function* readPoints(
   sites: readonly Site[],
   time: TimeUse,
   nodeId: number,
-  forwarder: Forwarder | undefined,
+  forwarder: CommandForwarder | undefined,
 ): Steps<readonly ReadPoint[]> {
   const asks: ((done: Answer) => void)[] = [];
   for (const leader of new Set(sites.map((site) => site.leader))) {

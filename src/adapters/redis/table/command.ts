@@ -187,6 +187,8 @@ export class Command<Context = never> {
   readonly changesFirstGroup: boolean;
   /** Is refused while the disk is short of space. */
   readonly addsData: boolean;
+  /** PUBLISH and SPUBLISH. */
+  readonly publishes: boolean;
   /** Replies with one message for each of its arguments. */
   readonly answersByMessages: boolean;
   /** May run before its client has authenticated. */
@@ -236,6 +238,7 @@ export class Command<Context = never> {
     this.changesFirstGroup = CHANGING_FIRST_GROUP.has(name);
     this.changesClient = CHANGING_THE_CLIENT.has(name);
     this.addsData = flags.includes("denyoom") || COPYING_ROWS.has(name);
+    this.publishes = flags.includes("pubsub") && name.endsWith("publish");
     this.answersByMessages = flags.includes("pubsub") && name.endsWith("subscribe");
     this.needsNoAuthentication = flags.includes("no_auth");
     this.isAdministrative = flags.includes("admin");

@@ -35,7 +35,7 @@ import type { GroupReads } from "../keyspace/group-reads";
 import type { ReplyStream } from "../connection/replies/reply-stream";
 import type { TransactionState } from "../connection/transaction-state";
 import type { DocumentedCommand } from "../documentation/documented-command";
-import type { Forwarder } from "../forwarding/forwarder";
+import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { LiveSettings } from "../parameters/live-settings";
 import type { ParameterRegistry } from "../parameters/parameter-registry";
 import type { SharedSettings } from "../parameters/shared-settings";
@@ -91,7 +91,9 @@ export interface ServerContext {
   readonly slotMap: SlotMap;
   readonly failover: Failover;
   /** Sends commands to other nodes. Undefined if there are none. */
-  readonly forwarder: Pick<Forwarder, "ask" | "targetOf"> | undefined;
+  /** Commands run again if their leader is lost before they take effect. */
+  readonly repeatsCommands: boolean;
+  readonly forwarder: Pick<CommandForwarder, "ask" | "targetOf"> | undefined;
   /** The names of the master in SENTINEL commands. */
   readonly masterNames: MasterNames;
   /** Messages to the servers of the other members. */

@@ -10,7 +10,6 @@ import type { Request } from "../../workload/transaction-workload";
 import { TOO_LARGE } from "../../workload/workload";
 import type { Agenda } from "../agenda";
 import type { ClusterLink } from "./cluster-link";
-import type { ForwardedOperations } from "./forwarded-operations";
 
 /** The deletions of each sweeper belong to a process of their own, counted down from this number by group and term. */
 const SWEEPER_PROCESS = -1;
@@ -45,7 +44,6 @@ export class ClusterHistory {
     private readonly agenda: Agenda,
     /** Whether an evaluation's batch is in the log for good. */
     private readonly survived: (order: Order) => boolean,
-    private readonly forwarded: ForwardedOperations,
     private readonly limits: { readonly maxEffectsBytes: number },
   ) {}
 
@@ -80,8 +78,8 @@ export class ClusterHistory {
       // The leader of any group may have been lost.
       const isSpanning = operation.order?.group === SEVERAL_GROUPS;
       assert(
-        isSpanning || link.server.lastLossStep >= operation.invoked || this.forwarded.mayBeUnknown(operation),
-        "an outcome is unknown only after a loss of leadership, of the process, or on the way to the leader",
+        isSpanning || link.server.mayNotKnow(operation.invoked),
+        `#${operation.id} is unknown, although its node lives and has found a leader in time`,
       );
       this.leaveUndecided(operation, link);
     } else if (operation.expects !== undefined) {
@@ -110,8 +108,13 @@ export class ClusterHistory {
   }
 
   private acknowledged(operation: Operation, reply: string): void {
-    const { order, watchSet, transaction } = operation;
+    const { watchSet, transaction } = operation;
     this.counts.acknowledged++;
+    // An EXEC whose evaluation was lost finds that its watched keys are lost, too.
+    const isLost = operation.order?.wrote === true && !this.survived(operation.order);
+    if (isLost && watchSet !== undefined && ["nil", "OK"].includes(reply))
+      operation.nowMs = operation.order = undefined;
+    const { order } = operation;
     if (operation.nowMs === undefined && (watchSet !== undefined || transaction !== undefined)) {
       this.answeredUnseen(operation, reply);
       return;
@@ -173,6 +176,8 @@ export class ClusterHistory {
     this.undecided = this.undecided.filter((entry) => {
       const { order } = entry.operation;
       if (order === undefined || order.group !== group || order.epoch >= term) return true;
+      // A command whose batch was lost may still run again.
+      if (!order.wrote || !this.survived(order)) return true;
       this.decide(entry.operation);
       return false;
     });

@@ -40,7 +40,7 @@ export class ClusterLink extends SimLink {
 
   protected override replying(): void {
     // The queued commands of a transaction are answered, too.
-    if (this.operations.length > this.runningAt) this.server.replying(this.running);
+    if (this.operations.length > this.runningAt) this.server.replyingTo(this);
   }
 
   // ── To the server ─────────────────────────────────────────────────────────────────────────────────────────────────

@@ -1,13 +1,13 @@
-// Finds the clients' operations for forwarded commands, and remembers where they ran. An outcome may be unknown because of the
-// path between the nodes, or because the node that ran the command lost its leadership.
+// Finds the clients' operations for commands that run on another connection: forwarded ones, and those that run again after a lost leadership.
 import { assert } from "../../../../src/base/index";
-import type { ClientName, ForwardedRequest } from "../../../../src/dispatch/index";
+import type { ForwardedRequest } from "../../../../src/dispatch/index";
+import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import type { KeptCommand } from "../../../../src/adapters/redis/connection/replies/reply-gate";
 import type { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
 import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { ReplyCount } from "../../checks/reply-count";
-import type { ClusterLink } from "./cluster-link";
 import type { ClusterProcess } from "../nodes/cluster-process";
 
 /** The commands that a stand-in was given, in order. */
@@ -16,28 +16,39 @@ interface Given {
   readonly replied: ReplyCount;
 }
 
+/** A connection that runs commands for a client of its own node. */
+export interface Origin {
+  readonly connection: Connection;
+  readonly operations: readonly Operation[];
+  readonly runningAt: number;
+  readonly running: Operation;
+}
+
 export class ForwardedOperations {
   /** The number of forwarded commands. */
   count = 0;
+  /** The number of commands that ran again, because their own node had lost their batch. */
+  repeated = 0;
   private readonly operations = new WeakMap<ForwardedRequest, readonly Operation[]>();
   /** The number of a client's commands up to the last one that is under way to another node. */
-  private readonly sentUpTo = new WeakMap<ClusterLink, number>();
+  private readonly sentUpTo = new WeakMap<Origin, number>();
   private readonly given = new WeakMap<StandIn, Given>();
-  private readonly ranAt = new WeakMap<Operation, ClusterProcess>();
-  private readonly lostOnes = new WeakSet<Operation>();
+  private readonly kept = new WeakMap<KeptCommand, Operation>();
+  private readonly repetitions = new WeakMap<ClusterProcess, Origin[]>();
 
   /** A process forwards commands of one of its clients to another node. */
-  sent(process: ClusterProcess, node: number, request: ForwardedRequest): readonly Operation[] {
+  sent(process: ClusterProcess, request: ForwardedRequest): readonly Operation[] {
     const { client, isFirst, count } = request;
+    if (request.isInquiry === true || request.operation !== undefined) return [];
     if (request.command.includes(READPOINT)) {
       const question = [unrecordedOperation()];
       this.operations.set(request, question);
       return question;
     }
-    const link = findLink(process, client);
+    const link = this.originOf(process, client.connection);
     assert(link !== undefined, "a command is forwarded for a client of the node");
     const start = isFirst ? link.runningAt : this.sentUpTo.get(link)!;
-    const operations = spreadTo(node, link) ?? link.operations.slice(start, start + count);
+    const operations = spreadTo(request, link) ?? link.operations.slice(start, start + count);
     assert(operations.length === count, "only commands of the client are forwarded");
     this.sentUpTo.set(link, start + count);
     this.operations.set(request, operations);
@@ -48,6 +59,7 @@ export class ForwardedOperations {
   /** Follows the stand-ins of a process. Those for clients of the same node run commands over several groups. */
   watch(process: ClusterProcess): void {
     const { server } = process;
+    this.watchRepetitions(process);
     const create = server.standIn.bind(server);
     server.standIn = (...client) => {
       const standIn = create(...client);
@@ -57,7 +69,7 @@ export class ForwardedOperations {
       standIn.run = (request, done): void => {
         // A part of a pipeline that stays on the client's node has not passed the network.
         const isLocal = request.client.node === process.node.nodeId && client[1] === undefined;
-        if (isLocal) this.ran(this.sent(process, process.node.nodeId, request), process);
+        if (isLocal) this.sent(process, request);
         const own = this.operations.get(request) ?? [this.runningFor(process, request)];
         // MULTI and the queued commands belong to the EXEC.
         for (let i = 0; i < request.preludeCommands; i++) operations.push(own[0]!);
@@ -70,7 +82,7 @@ export class ForwardedOperations {
 
   /** The command that a transaction over several groups runs for a client, or for another stand-in. */
   private runningFor(process: ClusterProcess, { client }: ForwardedRequest): Operation {
-    const link = findLink(process, client);
+    const link = this.originOf(process, client.connection);
     if (link !== undefined) return link.running;
     const connection = process.server["connections"].get(client.connection);
     assert(connection !== undefined, "a transaction runs a command of a connection");
@@ -84,30 +96,55 @@ export class ForwardedOperations {
     return operation;
   }
 
-  ran(operations: readonly Operation[], process: ClusterProcess): void {
-    for (const operation of operations) this.ranAt.set(operation, process);
+  /** Call this before a reply of the connection counts. */
+  replying({ connection, running }: Origin): void {
+    const { kept } = connection.replies;
+    if (kept !== undefined) this.kept.set(kept, running);
   }
 
-  lost(operations: readonly Operation[]): void {
-    for (const operation of operations) this.lostOnes.add(operation);
+  private watchRepetitions(process: ClusterProcess): void {
+    const { server } = process;
+    const create = server.newRepetition.bind(server);
+    server.newRepetition = (commands, ...rest) => {
+      const repetition = create(commands, ...rest);
+      const connection = repetition["connection"] as Connection;
+      // MULTI and the queued commands belong to the EXEC.
+      const operations = commands.flatMap((each) => {
+        const operation = this.kept.get(each)!;
+        operation.nowMs = operation.order = undefined;
+        return Array<Operation>(each.queued === undefined ? 1 : each.queued.length + 2).fill(operation);
+      });
+      const replied = new ReplyCount(connection, () => {
+        this.replying(origin);
+        process.replying(origin.running);
+      });
+      const origin: Origin = {
+        connection,
+        operations,
+        get runningAt() {
+          return replied.value;
+        },
+        get running() {
+          return operations[replied.value]!;
+        },
+      };
+      this.repetitions.set(process, [...(this.repetitions.get(process) ?? []), origin]);
+      this.repeated += commands.length;
+      return repetition;
+    };
   }
 
-  mayBeUnknown(operation: Operation): boolean {
-    if (this.lostOnes.has(operation)) return true;
-    return (this.ranAt.get(operation)?.lastLossStep ?? -1) >= operation.invoked;
+  originOf(process: ClusterProcess, connection: number): Origin | undefined {
+    const isWanted = (origin: Origin): boolean => origin.connection.id === connection;
+    return process.links.find(isWanted) ?? this.repetitions.get(process)?.find(isWanted);
   }
 }
 
-/** The commands that go to a node, if the client's pipeline is spread over several. */
-function spreadTo(node: number, link: ClusterLink): Operation[] | undefined {
+/** The commands of a request, if the client's pipeline is spread over several groups. */
+function spreadTo({ ticket }: ForwardedRequest, link: Origin): Operation[] | undefined {
   const commands = link.connection.execution["spread"]?.["commands"] ?? [];
   if (commands.length === 0) return undefined;
   return commands.flatMap(({ reply, site }, at) =>
-    reply === undefined && site.leader === node ? [link.operations[link.runningAt + at]!] : [],
+    reply === undefined && site.group === ticket?.group ? [link.operations[link.runningAt + at]!] : [],
   );
-}
-
-/** The connection of a client of this node. */
-function findLink({ links }: ClusterProcess, { connection }: ClientName): ClusterLink | undefined {
-  return links.find((link) => link["connection"].id === connection);
 }

@@ -1,8 +1,9 @@
 // The way of forwarded commands to the leader, and of their replies back, over the simulated network. Requests to a node arrive
 // in order, once or not at all. Their outcome is unknown if the connection breaks after they
-// have left: when a cut loses a message, or the other process ends.
+// have left: when a cut loses a message, or the other process ends. Sometimes the sender gives up a connection
+// that works, and a request is still running then, or arrives seconds later.
 import type { SeededRandom } from "../../../../src/base/index";
-import type { ForwardOutcome, ForwardedRequest, ForwardingTransport } from "../../../../src/dispatch/index";
+import type { ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../../../../src/dispatch/index";
 import type { ClusterNode } from "../nodes/cluster-node";
 import type { ClusterProcess } from "../nodes/cluster-process";
 import type { ForwardedOperations } from "./forwarded-operations";
@@ -10,6 +11,9 @@ import type { Network } from "../network";
 
 /** The time after which the sender notices that a connection is broken. */
 const BREAK_MS = 1500;
+/** The chance that the sender gives up while a request with a ticket is under way, and that this request then arrives late. */
+const GIVING_UP = 0.02;
+const LATE = 0.4;
 
 export interface PathSurroundings {
   readonly random: SeededRandom;
@@ -27,16 +31,15 @@ export class ForwardingPath implements ForwardingTransport {
     private readonly surroundings: PathSurroundings,
   ) {}
 
-  request(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+  request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {
     const { random, network, nodeOf, forwarded } = this.surroundings;
     const sender = this.sender();
     const from = sender.node.nodeId;
-    const operations = forwarded.sent(sender, node, request);
+    forwarded.sent(sender, request);
     let isDone = false;
-    const end = (outcome: ForwardOutcome): void => {
+    const end = (outcome: ForwardAnswer): void => {
       if (isDone) return;
       isDone = true;
-      if (outcome.kind === "unknown") forwarded.lost(operations);
       done(outcome);
     };
     const receiver = nodeOf(node).process;
@@ -52,7 +55,10 @@ export class ForwardingPath implements ForwardingTransport {
       });
     };
     watch();
-    const back = (outcome: ForwardOutcome): void => {
+    const givesUp = request.ticket !== undefined && random.chance(GIVING_UP);
+    if (givesUp) sender.life.post(random.fraction() * 20, () => end({ kind: "unknown" }));
+    const lateMs = givesUp && random.chance(LATE) ? random.pick([30, 300, 3000]) * random.fraction() : 0;
+    const back = (outcome: ForwardAnswer): void => {
       network().carry(node, from, () => sender.life.post(0, () => end(outcome), "peers"), lost);
     };
     this.carry(
@@ -60,11 +66,7 @@ export class ForwardingPath implements ForwardingTransport {
       () => {
         const { process } = nodeOf(node);
         if (process === undefined || process !== receiver) return back({ kind: "unknown" });
-        const run = (): void => {
-          forwarded.ran(operations, process);
-          process.peers.served.forwarded(request, back);
-        };
-        process.life.post(0, run, "clients");
+        process.life.post(lateMs, () => process.peers.served.forwarded(request, back), "clients");
       },
       lost,
     );

@@ -34,6 +34,7 @@ import { STAGED_HASH } from "../../workload/staged-hash";
 import type { Agenda } from "../agenda";
 import { ClusterLink } from "../clients/cluster-link";
 import type { ClusterNode } from "./cluster-node";
+import type { Origin } from "../clients/forwarded-operations";
 import { ForwardingPath } from "../clients/forwarding-path";
 import type { PathSurroundings } from "../clients/forwarding-path";
 import { NodeLinks } from "./node-links";
@@ -117,6 +118,7 @@ export class ClusterProcess implements Replica {
   isExiting = false;
   /** The last step at which the process lost leadership. */
   lastLossStep = -1;
+  private gaveUpStep = -1;
   /** Called for each group that is opened while the process runs. */
   private readonly groupListeners: ((replica: ShardReplica) => void)[] = [];
 
@@ -165,6 +167,7 @@ export class ClusterProcess implements Replica {
     this.placement = shards.placement;
     this.offers = shards.offers;
     surroundings.path.forwarded.watch(this);
+    this.noteGivingUp();
     surroundings.sabotage?.(this);
     agenda.begin(() => this.run());
   }
@@ -282,10 +285,47 @@ export class ClusterProcess implements Replica {
     return this.surroundings.proposals.lastWithin(this.epoch, this.appliedIndex);
   }
 
-  operationOf({ socket }: Connection): Operation {
+  operationOf({ id, socket }: Connection): Operation {
     if (socket instanceof ClusterLink) return socket.running;
-    if (!(socket instanceof StandIn)) return unrecordedOperation();
-    return this.surroundings.path.forwarded.runningOn(socket);
+    const { forwarded } = this.surroundings.path;
+    if (socket instanceof StandIn) return forwarded.runningOn(socket);
+    return this.originOf(id)?.running ?? unrecordedOperation();
+  }
+
+  originOf(connection: number): Origin | undefined {
+    return this.surroundings.path.forwarded.originOf(this, connection);
+  }
+
+  /** A reply to a client is about to count. */
+  replyingTo(link: ClusterLink): void {
+    this.surroundings.path.forwarded.replying(link);
+    this.replying(link.running);
+  }
+
+  /** Whether this process may have lost track of a command that was sent at this step. */
+  mayNotKnow(step: number): boolean {
+    return this.gaveUpStep >= step || this.failure !== undefined || this.server.isStopped;
+  }
+
+  /** A node gives up on an outcome only if it finds no leader for ten seconds, or if a snapshot replaces its log. */
+  private noteGivingUp(): void {
+    const gaveUp = (): void => void (this.gaveUpStep = this.surroundings.agenda.step);
+    const { leaderWaits } = this.server;
+    const of = leaderWaits.of.bind(leaderWaits);
+    leaderWaits.of = (site) => {
+      const wait = of(site);
+      if (wait === undefined) gaveUp();
+      return wait;
+    };
+    this.eachReplica(({ evaluator }) =>
+      noteLosses(evaluator, () =>
+        this.life.atTurnEnd("evaluate", () =>
+          evaluator.doubt?.whenDecided(0, () =>
+            evaluator.doubt?.["phase"] === "unknown" ? gaveUp() : undefined,
+          ),
+        ),
+      ),
+    );
   }
 
   replying(operation: Operation): void {

@@ -16,7 +16,7 @@ import { greetingOf, helloTo } from "../../../../src/peers/handshake";
 import type { Identity } from "../../../../src/peers/handshake";
 import type { IntroductionPurpose } from "../../../../src/peers/introductions";
 import { LaneStatistics } from "../../../../src/peers/lane";
-import type { ClientName, ForwardOutcome, ForwardedRequest } from "../../../../src/dispatch/index";
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
 import type {
   TransactionAnswer,
   TransactionOutcome,
@@ -288,7 +288,7 @@ export class NodeLinks implements Links {
     return true;
   }
 
-  request(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+  request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {
     if (this.peers.has(node)) this.path.request(node, request, done);
     else this.life.post(0, () => done({ kind: "notSent" }));
   }

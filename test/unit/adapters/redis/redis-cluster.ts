@@ -1,8 +1,9 @@
 // Three complete nodes in one process, each with a Raft host, an evaluator and a Redis server over in-memory storage. A
 // test can cut the network between them. Everything is deterministic: time passes and disks work only when a test says
 // so. This file is shared by tests and holds no test.
-import { SeededRandom, assert, fixedLevel, slotOfString } from "../../../../src/base/index";
+import { HIGHEST_LEVEL, SeededRandom, assert, fixedLevel, slotOfString } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
+import { Forwarder, LeaderWaits, NodeReceipts, Receiver } from "../../../../src/dispatch/index";
 import { Evaluator, NodeMemory } from "../../../../src/kv/index";
 import { Participant, TransactionRouter } from "../../../../src/transactions/index";
 import type { Placement, Site } from "../../../../src/kv/index";
@@ -11,8 +12,6 @@ import type { RaftGroup } from "../../../../src/raft/host/index";
 import {
   ALL_COMMANDS,
   CommandTable,
-  Forwarder,
-  InProcessForwarding,
   RedisServer,
   StandIns,
   settingsWith,
@@ -31,9 +30,11 @@ import { TestScheduler } from "../../kv/kv-node";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 import type { HostNode } from "../../raft/host/host-node";
 import { TestSocket } from "./connection-node";
+import { InProcessForwarding } from "./in-process-forwarding";
 import { TestDisk } from "./test-disk";
 
-const PATIENCE = 200;
+/** In turns. Longer than a node waits for a leader. */
+const PATIENCE = 11_000 / TICK_MS;
 
 export class ClusterClient {
   private readonly handler: SocketHandler;
@@ -170,6 +171,7 @@ export class ClusterNode {
   readonly evaluators: readonly Evaluator[];
   readonly view: GroupView;
   readonly server: RedisServer;
+  readonly receiver: Receiver;
   readonly standIns: StandIns;
   readonly forwarder: Forwarder;
   readonly transactions: TransactionRouter;
@@ -183,7 +185,7 @@ export class ClusterNode {
     network: TransactionTransport,
     { level, maxStandIns, settings }: RedisClusterOptions,
   ) {
-    const { group, storage, scheduler, clock } = host;
+    const { storage, scheduler, clock } = host;
     const { nodeId } = storage;
     const memory = new NodeMemory({ hotRowsBytes: 1 << 20, maxInFlightBytes: 1 << 20 });
     const transport = (this.transactions = new TransactionRouter({ node: nodeId, scheduler, network }));
@@ -196,13 +198,13 @@ export class ClusterNode {
       return evaluator;
     });
     const evaluator = (this.evaluator = this.evaluators[0]!);
-    this.forwarder = new Forwarder({
+    const leaderWaits = new LeaderWaits({
       nodeId,
-      process: 1,
-      transport: forwarding,
-      leader: () => group.leader,
-      hasSeveralGroups: () => host.groups.length > 1,
+      clock,
+      scheduler,
+      level: fixedLevel(level ?? HIGHEST_LEVEL),
     });
+    this.forwarder = new Forwarder({ process: 1, transport: forwarding, leaderWaits });
     this.server = new RedisServer({
       evaluator,
       ...(host.groups.length > 1 && {
@@ -225,9 +227,11 @@ export class ClusterNode {
       ...(level !== undefined && { level: fixedLevel(level) }),
       cluster: (this.view = new GroupView(host)),
       forwarder: this.forwarder,
+      leaderWaits,
     });
-    this.standIns = new StandIns(this.server, maxStandIns);
-    forwarding.attach(nodeId, this.standIns);
+    this.receiver = new Receiver(new NodeReceipts({ placement: this.server.placement, storage, scheduler }));
+    this.receiver.commands = this.standIns = new StandIns(this.server, this.receiver.receipts, maxStandIns);
+    forwarding.attach(nodeId, this);
   }
 }
 
@@ -242,6 +246,9 @@ class SpreadPlacement implements Placement {
       evaluator: evaluators[at],
       get leader() {
         return group.leader;
+      },
+      get term() {
+        return group.term;
       },
     }));
   }

@@ -3,7 +3,7 @@ import { RoutePlacement } from "../../../../src/cluster/index";
 import { FIRST_CATALOG, FIRST_ORDERED_ROUTE, RouteEngine, distribute } from "../../../../src/routing/index";
 
 test("no group owns a slot until the slots are distributed", () => {
-  const sites = [1, 2, 3].map((group) => ({ group, leader: group, evaluator: undefined }));
+  const sites = [1, 2, 3].map((group) => ({ group, leader: group, term: 1, evaluator: undefined }));
   const routes = new RouteEngine();
   const placement = new RoutePlacement(routes, sites, { get: () => null }, { isCurrent: true });
   expect(placement.siteOf(7)).toMatchObject({ group: 0, leader: 0 });
@@ -13,7 +13,7 @@ test("no group owns a slot until the slots are distributed", () => {
 });
 
 test("an ordered key belongs to the group of its route, once the catalog is known", () => {
-  const sites = [1, 2].map((group) => ({ group, leader: group, evaluator: undefined }));
+  const sites = [1, 2].map((group) => ({ group, leader: group, term: 1, evaluator: undefined }));
   const routes = new RouteEngine();
   const placement = new RoutePlacement(routes, sites, { get: () => null }, { isCurrent: true });
   expect(placement.groupOfOrderedKey("z")).toBe(0);

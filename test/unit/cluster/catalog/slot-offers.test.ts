@@ -20,7 +20,12 @@ const SCRIPT = `${metaKey(MetaField.script)}digest`;
 /** A node with group 1. Group 2 is added by the test. Each group has a storage of its own. */
 class GrowingNode {
   readonly groups = [new KvNode(), new KvNode({ group: 2 })] as const;
-  readonly sites = this.groups.map(({ evaluator, group }) => ({ group: group.id, evaluator, leader: 1 }));
+  readonly sites = this.groups.map(({ evaluator, group }) => ({
+    group: group.id,
+    evaluator,
+    leader: 1,
+    term: 1,
+  }));
   readonly catalog: ShardCatalog;
   readonly placement: RoutePlacement;
   readonly offers: SlotOffers;

@@ -9,7 +9,7 @@ import { HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 
 /** Nobody runs commands in these groups. */
 function replicaOf(raft: RaftGroup): Replica {
-  return { group: raft.id, raft, leader: raft.leader, evaluator: new KvNode().evaluator };
+  return { group: raft.id, raft, leader: raft.leader, term: raft.term, evaluator: new KvNode().evaluator };
 }
 
 /** A directory that stores each row at once. */

@@ -20,17 +20,36 @@ export class OperationCluster {
   readonly runners = new Map<number, Operations>();
   /** Ordered keys that have moved, and their groups. */
   readonly moved = new Map<ByteString, number>();
+  private readonly started: Operation<void, unknown>[] = [];
 
   constructor() {
-    for (const [id, { server, host, disk }] of this.redis.nodes) {
-      const { placement, coordinator } = server;
+    for (const [id, { server, host, disk, forwarder, receiver }] of this.redis.nodes) {
+      const { placement, coordinator, leaderWaits } = server;
       placement.groupOfOrderedKey = (key) => this.moved.get(key) ?? "abc".indexOf(key.charAt(0)) + 1;
       const { clock, scheduler } = host;
-      this.runners.set(
-        id,
-        new Operations({ placement, coordinator: coordinator!, clock, scheduler, disks: disk }),
-      );
+      const forwarding = { leaderWaits, forwarder, receipts: receiver.receipts };
+      const runner = new Operations({
+        placement,
+        coordinator: coordinator!,
+        clock,
+        scheduler,
+        disks: disk,
+        ...forwarding,
+      });
+      for (const kind of ["read", "write", "remove"] as const) runner.register(this.named(kind));
+      this.runners.set(id, (receiver.operations = runner));
     }
+  }
+
+  private named(kind: Operation<void, void>["kind"]): Operation<number, unknown> {
+    const { codec } = getting() as Operation<void, unknown>;
+    return {
+      name: kind,
+      kind,
+      codec: { ...codec, encodeInput: (number) => Buffer.from(String(number)), decodeInput: Number },
+      targets: (number) => this.started[number]!.targets(),
+      run: (rows, number) => this.started[number]!.run(rows),
+    };
   }
 
   evaluator(node: number, group = node): Evaluator {
@@ -45,12 +64,21 @@ export class OperationCluster {
       timeoutMs = 60_000,
     }: { consistency?: RunOptions["consistency"]; timeoutMs?: number } = {},
   ): Call<Out> {
+    // All operations of a kind have the same name. Their input names the one that another node has to run.
+    const number = this.started.push(operation) - 1;
     const deadlineMs = this.redis.node(node).host.clock.monotonicMs() + timeoutMs;
     const call: Call<Out> = { outcome: undefined, cancel: () => run.cancel() };
-    const run = this.runners.get(node)!.run(operation, undefined, { consistency, deadlineMs }, (outcome) => {
-      assert(call.outcome === undefined, "an operation has one outcome");
-      call.outcome = outcome;
-    });
+    const run = this.runners
+      .get(node)!
+      .run(
+        this.named(operation.kind) as Operation<number, Out>,
+        number,
+        { consistency, deadlineMs },
+        (outcome) => {
+          assert(call.outcome === undefined, "an operation has one outcome");
+          call.outcome = outcome;
+        },
+      );
     return call;
   }
 

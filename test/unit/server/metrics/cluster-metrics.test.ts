@@ -29,7 +29,9 @@ function measured(self: number, leader: number): MeasuredCluster {
       },
       queueLength: (lane) => (lane === "commands" ? 4 : 0),
     },
-    forwarder: { statistics: { answered: 7, notSent: 1, stateLost: 0, unknown: 0 } },
+    forwarder: {
+      statistics: { answered: 7, notSent: 1, severalGroups: 0, recovered: 0, stateLost: 0, unknown: 0 },
+    },
     secondsBehind: (index) => (10 - index) / 2,
   };
 }

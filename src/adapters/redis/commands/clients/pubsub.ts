@@ -87,6 +87,10 @@ function publishing(kind: "channel" | "shard"): (context: CommandContext) => voi
     reply.integer(
       publisher.countReceivers(kind, channel) + server.remoteSubscriptions.receiversOf(kind, channel),
     );
+    // Within a script or an EXEC, the message is an effect: it needs a batch, so that nothing is published twice after a failure.
+    const { isInScript, isRunning } = connection.transaction;
+    const mayRunAgain = server.repeatsCommands && connection.placement === server.placement;
+    if ((isInScript || isRunning) && mayRunAgain && connection.session.mayWrite) connection.session.fixTime();
     connection.announce((awaited) => publisher.publish(kind, channel, payload, awaited));
   };
   function* publishLater(context: CommandContext): Steps {

@@ -2,7 +2,7 @@
 import { answersOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_NO_SCRIPT_RUNS, busyWith } from "../../errors";
-import { encodeArguments } from "../../forwarding/forwarder";
+import { encodeArguments } from "../../forwarding/command-forwarder";
 import type { CommandContext } from "../../table/context";
 
 type Kind = "script" | "function";

@@ -3,10 +3,10 @@
 //
 //   before   A 7: +OK    B 3: :5 $1 x    A 8: :2        group A is lost from batch 7 on
 //   after    -UNKNOWN    B 3: :5 $1 x    -UNKNOWN       the first error is sent, the second one keeps its place
+//
+// In a cluster, errors are the last resort (recovery/recovery.ts).
 import type { ReleaseSource } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../dispatch-errors";
-import { newGate } from "./reply-gate";
 import type { Gate } from "./reply-gate";
 
 /** The batches that were lost. `ReleaseWaiter` explains the numbers. */
@@ -27,41 +27,16 @@ export function repliesFromFirstDenied(gates: readonly Gate[], loss: Loss): numb
   return first < 0 ? 0 : gates.slice(first).reduce((sum, { commands }) => sum + commands.length, 0);
 }
 
-/**
- * Writes the replies of `gates` again, with errors in place of the lost ones. `bytes` holds the stream from offset `origin` to
- * `end`, and the writer continues there. Returns the gates for the new bytes. `replaced` is called for each error.
- */
-export function withoutLostReplies(
-  gates: readonly Gate[],
-  loss: Loss,
-  { bytes, origin, end }: { readonly bytes: Buffer; readonly origin: number; readonly end: number },
-  writer: ReplyWriter,
-  replaced: (error: string) => void,
-): Gate[] {
-  return gates.flatMap((gate, at) => {
-    const start = origin + writer.length;
-    const from = gate.start - origin;
-    if (isLost(gate, loss)) {
-      writeErrors(gate, loss, writer, bytes.subarray(from), replaced);
-      const isEmpty = origin + writer.length === start;
-      return isEmpty ? [] : [newGate(start, gate.source, 0, gate.startedMs)];
-    }
-    writer.bytesFrom(bytes, from, (gates[at + 1]?.start ?? end) - origin);
-    gate.start = start;
-    return [gate];
-  });
-}
-
-/** Messages that wait for no lost batch keep their places between the replies. */
-function writeErrors(
+/** Writes errors in place of the replies of a gate, which are in `bytes`. Messages that wait for no lost batch keep their places. */
+export function replaceByErrors(
   gate: Gate,
-  { firstUnknown, firstNotProposed }: Loss,
-  writer: ReplyWriter,
+  { firstUnknown }: Loss,
+  error: string,
   bytes: Buffer,
-  replaced: (error: string) => void,
+  writer: ReplyWriter,
+  replaced: () => void,
 ): void {
-  const { commands, silent, sequence } = gate;
-  const error = sequence >= firstNotProposed ? ERR_NOT_PROPOSED : ERR_UNKNOWN_OUTCOME;
+  const { commands, silent } = gate;
   const messages = (gate.messages ?? []).filter((message) => message.sequence < firstUnknown);
   for (let i = 0; i <= commands.length; i++) {
     for (const { start, end, repliesBefore } of messages) {
@@ -69,6 +44,34 @@ function writeErrors(
     }
     if (i === commands.length || silent?.has(i) === true) continue;
     writer.error(error);
-    replaced(error);
+    replaced();
   }
+  // Errors have no latency.
+  commands.length = 0;
+}
+
+/** Writes the bytes of a gate with new replies to its kept commands, and without the messages of lost batches. */
+export function replaceKept(
+  { kept = [], messages = [] }: Gate,
+  { firstUnknown }: Loss,
+  replies: readonly Buffer[],
+  bytes: Buffer,
+  writer: ReplyWriter,
+): void {
+  const changes = [
+    // CLIENT REPLY may have suppressed a reply.
+    ...kept
+      .map(({ start, end }, at) => ({ start, end, reply: replies[at] }))
+      .filter(({ start, end }) => end > start),
+    ...messages
+      .filter(({ sequence }) => sequence >= firstUnknown)
+      .map(({ start, end }) => ({ start, end, reply: undefined })),
+  ].sort((one, other) => one.start - other.start);
+  let at = 0;
+  for (const { start, end, reply } of changes) {
+    writer.bytesFrom(bytes, at, start);
+    if (reply !== undefined) writer.bytesFrom(reply, 0, reply.length);
+    at = end;
+  }
+  writer.bytesFrom(bytes, at, bytes.length);
 }

@@ -1,13 +1,16 @@
 // A gate in a reply stream (reply-stream.ts), and the messages of other clients that stand or wait there.
-import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../../../kv/index";
+import type { User } from "../../../../access/index";
+import type { ByteString } from "../../../../base/index";
+import type { AwaitedBatch, ReleaseSource, ReleaseWaiter, Site } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
 import type { Command } from "../../table/command";
 
 export interface Gate {
   /** The offset in the connection's stream where the first reply of this gate begins. */
   start: number;
   /** The replies wait for this batch. 0 if they only wait for the gates before this one. */
-  readonly source: ReleaseSource;
-  readonly sequence: number;
+  source: ReleaseSource;
+  sequence: number;
   /** A part of the first reply was already sent, by a long read. */
   readonly continues: boolean;
   /** The command of each reply, to record its latency. */
@@ -22,6 +25,28 @@ export interface Gate {
    * unknown.
    */
   changesClient: boolean;
+  /** The commands that run again if the batch is lost. Others, such as PING, keep their replies. */
+  kept: KeptCommand[] | undefined;
+  /** A reply depends on the batch, but its command cannot run again. */
+  hasUnkept: boolean;
+}
+
+/** A command with the state that its client had. */
+export interface KeptCommand {
+  /** As a client sends it. */
+  readonly bytes: Buffer;
+  /** Only for EXEC. */
+  readonly queued: readonly { readonly args: Arguments }[] | undefined;
+  readonly hasWatched: boolean;
+  readonly mayBlock: boolean;
+  readonly site: Site;
+  readonly database: number;
+  readonly protocol: 2 | 3;
+  readonly user: User;
+  readonly author: ByteString | undefined;
+  /** The offsets of its reply from the start of the gate. */
+  start: number;
+  end: number;
 }
 
 export interface PushedMessage {
@@ -51,6 +76,8 @@ export function newGate(
     silent: undefined,
     messages: undefined,
     changesClient: false,
+    kept: undefined,
+    hasUnkept: false,
   };
 }
 

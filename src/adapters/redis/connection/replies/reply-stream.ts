@@ -14,7 +14,7 @@
 //   INCR b       batch 8       :2        a gate for batch 8 begins here
 //
 // - Batch 7 is released: the replies to SET and GET c are sent in one write.
-// - Leadership is lost before batch 8 is released: an error replaces the reply to INCR.
+// - Leadership is lost before batch 8 is released: the reply to INCR is in doubt.
 //
 // Batches may belong to different groups. When one group is lost, only the replies that waited for it are replaced
 // (lost-replies.ts).
@@ -30,11 +30,13 @@ import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../../../kv/
 import { ReplyWriter } from "../../../../resp/index";
 import type { OutputBlockPool } from "../../../../resp/index";
 import { CommandRuns } from "../../accounting/command-runs";
+import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../dispatch-errors";
 import type { Command } from "../../table/command";
 import type { ClientSocket } from "../../sockets/socket-layer";
-import { isLost, repliesFromFirstDenied, withoutLostReplies } from "./lost-replies";
+import { isLost, repliesFromFirstDenied, replaceByErrors } from "./lost-replies";
+import type { Loss } from "./lost-replies";
 import { DeferredMessage, newGate } from "./reply-gate";
-import type { Gate } from "./reply-gate";
+import type { Gate, KeptCommand } from "./reply-gate";
 import { ReplyMode } from "./reply-mode";
 
 const NOTHING = Buffer.alloc(0);
@@ -53,6 +55,8 @@ export interface ReplyStreamScope {
   stateLost(): void;
   /** Then a command may take effect although an earlier one of the same client is lost. */
   hasSeveralGroups?(): boolean;
+  /** Is told first when replies are lost. Returns true if it takes care of them. Otherwise errors replace them. */
+  recovers?(loss: Loss): boolean;
   /** An error has replaced a reply. */
   lost(error: string): void;
 }
@@ -87,6 +91,8 @@ export class ReplyStream implements ReleaseWaiter {
   readonly mode = new ReplyMode();
   /** True while commands run. Their replies are sent together at the end, in one write. */
   held = false;
+  /** The present command, if it can run again. */
+  kept: KeptCommand | undefined = undefined;
 
   /** `source`: the evaluator of the present command. */
   constructor(
@@ -110,6 +116,11 @@ export class ReplyStream implements ReleaseWaiter {
   /** Output that waits here or in the socket. */
   get pendingBytes(): number {
     return this.writer.length + this.deferredBytes + this.scope.socket.bufferedBytes;
+  }
+
+  /** All gates whose replies are not sent. */
+  get closedGates(): Gate[] {
+    return Array.from({ length: this.gates.length }, (_, i) => this.gates.at(i)!);
   }
 
   /** The first batch that a reply waits for; undefined if none does. */
@@ -188,7 +199,14 @@ export class ReplyStream implements ReleaseWaiter {
     const start = this.answeredBytes;
     this.answeredBytes = this.sentBytes + this.writer.length;
     let gate = this.gates.last();
-    if (gate === undefined || sequence > gate.sequence || gate.source !== this.source) {
+    const { kept } = this;
+    // A command that may wait for long when it runs again must not hold back earlier replies.
+    if (
+      gate === undefined ||
+      sequence > gate.sequence ||
+      gate.source !== this.source ||
+      kept?.mayBlock === true
+    ) {
       if (gate === undefined && sequence === 0) {
         if (this.ungated.total > 0 && this.ungatedStartedMs !== startedMs)
           this.recordUngated(this.scope.clock.monotonicMs());
@@ -205,7 +223,21 @@ export class ReplyStream implements ReleaseWaiter {
     }
     gate.commands.push(command);
     if (changesClient) gate.changesClient = true;
+    if (kept !== undefined) this.keep(kept, gate, start);
+    else if (sequence > 0) gate.hasUnkept = true;
     this.partStands = false;
+  }
+
+  private keep(kept: KeptCommand, gate: Gate, start: number): void {
+    this.kept = undefined;
+    kept.start = start - gate.start;
+    kept.end = this.answeredBytes - gate.start;
+    (gate.kept ??= []).push(kept);
+  }
+
+  /** Puts a gate without replies of its own before the present reply. */
+  holdBack({ source, sequence }: AwaitedBatch, startedMs: number): void {
+    this.openGate(this.answeredBytes, source, sequence, startedMs);
   }
 
   /** The present reply will say that its command has not run. */
@@ -286,30 +318,49 @@ export class ReplyStream implements ReleaseWaiter {
     // "Not run" would also be said of later commands: those at the same gate, and the rest of a forwarded request.
     const mayDeny = this.scope.hasSeveralGroups?.() !== true;
     const loss = { source, firstUnknown, firstNotProposed: mayDeny ? firstNotProposed : Infinity };
-    const gates = Array.from({ length: this.gates.length }, (_, i) => this.gates.at(i)!);
+    const gates = this.closedGates;
     const lost = gates.filter((gate) => isLost(gate, loss));
     if (lost.length === 0) return;
     if (lost.some(({ continues }) => continues)) return this.breakOff();
-    const stateIsLost = lost.some(({ changesClient }) => changesClient);
+    if (this.scope.recovers?.(loss) === true) return;
     const denied = repliesFromFirstDenied(gates, loss);
     if (denied > 0) this.firstNotRun = Math.min(this.firstNotRun ?? Infinity, this.answeredCount - denied);
-    const origin = this.sentBytes;
-    const end = this.answeredBytes;
-    // There are no bytes if CLIENT REPLY suppressed all replies.
-    const block = this.writer.take();
-    const held = { bytes: block?.bytes ?? NOTHING, origin, end };
-    this.gates.clear();
-    const told = (error: string): void => this.scope.lost(error);
-    for (const gate of withoutLostReplies(gates, loss, held, this.writer, told)) this.gates.push(gate);
-    this.answeredBytes = this.sentBytes + this.writer.length;
-    if (block !== undefined) {
-      // The replies may be followed by the beginning of an unfinished one.
-      this.writer.bytesFrom(block.bytes, end - origin, block.length);
-      this.scope.pool.release(block);
-    }
+    this.rewrite(lost, (gate, bytes, writer) => {
+      const error = gate.sequence >= loss.firstNotProposed ? ERR_NOT_PROPOSED : ERR_UNKNOWN_OUTCOME;
+      replaceByErrors(gate, loss, error, bytes, writer, () => this.scope.lost(error));
+    });
     this.send();
-    if (stateIsLost) this.scope.stateLost();
+    if (lost.some(({ changesClient }) => changesClient)) this.scope.stateLost();
     this.scope.roomMade();
+  }
+
+  /** Replaces the bytes of these gates, which are in order, by what `write` writes. The gates then wait for no batch. */
+  rewrite(changed: readonly Gate[], write: (gate: Gate, bytes: Buffer, writer: ReplyWriter) => void): void {
+    const { answeredBytes, closedGates: gates, sentBytes: origin, writer } = this;
+    // There are no bytes if CLIENT REPLY suppressed all replies.
+    const block = writer.take();
+    const bytes = block?.filled() ?? NOTHING;
+    const offsets = [...gates.map(({ start }) => start - origin), answeredBytes - origin];
+    writer.bytesFrom(bytes, 0, offsets[0]!);
+    let next = 0;
+    this.gates.clear();
+    gates.forEach((gate, at) => {
+      gate.start = origin + writer.length;
+      if (gate !== changed[next]) {
+        writer.bytesFrom(bytes, offsets[at]!, offsets[at + 1]!);
+        return this.gates.push(gate);
+      }
+      next++;
+      write(gate, bytes.subarray(offsets[at], offsets[at + 1]), writer);
+      gate.sequence = 0;
+      gate.messages = gate.kept = gate.silent = undefined;
+      gate.hasUnkept = false;
+      if (origin + writer.length > gate.start) this.gates.push(gate);
+    });
+    this.answeredBytes = origin + writer.length;
+    // The replies may be followed by the beginning of an unfinished one.
+    writer.bytesFrom(bytes, answeredBytes - origin, bytes.length);
+    if (block !== undefined) this.scope.pool.release(block);
   }
 
   private openGate(start: number, source: ReleaseSource, sequence: number, startedMs: number): Gate {

@@ -4,7 +4,7 @@ import { assert } from "../../../../base/index";
 import { MAX_GLANCED_KEYS } from "../../../../transactions/index";
 import type { AttemptEnd, Transaction } from "../../../../transactions/index";
 import type { Evaluator } from "../../../../kv/index";
-import type { ForwardOutcome } from "../../../../dispatch/index";
+import type { ForwardAnswer } from "../../../../dispatch/index";
 import { answersAlone } from "../../commands/transactions/transactions";
 import {
   ERR_FORWARD_CHANGES_CLIENT,
@@ -12,7 +12,7 @@ import {
   ERR_TRANSACTION_OUTCOME,
   ERR_TRANSACTION_TOO_LARGE,
 } from "../../dispatch-errors";
-import { encodeArguments } from "../../forwarding/forwarder";
+import { encodeArguments } from "../../forwarding/command-forwarder";
 import type { ShortCommand } from "../../forwarding/short-forms";
 import { SpanningCommand, keysOf } from "../../forwarding/spanning-command";
 import type { RequestRunner } from "../../forwarding/spanning-command";
@@ -34,7 +34,7 @@ interface SuspendableExecution {
 }
 
 type Failure = Exclude<AttemptEnd["kind"], "committed" | "refused" | "waiting">;
-type Answer = Extract<ForwardOutcome, { kind: "answered" }> | ShortCommand | Failure | "refused" | "waiting";
+type Answer = Extract<ForwardAnswer, { kind: "answered" }> | ShortCommand | Failure | "refused" | "waiting";
 type Ended = (end: AttemptEnd["kind"]) => void;
 
 const ERRORS: Record<Failure, string> = {

@@ -5,7 +5,7 @@
 //   transactions      ├────────── 1 ──────────┤
 //
 // Redis promises no more than the order of these commands. That others see either all of their effects or none is allowed.
-import type { ForwardOutcome } from "../../../../dispatch/index";
+import type { ForwardAnswer } from "../../../../dispatch/index";
 import { ParseStatus, ReplyCounter } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import type { QueuedCommand } from "../transaction-state";
@@ -60,7 +60,7 @@ function mayShare({ server, tracking, transaction }: ExecutingClient, command: C
 
 /** Divides the reply of EXEC into those of its commands. Undefined if EXEC has failed. */
 export function repliesOf(
-  { reply }: Extract<ForwardOutcome, { kind: "answered" }>,
+  { reply }: Extract<ForwardAnswer, { kind: "answered" }>,
   count: number,
 ): readonly Buffer[] | undefined {
   if (reply[0] !== ASTERISK) return undefined;

@@ -3,7 +3,6 @@
 //
 //   1. It reads the keys, and so watches them itself.
 //   2. Then it asks the leader that has watched them so far whether they were untouched until now.
-import type { ForwardOutcome } from "../../../../dispatch/index";
 import type { TransactionKey, WatchedKeys } from "../../../../transactions/index";
 import { encodeCommand } from "../../../../resp/index";
 import type { ExecutingClient } from "../executing-client";
@@ -32,13 +31,10 @@ export function watchOverGroups(
 }
 
 function askFormerLeader(connection: ExecutingClient, done: (isUntouched: boolean) => void): void {
-  const { database, id, protocol, server, transaction, user } = connection;
+  const { server, transaction } = connection;
   const { forwarder } = server;
   const { watchedAt } = transaction;
   if (watchedAt === 0 || forwarder === undefined) return done(!transaction.hasChangedHere);
-  const state = { connection: id, isFirst: true, database, protocol, user, author: undefined } as const;
-  const request = { ...state, watched: "kept", queued: [], command: EXEC, count: 1 } as const;
-  forwarder.send(watchedAt, request, (outcome: ForwardOutcome) => {
-    done(outcome.kind === "answered" && outcome.reply.toString("latin1") === NOTHING_DONE);
-  });
+  const question = { watched: "kept", queued: [], command: EXEC, count: 1 } as const;
+  forwarder.ask(watchedAt, connection, question, (reply) => done(reply?.toString("latin1") === NOTHING_DONE));
 }

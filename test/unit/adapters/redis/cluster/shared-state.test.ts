@@ -203,7 +203,7 @@ describe("CONFIG SET", () => {
     client.send("CONFIG", "SET", "timeout", 600, "slowlog-max-len", 7);
     cluster.settle();
     expect(valuesOf(cluster, "timeout")).toEqual(["600", "500", "500"]);
-    cluster.pass(4 * ELECTION_MS);
+    cluster.pass(12_000);
     expect(client.taken()).toEqual([expect.stringMatching(/^UNKNOWN/)]);
     expect([valuesOf(cluster, "timeout"), valuesOf(cluster, "slowlog-max-len")]).toEqual([
       ["500", "500", "500"],

@@ -1,6 +1,6 @@
 // Tests clients that wait for data: who is served, in which order, and how a wait ends without data. The same for clients
 // of nodes that do not lead, and through changes of leadership.
-import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../../../../src/adapters/redis/dispatch-errors";
+import { ERR_NOT_PROPOSED } from "../../../../../src/adapters/redis/dispatch-errors";
 import { ELECTION_MS } from "../../../raft/host/host-cluster";
 import { RedisCluster } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
@@ -324,9 +324,11 @@ describe("on a node that does not lead", () => {
       cluster.pass(4 * ELECTION_MS);
       cluster.hosts.heal();
       cluster.pass(4 * ELECTION_MS);
-      expect(deleting.taken()).toEqual([ERR_UNKNOWN_OUTCOME]);
-      const [reply] = waiting.taken();
-      expect([ERR_UNKNOWN_OUTCOME, ERR_NOT_PROPOSED, ["l", "x"]]).toContainEqual(reply);
+      // Both commands run again, in either order.
+      expect([
+        [0, ["l", "x"]],
+        [1, null],
+      ]).toContainEqual([...deleting.taken(), ...waiting.taken()]);
     },
   );
 });

@@ -97,25 +97,33 @@ test("when the leader has refused a command, it refuses all later ones until tha
   expect(follower.call("GET", "x")).toBe("2");
 });
 
-test("replies that are longer than the leader sends at once arrive complete", () => {
-  const cluster = new RedisCluster({ settings: { outputLimitBytes: 500_000 } });
-  cluster.lead(1);
-  const follower = cluster.connect(2);
-  const value = "v".repeat(400_000);
-  follower.call("SET", "long", value);
-  const { statistics } = cluster.node(2).server;
-  const before = statistics.commandsTotal;
-  follower.sendAll(...Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? ["GET", "long"] : ["INCR", "n"])));
-  const [replies] = later(cluster, follower);
-  expect(replies).toHaveLength(20);
-  replies!.forEach((reply, i) => expect(reply === (i % 2 === 0 ? value : (i + 1) / 2)).toBe(true));
-  expect(statistics.commandsTotal - before).toBe(20);
-  // The SET, and three requests with at most four of the long replies each.
-  expect(cluster.node(2).forwarder.statistics.answered).toBe(4);
-});
+test.each([
+  [2, 4],
+  [3, 12],
+])(
+  "at level %i, replies that are longer than the leader sends at once arrive complete",
+  (level, requests) => {
+    const cluster = new RedisCluster({ level, settings: { outputLimitBytes: 500_000 } });
+    cluster.lead(1);
+    const follower = cluster.connect(2);
+    const value = "v".repeat(400_000);
+    follower.call("SET", "long", value);
+    const { statistics } = cluster.node(2).server;
+    const before = statistics.commandsTotal;
+    follower.sendAll(
+      ...Array.from({ length: 20 }, (_, i) => (i % 2 === 0 ? ["GET", "long"] : ["INCR", "n"])),
+    );
+    const [replies] = later(cluster, follower);
+    expect(replies).toHaveLength(20);
+    replies!.forEach((reply, i) => expect(reply === (i % 2 === 0 ? value : (i + 1) / 2)).toBe(true));
+    expect(statistics.commandsTotal - before).toBe(20);
+    // Without receipts: the SET, and three requests with at most four of the long replies each. With them, no write follows a long reply.
+    expect(cluster.node(2).forwarder.statistics.answered).toBe(requests);
+  },
+);
 
-test("commands that have left without an answer are unknown, and are not sent again", () => {
-  const cluster = new RedisCluster();
+test("below level 3, commands that have left without an answer are unknown, and are not sent again", () => {
+  const cluster = new RedisCluster({ level: 2 });
   cluster.lead(1);
   const follower = cluster.connect(2);
   follower.sendAll(["INCR", "n"], ["INCR", "n"]);
@@ -124,8 +132,8 @@ test("commands that have left without an answer are unknown, and are not sent ag
   expect(later(cluster, follower)).toEqual([[ERR_LEADER_LOST, ERR_LEADER_LOST, ERR_LEADER_LOST]]);
 });
 
-test("without a leader, a whole pipeline is refused as not run", () => {
-  const cluster = new RedisCluster();
+test("below level 3, without a leader, a whole pipeline is refused as not run", () => {
+  const cluster = new RedisCluster({ level: 2 });
   cluster.lead(1);
   const follower = cluster.connect(2);
   cluster.forwarding.detach(1);
@@ -233,6 +241,6 @@ test("commands whose batch was never proposed are sent again, and earlier ones a
   cluster.hop();
   evaluator.following();
   cluster.lead(3);
-  expect(later(cluster, follower)).toEqual([[ERR_UNKNOWN_OUTCOME, 3, 4]]);
+  expect(later(cluster, follower)).toEqual([[2, 3, 4]]);
   expect(follower.call("GET", "x")).toBe("abcd");
 });

@@ -53,8 +53,8 @@ describe("a node that does not lead", () => {
     expect(cluster.connect(2).call("SET", "key", 1)).toBe("OK");
   });
 
-  test("if no node is elected, a command is refused as not run, and the next ones are refused at once", () => {
-    const cluster = new RedisCluster();
+  test("below level 3, if no node is elected, a command is refused as not run, and the next ones are refused at once", () => {
+    const cluster = new RedisCluster({ level: 2 });
     for (const id of cluster.nodes.keys()) cluster.hosts.isolate(id);
     const client = cluster.connect(2);
     expect(client.call("SET", "key", 1)).toBe(ERR_NOT_PROPOSED);
@@ -76,15 +76,15 @@ describe("a node that does not lead", () => {
     expect(cluster.node(3).evaluator.available).toBe(true);
   });
 
-  test("a command that cannot reach the leader is refused as not run", () => {
-    const cluster = new RedisCluster();
+  test("below level 3, a command that cannot reach the leader is refused as not run", () => {
+    const cluster = new RedisCluster({ level: 2 });
     cluster.lead(1);
     cluster.forwarding.detach(1);
     expect(cluster.connect(2).call("SET", "key", 1)).toBe(ERR_NOT_PROPOSED);
   });
 
-  test("a command whose answer never arrives is not sent again, and its outcome is reported as unknown", () => {
-    const cluster = new RedisCluster();
+  test("below level 3, a command whose answer never arrives is not sent again, and its outcome is reported as unknown", () => {
+    const cluster = new RedisCluster({ level: 2 });
     cluster.lead(1);
     const follower = cluster.connect(2);
     follower.call("SET", "n", 1);
@@ -101,8 +101,8 @@ describe("a node that does not lead", () => {
     expect(cluster.connect(1).call("GET", "n")).toBe("1");
   });
 
-  test("if the leader loses its leadership meanwhile, the outcome is reported as unknown", () => {
-    const cluster = new RedisCluster();
+  test("below level 3, if the leader loses its leadership meanwhile, the outcome is reported as unknown", () => {
+    const cluster = new RedisCluster({ level: 2 });
     cluster.lead(1);
     const follower = cluster.connect(2);
     follower.call("SET", "n", 1);
@@ -269,7 +269,7 @@ describe("a leader without a lease", () => {
       if (!cluster.node(1).evaluator.available) break;
       expect(client.taken()).toEqual([]);
     }
-    cluster.pass(5 * ELECTION_MS);
+    cluster.pass(12_000);
     expect(client.taken()).toEqual([ERR_NOT_PROPOSED, ERR_NOT_PROPOSED, ERR_NOT_PROPOSED]);
   });
 });

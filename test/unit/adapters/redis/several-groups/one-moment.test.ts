@@ -72,7 +72,7 @@ test("an export without a leader fails with an error, and leaves no lock behind"
   for (const node of [1, 2, 3]) cluster.hosts.isolate(node);
   cluster.pass(4 * ELECTION_MS);
   const client = beginExport(cluster, 2);
-  cluster.pass(8 * ELECTION_MS);
+  cluster.pass(12_000);
   expect(client.taken()).toEqual([expect.stringMatching(/^TRYAGAIN/)]);
   cluster.hosts.heal();
   cluster.pass(4 * ELECTION_MS);

@@ -212,3 +212,14 @@ test("in cluster mode, clients learn which node serves which slot", () => {
     /cluster_state:ok[^]*cluster_slots_ok:16384[^]*cluster_size:3/,
   );
 });
+
+test("when the disk fails, a client that one group lets go cannot run a command in another", () => {
+  const cluster = newShardedCluster();
+  cluster.node(2).host.groups[1]!.transferLeadership(1);
+  cluster.pass(2 * ELECTION_MS);
+  const { evaluators, host } = cluster.node(1);
+  const seen = [evaluators[1]!.available];
+  evaluators[0]!.whenRelieved(() => seen.push(evaluators[1]!.available));
+  host.host.failed(new Error("the disk has failed"));
+  expect(seen).toEqual([true, false]);
+});

@@ -48,7 +48,9 @@ test.each(["SAVE", "BGSAVE"])("%s is refused if the node cannot catch up", (comm
   const client = cluster.connect(3);
   client.send(command);
   cluster.pass(15_000);
-  expect(String(client.taken()[0])).toMatch(/TRYAGAIN .*would lack acknowledged writes.*READONLY/);
+  expect(client.taken()).toEqual([
+    "TRYAGAIN This node cannot catch up with the leaders, so its checkpoint would lack acknowledged writes. Use another node, or send READONLY first to save what this node has",
+  ]);
   expect(begunAt).toEqual([]);
 });
 

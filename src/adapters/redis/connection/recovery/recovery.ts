@@ -1,0 +1,181 @@
+// Keeps a client from noticing that this node has lost a leadership while replies waited for their commit.
+//
+// The gates of these replies stay closed, and the client runs no further command. The log of the next leader then shows what became of each
+// batch (kv/batches/doubt.ts):
+//
+//   done      the replies are true, and leave as they are
+//   not run   the commands run again, wherever the leader is now (repetition.ts). Their new replies replace the old ones
+//   unknown   errors replace the replies
+//
+// Example: a client has sent `INCR k`, `PING` and `GET k`, and the batch of the INCR is replaced. INCR and GET run again. PONG keeps its place.
+import type { Scheduler } from "../../../../base/index";
+import type { Retries, Wait } from "../../../../dispatch/index";
+import type { ReleaseSource, ReleaseWaiter, Verdict } from "../../../../kv/index";
+import { ERR_NOT_PROPOSED, ERR_UNKNOWN_OUTCOME } from "../../dispatch-errors";
+import { isLost, replaceByErrors, replaceKept } from "../replies/lost-replies";
+import type { Loss } from "../replies/lost-replies";
+import type { Gate, KeptCommand } from "../replies/reply-gate";
+import type { ReplyStream } from "../replies/reply-stream";
+import type { Repetition } from "./repetition";
+
+export interface RecoveringClient {
+  readonly replies: ReplyStream;
+  readonly server: {
+    readonly scheduler: Scheduler;
+    readonly accounting: { lost(error: string): void };
+    /** The connection of the repetition shares the client's retries. */
+    newRepetition(
+      commands: readonly KeptCommand[],
+      retries: Retries,
+      done: (replies: readonly Buffer[]) => void,
+    ): Repetition;
+  };
+  readonly execution: { readonly retries: Retries };
+  readonly isClosed: boolean;
+  readonly isClosing: boolean;
+  readonly inputEnded: boolean;
+  closeAfterReply(): void;
+  cutOff(): void;
+  /** All replies are true again. */
+  recovered(): void;
+}
+
+interface HeldGate {
+  readonly gate: Gate;
+  readonly loss: Loss;
+  verdict: Verdict | undefined;
+}
+
+const NIL = { 2: Buffer.from("*-1\r\n"), 3: Buffer.from("_\r\n") } as const;
+
+/** As a source of batches, a recovery has the one sequence 1. It is released when the recovery ends. */
+export class Recovery implements ReleaseSource {
+  releasedSequence = 0;
+  /** In the order of the replies. */
+  private readonly held: HeldGate[] = [];
+  private readonly waiters: ReleaseWaiter[] = [];
+  /** How the commands of each loss wait for a leader. Undefined if they must not run again. */
+  private readonly waits = new Map<Loss, Wait | undefined>();
+  private isRepeating = false;
+  private repetition: Repetition | undefined;
+
+  constructor(private readonly client: RecoveringClient) {}
+
+  waitFor(_sequence: number, waiter: ReleaseWaiter): void {
+    this.waiters.push(waiter);
+  }
+
+  /** Takes over the gates of the lost group, from the first lost one on. A later read has to follow a write that runs again. */
+  hold(loss: Loss): void {
+    const { source } = loss;
+    const gates = this.client.replies.closedGates;
+    let sequence = 0;
+    for (const gate of gates.slice(gates.findIndex((each) => isLost(each, loss)))) {
+      if (gate.source !== source) continue;
+      const held: HeldGate = { gate, loss, verdict: undefined };
+      sequence = Math.max(sequence, gate.sequence);
+      gate.source = this;
+      gate.sequence = 1;
+      this.held.push(held);
+      source.doubt!.whenDecided(sequence, (verdict) => {
+        held.verdict = verdict;
+        this.advance();
+      });
+    }
+    const places = new Map(gates.map((gate, at) => [gate, at]));
+    this.held.sort((one, other) => places.get(one.gate)! - places.get(other.gate)!);
+  }
+
+  /** The client has left, or has to. A blocking command must not take data that nobody will receive. */
+  callOff(): void {
+    if (this.repetition?.commands[0]!.mayBlock === true) this.client.cutOff();
+  }
+
+  /** The connection is gone. */
+  close(): void {
+    this.repetition?.destroy();
+    this.held.length = 0;
+    this.advance();
+  }
+
+  private advance(): void {
+    const { client, held } = this;
+    while (!this.isRepeating && held[0]?.verdict !== undefined) {
+      const first = held.shift()!;
+      if (first.verdict === "done") first.gate.sequence = 0;
+      else if (first.verdict === "unknown") this.refuse(first, ERR_UNKNOWN_OUTCOME);
+      else this.repeat(first);
+    }
+    client.replies.released();
+    if (this.isRepeating || held.length > 0 || this.releasedSequence > 0) return;
+    this.releasedSequence = 1;
+    client.recovered();
+    for (const waiter of this.waiters.splice(0)) waiter.released();
+  }
+
+  private refuse({ gate, loss }: HeldGate, error: string): void {
+    const { client } = this;
+    const told = (): void => client.server.accounting.lost(error);
+    client.replies.rewrite([gate], (_, bytes, writer) =>
+      replaceByErrors(gate, loss, error, bytes, writer, told),
+    );
+    if (gate.changesClient) client.closeAfterReply();
+  }
+
+  private repeat(held: HeldGate): void {
+    const { client } = this;
+    const { gate, loss } = held;
+    const commands = gate.kept ?? [];
+    if (gate.hasUnkept) return this.refuse(held, ERR_NOT_PROPOSED);
+    const replace = (replies: readonly Buffer[]): void =>
+      client.replies.rewrite([gate], (_, bytes, writer) => replaceKept(gate, loss, replies, bytes, writer));
+    if (commands.length === 0) return replace([]);
+    const isFirst = !this.waits.has(loss);
+    if (isFirst) this.waits.set(loss, client.execution.retries.next(commands[0]!.site, gate.startedMs));
+    const wait = this.waits.get(loss);
+    if (wait === undefined) return this.refuse(held, ERR_NOT_PROPOSED);
+    this.isRepeating = true;
+    const start = (): void =>
+      this.run(commands, [], (replies) => {
+        this.isRepeating = false;
+        if (!client.isClosed) replace(replies);
+        this.advance();
+      });
+    if (isFirst) wait(start);
+    else client.server.scheduler.atTurnEnd("evaluate", start);
+  }
+
+  /** Runs the commands that have no reply yet, as many together as agree in the state of the client. */
+  private run(
+    commands: readonly KeptCommand[],
+    replies: Buffer[],
+    done: (replies: readonly Buffer[]) => void,
+  ): void {
+    const { client } = this;
+    // The lost leadership counts as a change of the watched keys.
+    while (commands[replies.length]?.hasWatched === true)
+      replies.push(NIL[commands[replies.length]!.protocol]);
+    const first = commands[replies.length];
+    if (first?.mayBlock === true && (client.isClosing || client.inputEnded)) client.cutOff();
+    if (first === undefined || client.isClosed) return done(replies);
+    let end = replies.length + 1;
+    while (end < commands.length && mayFollow(commands[end]!, first)) end++;
+    this.repetition = client.server.newRepetition(
+      commands.slice(replies.length, end),
+      client.execution.retries,
+      (further) =>
+        client.server.scheduler.atTurnEnd("evaluate", () => {
+          this.repetition = undefined;
+          for (const reply of further) replies.push(reply);
+          if (replies.length < end) client.cutOff();
+          this.run(commands, replies, done);
+        }),
+    );
+    this.repetition.start();
+  }
+}
+
+function mayFollow(next: KeptCommand, { author, database, protocol, user }: KeptCommand): boolean {
+  const hasSameState = next.database === database && next.protocol === protocol && next.user === user;
+  return hasSameState && next.author === author && !next.hasWatched;
+}

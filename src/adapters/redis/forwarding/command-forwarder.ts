@@ -1,0 +1,179 @@
+// Turns the commands of this node's clients into requests for the forwarder (dispatch/forwarder.ts), and knows where each client has a
+// stand-in. Which node watches keys for a client is kept in the client's TransactionState.
+import type { ByteString } from "../../../base/index";
+import { encodeCommand, roomFor, writeArguments } from "../../../resp/index";
+import type { Arguments } from "../../../resp/index";
+import type { User } from "../../../access/index";
+import type {
+  ClientName,
+  ForwardOutcome,
+  ForwardedRequest,
+  Forwarder,
+  Ticket,
+  WatchedState,
+} from "../../../dispatch/index";
+import type { Placement, Site } from "../../../kv/index";
+
+/** A client whose commands run elsewhere. */
+export interface AskingClient {
+  readonly id: number;
+  readonly database: number;
+  readonly protocol: 2 | 3;
+  readonly user: User;
+  readonly author: ByteString | undefined;
+  readonly readyKey: ByteString | undefined;
+  readonly hasWaited: boolean;
+}
+
+/** The commands of one request. */
+export interface Outgoing {
+  /** Encoded commands, and their number. */
+  readonly command: Buffer;
+  readonly count: number;
+  /** Other requests of this connection are under way to the same node. */
+  readonly isBehind?: boolean;
+  /** The ticket of the oldest one, if this request must not overtake it after a failure. */
+  readonly oldest?: Ticket | undefined;
+  readonly watched?: WatchedState;
+  /** The commands between MULTI and EXEC. Undefined if `command` is not an EXEC. */
+  readonly queued?: readonly Arguments[] | undefined;
+}
+
+/** The client of a connection, as the leader knows it. */
+interface Represented {
+  readonly client: ClientName;
+  /** The nodes that have a stand-in for it, the latest last. */
+  nodes: number[];
+  lastNumber: number;
+}
+
+const AWAIT = encodeCommand(["AWAIT"]);
+const DOLLAR = 0x24;
+const MULTI = Buffer.from("*1\r\n$5\r\nMULTI\r\n", "latin1");
+const NOTHING = Buffer.alloc(0);
+
+export class CommandForwarder {
+  private readonly represented = new Map<number, Represented>();
+
+  constructor(
+    readonly nodes: Forwarder,
+    private readonly placement: Placement,
+  ) {}
+
+  /** The leader of a group, if it is another node; otherwise undefined. */
+  targetOf(leader: number): number | undefined {
+    return this.nodes.targetOf(leader);
+  }
+
+  /** Sends commands for `site` to node `to`. Returns their ticket, if they get one. */
+  send(
+    to: number,
+    site: Site,
+    client: AskingClient,
+    outgoing: Outgoing,
+    done: (outcome: ForwardOutcome) => void,
+  ): Ticket | undefined {
+    const request = this.requestTo(to, client, outgoing);
+    // A connection keeps its site while there is only one group.
+    this.nodes.send(to, this.placement.only ?? site, request, done, outgoing.oldest);
+    return request.ticket;
+  }
+
+  /** Sends a command that changes no data, for a client that has no others under way. Without a reply, `answered` gets undefined. */
+  ask(
+    to: number,
+    client: AskingClient,
+    question: Buffer | Outgoing,
+    answered: (reply: Buffer | undefined) => void,
+  ): void {
+    const outgoing = "command" in question ? question : { command: question, count: 1 };
+    this.nodes.ask(to, this.requestTo(to, client, outgoing), (outcome) => {
+      answered(outcome.kind === "done" ? outcome.value.reply : undefined);
+    });
+  }
+
+  private requestTo(node: number, client: AskingClient, outgoing: Outgoing): ForwardedRequest {
+    const represented = this.representedAt(node, client.id);
+    return requestOf(client, outgoing, represented.client, ++represented.lastNumber);
+  }
+
+  private representedAt(node: number, connection: number): Represented {
+    let represented = this.represented.get(connection);
+    if (represented === undefined) {
+      represented = { client: this.nodes.clientOf(connection), nodes: [node], lastNumber: 0 };
+      this.represented.set(connection, represented);
+    } else if (represented.nodes.at(-1) !== node) {
+      // With several groups, a client may need stand-ins on several nodes at once.
+      if (this.placement.all.length === 1) this.releaseAll(represented);
+      represented.nodes = [...represented.nodes.filter((other) => other !== node), node];
+    }
+    return represented;
+  }
+
+  private releaseAll(represented: Represented): void {
+    for (const node of represented.nodes) this.nodes.release(node, represented.client);
+    represented.nodes = [];
+  }
+
+  /** Asks node `to` when a blocked client's command may find data. `answered` is called in any case, with the key if that is certain. */
+  awaitData(to: number, client: AskingClient, answered: (readyKey: ByteString | undefined) => void): void {
+    this.ask(to, client, AWAIT, (reply) => answered(reply?.[0] === DOLLAR ? bulkOf(reply) : undefined));
+  }
+
+  /** A blocked client does not wait for data any more. It keeps the numbers of its requests. */
+  stopAwaiting(connection: number): void {
+    const represented = this.represented.get(connection);
+    const node = represented?.nodes.at(-1);
+    if (represented !== undefined && node !== undefined) this.nodes.release(node, represented.client);
+  }
+
+  /** The client has disconnected: its stand-in is no longer needed. */
+  release(connection: number): void {
+    const represented = this.represented.get(connection);
+    if (represented === undefined) return;
+    this.represented.delete(connection);
+    this.releaseAll(represented);
+  }
+}
+
+function bulkOf(reply: Buffer): ByteString {
+  return reply.toString("latin1", reply.indexOf("\n") + 1, reply.length - "\r\n".length);
+}
+
+/** The request as the stand-in with this name receives it. */
+export function requestOf(
+  { author, database, hasWaited, protocol, readyKey, user }: AskingClient,
+  { command, count, isBehind, queued, watched = "any" }: Outgoing,
+  name: ClientName,
+  number: number,
+): ForwardedRequest {
+  return {
+    ticket: undefined,
+    client: name,
+    number,
+    isFirst: isBehind !== true,
+    database,
+    protocol,
+    user: user.allowsAll ? undefined : user.name,
+    author,
+    readyKey,
+    hasWaited,
+    watched,
+    prelude: preludeOf(queued),
+    preludeCommands: queued === undefined ? 0 : queued.length + 1,
+    command,
+    count,
+  };
+}
+
+/** MULTI and the queued commands of an EXEC. Nothing for other commands. */
+export function preludeOf(queued: readonly Arguments[] | undefined): Buffer {
+  return queued === undefined ? NOTHING : Buffer.concat([MULTI, ...queued.map(encodeArguments)]);
+}
+
+/** Encodes a command as a client would send it, in a new buffer. */
+export function encodeArguments(args: Arguments): Buffer {
+  const bytes = Buffer.allocUnsafe(roomFor(args));
+  writeArguments(args, bytes, 0);
+  return bytes;
+}

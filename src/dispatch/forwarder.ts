@@ -1,0 +1,198 @@
+// Sends requests of all protocols to other nodes, and finds out what became of them.
+//
+// A request for a group gets a *ticket*. If its answer does not come, the forwarder sends an *inquiry* with that ticket to whichever node leads
+// the group by then. That node makes sure that the request can no longer run, and answers from its receipts (receipts/receipts.ts):
+//
+//   request ── answer ─────────────────────────────────────────────▶ done or notRun
+//      └─ the connection breaks, or a new term has a leader
+//            └─▶ inquiry ── the replies of the commands that ran ──▶ done, or notRun if there are none
+//                   └─ no leader for 10 s ─────────────────────────▶ unknown
+//
+// So the forwarder never sends a request twice. Its caller repeats what has not run, as a new request, wherever the keys are by then.
+import { Level, RingQueue } from "../base/index";
+import type { Site } from "../kv/index";
+import { plainRequest } from "./forwarding";
+import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
+import type { LeaderWaits } from "./leader-waits";
+import type { Outcome } from "./outcome";
+
+/** The replies to the first commands of a request. The others have certainly not run. */
+export type Replies = Pick<Extract<ForwardAnswer, { kind: "answered" }>, "reply" | "replies" | "database">;
+export type ForwardOutcome = Outcome<Replies, "noLeader" | "stateLost" | "severalGroups">;
+
+export interface ForwarderOptions {
+  /** A number that differs between successive processes of this node. */
+  readonly process: number;
+  readonly transport: ForwardingTransport;
+  readonly leaderWaits: LeaderWaits;
+}
+
+/** While this many bytes are not answered, a connection sends nothing more before all of its requests are answered. */
+const MAX_UNANSWERED_BYTES = 64 * 1024 * 1024;
+/** A leader that is cut off or paused breaks no connection for seconds. So the terms of unanswered requests are checked this often. */
+const TERM_POLL_MS = 100;
+/** Inquiries end after this time, even if leaders come and go. The receipts are kept for a minute. */
+const INQUIRY_TIMEOUT_MS = 30_000;
+
+/** A request with a ticket, until its outcome is known. */
+class Pending {
+  isResolved = false;
+  /** The term of the last node that was asked. */
+  askedTerm: number;
+  /** The number of inquiries. Only the failure of the latest one counts. */
+  inquiries = 0;
+  /** When the first inquiry began; monotonic. */
+  inquiredMs: number | undefined;
+
+  constructor(
+    readonly site: Site,
+    readonly client: ClientName,
+    readonly ticket: Ticket,
+    readonly done: (outcome: ForwardOutcome) => void,
+  ) {
+    this.askedTerm = ticket.term;
+  }
+}
+
+export class Forwarder {
+  /** Requests by their last answer. `recovered` counts those that an inquiry has resolved. */
+  readonly statistics = { answered: 0, notSent: 0, stateLost: 0, severalGroups: 0, unknown: 0, recovered: 0 };
+  readonly nodeId: number;
+  /** By group, oldest first. The first one is not resolved. */
+  private readonly pending = new Map<number, RingQueue<Pending>>();
+  private lastId = 0;
+  private unansweredBytes = 0;
+  private isPolling = false;
+
+  constructor(private readonly options: ForwarderOptions) {
+    this.nodeId = options.leaderWaits.options.nodeId;
+  }
+
+  /** Whether the cluster's level lets requests have tickets. */
+  get hasReceipts(): boolean {
+    return this.options.leaderWaits.options.level.current >= Level.receipts;
+  }
+
+  /** True if this node's clients wait for answers to very many bytes. */
+  get isBusy(): boolean {
+    return this.unansweredBytes >= MAX_UNANSWERED_BYTES;
+  }
+
+  /** The leader of a group, if it is another node; otherwise undefined. */
+  targetOf(leader: number): number | undefined {
+    return leader === 0 || leader === this.nodeId ? undefined : leader;
+  }
+
+  clientOf(connection: number): ClientName {
+    return { node: this.nodeId, process: this.options.process, connection };
+  }
+
+  /** Sends a request that may be repeated whatever became of it. `done` is called once, on a later turn. */
+  ask(node: number, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): void {
+    this.transmit(node, request, (answer) => {
+      this.statistics[answer.kind]++;
+      done(outcomeOf(answer));
+    });
+  }
+
+  /**
+   * Sends a request that must run at most once to `node`, which leads `site`. It gets its ticket here. `oldest` is the ticket of the first
+   * unanswered request in the same pipeline.
+   */
+  send(
+    node: number,
+    site: Site,
+    request: ForwardedRequest,
+    done: (outcome: ForwardOutcome) => void,
+    oldest?: Ticket,
+  ): void {
+    if (!this.hasReceipts) return this.ask(node, request, done);
+    const { group } = site;
+    let queue = this.pending.get(group);
+    if (queue === undefined) this.pending.set(group, (queue = new RingQueue()));
+    const id = ++this.lastId;
+    const resolved = (queue.peek()?.ticket.id ?? id) - 1;
+    request.ticket = { group, term: oldest?.term ?? site.term, id, since: oldest?.id ?? id, resolved };
+    const pending = new Pending(site, request.client, request.ticket, done);
+    queue.push(pending);
+    if (!this.isPolling) this.pollLater();
+    this.transmit(node, request, (answer) => {
+      if (answer.kind !== "unknown") this.resolve(pending, answer);
+      else if (pending.inquiries === 0) this.inquire(pending);
+    });
+  }
+
+  /** The stand-in of a client is no longer needed. */
+  release(node: number, client: ClientName): void {
+    this.options.transport.release(node, client);
+  }
+
+  private transmit(node: number, request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
+    const bytes = request.prelude.length + request.command.length;
+    this.unansweredBytes += bytes;
+    this.options.transport.request(node, request, (answer) => {
+      this.unansweredBytes -= bytes;
+      done(answer);
+    });
+  }
+
+  private inquire(pending: Pending): void {
+    if (pending.isResolved) return;
+    const { client, site, ticket } = pending;
+    const { leaderWaits } = this.options;
+    const { clock } = leaderWaits.options;
+    const sinceMs = (pending.inquiredMs ??= clock.monotonicMs());
+    const inquiry = ++pending.inquiries;
+    const failed = (): void => {
+      if (pending.isResolved || inquiry !== pending.inquiries) return;
+      const wait = clock.monotonicMs() - sinceMs < INQUIRY_TIMEOUT_MS ? leaderWaits.of(site) : undefined;
+      if (wait === undefined) this.resolve(pending, { kind: "unknown" });
+      else wait(() => (inquiry === pending.inquiries ? this.inquire(pending) : undefined));
+    };
+    if (site.leader === 0) return failed();
+    pending.askedTerm = site.term;
+    this.transmit(site.leader, { ...plainRequest(client), ticket, isInquiry: true }, (answer) => {
+      if (answer.kind === "notSent" || answer.kind === "unknown") return failed();
+      if (!pending.isResolved && answer.kind === "answered") this.statistics.recovered++;
+      this.resolve(pending, answer.kind === "answered" ? answer : { kind: "unknown" });
+    });
+  }
+
+  private resolve(pending: Pending, answer: ForwardAnswer): void {
+    if (pending.isResolved) return;
+    pending.isResolved = true;
+    const queue = this.pending.get(pending.ticket.group)!;
+    while (queue.peek()?.isResolved === true) queue.shift();
+    this.statistics[answer.kind]++;
+    pending.done(outcomeOf(answer));
+  }
+
+  private pollLater(): void {
+    this.isPolling = true;
+    this.options.leaderWaits.options.scheduler.after(TERM_POLL_MS, () => {
+      for (const [group, queue] of this.pending) {
+        if (queue.length === 0) this.pending.delete(group);
+        for (let i = 0; i < queue.length; i++) {
+          const pending = queue.at(i)!;
+          if (pending.site.leader !== 0 && pending.site.term > pending.askedTerm) this.inquire(pending);
+        }
+      }
+      if (this.pending.size > 0) this.pollLater();
+      else this.isPolling = false;
+    });
+  }
+}
+
+function outcomeOf(answer: ForwardAnswer): ForwardOutcome {
+  switch (answer.kind) {
+    case "answered":
+      if (answer.replies === 0) return { kind: "notRun", reason: "noLeader" };
+      return { kind: "done", value: answer, index: answer.index ?? 0 };
+    case "notSent":
+      return { kind: "notRun", reason: "noLeader" };
+    case "unknown":
+      return { kind: "unknown" };
+    default:
+      return { kind: "notRun", reason: answer.kind };
+  }
+}

@@ -1,0 +1,84 @@
+// Lets requests wait while no node leads their group. So an election or a restart delays clients but causes no errors.
+//
+//   leader is lost ── requests wait ──▶ a leader is found: they run
+//                  └─ 10 s have passed ─▶ they are refused, and so are later ones at once, until a leader is found
+//
+// A connection has at most one wait, so the number of clients limits the number of waiting requests.
+import { Level } from "../base/index";
+import type { Clock, ClusterLevel, Scheduler } from "../base/index";
+import type { Site } from "../kv/index";
+
+/** An election takes about a second, and several in a row are possible. */
+const TIMEOUT_MS = 10_000;
+const TIMEOUT_WITHOUT_RECEIPTS_MS = 2000;
+const POLL_MS = 10;
+/** If no request has missed a leader for this long, the next one that does may wait again. */
+const FORGET_MS = 100;
+
+/** Calls `resume` on a later turn: when there is a leader, or when it is time to give up. */
+export type Wait = (resume: (hasLeader: boolean) => void) => void;
+
+export interface LeaderWaitsOptions {
+  readonly nodeId: number;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly level: Pick<ClusterLevel, "current">;
+}
+
+export class LeaderWaits {
+  private readonly waits = new WeakMap<Site, LeaderWait>();
+
+  private readonly forOwner: LeaderWait;
+
+  constructor(readonly options: LeaderWaitsOptions) {
+    this.forOwner = new LeaderWait(undefined, options);
+  }
+
+  /** Undefined if a request should not wait for this group, because others have waited in vain. Without a site: no group owns the keys. */
+  of(site: Site | undefined): Wait | undefined {
+    let wait = site === undefined ? this.forOwner : this.waits.get(site);
+    if (wait === undefined) this.waits.set(site!, (wait = new LeaderWait(site, this.options)));
+    return wait.mayWait() ? wait.wait : undefined;
+  }
+}
+
+class LeaderWait {
+  private readonly waiting: ((hasLeader: boolean) => void)[] = [];
+  /** When requests began to miss a leader, and when the last one did. */
+  private sinceMs = Number.NEGATIVE_INFINITY;
+  private lastMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    private readonly site: Site | undefined,
+    private readonly options: LeaderWaitsOptions,
+  ) {}
+
+  mayWait(): boolean {
+    const { clock, level } = this.options;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.lastMs > FORGET_MS) this.sinceMs = nowMs;
+    this.lastMs = nowMs;
+    return (
+      nowMs - this.sinceMs < (level.current >= Level.receipts ? TIMEOUT_MS : TIMEOUT_WITHOUT_RECEIPTS_MS)
+    );
+  }
+
+  readonly wait: Wait = (resume) => {
+    if (this.waiting.push(resume) === 1) this.pollLater();
+  };
+
+  private get hasLeader(): boolean {
+    // Only the request knows its keys, so it has to look for their owner itself.
+    if (this.site === undefined) return true;
+    const { evaluator, leader } = this.site;
+    return evaluator?.available === true || (leader !== 0 && leader !== this.options.nodeId);
+  }
+
+  private pollLater(): void {
+    this.options.scheduler.after(POLL_MS, () => {
+      const { hasLeader } = this;
+      if (this.mayWait() && !hasLeader) return this.pollLater();
+      for (const resume of this.waiting.splice(0)) resume(hasLeader);
+    });
+  }
+}
