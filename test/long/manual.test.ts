@@ -1,8 +1,10 @@
 // Runs the commands of the manual, page by page.
 import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { pathOf } from "../manual/generated-pages";
 import { runCommands } from "../manual/page-commands";
 import { buildRelease } from "../upgrade/released";
+import { checker } from "./installation/programs";
 
 function textOf(page: string): string {
   return readFileSync(pathOf(page), "utf8");
@@ -15,6 +17,12 @@ test.each([
   ["moving-from-redis.md", "back/dump.rdb has"],
 ])("the commands of %s work", async (page, output) => {
   expect(await runCommands(textOf(page))).toContain(output);
+});
+
+test("the commands of grpc.md work with grpcurl and Python", async () => {
+  const folders = [checker("grpcurl"), checker("python-with-grpc")].map((program) => dirname(program));
+  const path = `\`\`\`sh\nPATH=$\{PATH%%:*}:${folders.join(":")}:$PATH\n\`\`\`\n`;
+  expect(await runCommands(path + textOf("grpc.md"))).toContain('"success":true');
 });
 
 test("the commands of upgrading.md upgrade a cluster of the first release", async () => {

@@ -20,6 +20,10 @@ const NOT_OF_ONE_MOMENT =
   "Warning: this cluster exports each shard at a moment of its own, so the file may have one half of a transaction. " +
   "Stop all writers, or upgrade all nodes and run `basalt upgrade finish`.";
 
+const WITHOUT_ORDERED_KEYS =
+  "Warning: the file leaves out the ordered keys of the gRPC port, because Redis's format has no place for them. " +
+  "A checkpoint (SAVE) has them.";
+
 export async function exportFile(
   path: string,
   address: RedisAddress,
@@ -34,6 +38,7 @@ export async function exportFile(
   try {
     await connection.demand("REPLCONF", "rdb-only", 1);
     if ((await connection.call("REPLCONF", "one-moment", 1)) !== "OK") progress.say(NOT_OF_ONE_MOMENT);
+    if ((await connection.call("REPLCONF", "ordered-keys", 1)) === 1) progress.say(WITHOUT_ORDERED_KEYS);
     const bytes = await new Transfer(connection, partial, progress).run();
     await rename(partial, path);
     const replaced = replaces ? " It has replaced the earlier file of that name." : "";

@@ -1,4 +1,4 @@
-// Runs programs for the tests of installation, and fetches the checkers that they need.
+// Runs programs for the tests of installation and of the manual, and fetches the checkers that they need.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
@@ -17,6 +17,14 @@ const SOURCES = {
   "docker-compose": {
     path: "compose/bin/docker-compose",
     fetch: "micromamba create --yes --prefix ./compose --channel conda-forge docker-compose",
+  },
+  grpcurl: {
+    path: "grpcurl/bin/grpcurl",
+    fetch: "micromamba create --yes --prefix ./grpcurl --channel conda-forge grpcurl",
+  },
+  "python-with-grpc": {
+    path: "grpc-venv/bin/python3",
+    fetch: "python3 -m venv grpc-venv && grpc-venv/bin/pip install grpcio-tools==1.86.0",
   },
   "kubernetes-validate": {
     path: "venv/bin/kubernetes-validate",

@@ -4,6 +4,7 @@
 //   $EOF:<40 characters>\r\n  the file  <the same 40 characters>
 import { Level } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
+import { Space, notInMemory } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
@@ -19,7 +20,7 @@ const FOR_REDIS = "7.0.0";
 const FUNCTIONS = "functions";
 
 /** The facts that replicas send about themselves. Only rdb-only and rdb-filter-only have a meaning here. With one-moment, `basalt export` asks
- * whether the file will be of one moment. */
+ * whether the file will be of one moment. With ordered-keys, it asks whether there are any, because the file lacks them. */
 const OPTIONS = new Set([
   "listening-port",
   "ip-address",
@@ -29,6 +30,7 @@ const OPTIONS = new Set([
   "rdb-only",
   "rdb-filter-only",
   "one-moment",
+  "ordered-keys",
 ]);
 
 /** REPLCONF option value … */
@@ -53,9 +55,19 @@ function replconf({ args, connection, reply, server }: CommandContext): void {
     ) {
       return reply.error(belowLevel(Level.commonMoment, "A dump of one moment of several shards"));
     }
+    if (args.isWord(at, "ORDERED-KEYS")) return reply.integer(hasOrderedKeys(server) ? 1 : 0);
     if (args.isWord(at, "RDB-ONLY")) connection.wantsDumpFile = args.safeInteger(at + 1) === 1;
   }
   reply.ok();
+}
+
+/** As far as this node has applied them. Keys that were deleted a short time ago count, too. */
+function hasOrderedKeys({ placement, storage }: CommandContext["server"]): boolean {
+  const [lower, upper] = [String.fromCharCode(Space.ordered), String.fromCharCode(Space.ordered + 1)];
+  return placement.all.some(({ group }) => {
+    const page = storage.scan(group, { lower, upper, maxRows: 1, maxBytes: 1 }, "anywhere");
+    return page !== notInMemory && page.keys.length > 0;
+  });
 }
 
 function* sync(context: CommandContext): Steps {
