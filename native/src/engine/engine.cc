@@ -1,5 +1,7 @@
 #include "engine/engine.h"
 
+#include <sys/statvfs.h>
+
 #include <chrono>
 
 #include "base/assertion.h"
@@ -166,7 +168,27 @@ void Engine::ReclaimSpace() {
     rocksdb::experimental::SuggestCompactRange(instances_.data(), instances_.key_values, nullptr, nullptr)
         .PermitUncheckedError();
     log_space_.Reclaim();
+    CompactLoneLevel0();
   });
+}
+
+// RocksDB follows no suggestion for the lowest level that has tables. In a small database, that is level 0, where deleted rows
+// would then stay. It has a few write buffers at most, so this takes seconds.
+void Engine::CompactLoneLevel0() {
+  rocksdb::ColumnFamilyMetaData family;
+  instances_.data()->GetColumnFamilyMetaData(instances_.key_values, &family);
+  const std::vector<rocksdb::SstFileMetaData>& tables = family.levels.front().files;
+  if (tables.size() < 2 || tables.size() != family.file_count) return;
+  // A compaction that fills the disk would stop the node.
+  struct statvfs disk {};
+  if (statvfs(tables.front().db_path.c_str(), &disk) != 0 || disk.f_bavail * disk.f_frsize < 2 * family.size) return;
+  std::vector<std::string> names;
+  for (const rocksdb::SstFileMetaData& table : tables) names.push_back(table.name);
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;
+  options.output_file_size_limit = instances_.data()->GetOptions(instances_.key_values).target_file_size_base;
+  // It is refused while another compaction has these tables. A failed write is reported as for any compaction.
+  instances_.data()->CompactFiles(options, instances_.key_values, names, family.levels.back().level).PermitUncheckedError();
 }
 
 void Engine::ReclaimDeletions() {

@@ -100,6 +100,7 @@ class Engine {
   void FinishData();
   Status FlushData(bool wait);
   void TryFlush();
+  void CompactLoneLevel0();
   /** Reads which applied indexes have reached disk and reports them. Runs on a loader thread. */
   void TellPersisted();
   void DataFlushed();
