@@ -63,6 +63,10 @@ export class OperationRows implements Rows {
     return this.session.scan(lower, upper, limits);
   }
 
+  isLocked(lower: ByteString, upper: ByteString): boolean {
+    return this.place.evaluator.locks.inRange(lower, upper, true, this.session.mayWrite) !== undefined;
+  }
+
   put(key: ByteString, value: ByteString): void {
     if (!this.mayChange(key)) return;
     // In a transaction, each group stamps its rows when it knows the commit time.

@@ -9,6 +9,8 @@ export type Target = { readonly row: ByteString } | { readonly group: number } |
 export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "newVersion"> {
   /** A page of this group's rows, whoever owns them. Only for an operation of one group. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
+  /** Whether a `scan` of this range would wait for a transaction. */
+  isLocked(lower: ByteString, upper: ByteString): boolean;
   /** The group's clock. It is not below the time of any write that the group has acknowledged. */
   readonly clock: Moment;
   /** Whether a client's time is above the group's clock, and more than a second ahead of the wall clock. */

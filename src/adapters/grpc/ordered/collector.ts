@@ -6,7 +6,7 @@ import type { OperationRunner } from "../../../dispatch/index";
 import { Call } from "./call";
 import type { Cancellable } from "./call";
 import type { OrderedOperations } from "./operations/all-operations";
-import type { CollectOperation, Collected } from "./operations/garbage";
+import type { FoundGarbage, GarbagePlace } from "./operations/garbage";
 
 export interface CollectorOptions {
   readonly runner: OperationRunner;
@@ -26,14 +26,9 @@ const MAX_REST_MS = 60 * 60_000;
 const MAX_FIRST_REST_MS = 60_000;
 const PAGE_TIMEOUT_MS = 10_000;
 
-interface Task {
-  readonly group: number;
-  readonly operation: CollectOperation;
-}
-
 export class Collector {
   deletedRowsTotal = 0;
-  private tasks: Task[] = [];
+  private tasks: GarbagePlace[] = [];
   /** The page or the pause that is under way. */
   private current: Cancellable | undefined;
   private readonly restMs: number;
@@ -51,11 +46,11 @@ export class Collector {
   }
 
   private beginPass(): void {
-    const { level, ledGroups, operations } = this.options;
+    const { level, ledGroups } = this.options;
     const groups = level.current < Level.orderedKeys ? [] : ledGroups();
-    this.tasks = groups.flatMap((group) => [
-      { group, operation: operations.collectTransactions },
-      { group, operation: operations.collectVersions },
+    this.tasks = groups.flatMap((group): GarbagePlace[] => [
+      { group, kind: "transactions" },
+      { group, kind: "versions" },
     ]);
     this.nextTask();
   }
@@ -66,22 +61,29 @@ export class Collector {
     else this.collect(task, null);
   }
 
-  private collect(task: Task, from: string | null): void {
+  private collect(task: GarbagePlace, from: string | null): void {
     const { runner, operations, clock, ledGroups, rowsPerSecond } = this.options;
     if (!ledGroups().includes(task.group)) return this.after(0, () => this.nextTask());
-    const call = new Call<Collected>(runner, clock.monotonicMs() + PAGE_TIMEOUT_MS, (result) => {
+    const call = new Call<FoundGarbage>(runner, clock.monotonicMs() + PAGE_TIMEOUT_MS, (result) => {
       // The next pass finds what a failed page has left.
       if (result.kind !== "done") return this.after(0, () => this.nextTask());
-      const { next, keptRows, deletedRows } = result.value;
-      this.deletedRowsTotal += deletedRows;
+      const { next, keptRows } = result.value;
       this.after((keptRows * 1000) / rowsPerSecond, () =>
         next === null ? this.nextTask() : this.collect(task, next),
       );
     });
     this.current = call;
-    call.run(task.operation, { group: task.group, from }, (collected) => {
-      const rollbacks = collected.abandoned.map((start) => ({ start, user: null }));
-      call.runAll(operations.rollback, rollbacks, () => call.answer(collected));
+    call.run(operations.findGarbage, { ...task, from }, (found) => {
+      const { garbage, abandoned } = found;
+      call.runAll(
+        operations.deleteGarbage,
+        garbage.length === 0 ? [] : [{ ...task, garbage }],
+        ([deletedRows = 0]) => {
+          this.deletedRowsTotal += deletedRows;
+          const rollbacks = abandoned.map((start) => ({ start, user: null }));
+          call.runAll(operations.rollback, rollbacks, () => call.answer(found));
+        },
+      );
     });
   }
 

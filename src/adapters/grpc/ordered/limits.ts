@@ -10,9 +10,9 @@ export const MAX_VALUE_BYTES = 16 * MiB;
 export const MAX_SCAN_KEYS = 10_000;
 export const MAX_SCAN_BYTES = 32 * MiB;
 
-/** With these, the rows that a commit reads or writes stay far below the limits of a transaction over several groups. */
-export const MAX_TRANSACTION_KEYS = 4096;
-export const MAX_TRANSACTION_KEY_BYTES = 1 * MiB;
+/** A commit is evaluated without a pause. With four times these limits, it could stop its node for long enough to cause an election. */
+export const MAX_TRANSACTION_KEYS = 1024;
+export const MAX_TRANSACTION_KEY_BYTES = 256 * KiB;
 
 export const DEFAULT_LOCK_TTL_MS = 30_000;
 

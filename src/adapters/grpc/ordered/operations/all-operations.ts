@@ -3,7 +3,7 @@ import type { Lifetimes } from "../limits";
 import type { OrderedRoutes } from "../ranges";
 import { commitOperation, preWriteOperation, rollbackOperation } from "./client-transactions";
 import { CLOCK, NEW_TIMESTAMP } from "./clocks";
-import { collectTransactionsOperation, collectVersionsOperation } from "./garbage";
+import { deleteGarbageOperation, findGarbageOperation } from "./garbage";
 import { scanPageOperation } from "./scan-page";
 import { DELETE, LATEST_COMMIT, PUT, getOperation } from "./single-keys";
 
@@ -22,7 +22,7 @@ export function orderedOperations(routes: () => OrderedRoutes, lifetimes: Lifeti
     preDelete: preWriteOperation("remove", lifetimes),
     commit: commitOperation(lifetimes),
     rollback: rollbackOperation(lifetimes),
-    collectVersions: collectVersionsOperation(lifetimes),
-    collectTransactions: collectTransactionsOperation(lifetimes),
+    findGarbage: findGarbageOperation(lifetimes),
+    deleteGarbage: deleteGarbageOperation(lifetimes),
   } as const;
 }

@@ -17,6 +17,7 @@ import {
   valueBytesOf,
 } from "../row-formats";
 import type { Content } from "../row-formats";
+import { ZERO_TIME } from "../timestamps";
 import { codecOf, flag, integer, list, nullable, oneOf, record, text } from "./payloads";
 import { READ_STATUSES, admitRead, contentAt, valueOf } from "./versions";
 import type { ReadStatus, ReadTime } from "./versions";
@@ -79,6 +80,11 @@ export function scanPageOperation(
       const part = partOf(input);
       const status = yield* admitRead(rows, part.start, input, lifetimes);
       if (status !== "read") return { status, entries: [], rest: null };
+      const { lower, upper } = headsBetween(part.start, part.end);
+      // Under load, some key of the range is always locked. Only a scan at a time can pass the later transactions.
+      if (input.at === ZERO_TIME && rows.isLocked(lower, upper)) {
+        return { status, entries: [], rest: { start: input.start, end: input.end } };
+      }
       const { found, examined } = yield* findContents(rows, part, input);
       const entries = input.keysOnly
         ? found.map(({ key }) => ({ key, value: "" }))

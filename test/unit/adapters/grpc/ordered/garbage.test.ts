@@ -1,5 +1,6 @@
 // Old versions, deleted keys and ended transactions go away, and nothing else does.
 import { Space } from "../../../../../src/storage/index";
+import { keepPrepared } from "../../redis/several-groups/prepared-transactions";
 import { OrderedCluster, RETENTION_MS, TRANSACTION_LIFE_MS } from "./ordered-cluster";
 
 const LONG = "L".repeat(3000);
@@ -91,4 +92,17 @@ test("a pass goes through many pages", () => {
     "1299",
     1299,
   ]);
+});
+
+test("the collector does not wait for the locks of transactions, which under load never all end", () => {
+  const cluster = new OrderedCluster();
+  for (const key of ["a", "b", "c", "az", "bz", "cz"]) cluster.write(key, "1");
+  for (const key of ["a", "b", "c"]) cluster.write(key, "2");
+  cluster.jump(2 * RETENTION_MS);
+  const start = cluster.timestamp();
+  cluster.preWrite(start, { az: "2", bz: "2", cz: "2" });
+  keepPrepared(cluster.redis);
+  expect(cluster.commit(start)).toEqual([]);
+  cluster.collect();
+  expect(cluster.store.collector.deletedRowsTotal).toBe(3);
 });

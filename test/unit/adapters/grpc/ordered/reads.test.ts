@@ -212,3 +212,17 @@ test("a read does not raise the level of a node that is alone", () => {
   cluster.write("a", "v");
   expect(use).toHaveBeenCalledWith(3);
 });
+
+test("a scan without a timestamp that meets a lock takes a time, so that later transactions cannot starve it", () => {
+  const cluster = new OrderedCluster();
+  const start = cluster.timestamp();
+  cluster.preWrite(start, { a: "1", c: "1" });
+  const release = keepPrepared(cluster.redis);
+  cluster.commit(start);
+  cluster.ran.length = 0;
+  const scan = cluster.begin((keys, ...rest) => keys.scan({ start: "c", end: "", limit: 5 }, ...rest));
+  cluster.redis.pass(200);
+  expect(cluster.ran).toContain("ordered.clock");
+  release();
+  expect(cluster.finish(scan)).toMatchObject({ value: [{ key: "c", value: "1" }] });
+});

@@ -1,5 +1,5 @@
 // PreWrite, Commit and Rollback over several groups.
-import { MAX_TRANSACTION_KEYS } from "../../../../../src/adapters/grpc/ordered/index";
+import { MAX_KEY_BYTES } from "../../../../../src/adapters/grpc/ordered/index";
 import { Space } from "../../../../../src/storage/index";
 import { OrderedCluster, RETENTION_MS } from "./ordered-cluster";
 
@@ -134,20 +134,19 @@ test("only the user of a transaction may continue it", () => {
   expect(new Set(answers)).toEqual(new Set(["refused: forbidden"]));
 });
 
-test("the largest transaction commits over three groups, and one key more is refused", () => {
+test("the limit on keys counts over all PreWrites of a transaction", () => {
   const cluster = new OrderedCluster();
-  const names = Array.from({ length: MAX_TRANSACTION_KEYS }, (_, at) =>
-    `${"abc"[at % 3]}${at}`.padEnd(256, "\0"),
-  );
-  for (const value of ["1", "2"]) {
-    const start = cluster.timestamp();
-    expect(
-      cluster.preWrite(start, Object.fromEntries(names.map((key) => [key, value.repeat(2048)]))),
-    ).toEqual([]);
-    expect(cluster.preWrite(start, { more: "" })).toBe("refused: invalid");
-    expect(cluster.commit(start)).toEqual([]);
-  }
-  expect(cluster.get(names[4000]!)).toBe("2".repeat(2048));
+  const start = cluster.timestamp();
+  const longKeys = (from: number) =>
+    Object.fromEntries(
+      Array.from({ length: 2 }, (_, at) => [
+        `${"abc"[(from + at) % 3]}${from + at}`.padEnd(MAX_KEY_BYTES, "\0"),
+        "v",
+      ]),
+    );
+  expect([cluster.preWrite(start, longKeys(0)), cluster.preWrite(start, longKeys(2))]).toEqual([[], []]);
+  expect(cluster.preWrite(start, { more: "" })).toBe("refused: invalid");
+  expect([cluster.commit(start), cluster.scan({ keysOnly: true }).length]).toEqual([[], 4]);
 });
 
 test("a start_ts beyond the retention is refused", () => {
