@@ -24,6 +24,7 @@ export const loads = {
   setEtcd: load("etcd", "set", 50),
   setOneP16: load("one node", "set", 50, 16),
   setP16: load("leader", "set", 50, 16),
+  setFollowerP16: load("follower", "set", 50, 16),
   setMany: load("leader", "set", 1000),
   setManyEtcd: load("etcd", "set", 1000),
   getOne: load("one node", "get", 50),

@@ -74,12 +74,12 @@ export class Session {
   /** Runs each load for `seconds`, `repetitions` times. After `lastMs`, no second or later repetition begins. */
   async measure(repetitions: number, seconds: number, lastMs: number): Promise<Results> {
     const { names } = this;
-    for (const name of names) await this.run(name, Math.min(3 * seconds, WARM_UP_SECONDS), 0);
+    for (const name of names) await this.warmUp(name, seconds);
     const results = new Map(names.map((name) => [name, new Map<number, LoadRun>()]));
     for (let repetition = 1; repetition <= repetitions; repetition++) {
       // Every second time in the opposite order, so that no load is always the one after a certain other one.
       for (const name of repetition % 2 === 0 ? names.toReversed() : names) {
-        results.get(name)?.set(repetition, await this.run(name, seconds, QUIET_LIMIT_MS));
+        results.get(name)?.set(repetition, await this.run(name, seconds));
       }
       say(`repetition ${repetition} of ${repetitions} done`);
       if (performance.now() > lastMs) break;
@@ -94,7 +94,11 @@ export class Session {
     await Promise.all(others.map((process) => this.children.ended(process)));
   }
 
-  private async run(name: LoadName, seconds: number, quietLimitMs: number): Promise<LoadRun> {
+  async warmUp(name: LoadName, seconds: number): Promise<void> {
+    await this.run(name, Math.min(3 * seconds, WARM_UP_SECONDS), 0);
+  }
+
+  async run(name: LoadName, seconds: number, quietLimitMs = QUIET_LIMIT_MS): Promise<LoadRun> {
     const { system } = loads[name];
     for (let attempt = 1; ; attempt++) {
       const server = await this.serverOf(system);
