@@ -174,7 +174,14 @@ export class EvaluationNotes {
     // A command that reaches for another group is taken back, and a transaction runs it again.
     if (isNested(spec, context) || context.connection.reachesFar || this.goesOnWaiting(context)) return;
     const isLong = context.session === this.evaluator.longWrites.session;
+    const { awaited, isClosed, replyLog } = context.connection as Connection;
+    // A stand-in that was closed takes its long write back.
+    if (isLong && isClosed && replyLog?.hasTicket === true) return;
     this.evaluated(context, !isLong && this.committedView);
+    // Reads and waits may delete expired keys, however often they run.
+    if (!context.session.hasWritten || awaited !== undefined || spec.flags.includes("readonly")) return;
+    const operation = this.process.operationOf(context.connection as Connection);
+    if (context.session.fits) (operation.writes ??= []).push(operation.order!);
   }
 
   /**

@@ -32,6 +32,8 @@ export interface Operation {
   nowMsOf?: (key: string) => number;
   /** Where the server evaluated the command. The search treats it as a hint and does not trust it. */
   order: Order | undefined;
+  /** All evaluations in one group that have changed data for it. At most one may survive. */
+  writes?: Order[];
 }
 
 /**

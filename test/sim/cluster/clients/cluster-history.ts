@@ -72,6 +72,7 @@ export class ClusterHistory {
 
   answered(link: ClusterLink, operation: Operation, reply: string): void {
     operation.returned = this.agenda.step;
+    this.checkOnce(operation);
     if (NOT_RUN.has(reply)) {
       this.notRun(operation);
     } else if (reply === UNKNOWN) {
@@ -96,6 +97,10 @@ export class ClusterHistory {
     } else {
       this.acknowledged(operation, reply);
     }
+  }
+
+  private checkOnce({ id, writes = [] }: Operation): void {
+    assert(writes.filter((order) => this.survived(order)).length <= 1, `#${id} has taken effect twice`);
   }
 
   private notRun(operation: Operation): void {
@@ -191,6 +196,7 @@ export class ClusterHistory {
   private decide(operation: Operation): void {
     const { order } = operation;
     operation.returned = this.agenda.step;
+    this.checkOnce(operation);
     // A command that was never evaluated, or wrote nothing, has no effect. Leave it out, or the search might try an
     // EXEC that gave up as one that ran.
     const survived = order?.wrote === true && this.survived(order);
