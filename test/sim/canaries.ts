@@ -140,7 +140,8 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     name: "each fragment of a batch is applied at once instead of together with the last one",
-    withinSeeds: 200,
+    // About one seed in 50 finds it.
+    withinSeeds: 600,
     sabotage: {
       storage: (storage) => {
         const log = storage["log"];
