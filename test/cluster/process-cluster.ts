@@ -14,6 +14,8 @@ export interface ClusterOptions {
   /** The number of first members. Default: 3. */
   readonly size?: number;
   readonly flags?: readonly string[];
+  /** One port for all nodes, which need different hosts then. Default: each process takes a free one. */
+  readonly redisPort?: number;
   /** The number of shards. Default: the environment variable BASALT_TEST_SHARDS, or 1. */
   readonly shards?: number;
   /** Further flags for each node. */
@@ -138,10 +140,11 @@ export class ProcessCluster {
   async start(node: number, entry = this.options.entry): Promise<void> {
     const member = this.member(node);
     const host = this.places.hostOf(node);
-    const { flags = [], flagsOf = () => [], environment } = this.options;
+    const { flags = [], flagsOf = () => [], environment, redisPort = 0 } = this.options;
     const own = ["--node-id", String(node), "--host", host, ...member.origin];
     const starting = BasaltProcess.start({
       directory: this.directoryOf(node),
+      redisPort: String(redisPort),
       flags: [...own, ...flags, ...flagsOf(node)],
       launcher: this.places.launcherOf(node, this.directoryOf(node)),
       spawned: (process) => this.watch(node, member, process),

@@ -30,6 +30,11 @@ const SOURCES = {
     path: "venv/bin/kubernetes-validate",
     fetch: "python3 -m venv venv && venv/bin/pip install kubernetes-validate==1.37.0",
   },
+  celery: {
+    path: "celery/bin/celery",
+    fetch:
+      "python3 -m venv celery && celery/bin/pip install 'celery[redis]==5.7.0' kombu==5.7.0 redis==8.2.1",
+  },
 } as const;
 
 /** The environment of a user's shell: without the settings that `npm run` passes on to its scripts. */
