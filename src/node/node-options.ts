@@ -54,7 +54,7 @@ export interface NodeTuning {
   readonly evaluator?: ShardGroupsOptions["evaluatorOptions"];
   readonly maxStandIns?: number;
   /** How long a client's transaction on ordered keys may live. All nodes need the same value. */
-  readonly transactionLifeMs?: number;
+  readonly transactionLifeMs?: number | undefined;
   /** Hears of each group before it does anything. Group 1 comes first. */
   readonly opened?: (group: OpenGroup) => void;
   /** Replaces the Redis commands. Called once, after the first groups are open. */

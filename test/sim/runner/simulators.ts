@@ -78,7 +78,12 @@ export const SHARDS: Simulator = {
   canaries: SHARD_CANARIES.map((canary) => ({
     ...canary,
     withinSeeds: 300,
-    suits: (seed) => canary.needsAddedGroup !== true || new ShardWorld({ seed }).operator.addsGroups,
+    suits: (seed) => {
+      const { operator, bank } = new ShardWorld({ seed });
+      return (
+        (canary.needsAddedGroup !== true || operator.addsGroups) && (canary.needsBank !== true || bank.isOpen)
+      );
+    },
   })),
   async run(seed, canary) {
     return (await new ShardWorld({ seed, ...sabotageOf(SHARD_CANARIES, canary) }).run()).figures;

@@ -15,6 +15,8 @@ export interface ShardCanary {
   readonly isRare?: boolean;
   /** Only runs that add a group can find it. */
   readonly needsAddedGroup?: boolean;
+  /** Only runs with a bank can find it. */
+  readonly needsBank?: boolean;
 }
 
 const LATE_MS = 30;
@@ -255,5 +257,24 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
         if (decodeBusMessage(message)?.kind !== "resubscribe") receive(message);
       };
     },
+  },
+  {
+    name: "a read at a timestamp does not close that time",
+    needsBank: true,
+    sabotage: (process) =>
+      process.eachReplica(({ evaluator }) => {
+        evaluator.isClosed = (): boolean => true;
+      }),
+  },
+  {
+    name: "each group stamps a transaction with a time of its own",
+    needsBank: true,
+    sabotage: inGroups(({ records }) => {
+      const end = records.end.bind(records);
+      records.end = (transaction, ...rest): number => {
+        transaction.time = transaction.record.time;
+        return end(transaction, ...rest);
+      };
+    }),
   },
 ];

@@ -1,7 +1,7 @@
 // The end of a run. The faults stop, and everything must come to rest. Last clients read all keys of each database at once. Then the
 // history and the rows of all groups are checked together.
 import { assert } from "../../../src/base/index";
-import { MetaField, metaKey } from "../../../src/storage/index";
+import { MetaField, Space, metaKey } from "../../../src/storage/index";
 import { FIRST_MOMENT } from "../../../src/kv/index";
 import { floorRow } from "../../../src/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
@@ -24,10 +24,20 @@ import { Subscribers } from "./subscribers";
 const FLOORS = [floorRow(FIRST_MOMENT)[0], floorRow(FIRST_MOMENT, "forgottenFloor")[0]];
 /** Each group has a copy of these rows. */
 const SHARED_ROWS = [MetaField.library, MetaField.script].map((field) => metaKey(field));
-/** These rows hold no value of a key. */
+/** The bank checks these rows by reading them. */
+const ORDERED_SPACES = [
+  Space.ordered,
+  Space.orderedVersion,
+  Space.orderedValue,
+  Space.intent,
+  Space.clientTransaction,
+  Space.groupRow,
+];
+/** These rows hold no value of a Redis key. */
 const OTHER_ROWS = [
   ...SHARED_ROWS,
   ...FLOORS,
+  ...ORDERED_SPACES.map((space) => String.fromCharCode(space)),
   ...[MetaField.catalog, MetaField.ownership, MetaField.user, MetaField.settings].map((field) =>
     metaKey(field),
   ),
@@ -47,6 +57,7 @@ export class ShardEnding {
   async run(): Promise<void> {
     await this.comeToRest();
     this.compareSharedRows();
+    await this.world.bank.audit();
     await this.readEverything();
     await this.runScripts();
     await this.sweepEverything();
@@ -61,6 +72,7 @@ export class ShardEnding {
     world.operator.calm();
     world.subscribers.calm();
     world.exporter.calm();
+    world.bank.calm();
     for (const node of world.nodes) {
       node.disk.failing.clear();
       node.clock.offsetMs = AHEAD_OF_ALL_CLOCKS_MS;
@@ -68,6 +80,7 @@ export class ShardEnding {
     }
     const isQuiet = (): boolean =>
       world.exporter.haveEnded &&
+      world.bank.hasEnded &&
       world.clients.allAnswered &&
       world.clients.areGone &&
       this.isIdle &&

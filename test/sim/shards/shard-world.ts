@@ -26,6 +26,7 @@ import { SimulationFailure } from "../simulation-failure";
 import { AccessChecks } from "./access-checks";
 import { Exporter } from "./exporter";
 import { GlobalOrder } from "./global-order";
+import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
 import { ADDED_GROUPS, FIRST_GROUPS, SHARD_KEYS } from "./shard-keys";
 import { ShardOperator } from "./shard-operator";
@@ -69,6 +70,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly access: AccessChecks;
   readonly subscribers: Subscribers;
   readonly exporter: Exporter;
+  readonly bank: ShardBank;
   private readonly network: Network;
   /** The faults have stopped, and no client waits for a reply. */
   private hasEnded = false;
@@ -89,9 +91,10 @@ export class ShardWorld extends SimulatedCluster {
     const limits = { ...randomLimits(random), maxEffectsBytes: 1 << 30 };
     this.history = new ClusterHistory(agenda, (order) => this.order.survived(order), limits);
     this.network = new Network(agenda, random.fork(), randomWeather(random), () => undefined);
+    this.bank = new ShardBank(this, random.fork());
     const surroundings = this.surroundings(limits);
     const cluster = new Map(NODES.map((id) => [id, addressOfNode(id)]));
-    const node = { cluster, shards: FIRST_GROUPS.length };
+    const node = { cluster, shards: FIRST_GROUPS.length, ...this.bank.config };
     this.nodes = NODES.map((id) => new ClusterNode(id, node, random.fork(), agenda, surroundings));
     // A node whose clock is wrong by seconds leads no group, but it still runs the transactions of its clients.
     const clockErrorMs = random.pick([0, 1_000, MAX_CLOCK_ERROR_MS]);
@@ -151,10 +154,12 @@ export class ShardWorld extends SimulatedCluster {
         forwarded,
       },
       counters: undefined,
+      transactionLifeMs: this.bank.transactionLifeMs,
       sharding: this.sharding(limits),
       sabotage: (process) => {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
+        this.bank.watch(process);
         this.shortenMemory(process);
         if (!this.isForgetful) this.forbidEarlyUnknown(process);
         this.options.sabotage?.(process);
@@ -267,6 +272,7 @@ export class ShardWorld extends SimulatedCluster {
       this.operator.start(mainMs);
       this.subscribers.start();
       this.exporter.start();
+      this.bank.start();
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       await new ShardEnding(this).run();
@@ -294,6 +300,7 @@ export class ShardWorld extends SimulatedCluster {
       "changes of users and settings": succeeded(/^(ACL|CONFIG)/),
       "checks of those on a node": this.access.witnessed,
       exports: this.exporter.dumps,
+      ...this.bank.figures,
       "added groups": this.processes[0]!.replicas.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),

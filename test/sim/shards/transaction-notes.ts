@@ -2,6 +2,7 @@
 // knows that all groups have prepared, or when its home finds out.
 import { assert, slotOfString } from "../../../src/base/index";
 import { AllKeysLock } from "../../../src/transactions/index";
+import { SpanningRun } from "../../../src/dispatch/operations/spanning-run";
 import { notReady } from "../../../src/kv/index";
 import type { ShortForm } from "../../../src/transactions/index";
 import type { Steps } from "../../../src/kv/index";
@@ -145,7 +146,8 @@ export class TransactionNotes {
     };
     const run = coordinator.run.bind(coordinator);
     coordinator.run = (command, done, earlier) => {
-      if (command instanceof AllKeysLock) return run(command, done, earlier);
+      if (command instanceof AllKeysLock || command instanceof SpanningRun)
+        return run(command, done, earlier);
       const operation = operationOf(process, command);
       starting = operation;
       followersOf(process, command).forEach((follower, at) => {

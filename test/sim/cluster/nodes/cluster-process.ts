@@ -73,6 +73,7 @@ export interface ClusterSurroundings {
   readonly links: LinksSurroundings;
   /** Undefined if the nodes have only one group. */
   readonly counters: Counters | undefined;
+  readonly transactionLifeMs?: number | undefined;
   /** Undefined if group 1 owns all keys. */
   readonly sharding?: Sharding | undefined;
   /** A node cannot be a member of the cluster, and its process ends. */
@@ -174,7 +175,7 @@ export class ClusterProcess implements Replica {
 
   private tuning(random: SeededRandom): NodeTuning {
     const { surroundings, node } = this;
-    const { limits, replication, counters, maxStandIns } = surroundings;
+    const { limits, replication, counters, maxStandIns, transactionLifeMs } = surroundings;
     return {
       host: {
         compaction: replication.compaction,
@@ -187,6 +188,7 @@ export class ClusterProcess implements Replica {
         clock: new WorkClock(node.clock, random.fork(), limits.slowSteps),
       }),
       maxStandIns,
+      transactionLifeMs,
       opened: (group) => this.watch(group, random.fork()),
       commands: (all) => [...all, STAGED_HASH].map((spec) => this.observed(spec)),
       keylessGroup: counters && SECOND_GROUP,

@@ -1,0 +1,86 @@
+// The calls of the bank over gRPC, to the `--kv-port` of any running node.
+import type { SeededRandom } from "../../../src/base/index";
+import { KvClient } from "../../integration/support/kv-client";
+import type { KvAnswer } from "../../integration/support/kv-client";
+import { pause } from "../deadlines";
+import type { ProcessCluster } from "../process-cluster";
+import type { BankCalls, Ending, Mutation, ScanWanted } from "./bank";
+import type { Entry } from "./ledger";
+
+const TIMEOUT_MS = 3000;
+/** A node may be killed or paused, and a group may lack a leader. */
+const FAULTS = ["UNAVAILABLE", "UNKNOWN", "DEADLINE_EXCEEDED", "CANCELLED"];
+const FUTURE = "The timestamp lies in the future.";
+
+export class GrpcCalls implements BankCalls {
+  /** By port. Each process has its own. */
+  private readonly clients = new Map<number, KvClient>();
+
+  constructor(
+    private readonly cluster: ProcessCluster,
+    private readonly random: SeededRandom,
+  ) {}
+
+  async timestamp(): Promise<bigint | undefined> {
+    return (await this.call("Distribution/GetTimestamp", {}))?.timestamp;
+  }
+
+  async get(key: string, ts: bigint): Promise<string | null | undefined> {
+    const answer = await this.call("RawKV/RawGet", { key, ts });
+    return answer && (answer.exists === true ? answer.value : null);
+  }
+
+  async scan({ start, end, limit, at, reverse }: ScanWanted): Promise<readonly Entry[] | undefined> {
+    const answer = await this.call("RawKV/RawScanAt", {
+      startKey: start,
+      endKey: end,
+      limit,
+      ts: at,
+      reverse,
+    });
+    return answer && (answer.kv ?? []);
+  }
+
+  async preWrite(
+    startTs: bigint,
+    changes: readonly Mutation[],
+    lockTtl: number,
+  ): Promise<boolean | undefined> {
+    const mutations = changes.map(({ key, value }) =>
+      value === null ? { key, delete: true } : { key, value },
+    );
+    const answer = await this.call("TransactionalKV/PreWrite", { mutations, startTs, lockTtl });
+    return answer && (answer.errors ?? []).length === 0;
+  }
+
+  async commit(startTs: bigint, keys: readonly string[]): Promise<Ending> {
+    const answer = await this.call("TransactionalKV/Commit", { startTs, keys });
+    return answer && (answer.success === true ? "committed" : "aborted");
+  }
+
+  async rollback(startTs: bigint): Promise<Ending> {
+    const answer = await this.call("TransactionalKV/Rollback", { startTs }, "FAILED_PRECONDITION");
+    return answer && (answer.status === "OK" ? "aborted" : "committed");
+  }
+
+  pause(ms: number): Promise<void> {
+    return pause(ms);
+  }
+
+  close(): void {
+    for (const client of this.clients.values()) client.close();
+  }
+
+  /** Throws if a fault cannot explain the status. */
+  private async call(name: string, request: object, otherStatus = "OK"): Promise<KvAnswer | undefined> {
+    const { cluster, clients } = this;
+    const ports = cluster.running.flatMap((node) => cluster.processOf(node).ports["kv"] ?? []);
+    if (ports.length === 0) return undefined;
+    const port = this.random.pick(ports);
+    if (!clients.has(port)) clients.set(port, new KvClient(port, { timeoutMs: TIMEOUT_MS }));
+    const answer = await clients.get(port)!.call(name, request);
+    if (answer.status === "OK" || answer.status === otherStatus) return answer;
+    if (FAULTS.includes(answer.status) || answer.details === FUTURE) return undefined;
+    throw new Error(`${name} answered ${answer.status}: ${answer.details}`);
+  }
+}

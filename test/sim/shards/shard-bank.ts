@@ -1,0 +1,186 @@
+// The bank of test/cluster/bank on a simulated cluster. Its clients call the ordered keys of any node, as the gRPC services do.
+//
+// Splits stay in their group, so no call spreads ordered keys over groups. The simulator does, in the change that distributes the slots.
+import { assert } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/index";
+import type {
+  Done,
+  Entry,
+  KeyError,
+  OrderedKeys,
+  RefusalReason,
+  Result,
+} from "../../../src/adapters/grpc/ordered/index";
+import type { ServerConfig } from "../../../src/config/index";
+import { FIRST_ORDERED_ROUTE } from "../../../src/routing/index";
+import type { CatalogChange } from "../../../src/routing/index";
+import { Bank } from "../../cluster/bank/bank";
+import type { BankCalls } from "../../cluster/bank/bank";
+import { accountKey, journalKey } from "../../cluster/bank/ledger";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import type { SimulatedCluster } from "../cluster/simulated-cluster";
+
+type Errors = readonly KeyError[];
+
+/** The first key of each range, and its group. */
+const RANGES = [
+  ["", 2],
+  [accountKey(5), 3],
+  [accountKey(10), 1],
+  [journalKey(5), 2],
+] as const;
+const CLIENTS = {
+  accounts: 15,
+  tellers: 5,
+  auditors: 2,
+  transferPauseMs: 100,
+  auditPauseMs: 150,
+  pageSizes: [7, 1000],
+};
+const DEADLINE_MS = 1500;
+/** The client has given up by then, also if its node is dead or paused. */
+const TIMEOUT_MS = DEADLINE_MS + 100;
+const REPLY_MS = 0.3;
+/** A timestamp may be too old or too new, and a rollback may come too late. */
+const EXPECTED_REFUSALS: readonly RefusalReason[] = ["compacted", "invalid", "alreadyCommitted"];
+const FINAL_REPEATS = 5;
+
+export class ShardBank {
+  /** Half of the runs have a bank. In some of these, versions and transactions are forgotten after seconds. */
+  private readonly kind: "none" | "keeping" | "forgetting";
+  private readonly bank: Bank;
+  hasEnded = true;
+
+  constructor(
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {
+    this.kind = random.pick(["none", "none", "none", "keeping", "keeping", "forgetting"]);
+    this.bank = new Bank(this.calls(), random.fork(), CLIENTS);
+  }
+
+  get isOpen(): boolean {
+    return this.kind !== "none";
+  }
+
+  get config(): Partial<ServerConfig> {
+    return this.kind === "forgetting" ? { versionRetention: 1 } : {};
+  }
+
+  get transactionLifeMs(): number | undefined {
+    return this.kind === "forgetting" ? 2000 : undefined;
+  }
+
+  get figures(): Readonly<Record<string, number>> {
+    const { ledger, counts } = this.bank;
+    return {
+      transfers: ledger.committed.length,
+      "aborted transfers": counts.aborted,
+      "snapshots of the bank": counts.snapshots,
+      "repeated snapshots": counts.repeated,
+    };
+  }
+
+  /** Call this for each new process. */
+  watch(process: ClusterProcess): void {
+    const { writer } = process.shards;
+    const change = writer.change.bind(writer);
+    writer.change = (version, make) =>
+      change(version, (catalog, now) => {
+        const made = make(catalog, now);
+        return typeof made === "string" || catalog.groups.length > 1 ? made : withRanges(made);
+      });
+  }
+
+  start(): void {
+    if (this.isOpen) this.begin(() => this.bank.run());
+  }
+
+  calm(): void {
+    this.bank.close();
+  }
+
+  async audit(): Promise<void> {
+    if (!this.isOpen) return;
+    this.begin(() => this.bank.finalAudit(FINAL_REPEATS, this.kind === "keeping"));
+    await this.world.runUntil("the bank is audited", () => this.hasEnded);
+  }
+
+  private begin(work: () => Promise<void>): void {
+    this.hasEnded = false;
+    this.world.agenda.begin(async () => {
+      await work();
+      this.hasEnded = true;
+    });
+  }
+
+  private calls(): BankCalls {
+    const valueOf = <T>(result: Result<T> | undefined): T | undefined =>
+      result?.kind === "done" ? result.value : undefined;
+    return {
+      timestamp: () => this.call<bigint>((keys, ms, done) => keys.timestamp(ms, done)).then(valueOf),
+      get: (key, at) =>
+        this.call<string | null>((keys, ...end) => keys.get({ key, at }, ...end)).then(valueOf),
+      scan: (wanted) =>
+        this.call<readonly Entry[]>((keys, ...end) => keys.scan(wanted, ...end)).then(valueOf),
+      preWrite: async (start, mutations, lockTtlMs) => {
+        const errors = valueOf(
+          await this.call<Errors>((keys, ...end) => keys.preWrite({ start, mutations, lockTtlMs }, ...end)),
+        );
+        return errors && errors.length === 0;
+      },
+      commit: async (start, written) => {
+        const errors = valueOf(
+          await this.call<Errors>((keys, ...end) => keys.commit({ start, keys: written }, ...end)),
+        );
+        return errors && (errors.length === 0 ? "committed" : "aborted");
+      },
+      rollback: async (start) => {
+        const result = await this.call<undefined>((keys, ...end) => keys.rollback({ start }, ...end));
+        if (result?.kind === "done") return "aborted";
+        return result?.kind === "refused" && result.reason === "alreadyCommitted" ? "committed" : undefined;
+      },
+      pause: (ms) => new Promise((resolve) => this.later(ms, resolve)),
+    };
+  }
+
+  /** Resolves with undefined if no answer comes. */
+  private call<T>(
+    send: (keys: OrderedKeys, deadlineMs: number, done: Done<T>) => void,
+  ): Promise<Result<T> | undefined> {
+    const { process, clock } = this.random.pick(this.world.nodes);
+    return new Promise((resolve) => {
+      if (process === undefined) return this.later(REPLY_MS, () => resolve(undefined));
+      this.later(TIMEOUT_MS, () => resolve(undefined));
+      const done: Done<T> = (result) => {
+        if (result.kind === "refused") assert(EXPECTED_REFUSALS.includes(result.reason), result.message);
+        this.later(REPLY_MS, () => resolve(result));
+      };
+      const arrive = (): void => {
+        if (process.failure !== undefined) return;
+        send(process.assembled.ordered.keys, clock.monotonicMs() + DEADLINE_MS, done);
+      };
+      process.life.post(REPLY_MS, arrive, "clients");
+    });
+  }
+
+  private later(delayMs: number, resolve: () => void): void {
+    const { agenda } = this.world;
+    agenda.after(delayMs, () => {
+      agenda.expectPromises();
+      resolve();
+    });
+  }
+}
+
+function withRanges(change: CatalogChange): CatalogChange {
+  const orderedRoutes = RANGES.map(([start, group], at) => ({
+    ...FIRST_ORDERED_ROUTE,
+    id: change.nextRoute + at,
+    start,
+    end: RANGES[at + 1]?.[0] ?? "",
+    group,
+  }));
+  const nextRoute = change.nextRoute + RANGES.length;
+  return { ...change, nextRoute, orderedRoutes, deletedOrderedRoutes: [FIRST_ORDERED_ROUTE.id] };
+}
