@@ -46,5 +46,5 @@ export function specOf(
 ): LoadSpec {
   const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
   const spec = { port, workload, clients, pipeline, ...data };
-  return system === "etcd" ? { ...spec, etcdConnections: ETCD_CONNECTIONS } : spec;
+  return system === "etcd" ? { ...spec, grpc: { call: "etcdPut", connections: ETCD_CONNECTIONS } } : spec;
 }

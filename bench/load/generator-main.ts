@@ -3,8 +3,9 @@
 import { BasaltError, SeededRandom, assert, errorText } from "../../src/base/index";
 import { ClosedLoop } from "./closed-loop";
 import type { LoadLimit } from "./closed-loop";
-import { EtcdClients } from "./etcd-clients";
-import { PutFrames } from "./etcd-frames";
+import { GRPC_CALLS } from "./grpc-calls";
+import { GrpcClients } from "./grpc-clients";
+import { CallFrames } from "./grpc-frames";
 import { AscendingKeys, keySource } from "./workloads/key-source";
 import type { KeySource } from "./workloads/key-source";
 import type { GeneratorAnswer, GeneratorRequest, LoadResult, LoadSpec } from "./load-messages";
@@ -22,7 +23,7 @@ const PRELOAD_BATCH_BYTES = 256 * 1024;
 
 class Generator {
   private connections = new LoopConnections();
-  private etcd: EtcdClients | undefined;
+  private grpc: GrpcClients | undefined;
   private closedLoop: { run(limit: LoadLimit): Promise<LoadResult> } = new ClosedLoop(this.connections);
   private openLoop = new OpenLoop(this.connections);
   private spec: LoadSpec | undefined;
@@ -46,11 +47,11 @@ class Generator {
   /** Replaces the connections of an earlier load. */
   private async connect(spec: LoadSpec): Promise<void> {
     this.connections.close();
-    this.etcd?.close();
+    this.grpc?.close();
     this.spec = spec;
-    if (spec.etcdConnections !== undefined) {
-      this.etcd = await etcdClients(spec, spec.etcdConnections);
-      this.closedLoop = new ClosedLoop(this.etcd);
+    if (spec.grpc !== undefined) {
+      this.grpc = await grpcClients(spec, spec.grpc);
+      this.closedLoop = new ClosedLoop(this.grpc);
       return;
     }
     this.connections = new LoopConnections();
@@ -66,9 +67,19 @@ class Generator {
 
   /** Writes the data of each kind. Returns the result of the last kind. */
   private async preloadAll(spec: LoadSpec, kinds: readonly PreloadName[]): Promise<LoadResult | undefined> {
+    if (spec.grpc !== undefined) return this.preloadByGrpc(this.grpc!.frames, spec.keys);
     let result: LoadResult | undefined;
     for (const kind of kinds) result = await this.preload(spec, kind);
     this.connections.setBatches(this.batches(spec), spec.pipeline);
+    return result;
+  }
+
+  /** Makes the load's own call once for each key. */
+  private async preloadByGrpc(frames: CallFrames, count: number): Promise<LoadResult> {
+    const { keys } = frames;
+    frames.keys = new AscendingKeys(count);
+    const result = await this.closedLoop.run({ batches: count });
+    frames.keys = keys;
     return result;
   }
 
@@ -99,13 +110,20 @@ class Generator {
   }
 }
 
-function etcdClients(spec: LoadSpec, connections: number): Promise<EtcdClients> {
-  assert(spec.workload === "set" && spec.pipeline === 1, "etcd is only measured with single writes");
-  const { port, clients, keys, valueBytes } = spec;
-  const random = new SeededRandom(spec.seed);
+function grpcClients(
+  spec: LoadSpec,
+  { call, connections, firstKey = 0 }: NonNullable<LoadSpec["grpc"]>,
+): Promise<GrpcClients> {
+  assert(spec.pipeline === 1, "a gRPC client makes one call at a time");
+  const { port, clients, valueBytes } = spec;
+  const keys = keySource(spec.distribution, spec.keys, new SeededRandom(spec.seed));
   const values = new ValuePool(valueBytes, new SeededRandom(spec.seed + 1));
-  const frames = new PutFrames(keySource(spec.distribution, keys, random), keys, values, valueBytes);
-  return EtcdClients.open(port, clients, connections, frames);
+  return GrpcClients.open(
+    port,
+    clients,
+    connections,
+    new CallFrames(GRPC_CALLS[call], keys, firstKey, values, valueBytes),
+  );
 }
 
 function batchMaker(

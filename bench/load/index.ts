@@ -1,5 +1,6 @@
 // The RESP load generator, which runs in a process of its own.
 export { GeneratorProcess } from "./generator-process";
+export type { GrpcCallName } from "./grpc-calls";
 export { DISTRIBUTIONS, HOT_KEYS, ZIPFIAN_EXPONENT, keySource } from "./workloads/key-source";
 export type { Distribution, KeySource } from "./workloads/key-source";
 export { LATENCY_PERCENTILES } from "./load-messages";

@@ -1,5 +1,6 @@
 // Messages between the benchmark and a generator process, sent over Node's IPC channel. Each request gets one answer
 // before the next request is sent.
+import type { GrpcCallName } from "./grpc-calls";
 import type { Distribution } from "./workloads/key-source";
 import type { PreloadName, WorkloadName } from "./workloads/workloads";
 
@@ -16,11 +17,14 @@ export interface LoadSpec {
   readonly keys: number;
   readonly distribution: Distribution;
   readonly seed: number;
-  /**
-   * The server is etcd, and all clients share this number of connections. Only SET at pipeline 1 in a closed loop is
-   * possible.
-   */
-  readonly etcdConnections?: number;
+  /** The clients make this gRPC call instead of the workload, at pipeline 1 and in a closed loop. */
+  readonly grpc?: {
+    readonly call: GrpcCallName;
+    /** All clients share them. */
+    readonly connections: number;
+    /** The number at which the keys begin. */
+    readonly firstKey?: number;
+  };
 }
 
 export type GeneratorRequest =

@@ -1,18 +1,18 @@
-// Clients that write to etcd, each with one KV.Put in progress. They take the place of `LoopConnections` in a closed loop.
+// Clients that call etcd or Basalt by gRPC, each with one call in progress. They take the place of `LoopConnections` in a closed loop.
 //
 // Clients share a few HTTP/2 connections, as the goroutines of a Go client do. Each request is a stream of its own. A
 // client built on @grpc/grpc-js uses more CPU than etcd itself, and so reaches only half of etcd's speed. Therefore this
 // code writes and reads the frames itself:
 //
-//   request   HEADERS (6 bytes, all in the compression table) ‖ DATA (prefix of gRPC ‖ PutRequest)
-//   answer    HEADERS ‖ DATA (PutResponse) ‖ HEADERS that end the stream
+//   request   HEADERS (6 bytes, all in the compression table) ‖ DATA (prefix of gRPC ‖ request)
+//   answer    HEADERS ‖ DATA (answer) ‖ HEADERS that end the stream
 //
-// An answer without DATA is an error. The contents of headers are never decoded.
+// An answer without DATA, or with too little, is an error. The contents of headers are never decoded.
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { BasaltError } from "../../src/base/index";
-import type { PutFrames } from "./etcd-frames";
-import { Flag, FrameType, HEAD_BYTES, frame, preface } from "./etcd-frames";
+import type { CallFrames } from "./grpc-frames";
+import { Flag, FrameType, HEAD_BYTES, frame, preface } from "./grpc-frames";
 import type { LatencyRecord } from "./latency-record";
 import type { LoadResult } from "./load-messages";
 import { nowUs } from "./loop-connections";
@@ -23,45 +23,45 @@ const READ_BUFFER_BYTES = 64 * 1024;
 const FIRST_WINDOW_BYTES = 65_535;
 const NO_BYTES = Buffer.alloc(0);
 
-class EtcdClient {
+class GrpcClient {
   startedUs = 0;
-  hasData = false;
+  answerBytes = 0;
 
-  constructor(readonly connection: EtcdConnection) {}
+  constructor(readonly connection: GrpcConnection) {}
 }
 
-export class EtcdClients {
-  readonly all: EtcdClient[] = [];
-  private readonly connections: EtcdConnection[] = [];
+export class GrpcClients {
+  readonly all: GrpcClient[] = [];
+  private readonly connections: GrpcConnection[] = [];
   sentBytes = 0;
   receivedBytes = 0;
-  private events: LoopEvents<EtcdClient> | undefined;
+  private events: LoopEvents<GrpcClient> | undefined;
   private failure: Error | undefined;
 
-  private constructor(readonly frames: PutFrames) {}
+  private constructor(readonly frames: CallFrames) {}
 
   static async open(
     port: number,
     clients: number,
     connections: number,
-    frames: PutFrames,
-  ): Promise<EtcdClients> {
-    const opened = new EtcdClients(frames);
+    frames: CallFrames,
+  ): Promise<GrpcClients> {
+    const opened = new GrpcClients(frames);
     const shared = opened.connections;
-    while (shared.length < connections) shared.push(await EtcdConnection.open(port, opened));
-    for (let at = 0; at < clients; at++) opened.all.push(new EtcdClient(shared[at % connections]!));
+    while (shared.length < connections) shared.push(await GrpcConnection.open(port, opened));
+    for (let at = 0; at < clients; at++) opened.all.push(new GrpcClient(shared[at % connections]!));
     return opened;
   }
 
-  begin(events: LoopEvents<EtcdClient>): void {
+  begin(events: LoopEvents<GrpcClient>): void {
     this.throwFailure();
     this.events = events;
     this.sentBytes = 0;
     this.receivedBytes = 0;
   }
 
-  send(client: EtcdClient): void {
-    client.connection.put(client);
+  send(client: GrpcClient): void {
+    client.connection.call(client);
   }
 
   end(operations: number, startedUs: number, latencies: LatencyRecord): LoadResult {
@@ -76,12 +76,12 @@ export class EtcdClients {
     for (const connection of this.connections) connection.close();
   }
 
-  answered(client: EtcdClient, now: number): void {
+  answered(client: GrpcClient, now: number): void {
     this.events?.answered(client, now);
   }
 
   fail(reason: string): void {
-    this.failure ??= new BasaltError("ETCD_FAILED", `etcd: ${reason}.`);
+    this.failure ??= new BasaltError("GRPC_FAILED", `The gRPC server: ${reason}.`);
     this.events?.failed();
   }
 
@@ -90,12 +90,12 @@ export class EtcdClients {
   }
 }
 
-class EtcdConnection {
+class GrpcConnection {
   /** Clients whose requests are not written yet. */
-  private waiting: EtcdClient[] = [];
+  private waiting: GrpcClient[] = [];
   private isFlushing = false;
   /** Streams without an answer. */
-  private readonly open = new Map<number, EtcdClient>();
+  private readonly open = new Map<number, GrpcClient>();
   private nextStream = 1;
   private windowBytes = FIRST_WINDOW_BYTES;
   /** The beginning of a frame whose end has not arrived. */
@@ -105,7 +105,7 @@ class EtcdConnection {
 
   private constructor(
     port: number,
-    private readonly clients: EtcdClients,
+    private readonly clients: GrpcClients,
   ) {
     this.socket = connect({
       host: "127.0.0.1",
@@ -123,14 +123,14 @@ class EtcdConnection {
     this.socket.on("close", () => clients.fail("a connection was closed"));
   }
 
-  /** Resolves after the first Put. It fills the compression table with the headers that all requests share. */
-  static open(port: number, clients: EtcdClients): Promise<EtcdConnection> {
+  /** Resolves after the first call. It fills the compression table with the headers that all requests share. */
+  static open(port: number, clients: GrpcClients): Promise<GrpcConnection> {
     return new Promise((resolve, reject) => {
-      const connection = new EtcdConnection(port, clients);
-      const first = new EtcdClient(connection);
+      const connection = new GrpcConnection(port, clients);
+      const first = new GrpcClient(connection);
       clients.begin({
         answered: () => resolve(connection),
-        failed: () => reject(new BasaltError("ETCD_FAILED", "etcd did not answer the first request.")),
+        failed: () => reject(new BasaltError("GRPC_FAILED", "The server did not answer the first request.")),
       });
       connection.write(Buffer.concat([preface(), connection.clients.frames.first(connection.take(first))]));
     });
@@ -140,7 +140,7 @@ class EtcdConnection {
     this.socket.destroy();
   }
 
-  put(client: EtcdClient): void {
+  call(client: GrpcClient): void {
     this.waiting.push(client);
     if (this.isFlushing) return;
     this.isFlushing = true;
@@ -162,11 +162,11 @@ class EtcdConnection {
   }
 
   /** Opens a stream for the client's request. */
-  private take(client: EtcdClient): number {
+  private take(client: GrpcClient): number {
     const stream = this.nextStream;
     this.nextStream += 2;
     this.windowBytes -= this.clients.frames.dataBytes;
-    client.hasData = false;
+    client.answerBytes = 0;
     this.open.set(stream, client);
     return stream;
   }
@@ -203,7 +203,7 @@ class EtcdConnection {
   ): void {
     switch (type) {
       case FrameType.data:
-        this.open.get(stream)!.hasData = true;
+        this.open.get(stream)!.answerBytes += to - from;
         break;
       case FrameType.headers:
         if ((flags & Flag.endStream) !== 0) this.answered(stream, now);
@@ -231,7 +231,7 @@ class EtcdConnection {
   private answered(stream: number, now: number): void {
     const client = this.open.get(stream)!;
     this.open.delete(stream);
-    if (client.hasData) this.clients.answered(client, now);
-    else this.clients.fail("it has refused a Put");
+    if (client.answerBytes >= this.clients.frames.minAnswerBytes) this.clients.answered(client, now);
+    else this.clients.fail("it has refused a call, or has not found its keys");
   }
 }

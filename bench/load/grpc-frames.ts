@@ -1,16 +1,19 @@
-// HTTP/2 frames for etcd's KV.Put (RFC 9113). A frame is
+// HTTP/2 frames for gRPC calls (RFC 9113). A frame is
 //
 //   length u24 ‖ type u8 ‖ flags u8 ‖ stream u32 ‖ payload
 //
 // Requests have the same length and differ only in the stream, the key's digits and the value. So one request serves as
 // the template of all others.
 import { putVarint, varintLength } from "../../src/base/index";
+import type { GrpcCall } from "./grpc-calls";
 import type { KeySource } from "./workloads/key-source";
 import type { ValuePool } from "./workloads/request-batch";
 import { patchDigits } from "./workloads/request-batch";
 import { KEY_DIGITS } from "./workloads/request-template";
 
 export const HEAD_BYTES = 9;
+
+const PREFIX_BYTES = 5;
 
 export const FrameType = {
   data: 0,
@@ -51,15 +54,16 @@ export function preface(): Buffer {
  * Headers in HPACK (RFC 7541). `:method POST` and `:scheme http` are in its fixed table. The other four are written out
  * once, which adds them to the table of the connection. Afterwards, one byte names each.
  */
-const FIRST_HEADERS = Buffer.concat([
-  Buffer.from([0x83, 0x86]),
-  literal(0x44, "/etcdserverpb.KV/Put"),
-  literal(0x41, "127.0.0.1"),
-  literal(0x5f, "application/grpc"),
-  Buffer.from([0x40]),
-  text("te"),
-  text("trailers"),
-]);
+const firstHeaders = (path: string): Buffer =>
+  Buffer.concat([
+    Buffer.from([0x83, 0x86]),
+    literal(0x44, path),
+    literal(0x41, "127.0.0.1"),
+    literal(0x5f, "application/grpc"),
+    Buffer.from([0x40]),
+    text("te"),
+    text("trailers"),
+  ]);
 const LATER_HEADERS = Buffer.from([0x83, 0x86, 0xc1, 0xc0, 0xbf, 0xbe]);
 
 function literal(name: number, value: string): Buffer {
@@ -70,44 +74,50 @@ function text(value: string): Buffer {
   return Buffer.concat([Buffer.from([value.length]), Buffer.from(value, "latin1")]);
 }
 
-export class PutFrames {
+export class CallFrames {
   /** Of a request, and of the part that counts for the connection's window. */
   readonly length: number;
   readonly dataBytes: number;
+  readonly minAnswerBytes: number;
   private readonly template: Buffer;
   private readonly data: Buffer;
   private readonly digitsAt: number;
   private readonly valueAt: number;
-  private readonly keyDigits: number;
 
   constructor(
-    private readonly keys: KeySource,
-    keyCount: number,
+    private readonly call: GrpcCall,
+    public keys: KeySource,
+    private readonly firstKey: number,
     private readonly values: ValuePool,
     valueBytes: number,
   ) {
-    this.keyDigits = String(keyCount - 1).length;
+    this.minAnswerBytes = PREFIX_BYTES + call.answerValues * valueBytes;
     const key = Buffer.from(`key:${"0".repeat(KEY_DIGITS)}`, "latin1");
-    // PutRequest: field 1 is the key, field 2 the value.
     const keyField = Buffer.concat([Buffer.from([0x0a, key.length]), key]);
-    const valueField = Buffer.concat([Buffer.from([0x12]), varint(valueBytes), Buffer.alloc(valueBytes)]);
+    const afterKey = call.hasValue
+      ? Buffer.concat([Buffer.from([0x12]), varint(valueBytes), Buffer.alloc(valueBytes)])
+      : Buffer.from(call.rest);
     // gRPC: not compressed, then the length.
-    const prefix = Buffer.alloc(5);
-    prefix.writeUInt32BE(keyField.length + valueField.length, 1);
-    const message = Buffer.concat([prefix, keyField, valueField]);
+    const prefix = Buffer.alloc(PREFIX_BYTES);
+    prefix.writeUInt32BE(keyField.length + afterKey.length, 1);
+    const message = Buffer.concat([prefix, keyField, afterKey]);
     this.dataBytes = message.length;
     this.data = frame(FrameType.data, Flag.endStream, 0, message);
     this.template = Buffer.concat([frame(FrameType.headers, Flag.endHeaders, 0, LATER_HEADERS), this.data]);
     this.length = this.template.length;
     this.valueAt = this.length - valueBytes;
-    this.digitsAt = this.length - valueField.length - KEY_DIGITS;
+    this.digitsAt = this.length - afterKey.length - KEY_DIGITS;
   }
 
-  /** The first request of a connection. It writes the first key. */
+  /** The first request of a connection. It uses the first key. */
   first(stream: number): Buffer {
     const data = Buffer.from(this.data);
     data.writeUInt32BE(stream, 5);
-    return Buffer.concat([frame(FrameType.headers, Flag.endHeaders, stream, FIRST_HEADERS), data]);
+    patchDigits(data, this.digitsAt - (this.length - data.length), this.firstKey, KEY_DIGITS);
+    return Buffer.concat([
+      frame(FrameType.headers, Flag.endHeaders, stream, firstHeaders(this.call.path)),
+      data,
+    ]);
   }
 
   /** Writes a request with the next key and value to `into`. */
@@ -115,8 +125,8 @@ export class PutFrames {
     into.set(this.template, at);
     into.writeUInt32BE(stream, at + 5);
     into.writeUInt32BE(stream, at + this.length - this.data.length + 5);
-    patchDigits(into, at + this.digitsAt, this.keys.next(), this.keyDigits);
-    into.set(this.values.next(), at + this.valueAt);
+    patchDigits(into, at + this.digitsAt, this.firstKey + this.keys.next(), KEY_DIGITS);
+    if (this.call.hasValue) into.set(this.values.next(), at + this.valueAt);
   }
 }
 

@@ -1,4 +1,4 @@
-// Tests the load generator for etcd. Node's own HTTP/2 server takes the place of etcd.
+// Tests the load generator for gRPC. Node's own HTTP/2 server takes the place of etcd.
 import { createServer } from "node:http2";
 import type { Http2Server, ServerHttp2Stream } from "node:http2";
 import { once } from "node:events";
@@ -64,7 +64,7 @@ async function load<Result>(use: (generator: GeneratorProcess) => Promise<Result
   const { port } = server.address() as AddressInfo;
   const data = { keys: 1000, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
   const generator = await GeneratorProcess.start(
-    { port, workload: "set", clients: 500, pipeline: 1, ...data, etcdConnections: 2 },
+    { port, workload: "set", clients: 500, pipeline: 1, ...data, grpc: { call: "etcdPut", connections: 2 } },
     process.env,
   );
   try {
@@ -92,5 +92,5 @@ test("all clients put keys and values, although the first window does not hold a
 
 test("a refused Put fails the load", async () => {
   refusedFrom = 100;
-  await expect(load((generator) => generator.closedLoop(5))).rejects.toThrow("it has refused a Put");
+  await expect(load((generator) => generator.closedLoop(5))).rejects.toThrow("it has refused a call");
 });
