@@ -17,7 +17,7 @@ export interface OrderedLoad {
   readonly onlyKey?: number;
 }
 
-/** There are so many further keys. One of them has many versions, and all others have one. */
+/** The number of further keys. One of them has many versions, and all others have one. */
 export const FURTHER_KEYS = 40;
 export const KEY_WITH_VERSIONS = 10;
 

@@ -220,7 +220,7 @@ export const serverOptions = {
   maxClients: option<number>({
     kind: integerKind(1, 1e6),
     default: { value: 10_000 },
-    meaning: "limit for open Redis connections; further ones get an error",
+    meaning: "limit for open Redis connections, and again for those of --kv-port",
     owner: "redis",
   }),
   outputLimitBytes: option<number>({

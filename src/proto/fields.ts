@@ -77,7 +77,7 @@ export function readBytes(reader: Reader): Buffer {
 
 /** Reads bytes as a string, without a view in between. */
 export function readText(reader: Reader): ByteString {
-  const length = reader.uint32();
+  const length = readInteger(reader);
   const { pos } = reader.skip(length);
   return textOf(reader.buf as Buffer, pos - length, pos);
 }
@@ -96,13 +96,21 @@ export function writeTextField(writer: Writer, tag: number, text: ByteString): v
 
 /** Reads a nested message. `read` must read until `reader.len`. */
 export function readNested<T>(reader: Reader, read: (reader: Reader) => T): T {
-  const length = reader.uint32();
+  const length = readInteger(reader);
   const { len } = reader;
   if (length > len - reader.pos) throw new RangeError("a message ends behind its frame");
   reader.len = reader.pos + length;
   const value = read(reader);
   reader.len = len;
   return value;
+}
+
+/** Skips a field that the reader does not know. The library alone would cut a long tag or length to 32 bits. */
+export function skipField(reader: Reader, tag: number): void {
+  if (tag < varint(1) || tag > MAX_UINT32) throw new RangeError("a field has an invalid number");
+  const wireType = tag & 7;
+  if (wireType === bytes(0)) reader.skip(readInteger(reader));
+  else reader.skipType(wireType);
 }
 
 /** Tags of fields by name. */

@@ -11,6 +11,7 @@ import {
   readNested,
   readText,
   readUnsigned64,
+  skipField,
   varint,
   writeInteger,
   writeTextField,
@@ -52,10 +53,10 @@ export class MessageFormat<T extends object> {
     const message: Partial<T> = {};
     for (const name of this.names) message[name] = this.fields[name].absent;
     while (reader.pos < reader.len) {
-      const tag = reader.uint32();
+      const tag = readInteger(reader);
       const name = this.byTag.get(tag);
       if (name === undefined) {
-        reader.skipType(tag & 7);
+        skipField(reader, tag);
         continue;
       }
       const field = this.fields[name];

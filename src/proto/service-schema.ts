@@ -33,6 +33,7 @@ export class ServiceSchema {
   private readonly services: readonly Service[];
   /** The package with a dot behind it, or nothing. */
   private readonly prefix: string;
+  private description: Uint8Array | undefined;
 
   /** `source` is the text of a .proto file that imports no other file. */
   constructor(
@@ -67,6 +68,10 @@ export class ServiceSchema {
 
   /** The schema as an encoded FileDescriptorProto. */
   describe(): Uint8Array {
+    return (this.description ??= this.newDescription());
+  }
+
+  private newDescription(): Uint8Array {
     const set: Partial<IFileDescriptorSet> = FileDescriptorSet.toObject(
       FileDescriptorSet.fromObject(this.root.toDescriptor("proto3")),
     );

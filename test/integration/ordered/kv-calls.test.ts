@@ -1,6 +1,8 @@
 // Every call of RawKV and TransactionalKV on a real server, through a usual gRPC client.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { runExport } from "../../../src/cli/transfer/transfer";
+import { eventually } from "../../cluster/deadlines";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { KvClient } from "../support/kv-client";
 import { RedisClient } from "../support/redis-client";
@@ -31,6 +33,44 @@ async function scan(request: object): Promise<string[] | string> {
   const { kv, status } = await client.call("RawKV/RawScanAt", { limit: 100, ...request });
   return kv?.map(({ key, value }) => `${key}=${value}`) ?? status;
 }
+
+test("an export warns that it leaves out ordered keys, but only if there are any", async () => {
+  const printedByExport = async (): Promise<string> => {
+    let printed = "";
+    const say = (text: string): void => void (printed += text);
+    const words = [join(directory.path, "dump.rdb"), "--server", `127.0.0.1:${server.redisPort}`];
+    expect(await runExport(words, { environment: {}, print: say, complain: say })).toBe(0);
+    return printed;
+  };
+  expect(await printedByExport()).not.toContain("ordered keys");
+  await client.put("z", "v");
+  await eventually(
+    5000,
+    "it has not warned",
+    async () => (await printedByExport()).includes("leaves out the ordered keys") || undefined,
+  );
+});
+
+test("Distribution shows and splits the routes of ordered keys, and tells its watchers", async () => {
+  const events: object[] = [];
+  const watch = client.watch({}, (event) => events.push(event));
+  const listed = await client.call("Distribution/ListRoutes");
+  expect(listed.routes).toMatchObject([{ start: "", end: "", raftGroupId: 1n }]);
+  const split = {
+    expectedCatalogVersion: listed.catalogVersion,
+    routeId: listed.routes![0]!.routeId,
+    splitKey: "s:b",
+  };
+  await eventually(5000, "the watch has no snapshot", () => events[0]);
+  expect(await client.call("Distribution/SplitRange", split)).toMatchObject({
+    left: { end: "s:b" },
+    right: { start: "s:b" },
+  });
+  expect((await client.call("Distribution/SplitRange", split)).status).toBe("ABORTED");
+  expect(await client.call("Distribution/GetRoute", { key: "t" })).toMatchObject({ start: "s:b", end: "" });
+  expect(await eventually(5000, "the watch has no delta", () => events[1])).toHaveProperty("delta.mutations");
+  watch.cancel();
+});
 
 test("a value is put, read and deleted, and both services share their keys", async () => {
   expect(await client.get("color")).toMatchObject({ status: "OK", exists: false, value: "" });

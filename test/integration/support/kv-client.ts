@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Client, Metadata, credentials, status as Status } from "@grpc/grpc-js";
-import type { ChannelCredentials, ClientUnaryCall } from "@grpc/grpc-js";
+import type { ChannelCredentials, ServiceError } from "@grpc/grpc-js";
 import { Root, parse } from "protobufjs";
 import { REPOSITORY } from "./basalt-process";
 
@@ -22,6 +22,8 @@ export interface KvAnswer {
   readonly commitIndex?: bigint;
   readonly ts?: bigint;
   readonly timestamp?: bigint;
+  readonly catalogVersion?: bigint;
+  readonly routes?: readonly { readonly routeId: bigint }[];
   readonly kv?: readonly { readonly key: string; readonly value: string }[];
   readonly errors?: readonly { readonly message: string; readonly retryable: boolean }[];
 }
@@ -36,7 +38,6 @@ export interface KvClientOptions {
 export class KvClient {
   private readonly client: Client;
   private readonly metadata = new Metadata();
-  lastCall: ClientUnaryCall | undefined;
 
   constructor(
     port: number,
@@ -55,16 +56,10 @@ export class KvClient {
 
   /** `name` is "RawKV/RawPut", for example. Never rejects. */
   call(name: string, request: object = {}, timeoutMs = this.options.timeoutMs ?? 20_000): Promise<KvAnswer> {
-    const [service = "", methodName = ""] = name.split("/");
-    const { resolvedRequestType: input, resolvedResponseType: output } =
-      root.lookupService(service).methods[methodName]!;
-    const encode = (message: object): Buffer =>
-      Buffer.from(input!.encode(input!.fromObject(toWire(message) as object)).finish());
-    const decode = (bytes: Buffer): object =>
-      fromWire(output!.toObject(output!.decode(bytes), { longs: BigInt, defaults: true })) as object;
+    const { encode, decode } = formatsOf(name);
     const options = { deadline: Date.now() + timeoutMs };
     return new Promise((resolve) => {
-      this.lastCall = this.client.makeUnaryRequest(
+      this.client.makeUnaryRequest(
         `/${name}`,
         encode,
         decode,
@@ -79,6 +74,15 @@ export class KvClient {
           ),
       );
     });
+  }
+
+  watch(request: object, received: (event: object) => void): { cancel(): void } {
+    const name = "Distribution/WatchCatalog";
+    const { encode, decode } = formatsOf(name);
+    const stream = this.client.makeServerStreamRequest(`/${name}`, encode, decode, request, this.metadata);
+    return stream
+      .on("data", received)
+      .on("error", ({ code }: ServiceError) => received({ status: Status[code] }));
   }
 
   put(key: string, value: string): Promise<KvAnswer> {
@@ -98,6 +102,17 @@ export class KvClient {
   close(): void {
     this.client.close();
   }
+}
+
+function formatsOf(name: string): { encode: (message: object) => Buffer; decode: (bytes: Buffer) => object } {
+  const [service = "", methodName = ""] = name.split("/");
+  const { resolvedRequestType: input, resolvedResponseType: output } =
+    root.lookupService(service).methods[methodName]!;
+  const encode = (message: object): Buffer =>
+    Buffer.from(input!.encode(input!.fromObject(toWire(message) as object)).finish());
+  const decode = (bytes: Buffer): object =>
+    fromWire(output!.toObject(output!.decode(bytes), { longs: BigInt, defaults: true })) as object;
+  return { encode, decode };
 }
 
 function toWire(value: unknown): unknown {

@@ -128,3 +128,10 @@ test("a missing perf is refused with a sentence", () => {
   expect(status).toBe(1);
   expect(stderr).toContain("perf is not installed: install it");
 });
+
+test("the bench of ordered keys finds the keys that it has written", () => {
+  const words = "--keys 200 --repeat 1 --seconds 0.1 --loads getFollower,scanMany,scanOne --no-report".split(
+    " ",
+  );
+  expect(runWell("ordered", ...words, "--dir", dataDir)).toMatch(/CPU time of a scan.* \*\*[\d.]+ ×\*\*/);
+});

@@ -162,6 +162,10 @@ describe("flags", () => {
       ["--cache-bytes", "1KiB"],
       "Invalid value `1KiB` for --cache-bytes: expected a size from 1MiB to 16TiB.",
     ],
+    [
+      ["--version-retention", "0s"],
+      "Invalid value `0s` for --version-retention: expected a time from 1s to 365d, such as 90s, 30m or 12h.",
+    ],
     [["--fsync", "sometimes"], "Invalid value `sometimes` for --fsync: expected always or never."],
     [
       ["--host", "localhost:6379"],
@@ -183,6 +187,13 @@ describe("flags", () => {
     ],
   ])("%j is refused with one sentence", (flags, sentence) => {
     expect(refusal(flags)).toBe(sentence);
+  });
+
+  test("a time has a unit, or counts seconds", () => {
+    const seconds = ["90", "90s", "30m", "12H", "7d"].map(
+      (text) => load(["--version-retention", text]).versionRetention,
+    );
+    expect(seconds).toEqual([90, 90, 1800, 43_200, 604_800]);
   });
 
   test("two ports may both be 0", () => {

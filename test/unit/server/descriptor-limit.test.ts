@@ -2,7 +2,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { clientsWithin, openFilesLimit, tablesIn } from "../../../src/server/descriptor-limit";
+import {
+  apiConnectionsWithin,
+  clientsWithin,
+  openFilesLimit,
+  tablesIn,
+} from "../../../src/server/descriptor-limit";
 
 test("the limit on open files is read from the process, and an unreadable limit counts as unknown", () => {
   expect(openFilesLimit()).toBeGreaterThan(0);
@@ -37,4 +42,9 @@ test("only table files are counted, and a missing directory has none", () => {
     writeFileSync(join(directory, "data", name), "");
   expect(tablesIn(directory)).toBe(2);
   rmSync(directory, { recursive: true });
+});
+
+test("the ports of other APIs get the descriptors that Redis leaves, but always a few", () => {
+  const limits = [undefined, 1_000_000, 12_512, 10_512];
+  expect(limits.map((limit) => apiConnectionsWithin(limit, 0, 10_000))).toEqual([10_000, 10_000, 2000, 64]);
 });

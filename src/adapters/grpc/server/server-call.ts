@@ -35,6 +35,8 @@ const LONGEST_WAIT_MS = 60_000;
 const TIMER_LEAD_MS = 50;
 /** Such messages always find room, so large ones cannot stop them. The limit on calls bounds their sum. */
 const SMALL_BYTES = 8192;
+/** One chunk can hold thousands of requests, and all of them are answered before the stream pauses. */
+const MAX_STREAMED_REQUESTS = 256;
 /** The longest delay of a timer. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
@@ -68,6 +70,7 @@ export class ServerCall implements Call {
   private work: { cancel(): void } | undefined;
   private timer: NodeJS.Timeout | undefined;
   private heldBytes = 0;
+  private requests = 0;
 
   constructor(
     private readonly scope: CallScope,
@@ -170,7 +173,9 @@ export class ServerCall implements Call {
   }
 
   private received(request: Buffer): boolean {
-    if (this.method.requestStreams) {
+    if (++this.requests > MAX_STREAMED_REQUESTS) {
+      this.fail("RESOURCE_EXHAUSTED", `A call may have ${MAX_STREAMED_REQUESTS} requests.`);
+    } else if (this.method.requestStreams) {
       this.waitsSinceMs = this.scope.clock.monotonicMs();
       this.release();
       this.method.serve(this, request);
