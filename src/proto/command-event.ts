@@ -331,7 +331,7 @@ function readRequest(reader: Reader): Request {
         ticket = readNested(reader, readTicket);
         break;
       case REQUEST.isInquiry:
-        isInquiry = readInteger(reader) !== 0;
+        isInquiry = readInteger(reader) !== 0 || undefined;
         break;
       case REQUEST.operation:
         operation = readText(reader);
@@ -384,7 +384,8 @@ function readAnswer(reader: Reader): Answer {
         replies = readInteger(reader);
         break;
       case ANSWER.index:
-        index = readInteger(reader);
+        // As in all of protobuf, 0 is the same as no value.
+        index = readInteger(reader) || undefined;
         break;
       default:
         reader.skipType(tag & 7);

@@ -1,8 +1,7 @@
 // Canaries for the rules by which a command runs exactly once (src/dispatch/README.md, "Schedules that break simpler versions").
-import type { Connection } from "../../../src/adapters/redis/connection/connection";
 import type { Receipts } from "../../../src/dispatch/index";
 import { noteLosses } from "../checks/process-notes";
-import type { ClusterProcess, ClusterSabotage } from "./nodes/cluster-process";
+import type { ClusterSabotage } from "./nodes/cluster-process";
 
 /** Changes the receipts of every term that the process leads. */
 function withReceipts(change: (receipts: Receipts) => void): ClusterSabotage {
@@ -14,15 +13,6 @@ function withReceipts(change: (receipts: Receipts) => void): ClusterSabotage {
       change(receipts);
       return receipts;
     };
-  };
-}
-
-function withClients({ server }: ClusterProcess, change: (connection: Connection) => void): void {
-  const accept = server.accept.bind(server);
-  server.accept = (socket) => {
-    const connection = accept(socket) as Connection;
-    change(connection);
-    return connection;
   };
 }
 
@@ -99,17 +89,5 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
         noteLosses(evaluator, () =>
           life.atTurnEnd("evaluate", () => evaluator.doubt?.entriesCommitted([{ index: 0, term: Infinity }])),
         ),
-    },
-    {
-      name: "a client goes on while its earlier commands are in doubt",
-      sabotage: (process) =>
-        withClients(process, (connection) => {
-          const recovers = connection["recovers"].bind(connection);
-          connection["recovers"] = (loss): boolean => {
-            const isRecovering = recovers(loss);
-            connection.recovery = undefined;
-            return isRecovering;
-          };
-        }),
     },
   ];

@@ -14,6 +14,9 @@ const BREAK_MS = 1500;
 /** The chance that the sender gives up while a request with a ticket is under way, and that this request then arrives late. */
 const GIVING_UP = 0.02;
 const LATE = 0.4;
+/** The chance that an inquiry cannot leave, as if its lane were full. */
+const REFUSING = 0.2;
+const POLL_MS = 100;
 
 export interface PathSurroundings {
   readonly random: SeededRandom;
@@ -43,7 +46,8 @@ export class ForwardingPath implements ForwardingTransport {
       done(outcome);
     };
     const receiver = nodeOf(node).process;
-    if (receiver === undefined || (network().isCut(from, node) && random.chance(0.5))) {
+    const isRefused = request.isInquiry === true && random.chance(REFUSING);
+    if (receiver === undefined || isRefused || (network().isCut(from, node) && random.chance(0.5))) {
       return sender.life.post(random.fraction() * 5, () => end({ kind: "notSent" }));
     }
     let isBroken = false;
@@ -66,7 +70,16 @@ export class ForwardingPath implements ForwardingTransport {
       () => {
         const { process } = nodeOf(node);
         if (process === undefined || process !== receiver) return back({ kind: "unknown" });
-        process.life.post(lateMs, () => process.peers.served.forwarded(request, back), "clients");
+        const serve = (): void => {
+          // The latest requests arrive when their node leads in another term.
+          const { evaluator } =
+            process.placement.all.find(({ group }) => group === request.ticket?.group) ?? {};
+          const isSameTerm =
+            evaluator?.available !== true || evaluator.leadershipTerm === request.ticket?.term;
+          if (lateMs > 1000 && isSameTerm) process.life.post(POLL_MS, serve, "clients");
+          else process.peers.served.forwarded(request, back);
+        };
+        process.life.post(lateMs, serve, "clients");
       },
       lost,
     );
