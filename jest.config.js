@@ -4,6 +4,9 @@ const { readFileSync } = require("node:fs");
 
 // Many servers of tests run at once. None of them opens the default port for ordered keys unless its test asks for it.
 process.env.BASALT_KV_PORT = "off";
+process.env.BASALT_DYNAMODB_PORT = "off";
+// AWS's SDK must never look for credentials on the network.
+process.env.AWS_EC2_METADATA_DISABLED = "true";
 
 // scripts/test chooses the tier: quick, slow or long. Without one, the quick and the slow files are both found.
 const tier = process.env.BASALT_TEST_TIER;

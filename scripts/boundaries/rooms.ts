@@ -62,12 +62,15 @@ const TABLE: readonly Line[] = [
   { rooms: [room("access", "deterministic", "node:crypto")] },
   { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
   { rooms: [room("cluster", "free", "node:crypto")] },
-  // It comes first, because it lies inside adapters/grpc. Every node loads it, and it loads no gRPC.
-  { rooms: [room("adapters/grpc/ordered", "deterministic")] },
+  // These come first, because they lie inside other rooms. Every node loads them, and they load no protocol.
+  {
+    rooms: [room("adapters/grpc/ordered", "deterministic"), room("adapters/dynamodb/store", "deterministic")],
+  },
   {
     rooms: [
       room("adapters/redis", "free", "node:*"),
       room("adapters/grpc", "free", "node:*", "@grpc/grpc-js"),
+      room("adapters/dynamodb", "free", "node:*"),
     ],
   },
   { rooms: [room("node", "deterministic")] },
@@ -84,6 +87,7 @@ export const STRICTER_FOLDERS: readonly { readonly folder: string; readonly puri
   { folder: "storage/memory", purity: "deterministic" },
   { folder: "cluster/catalog", purity: "deterministic" },
   { folder: "cluster/nodes", purity: "deterministic" },
+  { folder: "adapters/dynamodb/actions", purity: "deterministic" },
 ];
 
 /** The only room that may load a native addon. */

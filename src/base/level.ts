@@ -17,6 +17,8 @@ export const Level = {
   rememberedOutcomes: 3,
   /** Ordered keys, and operations on rows that belong to no Redis key. */
   orderedKeys: 3,
+  /** The tables of the DynamoDB API. */
+  tables: 3,
 } as const;
 
 /** The highest level that this release can run. */

@@ -5,7 +5,14 @@ import { createWriteStream, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { BasaltError } from "../base/index";
-import { DEFAULT_KV_PORT, loadOptions, localClusterOptions, optionsHelp } from "../config/index";
+import {
+  DEFAULT_DYNAMODB_PORT,
+  DEFAULT_KV_PORT,
+  loadOptions,
+  localClusterOptions,
+  optionName,
+  optionsHelp,
+} from "../config/index";
 import type { PortSetting } from "../config/index";
 import { defaultMemory } from "../server/index";
 import { isFree } from "./free-ports";
@@ -19,11 +26,18 @@ export interface LocalClusterCommandLine {
 
 type Options = Exclude<ReturnType<typeof readOptions>, "help">;
 
+/** The ports of the APIs other than Redis. */
+const API_PORTS = [
+  { key: "kvPort", purpose: "ordered keys" },
+  { key: "dynamodbPort", purpose: "DynamoDB" },
+] as const;
+
 interface LocalNode {
   readonly id: number;
   readonly redisPort: number;
   readonly grpcPort: number;
   readonly kvPort: PortSetting;
+  readonly dynamodbPort: PortSetting;
   readonly metricsPort: number;
   readonly dataDir: string;
   readonly logFile: string;
@@ -56,8 +70,9 @@ export async function runLocalCluster(
     return ExitCode.stopped;
   }
   mkdirSync(options.dataDir, { recursive: true });
-  const nodes =
-    options.kvPort === undefined ? await withFreeKvPorts(nodesOf(options), line) : nodesOf(options);
+  let nodes = nodesOf(options);
+  for (const api of API_PORTS)
+    if (options[api.key] === undefined) nodes = await withFreePorts(nodes, api, line);
   line.print(introduction(nodes));
   return new LocalCluster(nodes, line).run();
 }
@@ -76,12 +91,17 @@ ${optionsHelp(localClusterOptions)}`;
 
 function nodesOf(options: Options): LocalNode[] {
   const { nodes, shards = nodes, clusterMode, dataDir, redisPort, grpcPort, routerMetricsPort } = options;
-  const { memory = defaultMemory(nodes), kvPort = DEFAULT_KV_PORT } = options;
+  const {
+    memory = defaultMemory(nodes),
+    kvPort = DEFAULT_KV_PORT,
+    dynamodbPort = DEFAULT_DYNAMODB_PORT,
+  } = options;
   return Array.from({ length: nodes }, (_, at) => ({
     id: at + 1,
     redisPort: redisPort + at * PORT_DISTANCE,
     grpcPort: grpcPort + at * PORT_DISTANCE,
     kvPort: kvPort === "off" ? kvPort : kvPort + at * PORT_DISTANCE,
+    dynamodbPort: dynamodbPort === "off" ? dynamodbPort : dynamodbPort + at * PORT_DISTANCE,
     metricsPort: routerMetricsPort + at * PORT_DISTANCE,
     dataDir: join(dataDir, `n${at + 1}`),
     logFile: join(dataDir, `n${at + 1}.log`),
@@ -92,30 +112,36 @@ function nodesOf(options: Options): LocalNode[] {
 }
 
 /** The user has not asked for these ports, so one that is taken must not stop its node. */
-async function withFreeKvPorts(
+async function withFreePorts(
   nodes: readonly LocalNode[],
+  { key, purpose }: (typeof API_PORTS)[number],
   line: LocalClusterCommandLine,
 ): Promise<LocalNode[]> {
   const given = new Set(
-    nodes.flatMap(({ redisPort, grpcPort, metricsPort }) => [redisPort, grpcPort, metricsPort]),
+    nodes.flatMap((node) => [
+      ...[node.redisPort, node.grpcPort, node.metricsPort],
+      ...API_PORTS.flatMap((other) => (other.key === key ? [] : [node[other.key]])),
+    ]),
   );
   const checked: LocalNode[] = [];
   for (const node of nodes) {
-    const { id, kvPort } = node;
-    const isTaken = kvPort !== "off" && (given.has(kvPort) || !(await isFree(HOST, kvPort)));
+    const { id, [key]: port } = node;
+    const isTaken = port !== "off" && (given.has(port) || !(await isFree(HOST, port)));
     if (isTaken)
-      line.complain(`Node ${id} has no port for ordered keys, because ${kvPort} is taken. Use --kv-port.`);
-    checked.push(isTaken ? { ...node, kvPort: "off" } : node);
+      line.complain(
+        `Node ${id} has no port for ${purpose}, because ${port} is taken. Use --${optionName(key)}.`,
+      );
+    checked.push(isTaken ? { ...node, [key]: "off" } : node);
   }
   return checked;
 }
 
 function introduction(nodes: readonly LocalNode[]): string {
   const address = (port: PortSetting): string => (port === "off" ? port : `${HOST}:${port}`).padEnd(16);
-  const rows = nodes.map(({ id, redisPort, grpcPort, kvPort, logFile }) =>
-    [String(id).padEnd(5), ...[redisPort, grpcPort, kvPort].map(address), logFile].join(" "),
+  const rows = nodes.map(({ id, redisPort, grpcPort, kvPort, dynamodbPort, logFile }) =>
+    [String(id).padEnd(5), ...[redisPort, grpcPort, kvPort, dynamodbPort].map(address), logFile].join(" "),
   );
-  return `node  Redis            gRPC             ordered keys     log\n${rows.join("\n")}\n\n`;
+  return `node  Redis            gRPC             ordered keys     DynamoDB         log\n${rows.join("\n")}\n\n`;
 }
 
 class LocalCluster {
@@ -196,7 +222,7 @@ class LocalCluster {
       "--cluster",
       members,
       ...ports,
-      ...["--kv-port", node.kvPort],
+      ...["--kv-port", node.kvPort, "--dynamodb-port", node.dynamodbPort],
       ...(shards > 1 ? ["--shards", shards] : []),
       ...(clusterMode === "yes" ? ["--cluster-mode", clusterMode] : []),
       "--memory",

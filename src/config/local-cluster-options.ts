@@ -3,7 +3,7 @@ import { bytesKind, integerKind, portKind, textKind, wordKind } from "./option-k
 import type { PortSetting } from "./option-kinds";
 import { option } from "./option-table";
 import type { Option } from "./option-table";
-import { DEFAULT_KV_PORT } from "./server-options";
+import { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT } from "./server-options";
 
 /** The ports of the last node must exist, too. */
 const HIGHEST_FIRST_PORT = 65_400;
@@ -13,6 +13,16 @@ function firstPort(port: number, meaning: string): Option<number> {
   return option<number>({
     kind: firstPortKind,
     default: { value: port },
+    meaning,
+    owner: "server",
+  });
+}
+
+function firstApiPort(defaultPort: number, meaning: string) {
+  return option<PortSetting | undefined>({
+    kind: { ...portKind, parse: (text) => (text === "off" ? { value: text } : firstPortKind.parse(text)) },
+    default: { value: undefined },
+    shownDefault: `${defaultPort}, if it is free`,
     meaning,
     owner: "server",
   });
@@ -54,12 +64,7 @@ export const localClusterOptions = {
   }),
   redisPort: firstPort(6379, "Redis port of node 1; each further node has a port 10 higher"),
   grpcPort: firstPort(7379, "gRPC port of node 1"),
-  kvPort: option<PortSetting | undefined>({
-    kind: { ...portKind, parse: (text) => (text === "off" ? { value: text } : firstPortKind.parse(text)) },
-    default: { value: undefined },
-    shownDefault: `${DEFAULT_KV_PORT}, if it is free`,
-    meaning: "port of node 1 for gRPC clients of ordered keys, or off",
-    owner: "grpc",
-  }),
+  kvPort: firstApiPort(DEFAULT_KV_PORT, "port of node 1 for gRPC clients of ordered keys, or off"),
+  dynamodbPort: firstApiPort(DEFAULT_DYNAMODB_PORT, "port of node 1 for DynamoDB clients, or off"),
   routerMetricsPort: firstPort(9090, "metrics port of node 1"),
 };

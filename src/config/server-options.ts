@@ -27,6 +27,7 @@ const TiB = 2 ** 40;
 const PART_OF_MEMORY = "a part of --memory";
 
 export const DEFAULT_KV_PORT = 50051;
+export const DEFAULT_DYNAMODB_PORT = 8000;
 
 function servedPort(owner: OptionOwner, defaultPort: number, meaning: string): Option<PortSetting> {
   return { kind: portKind, default: { value: defaultPort }, meaning, owner };
@@ -91,11 +92,18 @@ export const serverOptions = {
     meaning: "port for gRPC clients of ordered keys",
     owner: "grpc",
   }),
+  dynamodbPort: option<PortSetting | undefined>({
+    kind: portKind,
+    default: { value: undefined },
+    shownDefault: `${DEFAULT_DYNAMODB_PORT}, if it is free`,
+    meaning: "port for DynamoDB clients",
+    owner: "dynamodb",
+  }),
   apiTls: option<"yes" | "no" | undefined>({
     kind: wordKind("yes", "no"),
     default: { value: undefined },
     shownDefault: "yes if Redis has only its TLS port",
-    meaning: "TLS on --kv-port, with the files of --redis-tls-port",
+    meaning: "TLS on --kv-port and --dynamodb-port, with the files of --redis-tls-port",
     owner: "server",
   }),
   versionRetention: option<number>({
@@ -158,7 +166,6 @@ export const serverOptions = {
     "port for the manager's Prometheus metrics",
     "the manager's metrics",
   ),
-  dynamodbPort: unservedPort("dynamodb", 8000, "port for the DynamoDB API", "the DynamoDB API"),
   fsync: option<"always" | "never">({
     kind: wordKind("always", "never"),
     default: { value: "always" },

@@ -1,11 +1,12 @@
 // Builds a node from a clock, a disk and a network. The server and all simulators call this function, so they run the same wiring.
 //
-//   adapters     Redis, ordered keys
+//   adapters     Redis, ordered keys, tables
 //   cluster      members, connections to other nodes        only with a network
 //   shards       groups, transactions, catalog
 //   Raft host
 //
 // Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
+import { TableStore } from "../adapters/dynamodb/store/index";
 import { OrderedStore } from "../adapters/grpc/ordered/index";
 import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../adapters/redis/index";
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
@@ -49,7 +50,8 @@ export function assembleNode(options: NodeOptions): Node {
     const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace, ...dispatch }, options));
     const operations = newOperations(shards, redis, dispatch.receiver, options);
     const ordered = newOrdered(shards, operations, options);
-    return (above.node = new Node({ shards, monitor, cluster, redis, operations, ordered }, options));
+    const tables = newTables(shards, operations, options);
+    return (above.node = new Node({ shards, monitor, cluster, redis, operations, ordered, tables }, options));
   } catch (error) {
     shards.stop();
     throw error;
@@ -201,9 +203,26 @@ function newOrdered(
   return new OrderedStore({
     ...{ runner, storage, level, clock, scheduler },
     routes: () => orderedRangesOf(catalog.routes.catalog),
-    ledGroups: () => groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group),
+    ledGroups: () => ledGroupsOf(groups),
     retentionMs: config.versionRetention * 1000,
     rowsPerSecond: config.sweepRate,
     transactionLifeMs: tuning?.transactionLifeMs,
   });
+}
+
+function newTables(
+  { groups, catalog }: NodeShards,
+  runner: Operations,
+  { config, clock, scheduler, disk: { storage, level } }: NodeOptions,
+): TableStore {
+  return new TableStore({
+    ...{ runner, storage, level, clock, scheduler },
+    catalog: () => catalog.routes.catalog,
+    ledGroups: () => ledGroupsOf(groups),
+    rowsPerSecond: config.sweepRate,
+  });
+}
+
+function ledGroupsOf(groups: NodeShards["groups"]): readonly number[] {
+  return groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group);
 }

@@ -1,4 +1,5 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
+import type { TableStore } from "../adapters/dynamodb/store/index";
 import type { OrderedStore } from "../adapters/grpc/ordered/index";
 import type { RedisServer } from "../adapters/redis/index";
 import { completeRestoring, foundShards } from "../cluster/index";
@@ -19,6 +20,7 @@ export interface NodeParts {
   readonly redis: RedisServer;
   readonly operations: Operations;
   readonly ordered: OrderedStore;
+  readonly tables: TableStore;
 }
 
 export class Node {
@@ -28,6 +30,7 @@ export class Node {
   /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
   readonly operations: Operations;
   readonly ordered: OrderedStore;
+  readonly tables: TableStore;
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
@@ -39,7 +42,7 @@ export class Node {
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, redis, operations, ordered }: NodeParts,
+    { shards, monitor, cluster, redis, operations, ordered, tables }: NodeParts,
     private readonly options: NodeOptions,
   ) {
     this.shards = shards;
@@ -48,6 +51,7 @@ export class Node {
     this.redis = redis;
     this.operations = operations;
     this.ordered = ordered;
+    this.tables = tables;
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
   }
@@ -64,6 +68,7 @@ export class Node {
     }
     shards.startUpkeep();
     this.ordered.start();
+    this.tables.start();
     if (monitor !== undefined) await monitor.start();
     loadRedisTable(config, redis);
     redis.start();
@@ -121,6 +126,7 @@ export class Node {
     this.storageFailure = error;
     this.cluster?.halt();
     this.ordered.stop();
+    this.tables.stop();
     this.shards.catalog.stop();
     this.shards.offers.stop();
     // Every unanswered command has received its error reply by now. Closing the server lets the sockets send them.
@@ -132,6 +138,7 @@ export class Node {
     const { cluster, redis } = this;
     const { scheduler, disk } = this.options;
     this.ordered.stop();
+    this.tables.stop();
     await cluster?.leave(redis);
     await redis.close();
     this.monitor?.stop();

@@ -13,8 +13,15 @@ type StartAlone = (config: ServerConfig) => Promise<{ stop(): Promise<void> }>;
 /** Rejects with the BasaltError that the start would end with. */
 export async function checkBeforeJoining(config: ServerConfig, startAlone: StartAlone): Promise<void> {
   checkProtection(config);
-  const { redisPort, redisTlsPort, routerMetricsPort, kvPort = "off" } = config;
-  const ports = { redisPort, redisTlsPort, routerMetricsPort, kvPort, grpcPort: grpcPortOf(config, false) };
+  const { redisPort, redisTlsPort, routerMetricsPort, kvPort = "off", dynamodbPort = "off" } = config;
+  const ports = {
+    redisPort,
+    redisTlsPort,
+    routerMetricsPort,
+    kvPort,
+    dynamodbPort,
+    grpcPort: grpcPortOf(config, false),
+  };
   for (const [key, port] of Object.entries(ports)) {
     if (port !== "off") await checkPort(config.host, port, `--${optionName(key)}`);
   }
@@ -43,6 +50,7 @@ async function checkRedisSettings(config: ServerConfig, startAlone: StartAlone):
     routerMetricsPort: "off",
     grpcPort: "off",
     kvPort: "off",
+    dynamodbPort: "off",
   } as const;
   await rm(dataDir, { recursive: true, force: true });
   try {

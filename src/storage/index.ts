@@ -38,6 +38,7 @@ export {
   groupRowKey,
   isPlainRow,
   isPlainSpace,
+  isTableRow,
   needsStamp,
   orderedKeyOfRow,
   slotOfRow,

@@ -59,6 +59,7 @@ export const MetaField = {
   departure: 12,
   level: 13,
   settings: 14,
+  table: 15,
 } as const;
 
 export const MAX_KEY_BYTES = 64 * 1024;

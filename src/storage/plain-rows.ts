@@ -2,7 +2,7 @@
 // database, and each one is locked and watched by itself. This file knows the parts of them that other rooms need: what decides the
 // owner of a row, and where its commit time stands. README.md, "Key spaces", has the layout.
 import type { ByteString } from "../base/index";
-import { Space, VERSION_BYTES, u32String } from "./keys";
+import { MetaField, Space, VERSION_BYTES, u32String } from "./keys";
 import { versionBytes } from "./value-header";
 
 /** The spaces of plain rows that belong to a slot. */
@@ -19,6 +19,11 @@ export function isPlainSpace(space: number): boolean {
 
 export function isPlainRow(key: ByteString): boolean {
   return isPlainSpace(key.charCodeAt(0));
+}
+
+/** Whether the row describes a DynamoDB table. It is no plain row: every group has a copy, and a change locks all keys. */
+export function isTableRow(key: ByteString): boolean {
+  return key.charCodeAt(0) === Space.meta && key.charCodeAt(1) === MetaField.table;
 }
 
 /** The key of a row that belongs to one group, whichever keys that group owns. */

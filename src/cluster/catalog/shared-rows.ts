@@ -1,4 +1,4 @@
-// Function libraries and stored scripts are rows of every group, and one transaction changes all copies. A new group copies them from this
+// Function libraries, stored scripts and the definitions of tables are rows of every group, and one transaction changes all copies. A new group copies them from this
 // node's replica of group 1. No change can slip between the group's creation and its copy:
 //
 //   before the catalog has the group   the catalog waits for a change that is under way, so every replica that knows the group has it
@@ -12,7 +12,7 @@ import type { Storage } from "../../storage/index";
 import { FIRST_GROUP } from "../../routing/index";
 import { releasedBy } from "./released-slots";
 
-const SHARED_ROWS = [metaKey(MetaField.library), metaKey(MetaField.script)];
+const SHARED_ROWS = [metaKey(MetaField.library), metaKey(MetaField.script), metaKey(MetaField.table)];
 const PAGE = { maxRows: 100, maxBytes: 16 * 1024 * 1024 } as const;
 
 export type SharedRowsSource = Pick<Storage, "get" | "scan">;
@@ -22,7 +22,7 @@ export function hasSharedRows(storage: Pick<Storage, "get">, group: number, owns
   return ownsSlots || group === FIRST_GROUP || releasedBy(storage, group).offeredTo >= group;
 }
 
-/** Whether group 1 has any library or script. */
+/** Whether group 1 has any library, script or table. */
 export function existSharedRows(source: SharedRowsSource): boolean {
   return SHARED_ROWS.some((prefix) => rowsBelow(source, prefix).next().done !== true);
 }

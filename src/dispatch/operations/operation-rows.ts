@@ -7,7 +7,7 @@ import { isLater, notReady } from "../../kv/index";
 import type { Evaluator, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
 import type { RowRoutes } from "../../routing/index";
-import { isPlainRow, needsStamp, stamped } from "../../storage/index";
+import { isPlainRow, isTableRow, needsStamp, stamped } from "../../storage/index";
 import type { Rows } from "./operation";
 
 /** A client may read at a time that is this far ahead of the leader's wall clock. */
@@ -55,11 +55,11 @@ export class OperationRows implements Rows {
   }
 
   get(key: ByteString): ByteString | null | NotReady {
-    return this.isHere(key) ? this.session.get(key) : notReady;
+    return isTableRow(key) || this.isHere(key) ? this.session.get(key) : notReady;
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {
-    assert(isPlainRow(lower), "an operation scans plain rows");
+    assert(isPlainRow(lower) || isTableRow(lower), "an operation scans plain rows");
     return this.session.scan(lower, upper, limits);
   }
 
@@ -82,6 +82,14 @@ export class OperationRows implements Rows {
     if (this.mayChange(key)) this.session.delete(key);
   }
 
+  deleteGarbage(lower: ByteString, upper: ByteString): void {
+    assert(
+      isPlainRow(lower) && this.place.group !== undefined,
+      "an operation deletes a range of plain rows in one group",
+    );
+    this.session.deleteGarbage(lower, upper);
+  }
+
   isFuture(time: Moment): boolean {
     return isLater(time, this.clock) && time.ms > this.place.evaluator.clock.wallMs() + MAX_AHEAD_MS;
   }
@@ -99,6 +107,13 @@ export class OperationRows implements Rows {
 
   private mayChange(key: ByteString): boolean {
     assert(this.session.mayWrite, "an operation that reads does not write");
+    if (isTableRow(key)) {
+      assert(
+        this.place.group === undefined && this.session.claimAllKeys(),
+        "a table changes while all keys are locked",
+      );
+      return true;
+    }
     if (!this.isHere(key)) return false;
     if (this.session.beforeRowChange(key) !== notReady) return true;
     this.lockedRow ??= key;

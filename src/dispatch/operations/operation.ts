@@ -5,12 +5,17 @@ import type { Outcome } from "../outcome";
 
 export type Target = { readonly row: ByteString } | { readonly group: number } | "allGroups";
 
-/** An operation sees plain rows (storage/plain-rows.ts). Locks and owners are checked on every access. */
+/**
+ * An operation sees plain rows (storage/plain-rows.ts). Locks and owners are checked on every access. It also sees its group's copy of the
+ * rows that describe tables. To change those, it needs the target "allGroups".
+ */
 export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "newVersion"> {
   /** A page of this group's rows, whoever owns them. Only for an operation of one group. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
   /** Whether a `scan` of this range would wait for a transaction. */
   isLocked(lower: ByteString, upper: ByteString): boolean;
+  /** Deletes the rows in [lower, upper), which nothing will ever read or write again. Only for an operation of one group. */
+  deleteGarbage(lower: ByteString, upper: ByteString): void;
   /** The group's clock. It is not below the time of any write that the group has acknowledged. */
   readonly clock: Moment;
   /** Whether a client's time is above the group's clock, and more than a second ahead of the wall clock. */

@@ -15,6 +15,8 @@ export function groupsOf(targets: readonly Target[], placement: Placement): read
 
 /** The group of all targets. undefined if they lie in several. Without targets, it is group 1. */
 export function onlyGroupOf(targets: readonly Target[], placement: Placement): number | undefined {
+  // Even if this node knows only one group: a transaction proves that no other has been added.
+  if (targets.includes("allGroups")) return undefined;
   const groups = groupsOf(targets, placement);
   const first = groups[0] ?? FIRST_GROUP;
   return groups.every((group) => group === first) ? first : undefined;

@@ -4,7 +4,7 @@ import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { notLeading } from "../../cluster/index";
-import { DEFAULT_KV_PORT, optionName } from "../../config/index";
+import { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, optionName } from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Node } from "../../node/index";
 import { CallStatistics } from "../../observability/index";
@@ -14,7 +14,7 @@ import type { ApiProtocol } from "./api-port";
 
 interface Api {
   /** In the log, and in metrics. */
-  readonly name: "kv";
+  readonly name: "kv" | "dynamodb";
   /** undefined: the user has not chosen one. */
   readonly port: PortSetting | undefined;
   readonly defaultPort: number;
@@ -32,7 +32,7 @@ export interface ApiPortsOptions {
   readonly maxConnections: number;
 }
 
-function apisOf(node: Node, { config, clock }: ApiPortsOptions): readonly Api[] {
+function apisOf(node: Node, { config, logger, clock }: ApiPortsOptions): readonly Api[] {
   return [
     {
       name: "kv",
@@ -46,6 +46,16 @@ function apisOf(node: Node, { config, clock }: ApiPortsOptions): readonly Api[] 
         const whyNotLeading = () => notLeading(first.raft.report(), () => "").refusal;
         const distribution = { catalog, level: node.redis.level, whyNotLeading };
         return kvServer({ keys: node.ordered.keys, distribution, clock, statistics });
+      },
+    },
+    {
+      name: "dynamodb",
+      port: config.dynamodbPort,
+      defaultPort: DEFAULT_DYNAMODB_PORT,
+      alpn: ["http/1.1"],
+      async load(statistics) {
+        const { DynamoDbServer } = await import("../../adapters/dynamodb/index.js");
+        return new DynamoDbServer({ store: node.tables.scope, statistics, logger });
       },
     },
   ];
@@ -68,7 +78,11 @@ export class ApiPorts {
     const ports: Record<string, number> = {};
     const access = accessOf(this.node, this.options.clock);
     const limits = { ...STRANGER_LIMITS, connections: maxConnections };
-    for (const api of apisOf(this.node, this.options)) {
+    // A default must not take a number that the user has given to another API.
+    const apis = apisOf(this.node, this.options).toSorted(
+      (a, b) => Number(a.port === undefined) - Number(b.port === undefined),
+    );
+    for (const api of apis) {
       const { name, port = api.defaultPort, alpn } = api;
       if (port === "off") continue;
       const warn = (why: string): void =>

@@ -123,10 +123,10 @@ function effectOf(
   return { kind: "deleteRange", lower: key, upper: targetOf(value, physical) ?? value };
 }
 
-/** Whether every group has a copy of the row. So commands find libraries and scripts in the group of their keys. */
+/** Whether every group has a copy of the row. So commands find libraries, scripts and tables in the group of their keys. */
 function isShared(key: ByteString): boolean {
   const field = key.charCodeAt(0) === Space.meta ? key.charCodeAt(1) : 0;
-  return field === MetaField.library || field === MetaField.script;
+  return field === MetaField.library || field === MetaField.script || field === MetaField.table;
 }
 
 /** The physical databases at the end, if the transaction has changed them. */

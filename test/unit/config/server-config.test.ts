@@ -52,12 +52,12 @@ describe("defaults", () => {
       join: undefined,
       routerPort: "off",
       kvPort: undefined,
+      dynamodbPort: undefined,
       apiTls: undefined,
       versionRetention: 1800,
       managerPort: "off",
       routerMetricsPort: 9090,
       managerMetricsPort: "off",
-      dynamodbPort: "off",
       fsync: "always",
       memory: undefined,
       cacheBytes: undefined,
@@ -178,8 +178,8 @@ describe("flags", () => {
     ],
     [["--join", "a"], "Invalid value `a` for --join: expected a host and a port, such as host1:7379."],
     [
-      ["--dynamodb-port", "8000"],
-      "--dynamodb-port is not available yet: this version does not serve the DynamoDB API; remove the option, or set it to off.",
+      ["--manager-metrics-port", "9091"],
+      "--manager-metrics-port is not available yet: this version does not serve the manager's metrics; remove the option, or set it to off.",
     ],
     [
       ["--redis-port", "9090"],
@@ -266,7 +266,10 @@ describe("environment and file", () => {
     ],
     ["max-clients = 1.5", "Invalid value `1.5` for max-clients in FILE: expected a whole number"],
     ["host = \nx", "The file FILE is not valid TOML at line 1, column"],
-    ["dynamodb-port = 8000", "dynamodb-port in FILE is not available yet: this version does not serve"],
+    [
+      "manager-metrics-port = 9091",
+      "manager-metrics-port in FILE is not available yet: this version does not serve",
+    ],
   ])("%j is refused with a sentence that names the file", (content, sentence) => {
     const path = file(content);
     expect(refusal(["--config", path])).toContain(sentence.replaceAll("FILE", path));
@@ -292,7 +295,7 @@ describe("help", () => {
     expect(help).toContain("--redis-port PORT");
     expect(help).toContain("[6379]");
     expect(help).toContain("[32MiB]");
-    expect(help).toMatch(/--dynamodb-port PORT.*\(not available yet\) \[8000\]/);
+    expect(help).toMatch(/--manager-metrics-port PORT.*\(not available yet\) \[9091\]/);
     expect(help).toMatch(/--grpc-port PORT.*\[7379 in a cluster, else off\]/);
     for (const line of help.split("\n")) expect(line.length).toBeLessThanOrEqual(132);
   });

@@ -1,0 +1,107 @@
+// One request, as its action sees it: the task that runs its operations, its caller, and the tables that it names.
+import type { Json } from "../requests/shapes";
+import { STALE, Task, changeTable, notFound } from "../store/index";
+import type { Flow, Table, TaskScope } from "../store/index";
+import type { Sizes } from "./sizes";
+
+/** Throws a DynamoError to refuse the request. It may be started again until it has changed something. */
+export type Action = (call: Call, request: Json) => Flow<Json> | Json;
+
+/** `manage` creates, changes or deletes the table itself. */
+export type Access = "read" | "write" | "manage";
+
+export interface Caller {
+  /** The host and port by which the client has reached this node. */
+  readonly endpoint: string;
+  /** Throws a DynamoError unless the caller may do that. Without a table, the action concerns no single one. */
+  authorize(action: string, access: Access, table: string | undefined): void;
+}
+
+/** What the calls on one node share. */
+export interface CallScope extends TaskScope {
+  /** Definitions by name. They may be old, so they only help to find the rows. Leaders have the last word. */
+  readonly knownTables: Map<string, Table>;
+  readonly sizes: Sizes;
+}
+
+/** A table that the action has used is gone. Nothing was changed, and the action starts again. */
+export class StaleTable extends Error {}
+
+/** Throws `StaleTable` if an operation has not found its table. */
+export function unlessStale<Output>(output: Output | typeof STALE): Output {
+  if (output === STALE) throw new StaleTable();
+  return output;
+}
+
+const MAX_KNOWN_TABLES = 4096;
+
+export class Call extends Task {
+  /** The tables that this try has taken from the node's memory. */
+  private remembered: string[] = [];
+
+  constructor(
+    override readonly scope: CallScope,
+    /** Such as "PutItem". */
+    readonly action: string,
+    readonly caller: Caller,
+  ) {
+    super(scope);
+  }
+
+  authorize(access: Access, table?: string): void {
+    this.caller.authorize(this.action, access, table);
+  }
+
+  /** The definition of a table, possibly an old one. Checks the caller's rights. */
+  *table(name: string, access: Access): Flow<Table> {
+    const known = this.scope.knownTables.get(name);
+    if (known === undefined) return yield* this.currentTable(name, access, notFound);
+    this.authorize(access, name);
+    this.remembered.push(name);
+    return known;
+  }
+
+  /** The same, from the leader. */
+  *currentTable(name: string, access: Access, missing = () => tableNotFound(name)): Flow<Table> {
+    this.authorize(access, name);
+    const table = yield* this.run(this.operations.readTable, name);
+    this.remember(name, table);
+    if (table === null) throw missing();
+    return table;
+  }
+
+  /** See `changeTable` in the store. Checks the caller's rights. */
+  *changeTable(name: string, change: (table: Table | null) => Table | null): ReturnType<typeof changeTable> {
+    this.authorize("manage", name);
+    const changed = yield* changeTable(this, name, change);
+    this.remember(name, changed.after);
+    return changed;
+  }
+
+  /** Changes a table that must exist. */
+  *updateTable(name: string, change: (table: Table) => Table): Flow<Table> {
+    const { after } = yield* this.changeTable(name, (table) => {
+      if (table === null) throw tableNotFound(name);
+      return change(table);
+    });
+    return after!;
+  }
+
+  /** Makes the next try ask the leader. Returns false if this one has done so for all its tables. */
+  forgetTables(): boolean {
+    const names = this.remembered.splice(0);
+    for (const name of names) this.scope.knownTables.delete(name);
+    return names.length > 0;
+  }
+
+  private remember(name: string, table: Table | null): void {
+    const { knownTables } = this.scope;
+    if (knownTables.size >= MAX_KNOWN_TABLES) knownTables.clear();
+    if (table === null) knownTables.delete(name);
+    else knownTables.set(name, table);
+  }
+}
+
+export function tableNotFound(name: string): Error {
+  return notFound(`Table: ${name} not found`);
+}

@@ -1,0 +1,93 @@
+// Counts the items and bytes of a table, an index or a partition. Writes keep no counters, because all transactions would conflict on them.
+//
+// A range that fits into one page for each group is counted at once, and exactly. A larger one is counted in the background. Until then, the
+// answer is the last count, or else the part that was seen. DynamoDB's figures are up to six hours old, too.
+import { prefixEnd } from "../../../base/index";
+import type { ByteString } from "../../../base/index";
+import { DynamoError, STALE, Task } from "../store/index";
+import type { Flow, Index, MeasuredPage, PageRequest, Table, TaskScope } from "../store/index";
+
+export interface Size {
+  readonly items: number;
+  readonly bytes: number;
+}
+
+const PAGE = { maxRows: 200, maxBytes: 256 * 1024 } as const;
+/** Between two pages of a count in the background. */
+const PAUSE_MS = 20;
+const MAX_AGE_MS = 60 * 60_000;
+const MAX_COUNTS = 4096;
+
+export class Sizes {
+  /** By the prefix of their rows. */
+  private readonly counts = new Map<ByteString, Size & { readonly countedMs: number }>();
+  /** One range at a time. */
+  private counting: Task | undefined;
+
+  constructor(private readonly scope: TaskScope) {}
+
+  /** Of the rows that begin with `prefix`. Throws no DynamoError, so it may follow a write. */
+  *of(
+    task: Task,
+    table: Table,
+    index: Index | undefined,
+    prefix: ByteString,
+    isInOneGroup = false,
+  ): Flow<Size> {
+    const known = this.counts.get(prefix);
+    if (known !== undefined && this.scope.clock.monotonicMs() - known.countedMs < MAX_AGE_MS) return known;
+    const requests = (isInOneGroup ? [null] : this.scope.owners().groups).map((group) => ({
+      table: { name: table.name, id: table.id },
+      indexId: index?.id ?? null,
+      ...{ group, lower: prefix, upper: prefixEnd(prefix)!, isReversed: false, fetchesItems: false, ...PAGE },
+    }));
+    const seen = { items: 0, bytes: 0 };
+    let isWhole = true;
+    for (const outcome of yield* task.outcomes(task.operations.measurePage, requests)) {
+      const page = outcome.kind === "done" && outcome.value !== STALE ? outcome.value : undefined;
+      seen.items += page?.items ?? 0;
+      seen.bytes += page?.bytes ?? 0;
+      if (page?.next !== null) isWhole = false;
+    }
+    if (isWhole) return seen;
+    if (this.counting === undefined) this.startCount(prefix, requests);
+    return known ?? seen;
+  }
+
+  stop(): void {
+    this.counting?.cancel();
+  }
+
+  private startCount(prefix: ByteString, requests: readonly PageRequest[]): void {
+    const task = (this.counting = new Task(this.scope));
+    task.start(
+      count(task, requests),
+      (size) => {
+        this.counting = undefined;
+        if (this.counts.size >= MAX_COUNTS) this.counts.clear();
+        if (size !== STALE) this.counts.set(prefix, { ...size, countedMs: this.scope.clock.monotonicMs() });
+      },
+      (error) => {
+        // The next question starts another count.
+        this.counting = undefined;
+        if (!(error instanceof DynamoError)) throw error;
+      },
+    );
+  }
+}
+
+function* count(task: Task, requests: readonly PageRequest[]): Flow<Size | typeof STALE> {
+  const size = { items: 0, bytes: 0 };
+  for (const first of requests) {
+    for (let request: PageRequest | undefined = first; request !== undefined;) {
+      yield* task.pause(PAUSE_MS);
+      task.renewDeadline();
+      const page: MeasuredPage | typeof STALE = yield* task.run(task.operations.measurePage, request);
+      if (page === STALE) return STALE;
+      size.items += page.items;
+      size.bytes += page.bytes;
+      request = page.next === null ? undefined : { ...first, lower: page.next };
+    }
+  }
+  return size;
+}

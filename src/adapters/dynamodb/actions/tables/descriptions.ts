@@ -1,0 +1,128 @@
+// A table as DynamoDB's `TableDescription`.
+import { tableArn } from "../../requests/names";
+import type { Json } from "../../requests/shapes";
+import { attributesOf, sourcePrefix } from "../../store/index";
+import type { Capacity, Flow, Index, KeySchema, Table } from "../../store/index";
+import type { Call } from "../call";
+import type { Size } from "../sizes";
+
+const DAY_MS = 86_400_000;
+
+export function* describeWithSizes(call: Call, table: Table): Flow<Json> {
+  const sizes = new Map<number, Size>();
+  for (const index of [undefined, ...table.indexes.filter(({ isBackfilling }) => !isBackfilling)]) {
+    const source = index ?? table;
+    sizes.set(source.id, yield* call.scope.sizes.of(call, table, index, sourcePrefix(source)));
+  }
+  return describe(call, table, "ACTIVE", sizes);
+}
+
+/** `sizes` are by id. A table or index without one is shown as empty. */
+export function describe(
+  call: Call,
+  table: Table,
+  status: "ACTIVE" | "DELETING",
+  sizes: ReadonlyMap<number, Size> = new Map(),
+): Json {
+  const { name, indexes, billing, onDemandSinceMs, tableClass } = table;
+  const nowMs = call.scope.clock.wallMs();
+  const types = new Map(
+    [table, ...indexes].flatMap(({ key }) => attributesOf(key).map((each) => [each.name, each.type])),
+  );
+  const described = (kind: Index["kind"]): readonly Json[] | undefined => {
+    const some = indexes.filter((index) => index.kind === kind);
+    return some.length === 0
+      ? undefined
+      : some.map((index) => describeIndex(table, index, sizes.get(index.id), nowMs));
+  };
+  return {
+    TableName: name,
+    TableArn: tableArn(name),
+    TableId: uuidOf(table),
+    TableStatus: status,
+    CreationDateTime: secondsOf(table.createdMs),
+    AttributeDefinitions: [...types].map(([AttributeName, AttributeType]) => ({
+      AttributeName,
+      AttributeType,
+    })),
+    KeySchema: describeKey(table.key),
+    ItemCount: sizes.get(table.id)?.items ?? 0,
+    TableSizeBytes: sizes.get(table.id)?.bytes ?? 0,
+    ...describeCapacity(table.capacity, nowMs),
+    BillingModeSummary:
+      onDemandSinceMs === undefined
+        ? undefined
+        : { BillingMode: billing, LastUpdateToPayPerRequestDateTime: secondsOf(onDemandSinceMs) },
+    LocalSecondaryIndexes: described("local"),
+    GlobalSecondaryIndexes: described("global"),
+    TableClassSummary: tableClass && { TableClass: tableClass },
+    DeletionProtectionEnabled: table.isProtected,
+  };
+}
+
+export function describeKey({ partition, sort }: KeySchema): readonly Json[] {
+  return [
+    ...partition.map(({ name }) => ({ AttributeName: name, KeyType: "HASH" })),
+    ...sort.map(({ name }) => ({ AttributeName: name, KeyType: "RANGE" })),
+  ];
+}
+
+function describeIndex(table: Table, index: Index, size: Size | undefined, nowMs: number): Json {
+  const { name, projection, included, isBackfilling } = index;
+  return {
+    IndexName: name,
+    IndexArn: `${tableArn(table.name)}/index/${name}`,
+    KeySchema: describeKey(index.key),
+    Projection: {
+      ProjectionType: projection,
+      NonKeyAttributes: projection === "INCLUDE" ? included : undefined,
+    },
+    ItemCount: size?.items ?? 0,
+    IndexSizeBytes: size?.bytes ?? 0,
+    ...(index.kind === "global" && {
+      IndexStatus: isBackfilling ? "CREATING" : "ACTIVE",
+      Backfilling: isBackfilling || undefined,
+      ...describeCapacity(index.capacity, nowMs),
+    }),
+  };
+}
+
+function describeCapacity(capacity: Capacity, nowMs: number): Json {
+  const {
+    maxReadUnits,
+    maxWriteUnits,
+    warmReadUnits,
+    warmWriteUnits,
+    decreasedMs = 0,
+    decreases = 0,
+  } = capacity;
+  return {
+    ProvisionedThroughput: {
+      ReadCapacityUnits: capacity.readUnits,
+      WriteCapacityUnits: capacity.writeUnits,
+      NumberOfDecreasesToday: Math.floor(decreasedMs / DAY_MS) === Math.floor(nowMs / DAY_MS) ? decreases : 0,
+      LastIncreaseDateTime: secondsOf(capacity.increasedMs),
+      LastDecreaseDateTime: secondsOf(capacity.decreasedMs),
+    },
+    ...((maxReadUnits ?? maxWriteUnits) !== undefined && {
+      OnDemandThroughput: { MaxReadRequestUnits: maxReadUnits, MaxWriteRequestUnits: maxWriteUnits },
+    }),
+    ...((warmReadUnits ?? warmWriteUnits) !== undefined && {
+      WarmThroughput: {
+        ReadUnitsPerSecond: warmReadUnits,
+        WriteUnitsPerSecond: warmWriteUnits,
+        Status: "ACTIVE",
+      },
+    }),
+  };
+}
+
+function secondsOf(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : ms / 1000;
+}
+
+/** The id and the time of creation, in the form of a UUID. */
+function uuidOf({ id, createdMs }: Table): string {
+  const hex = (value: number, digits: number): string => Math.floor(value).toString(16).padStart(digits, "0");
+  return `${hex(id, 8)}-0000-4000-8000-${hex(createdMs, 12)}`;
+}

@@ -1,0 +1,114 @@
+// The HTTP server of `--dynamodb-port`. It gets its connections from a port (server/api-ports/).
+import { randomBytes } from "node:crypto";
+import { createServer } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ApiLogin } from "../../../access/index";
+import type { CallStatistics, Logger } from "../../../observability/index";
+import { ACTIONS } from "../actions/all-actions";
+import { DynamoDbApi } from "../dynamodb-api";
+import { DynamoError } from "../store/index";
+import type { TaskScope } from "../store/index";
+import { callerOf } from "./callers";
+import { Exchange } from "./exchange";
+import type { ExchangeLimits, ExchangeScope } from "./exchange";
+
+export const EXCHANGE_LIMITS: ExchangeLimits = {
+  openRequests: 10_000,
+  heldBytes: 256 * 1024 * 1024,
+  stallMs: 60_000,
+};
+
+/** A connection is closed after this many requests in a row that have not logged in. */
+const MAX_FAILED_LOGINS = 256;
+/** How long open requests may take when the server stops. */
+const STOP_MS = 2000;
+const STOP_POLL_MS = 10;
+
+export interface DynamoDbServerOptions {
+  readonly store: TaskScope;
+  readonly statistics: CallStatistics;
+  readonly logger: Logger;
+  readonly limits?: ExchangeLimits;
+}
+
+interface Connection {
+  readonly login: ApiLogin;
+  failedLogins: number;
+}
+
+export class DynamoDbServer {
+  private readonly scope: ExchangeScope;
+  private readonly connections = new WeakMap<Socket, Connection>();
+  private readonly stallChecks: NodeJS.Timeout;
+  // Idle connections stay open. Closing one could cross a request, which the SDK would then repeat.
+  private readonly http = createServer({ keepAliveTimeout: 0 }, (request, response) =>
+    this.requested(request, response),
+  );
+
+  constructor({ store, statistics, logger, limits = EXCHANGE_LIMITS }: DynamoDbServerOptions) {
+    const { clock } = store;
+    const api = new DynamoDbApi(store, (err, action) =>
+      logger.error({ err, action }, "a DynamoDB request has failed"),
+    );
+    const idPrefix = randomBytes(8).toString("hex");
+    let requests = 0;
+    const nextRequestId = (): string => `${idPrefix}-${++requests}`;
+    this.scope = {
+      api,
+      limits,
+      clock,
+      statistics,
+      open: new Set(),
+      heldBytes: 0,
+      isStopping: false,
+      nextRequestId,
+    };
+    const checkStalls = (): void => {
+      const nowMs = clock.monotonicMs();
+      for (const exchange of this.scope.open) exchange.checkStall(nowMs);
+    };
+    this.stallChecks = setInterval(checkStalls, limits.stallMs / 20).unref();
+  }
+
+  serve(socket: Socket, login: ApiLogin): void {
+    this.connections.set(socket, { login, failedLogins: 0 });
+    this.http.emit("connection", socket);
+    socket.resume();
+  }
+
+  /** Lets open requests finish for a moment. */
+  async close(): Promise<void> {
+    const { scope } = this;
+    scope.isStopping = true;
+    clearInterval(this.stallChecks);
+    const untilMs = scope.clock.monotonicMs() + STOP_MS;
+    while (scope.open.size > 0 && scope.clock.monotonicMs() < untilMs) await sleep(STOP_POLL_MS);
+    for (const exchange of scope.open) exchange.abort();
+    // The last replies need a turn to reach the sockets.
+    if (scope.open.size > 0) await sleep(STOP_POLL_MS);
+    for (const exchange of scope.open) exchange.abort();
+    scope.api.stop();
+  }
+
+  private requested(request: IncomingMessage, response: ServerResponse): void {
+    const connection = this.connections.get(request.socket)!;
+    const target = String(request.headers["x-amz-target"] ?? "");
+    const action = request.method === "POST" ? ACTIONS.get(target) : undefined;
+    const exchange = new Exchange(this.scope, request, response, action);
+    const caller = callerOf(request, connection.login);
+    if (caller instanceof DynamoError) {
+      if (++connection.failedLogins >= MAX_FAILED_LOGINS) request.socket.destroy();
+      return exchange.answer(caller);
+    }
+    connection.failedLogins = 0;
+    if (this.scope.isStopping) return exchange.abort();
+    if (action !== undefined) return exchange.serve(action, caller);
+    const message =
+      "This is Basalt's DynamoDB port. Send a POST request whose header X-Amz-Target names an action.";
+    exchange.answer(
+      new DynamoError("UnknownOperationException", target === "" ? message : `Unknown action: ${target}`),
+    );
+  }
+}

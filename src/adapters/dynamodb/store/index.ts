@@ -1,0 +1,66 @@
+// The door of adapters/dynamodb/store/: tables and items, without their protocol.
+export { belowLevel, changeTable } from "./change-table";
+export {
+  DynamoError,
+  OUTCOME_UNKNOWN,
+  errorOfOutcome,
+  invalid,
+  invalidParameter,
+  malformed,
+  notFound,
+  outcomeUnknown,
+  unavailable,
+} from "./errors";
+export { holds } from "./expressions/conditions";
+export { project } from "./expressions/paths";
+export { pathsOf } from "./expressions/tree";
+export type {
+  Comparator,
+  Condition,
+  Operand,
+  Path,
+  Term,
+  Test,
+  Update,
+  UpdateAction,
+} from "./expressions/tree";
+export { STALE } from "./operations/definitions";
+export type { ItemRead } from "./operations/read-items";
+export type { MeasuredPage, PageRequest } from "./operations/read-page";
+export type { Edit, ItemWrite, WriteFailure, Writes, WritesResult, Written } from "./operations/write-items";
+export type { Units } from "./operations/write-units";
+export { readRange } from "./range-reader";
+export type { RangeItems, RangeRequest } from "./range-reader";
+export {
+  Image,
+  entryRow,
+  hashPrefix,
+  itemRow,
+  keyPart,
+  openKeyPart,
+  partitionPrefix,
+  sourcePrefix,
+  tokenRow,
+} from "./rows/item-rows";
+export { checkIndexKeys, checkItemKey, checkKey, checkKeyValue } from "./rows/key-checks";
+export { NEW_ID, attributesOf, keyNamesOf, projectedItem } from "./rows/table";
+export type { Capacity, Index, KeyAttribute, KeySchema, Table, TableName } from "./rows/table";
+export { TableStore } from "./table-store";
+export { Task } from "./task";
+export type { Flow, TaskScope } from "./task";
+export {
+  MAX_ITEM_BYTES,
+  MAX_LEVELS,
+  TOO_DEEP,
+  attributeOf,
+  compareValues,
+  itemSize,
+  membersOf,
+  pickAttributes,
+  setAttribute,
+  typeOf,
+  utf8Bytes,
+  valueSize,
+} from "./values/attribute-values";
+export type { AttributeValue, Item, ScalarType, ValueType } from "./values/attribute-values";
+export { canonicalNumber } from "./values/numbers";

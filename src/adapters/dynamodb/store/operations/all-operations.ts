@@ -1,0 +1,32 @@
+// The operations on tables and items. Every node registers all of them.
+import { backfillPage, isBackfilled } from "./backfill";
+import { Definitions } from "./definitions";
+import { deleteGarbage } from "./garbage";
+import { readItems } from "./read-items";
+import { measurePage, readPage } from "./read-page";
+import { deleteTable, listTables, readTable, writeTable } from "./tables";
+import { deleteExpiredTokens } from "./tokens";
+import { writeItems } from "./write-items";
+
+export function tableOperations(routesVersion: () => number) {
+  const definitions = new Definitions();
+  const pages = readPage(definitions, routesVersion);
+  return {
+    readTable: readTable(definitions),
+    listTables,
+    writeTable,
+    deleteTable,
+    readItems: readItems(definitions),
+    readPage: pages,
+    measurePage: measurePage(pages),
+    writeItems: writeItems(definitions, "dynamodb.writeItems", "write"),
+    /** The same for writes that only delete. */
+    deleteItems: writeItems(definitions, "dynamodb.deleteItems", "remove"),
+    backfillPage: backfillPage(definitions),
+    isBackfilled,
+    deleteGarbage,
+    deleteExpiredTokens,
+  } as const;
+}
+
+export type TableOperations = ReturnType<typeof tableOperations>;

@@ -1,0 +1,68 @@
+// Gives older items their entries in a new index. A page of items is read, and its entries are written, in one evaluation. Otherwise a
+// client could change an item in between, and the entry for its old value would stay for ever.
+import { prefixEnd } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import type { Operation } from "../../../../dispatch/index";
+import { loaded } from "../../../../kv/index";
+import { groupRowKey, u32String } from "../../../../storage/index";
+import { Image, entryRow, sourcePrefix } from "../rows/item-rows";
+import type { TableName } from "../rows/table";
+import { FORMAT } from "../rows/table-rows";
+import type { Definitions } from "./definitions";
+import { jsonCodec } from "./json-codec";
+
+export interface Backfill {
+  readonly group: number;
+  readonly table: TableName;
+  readonly indexId: number;
+}
+
+const PAGE = { maxRows: 200, maxBytes: 256 * 1024 } as const;
+/** A cursor is the format, followed by the row with which the next page begins. This one has none. */
+const FINISHED = FORMAT;
+
+/** The id of an index follows. */
+export function cursorPrefix(group: number): ByteString {
+  return groupRowKey(group, "backfill");
+}
+
+function cursorRow({ group, indexId }: Backfill): ByteString {
+  return cursorPrefix(group) + u32String(indexId);
+}
+
+export function backfillPage(
+  definitions: Definitions,
+): Operation<Backfill, { readonly isFinished: boolean; readonly items: number }> {
+  return {
+    name: "dynamodb.backfillPage",
+    kind: "write",
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, backfill) {
+      const table = yield* loaded(() => definitions.of(rows, backfill.table));
+      const index = table?.indexes.find(({ id }) => id === backfill.indexId);
+      const cursor = yield* loaded(() => rows.get(cursorRow(backfill)));
+      if (table === null || index?.isBackfilling !== true || cursor === FINISHED)
+        return { isFinished: true, items: 0 };
+      const prefix = sourcePrefix(table);
+      const lower = cursor?.slice(FORMAT.length) ?? prefix;
+      const { values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, PAGE));
+      for (const value of values) {
+        const entry = entryRow(table, index, Image.decode(value).item);
+        if (entry !== undefined) rows.put(entry, FORMAT);
+      }
+      rows.put(cursorRow(backfill), FORMAT + (next ?? ""));
+      return { isFinished: next === undefined, items: values.length };
+    },
+  };
+}
+
+export const isBackfilled: Operation<Backfill, boolean> = {
+  name: "dynamodb.isBackfilled",
+  kind: "read",
+  codec: jsonCodec(),
+  targets: ({ group }) => [{ group }],
+  *run(rows, backfill) {
+    return (yield* loaded(() => rows.get(cursorRow(backfill)))) === FINISHED;
+  },
+};

@@ -1,0 +1,43 @@
+// Finds the definitions of tables within an operation. Every operation on items does that first, in its own group's copy. So it waits for
+// a change of the table that is under way, and never relies on what the client's node believes.
+import type { ByteString } from "../../../../base/index";
+import type { Rows } from "../../../../dispatch/index";
+import { allReady, notReady } from "../../../../kv/index";
+import type { NotReady } from "../../../../kv/index";
+import type { Table, TableName } from "../rows/table";
+import { decodeTable, definitionRow } from "../rows/table-rows";
+
+/** The output of an operation whose table or index is gone. It has changed nothing. */
+export const STALE = "stale";
+export type Stale = typeof STALE;
+
+const MAX_DECODED = 4096;
+
+export class Definitions {
+  /** Saves decoding. An entry counts only while the row has the same bytes. */
+  private readonly decoded = new Map<string, { readonly value: ByteString; readonly table: Table }>();
+
+  named(rows: Rows, name: string): Table | null | NotReady {
+    const value = rows.get(definitionRow(name));
+    if (value === notReady || value === null) return value;
+    const known = this.decoded.get(name);
+    if (known?.value === value) return known.table;
+    if (this.decoded.size >= MAX_DECODED) this.decoded.clear();
+    const table = decodeTable(value);
+    this.decoded.set(name, { value, table });
+    return table;
+  }
+
+  /** null if the table was deleted, even if another one has taken its name. */
+  of(rows: Rows, { name, id }: TableName): Table | null | NotReady {
+    const table = this.named(rows, name);
+    return table === notReady || table?.id === id ? table : null;
+  }
+
+  /** The table of each request. null if one is gone. */
+  ofAll(rows: Rows, requests: readonly { readonly table: TableName }[]): readonly Table[] | null | NotReady {
+    const tables = allReady(requests.map(({ table }) => this.of(rows, table)));
+    if (tables === notReady) return notReady;
+    return tables.every((table) => table !== null) ? tables : null;
+  }
+}

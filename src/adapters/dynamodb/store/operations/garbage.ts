@@ -1,0 +1,38 @@
+// Deletes the rows of deleted tables and indexes. Their keys begin with a prefix and an id, and no id is used twice. So one deletion
+// of a range removes them, however many they are.
+import { prefixEnd } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import type { Operation } from "../../../../dispatch/index";
+import { loaded } from "../../../../kv/index";
+import { Space, getU32String, u32String } from "../../../../storage/index";
+import { idRow } from "../rows/table-rows";
+import { cursorPrefix } from "./backfill";
+import { jsonCodec } from "./json-codec";
+
+const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
+
+/** All that an id follows in the keys of a group. */
+export function prefixesOfIds(group: number): readonly ByteString[] {
+  const spaces = [Space.item, Space.globalIndex, Space.streamRecord];
+  return [...spaces.map((space) => String.fromCharCode(space)), cursorPrefix(group)];
+}
+
+/** Finds the first id with rows at or after `from`, and deletes them if no table uses it. The output is the next `from`, or null at the end. */
+export const deleteGarbage: Operation<
+  { readonly group: number; readonly prefix: ByteString; readonly from: ByteString },
+  ByteString | null
+> = {
+  name: "dynamodb.deleteGarbage",
+  kind: "remove",
+  codec: jsonCodec(),
+  targets: ({ group }) => [{ group }],
+  *run(rows, { prefix, from }) {
+    const { keys, next } = yield* loaded(() => rows.scan(from, prefixEnd(prefix)!, ONE_KEY));
+    if (keys[0] === undefined) return next ?? null;
+    const id = getU32String(keys[0], prefix.length);
+    const upper = prefix + u32String(id + 1);
+    if ((yield* loaded(() => rows.get(idRow(id)))) === null)
+      rows.deleteGarbage(prefix + u32String(id), upper);
+    return upper;
+  },
+};

@@ -1,0 +1,123 @@
+// Reads one page of a table or an index, in one group. Entries of indexes are empty: their items lie in the same group, and are read here.
+import { assert } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import type { Operation, Rows } from "../../../../dispatch/index";
+import { allReady, loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { Image, itemRowOfEntry } from "../rows/item-rows";
+import { projectedItem } from "../rows/table";
+import type { Index, Table, TableName } from "../rows/table";
+import { STALE } from "./definitions";
+import type { Definitions, Stale } from "./definitions";
+import { jsonCodec } from "./json-codec";
+
+/** The rows [lower, upper) of a table, or of one of its indexes. */
+export interface Range {
+  readonly table: TableName;
+  readonly indexId: number | null;
+  readonly lower: ByteString;
+  readonly upper: ByteString;
+  readonly isReversed: boolean;
+  /** An index returns whole items, whatever its projection. */
+  readonly fetchesItems: boolean;
+}
+
+export interface PageRequest extends Range {
+  /** null if the range lies in one partition of the table, and so in the group of `lower`. */
+  readonly group: number | null;
+  readonly maxRows: number;
+  readonly maxBytes: number;
+}
+
+export interface ItemPage {
+  /** Of items or entries, in the order of the request. */
+  readonly keys: readonly ByteString[];
+  /** Of items. */
+  readonly values: readonly ByteString[];
+  /** The next page's `lower`, or its `upper` if reversed. null at the end. */
+  readonly next: ByteString | null;
+  /** Of the catalog by which the group has judged which rows it owns. */
+  readonly routesVersion: number;
+}
+
+/** So many items are loaded together. They may have 400 KB each. */
+const ITEMS_PER_LOAD = 32;
+
+export function readPage(
+  definitions: Definitions,
+  routesVersion: () => number,
+): Operation<PageRequest, ItemPage | Stale> {
+  return {
+    name: "dynamodb.readPage",
+    kind: "read",
+    codec: jsonCodec(),
+    targets: ({ group, lower }) => [group === null ? { row: lower } : { group }],
+    *run(rows, request) {
+      const { group, indexId, lower, upper, maxRows, maxBytes, isReversed } = request;
+      const table = yield* loaded(() => definitions.of(rows, request.table));
+      const index = table?.indexes.find(({ id }) => id === indexId);
+      if (table === null || (indexId !== null && index === undefined)) return STALE;
+      const page = yield* loaded(() => rows.scan(lower, upper, { maxRows, maxBytes, reverse: isReversed }));
+      const isOwned = page.keys.map((key) => group === null || rows.groupOf(key) === group);
+      let keys = page.keys.filter((_, at) => isOwned[at]);
+      let next = page.next ?? null;
+      const values = index
+        ? yield* itemsOf(rows, table, index, keys, request)
+        : page.values.filter((_, at) => isOwned[at]);
+      if (values.length < keys.length) {
+        keys = keys.slice(0, values.length);
+        next = isReversed ? keys.at(-1)! : `${keys.at(-1)!}\0`;
+      }
+      return { keys, values, next, routesVersion: routesVersion() };
+    },
+  };
+}
+
+/** The items of the first entries, until they have `maxBytes`. */
+function* itemsOf(
+  rows: Rows,
+  table: Table,
+  index: Index,
+  entries: readonly ByteString[],
+  { maxBytes, fetchesItems }: PageRequest,
+): Steps<readonly ByteString[]> {
+  const values: ByteString[] = [];
+  const isWhole = fetchesItems || index.projection === "ALL";
+  for (let bytes = 0; values.length < entries.length;) {
+    const some = entries.slice(values.length, values.length + ITEMS_PER_LOAD);
+    const found = yield* loaded(() =>
+      allReady(some.map((entry) => rows.get(itemRowOfEntry(table, index, entry)))),
+    );
+    for (const value of found) {
+      assert(value !== null, "every entry of an index has its item");
+      values.push(isWhole ? value : Image.of(projectedItem(table, index, Image.decode(value).item)).value);
+      bytes += value.length;
+      if (bytes >= maxBytes) return values;
+    }
+  }
+  return values;
+}
+
+export interface MeasuredPage extends Pick<ItemPage, "next"> {
+  readonly items: number;
+  /** By DynamoDB's rules. */
+  readonly bytes: number;
+}
+
+/** Reads a page, and returns only its size. */
+export function measurePage(
+  read: Operation<PageRequest, ItemPage | Stale>,
+): Operation<PageRequest, MeasuredPage | Stale> {
+  return {
+    name: "dynamodb.measurePage",
+    kind: "read",
+    codec: jsonCodec(),
+    targets: (request) => read.targets(request),
+    *run(rows, request) {
+      const page = yield* read.run(rows, request);
+      if (page === STALE) return STALE;
+      const bytes = page.values.reduce((sum, value) => sum + Image.decode(value).size, 0);
+      return { items: page.values.length, bytes, next: page.next };
+    },
+  };
+}

@@ -1,0 +1,144 @@
+// Writes one item, or several atomically. First every write is judged against its item. Only if all of them pass, the items change.
+import type { ByteString } from "../../../../base/index";
+import type { Operation, Rows } from "../../../../dispatch/index";
+import { allReady, loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { DynamoError, invalid } from "../errors";
+import { holds } from "../expressions/conditions";
+import type { Condition, Update } from "../expressions/tree";
+import { UPDATE_TOO_LARGE, updated } from "../expressions/updates";
+import { Image } from "../rows/item-rows";
+import { checkIndexKeys } from "../rows/key-checks";
+import type { Table, TableName } from "../rows/table";
+import { MAX_ITEM_BYTES } from "../values/attribute-values";
+import type { Item } from "../values/attribute-values";
+import { changeItem, needsOldImage } from "./change-item";
+import type { ItemChange } from "./change-item";
+import { STALE } from "./definitions";
+import type { Definitions, Stale } from "./definitions";
+import { jsonCodec } from "./json-codec";
+import { judgeToken, keepToken } from "./tokens";
+import type { Token } from "./tokens";
+import { writeUnits } from "./write-units";
+import type { Units } from "./write-units";
+
+export type Edit =
+  | { readonly kind: "put"; readonly item: Item }
+  | { readonly kind: "update"; readonly key: Item; readonly update: Update }
+  | { readonly kind: "delete" }
+  /** Only tests the condition. */
+  | { readonly kind: "check" };
+
+export interface ItemWrite {
+  readonly table: TableName;
+  readonly row: ByteString;
+  readonly edit: Edit;
+  readonly condition?: Condition | undefined;
+  readonly returnsOld?: boolean;
+  readonly returnsNew?: boolean;
+  readonly returnsOldOnFailure?: boolean;
+}
+
+export interface Writes {
+  /** Each names another item. */
+  readonly writes: readonly ItemWrite[];
+  readonly token?: Token | undefined;
+  readonly countsUnits: boolean;
+}
+
+/** Images are values of rows, and are present only if they were asked for. */
+export interface Written {
+  readonly before?: ByteString | undefined;
+  readonly after?: ByteString | undefined;
+  readonly units?: Units | undefined;
+}
+
+export type WriteFailure =
+  | { readonly code: "ConditionalCheckFailed"; readonly before?: ByteString | undefined }
+  | { readonly code: "ValidationError"; readonly message: string };
+
+export type WritesResult =
+  | { readonly kind: "written"; readonly results: readonly Written[] }
+  /** Nothing was written. null stands for a write that would have passed. */
+  | { readonly kind: "failed"; readonly failures: readonly (WriteFailure | null)[] }
+  /** The same request has run before under its token. `sizes` are those of its items. */
+  | { readonly kind: "repeated"; readonly sizes: readonly number[] }
+  /** Another request has used the token. */
+  | { readonly kind: "mismatch" };
+
+export type WriteOperation = Operation<Writes, WritesResult | Stale>;
+
+export function writeItems(definitions: Definitions, name: string, kind: "write" | "remove"): WriteOperation {
+  return {
+    name,
+    kind,
+    codec: jsonCodec(),
+    targets: ({ writes, token }) => (token === undefined ? writes : [...writes, token]),
+    run: (rows, input) => run(definitions, rows, input),
+  };
+}
+
+function* run(definitions: Definitions, rows: Rows, input: Writes): Steps<WritesResult | Stale> {
+  const { writes, token, countsUnits } = input;
+  const tables = yield* loaded(() => definitions.ofAll(rows, writes));
+  if (tables === null) return STALE;
+  const isRead = (write: ItemWrite, at: number): boolean => countsUnits || needsItem(write, tables[at]!);
+  const values = yield* loaded(() =>
+    allReady(writes.map((write, at) => (isRead(write, at) ? rows.get(write.row) : null))),
+  );
+  const images = values.map((value) => (value === null ? null : Image.decode(value)));
+  const use = token === undefined ? "first" : yield* judgeToken(rows, token);
+  if (use === "mismatch") return { kind: use };
+  if (use === "repeated") return { kind: use, sizes: images.map((image) => image?.size ?? 0) };
+
+  const judged = writes.map((write, at) => judge(write, tables[at]!, images[at] ?? null));
+  if (!judged.every((each) => "row" in each))
+    return { kind: "failed", failures: judged.map((each) => ("code" in each ? each : null)) };
+  if (token !== undefined) keepToken(rows, token);
+  const results = judged.map((change, at): Written => {
+    const write = writes[at]!;
+    const isUnread = write.edit.kind === "delete" && !isRead(write, at);
+    if (change.before !== change.after || isUnread) changeItem(rows, change);
+    return {
+      before: write.returnsOld === true ? change.before?.value : undefined,
+      after: write.returnsNew === true ? change.after?.value : undefined,
+      units: countsUnits ? writeUnits(change) : undefined,
+    };
+  });
+  return { kind: "written", results };
+}
+
+function needsItem({ edit, condition, returnsOld }: ItemWrite, table: Table): boolean {
+  return edit.kind === "update" || condition !== undefined || returnsOld === true || needsOldImage(table);
+}
+
+function judge(write: ItemWrite, table: Table, before: Image | null): ItemChange | WriteFailure {
+  if (write.condition !== undefined && !holds(write.condition, before?.item ?? {})) {
+    const shown = write.returnsOldOnFailure === true ? before?.value : undefined;
+    return { code: "ConditionalCheckFailed", before: shown };
+  }
+  try {
+    return { table, row: write.row, before, after: edited(write.edit, table, before) };
+  } catch (error) {
+    if (!(error instanceof DynamoError)) throw error;
+    return { code: "ValidationError", message: error.message };
+  }
+}
+
+function edited(edit: Edit, table: Table, before: Image | null): Image | null {
+  if (edit.kind === "check") return before;
+  if (edit.kind === "delete") return null;
+  if (edit.kind === "put") {
+    // The client's node may not know the newest index.
+    checkIndexKeys(table, edit.item);
+    return Image.of(edit.item);
+  }
+  const { key, update } = edit;
+  const item = updated(before?.item ?? key, update);
+  const onlyRemoves = update.length > 0 && update.every(({ kind }) => kind === "REMOVE" || kind === "DELETE");
+  if (before === null && onlyRemoves) return null;
+  const after = Image.of(item);
+  if (after.size > MAX_ITEM_BYTES) throw invalid(UPDATE_TOO_LARGE);
+  checkIndexKeys(table, item, before?.item);
+  return after;
+}

@@ -1,0 +1,137 @@
+// The rows of items and of their index entries. ../README.md has the formats.
+import { keyHashOfString } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { Space, getU32String, u16String, u32String } from "../../../../storage/index";
+import { attributeOf, itemSize, sortableBytes, utf8Bytes, utf8Text } from "../values/attribute-values";
+import type { AttributeValue, Item } from "../values/attribute-values";
+import { keyFault } from "./key-checks";
+import type { Index, KeyAttribute, Table } from "./table";
+import { FORMAT, checkFormat } from "./table-rows";
+
+const ITEMS = String.fromCharCode(Space.item);
+const GLOBAL_ENTRIES = String.fromCharCode(Space.globalIndex);
+const PART_END = "\0\x01";
+/** Of space ‖ id ‖ slot ‖ hash. */
+const ITEM_PREFIX_BYTES = 11;
+/** Of space ‖ id ‖ hash. */
+const GLOBAL_PREFIX_BYTES = 9;
+/** Of format ‖ size. */
+export const ITEM_HEADER_BYTES = 5;
+
+/** The rows of tokens lie among the items, as if this were their table. */
+export const TOKENS_ID = 0;
+
+/** The bytes of a value in a key, without their end. All keys whose value begins with this one begin with them. */
+export function openKeyPart(value: AttributeValue): ByteString {
+  return sortableBytes(value)!.replaceAll("\0", "\0\xff");
+}
+
+export function keyPart(value: AttributeValue): ByteString {
+  return openKeyPart(value) + PART_END;
+}
+
+function keyParts(attributes: readonly KeyAttribute[], item: Item): ByteString {
+  let parts = "";
+  for (const { name } of attributes) parts += keyPart(item[name]!);
+  return parts;
+}
+
+function slotOfHash(hash: number): ByteString {
+  return u16String(hash >>> 18);
+}
+
+/** A table, or one of its indexes. */
+export type Source = Pick<Table, "id"> | Pick<Index, "id" | "kind">;
+
+function isGlobal(source: Source): boolean {
+  return "kind" in source && source.kind === "global";
+}
+
+/** The start of all rows of a table or index. */
+export function sourcePrefix(source: Source): ByteString {
+  return (isGlobal(source) ? GLOBAL_ENTRIES : ITEMS) + u32String(source.id);
+}
+
+/** The start of the rows whose partition key has this hash. Rows sort by it. */
+export function hashPrefix(source: Source, hash: number): ByteString {
+  return sourcePrefix(source) + (isGlobal(source) ? "" : slotOfHash(hash)) + u32String(hash);
+}
+
+/** The start of the rows of one partition. `partition` has the parts of its key. */
+export function partitionPrefix(source: Source, partition: ByteString): ByteString {
+  return hashPrefix(source, keyHashOfString(partition)) + partition;
+}
+
+/** `key` must have the table's key attributes. */
+export function itemRow(table: Table, key: Item): ByteString {
+  return partitionPrefix(table, keyParts(table.key.partition, key)) + keyParts(table.key.sort, key);
+}
+
+export function tokenRow(token: string): ByteString {
+  return partitionPrefix({ id: TOKENS_ID }, keyPart({ S: token }));
+}
+
+/** undefined if the item has no entry: it lacks an attribute of the index's key, or had an unfit one before the index was added. */
+export function entryRow(table: Table, index: Index, item: Item): ByteString | undefined {
+  for (const part of ["partition", "sort"] as const) {
+    for (const attribute of index.key[part]) {
+      const value = attributeOf(item, attribute.name);
+      if (value === undefined || keyFault(attribute, part, value) !== undefined) return undefined;
+    }
+  }
+  const start = partitionPrefix(index, keyParts(index.key.partition, item)) + keyParts(index.key.sort, item);
+  const sort = keyParts(table.key.sort, item);
+  if (index.kind === "local") return start + sort;
+  const partition = keyParts(table.key.partition, item);
+  return start + partition + sort + slotOfHash(keyHashOfString(partition));
+}
+
+function afterParts(row: ByteString, start: number, count: number): number {
+  for (; count > 0; count--) start = row.indexOf(PART_END, start) + PART_END.length;
+  return start;
+}
+
+/** The row of the item to which an entry belongs. */
+export function itemRowOfEntry(table: Table, { kind, key }: Index, entry: ByteString): ByteString {
+  if (kind === "local") {
+    const end = afterParts(entry, ITEM_PREFIX_BYTES, 1);
+    return (
+      partitionPrefix(table, entry.slice(ITEM_PREFIX_BYTES, end)) + entry.slice(afterParts(entry, end, 1))
+    );
+  }
+  const start = afterParts(entry, GLOBAL_PREFIX_BYTES, key.partition.length + key.sort.length);
+  const end = afterParts(entry, start, 1);
+  return partitionPrefix(table, entry.slice(start, end)) + entry.slice(end, -2);
+}
+
+/** An item, and the value of its row. Each is computed from the other when it is first needed, so most reads parse nothing. */
+export class Image {
+  private constructor(
+    /** By DynamoDB's rules. */
+    readonly size: number,
+    private parsed: Item | undefined,
+    private stored: ByteString | undefined,
+  ) {}
+
+  static of(item: Item): Image {
+    return new Image(itemSize(item), item, undefined);
+  }
+
+  static decode(value: ByteString): Image {
+    checkFormat(value);
+    return new Image(getU32String(value, 1), undefined, value);
+  }
+
+  get item(): Item {
+    return (this.parsed ??= JSON.parse(utf8Text(this.json)) as Item);
+  }
+
+  get value(): ByteString {
+    return (this.stored ??= FORMAT + u32String(this.size) + utf8Bytes(JSON.stringify(this.parsed)));
+  }
+
+  /** In UTF-8. */
+  get json(): ByteString {
+    return this.value.slice(ITEM_HEADER_BYTES);
+  }
+}

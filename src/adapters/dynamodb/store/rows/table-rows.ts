@@ -1,0 +1,53 @@
+// The rows that describe tables. Every group has a copy of them. ../README.md has the formats.
+import { BasaltError } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { MetaField, getU32String, metaKey, u32String } from "../../../../storage/index";
+import { utf8Bytes, utf8Text } from "../values/attribute-values";
+import type { Table } from "./table";
+
+/** The first byte of every value. */
+export const FORMAT = "\x01";
+
+const TABLES = metaKey(MetaField.table);
+export const HEAD_ROW: ByteString = `${TABLES}\x00`;
+export const DEFINITIONS = { lower: `${TABLES}\x01`, upper: `${TABLES}\x02` } as const;
+
+export function definitionRow(name: string): ByteString {
+  return DEFINITIONS.lower + name;
+}
+
+/** Exists while a table uses the id. */
+export function idRow(id: number): ByteString {
+  return `${TABLES}\x02${u32String(id)}`;
+}
+
+export function checkFormat(value: ByteString): void {
+  if (value.charAt(0) !== FORMAT)
+    throw new BasaltError("CORRUPT_ROW", "A row of a DynamoDB table has an unknown format.");
+}
+
+export interface Head {
+  readonly lastId: number;
+  /** Of the last change of any table. */
+  readonly revision: number;
+  readonly tables: number;
+}
+
+export function encodeHead({ lastId, revision, tables }: Head): ByteString {
+  return FORMAT + u32String(lastId) + u32String(revision) + u32String(tables);
+}
+
+export function decodeHead(value: ByteString | null): Head {
+  if (value === null) return { lastId: 0, revision: 0, tables: 0 };
+  checkFormat(value);
+  return { lastId: getU32String(value, 1), revision: getU32String(value, 5), tables: getU32String(value, 9) };
+}
+
+export function encodeTable(table: Table): ByteString {
+  return FORMAT + utf8Bytes(JSON.stringify(table));
+}
+
+export function decodeTable(value: ByteString): Table {
+  checkFormat(value);
+  return JSON.parse(utf8Text(value.slice(1))) as Table;
+}

@@ -1,0 +1,47 @@
+// Puts the parts of tables together, for one node.
+import type { Operation, OperationRunner } from "../../../dispatch/index";
+import type { Catalog } from "../../../routing/index";
+import { backfillJob } from "./jobs/backfill-job";
+import { garbageJob, tokenJob } from "./jobs/cleanup-jobs";
+import { Jobs } from "./jobs/jobs";
+import type { JobsOptions } from "./jobs/jobs";
+import { tableOperations } from "./operations/all-operations";
+import type { SlotOwners, TaskScope } from "./task";
+
+export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler"> {
+  readonly runner: OperationRunner & { register(operation: Operation<unknown, unknown>): void };
+  readonly catalog: () => Catalog;
+}
+
+const JOBS = [backfillJob, garbageJob, tokenJob];
+
+export class TableStore {
+  /** For the tasks of requests. */
+  readonly scope: TaskScope;
+  private readonly jobs: Jobs;
+
+  /** Registers the operations with the runner. */
+  constructor(options: TableStoreOptions) {
+    const { runner, catalog, level, clock, scheduler } = options;
+    const operations = tableOperations(() => catalog().version);
+    for (const operation of Object.values(operations))
+      runner.register(operation as Operation<unknown, unknown>);
+    let known: SlotOwners | undefined;
+    const owners = (): SlotOwners => {
+      const { version, routes } = catalog();
+      if (known?.version !== version)
+        known = { version, groups: [...new Set(routes.map(({ group }) => group))] };
+      return known;
+    };
+    this.scope = { runner, operations, owners, level, clock, scheduler };
+    this.jobs = new Jobs(JOBS, this.scope, options);
+  }
+
+  start(): void {
+    this.jobs.start();
+  }
+
+  stop(): void {
+    this.jobs.stop();
+  }
+}

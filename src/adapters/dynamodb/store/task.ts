@@ -1,0 +1,125 @@
+// A task is the work for one request or one background job: a generator that runs operations, and waits for their outcomes.
+// It uses no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
+import type { Clock, ClusterLevel, Scheduler } from "../../../base/index";
+import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
+import { errorOfOutcome, unavailable } from "./errors";
+import type { TableOperations } from "./operations/all-operations";
+
+/** Yields functions that start a wait. Each calls `resume` once, immediately or later. */
+export type Flow<Result> = Generator<(resume: () => void) => void, Result, void>;
+
+export interface SlotOwners {
+  /** Of this node's catalog. */
+  readonly version: number;
+  /** Those that own slots. */
+  readonly groups: readonly number[];
+}
+
+export interface TaskScope {
+  readonly runner: OperationRunner;
+  readonly operations: TableOperations;
+  readonly owners: () => SlotOwners;
+  readonly level: ClusterLevel;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+/** Longer than the runner waits for a leader, so that its reason reaches the client. */
+const TIMEOUT_MS = 15_000;
+
+export class Task {
+  readonly operations: TableOperations;
+  /** An operation that writes was started. */
+  mayHaveWritten = false;
+  private deadlineMs = 0;
+  private waits: readonly { cancel(): void }[] = [];
+  private isCancelled = false;
+
+  constructor(readonly scope: TaskScope) {
+    this.operations = scope.operations;
+    this.renewDeadline();
+  }
+
+  /** Runs a flow. Calls `done` or `failed` once, unless the task is cancelled, and possibly within this call. */
+  start<Result>(flow: Flow<Result>, done: (result: Result) => void, failed: (error: unknown) => void): void {
+    let isStepping = false;
+    let isResumed = false;
+    const resume = (): void => {
+      isResumed = true;
+      if (isStepping) return;
+      isStepping = true;
+      while (isResumed && !this.isCancelled) {
+        isResumed = false;
+        let step;
+        try {
+          step = flow.next();
+          if (step.done !== true) step.value(resume);
+        } catch (error) {
+          this.cancel();
+          return failed(error);
+        }
+        if (step.done === true) return done(step.value);
+      }
+      isStepping = false;
+    };
+    resume();
+  }
+
+  cancel(): void {
+    this.isCancelled = true;
+    for (const wait of this.waits) wait.cancel();
+  }
+
+  /** A long job calls this for each of its steps. */
+  renewDeadline(): void {
+    this.deadlineMs = this.scope.clock.monotonicMs() + TIMEOUT_MS;
+  }
+
+  /** Runs the operation for all inputs at once. The outcomes are in their order. */
+  *outcomes<In, Out>(operation: Operation<In, Out>, inputs: readonly In[]): Flow<readonly Outcome<Out>[]> {
+    const outcomes = new Array<Outcome<Out>>(inputs.length);
+    const options = { consistency: "strong", deadlineMs: this.deadlineMs } as const;
+    let open = inputs.length;
+    if (open === 0) return outcomes;
+    if (operation.kind !== "read") this.mayHaveWritten = true;
+    yield (resume) => {
+      this.waits = inputs.map((input, at) =>
+        this.scope.runner.run(operation, input, options, (outcome) => {
+          outcomes[at] = outcome;
+          if (--open === 0) resume();
+        }),
+      );
+    };
+    return outcomes;
+  }
+
+  /** Throws a DynamoError unless the operation is done. */
+  *run<In, Out>(operation: Operation<In, Out>, input: In): Flow<Out> {
+    return outputOf((yield* this.outcomes(operation, [input]))[0]!);
+  }
+
+  /** Throws a DynamoError unless all runs are done. */
+  *runAll<In, Out>(operation: Operation<In, Out>, inputs: readonly In[]): Flow<readonly Out[]> {
+    return (yield* this.outcomes(operation, inputs)).map(outputOf);
+  }
+
+  /** With 0, this lets other clients run. */
+  *pause(ms: number): Flow<void> {
+    yield (resume) => {
+      this.waits = [{ cancel: this.scope.scheduler.after(ms, resume) }];
+    };
+  }
+
+  /** Waits before another try of a request that has not run. Throws a DynamoError at the deadline. */
+  *pauseBeforeRetry(why: string): Flow<void> {
+    if (this.scope.clock.monotonicMs() + 2 * RETRY_MS >= this.deadlineMs) throw unavailable(why);
+    yield* this.pause(RETRY_MS);
+  }
+}
+
+const RETRY_MS = 10;
+
+function outputOf<Out>(outcome: Outcome<Out>): Out {
+  if (outcome.kind !== "done") throw errorOfOutcome(outcome);
+  return outcome.value;
+}

@@ -1,0 +1,136 @@
+// Items and their values, in the shape of DynamoDB's JSON. All values here are canonical: equal numbers and equal binaries have equal text.
+//
+// Clients choose the names of attributes, and "__proto__" is as good as any. So read and write them only with `attributeOf` and `setAttribute`.
+import type { ByteString } from "../../../../base/index";
+import { numberSize, sortableNumber } from "./numbers";
+
+/** Exactly one field is present. Binaries are base64. */
+export interface AttributeValue {
+  readonly S?: string;
+  readonly N?: string;
+  readonly B?: string;
+  readonly BOOL?: boolean;
+  readonly NULL?: true;
+  readonly SS?: readonly string[];
+  readonly NS?: readonly string[];
+  readonly BS?: readonly string[];
+  readonly L?: AttributeValue[];
+  readonly M?: Item;
+}
+
+export type ValueType = keyof AttributeValue;
+export type ScalarType = "S" | "N" | "B";
+
+export interface Item {
+  [name: string]: AttributeValue;
+}
+
+export const MAX_ITEM_BYTES = 400 * 1024;
+/** An attribute of the item is at level 1. */
+export const MAX_LEVELS = 32;
+export const TOO_DEEP = "Nesting Levels have exceeded supported limits";
+
+export function attributeOf(item: Item, name: string): AttributeValue | undefined {
+  return Object.hasOwn(item, name) ? item[name] : undefined;
+}
+
+export function setAttribute<Value>(item: Record<string, Value>, name: string, value: Value): void {
+  if (name !== "__proto__") item[name] = value;
+  else Object.defineProperty(item, name, { value, enumerable: true, writable: true, configurable: true });
+}
+
+export function typeOf(value: AttributeValue): ValueType {
+  return Object.keys(value)[0] as ValueType;
+}
+
+export function membersOf(value: AttributeValue): readonly string[] | undefined {
+  return value.SS ?? value.NS ?? value.BS;
+}
+
+export function utf8Bytes(text: string): ByteString {
+  return Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString("latin1");
+}
+
+export function utf8Text(bytes: ByteString): string {
+  return Buffer.byteLength(bytes) === bytes.length ? bytes : Buffer.from(bytes, "latin1").toString();
+}
+
+/** Bytes that sort like the values of one type. undefined for types without an order. */
+export function sortableBytes({ S, N, B }: AttributeValue): ByteString | undefined {
+  if (S !== undefined) return utf8Bytes(S);
+  if (N !== undefined) return sortableNumber(N);
+  return B === undefined ? undefined : Buffer.from(B, "base64").toString("latin1");
+}
+
+/** Negative, zero or positive. NaN if the two have no common order, so every comparison with it is false. */
+export function compareValues(left: AttributeValue, right: AttributeValue): number {
+  if (typeOf(left) !== typeOf(right)) return NaN;
+  const [first, second] = [sortableBytes(left), sortableBytes(right)];
+  if (first === undefined || second === undefined) return NaN;
+  return first < second ? -1 : first > second ? 1 : 0;
+}
+
+export function areEqual(left: AttributeValue | undefined, right: AttributeValue | undefined): boolean {
+  if (left === undefined || right === undefined) return false;
+  const type = typeOf(left);
+  if (right[type] === undefined) return false;
+  if (left.M !== undefined) return areEqualItems(left.M, right.M!);
+  if (left.L !== undefined)
+    return left.L.length === right.L!.length && left.L.every((each, at) => areEqual(each, right.L![at]));
+  const members = membersOf(left);
+  if (members === undefined) return left[type] === right[type];
+  if (members.length !== membersOf(right)!.length) return false;
+  const others = new Set(membersOf(right));
+  return members.every((member) => others.has(member));
+}
+
+export function areEqualItems(left: Item, right: Item): boolean {
+  const names = Object.keys(left);
+  return (
+    names.length === Object.keys(right).length &&
+    names.every((name) => areEqual(left[name], attributeOf(right, name)))
+  );
+}
+
+const stringSize = (text: string): number => Buffer.byteLength(text);
+export const binarySize = (base64: string): number => Buffer.byteLength(base64, "base64");
+
+function sumOf<Each>(all: readonly Each[], sizeOf: (each: Each) => number): number {
+  let sum = 0;
+  for (const each of all) sum += sizeOf(each);
+  return sum;
+}
+
+/** By DynamoDB's rules, on which the limits and the capacity units rest. */
+export function valueSize(value: AttributeValue): number {
+  if (value.S !== undefined) return stringSize(value.S);
+  if (value.N !== undefined) return numberSize(value.N);
+  if (value.B !== undefined) return binarySize(value.B);
+  if (value.M !== undefined) return 3 + Object.keys(value.M).length + itemSize(value.M);
+  if (value.L !== undefined) return 3 + value.L.length + sumOf(value.L, valueSize);
+  if (value.SS !== undefined) return sumOf(value.SS, stringSize);
+  if (value.NS !== undefined) return sumOf(value.NS, numberSize);
+  if (value.BS !== undefined) return sumOf(value.BS, binarySize);
+  return 1;
+}
+
+export function itemSize(item: Item): number {
+  return sumOf(Object.keys(item), (name) => stringSize(name) + valueSize(item[name]!));
+}
+
+/** 1 for a value that contains no other. */
+export function levelsOf({ L, M }: AttributeValue): number {
+  let deepest = 0;
+  for (const child of L ?? Object.values(M ?? {})) deepest = Math.max(deepest, levelsOf(child));
+  return 1 + deepest;
+}
+
+/** Those of the named attributes that the item has. */
+export function pickAttributes(item: Item, names: Iterable<string>): Item {
+  const picked: Item = {};
+  for (const name of names) {
+    const value = attributeOf(item, name);
+    if (value !== undefined) setAttribute(picked, name, value);
+  }
+  return picked;
+}
