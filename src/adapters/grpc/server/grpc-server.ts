@@ -1,6 +1,6 @@
 // A gRPC server for clients, directly on Node's `http2`. It gets its connections from a port (server/api-ports/).
 //
-// It is not that of @grpc/grpc-js for two reasons. That one needs several times the CPU time for a call. And it receives a whole
+// It is not that of @grpc/grpc-js for two reasons. That one adds CPU time to every call (perf-reports/replication.md). And it receives a whole
 // request before anybody can check the caller, and has no limit on the memory of all calls together.
 import { createServer } from "node:http2";
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from "node:http2";
