@@ -486,6 +486,7 @@ export class RedisServer implements ConnectionServer {
 
   private sample(): void {
     this.leaderChanged();
+    this.forwarder?.checkLeaders();
     this.tracking.catchUp();
     this.monitors.refresh();
     this.peerUpkeep.run();

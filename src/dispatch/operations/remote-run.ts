@@ -28,8 +28,8 @@ export function runRemotely<In, Out>(
   const answered = (outcome: ForwardOutcome): void => {
     if (isWanted) done(outcomeOf(outcome, operation));
   };
-  if (isRead) forwarder.ask(site.leader, request, answered);
-  else forwarder.send(site.leader, site, request, answered);
+  // A read logs no receipt. Its ticket only keeps it from waiting for a leader that has fallen silent.
+  forwarder.send(site.leader, site, request, answered);
   return {
     cancel: () => {
       isWanted = false;

@@ -27,8 +27,7 @@ import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
-import { keptCommand, keptExec } from "./recovery/kept-command";
-import type { KeptCommand } from "./replies/reply-gate";
+import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import { SpreadCommands } from "./spread-commands";
 
@@ -67,8 +66,7 @@ export class CommandExecution {
   private draws: SeededRandom | undefined;
   readonly waits: CommandWaits;
   readonly forwarding: CommandForwarding;
-  /** The present EXEC, as it was before it ran. */
-  private exec: KeptCommand | undefined;
+  private readonly keeper: CommandKeeper;
   /** Created for the first command whose keys lie in several groups. */
   private spanning: SpanningExecution | undefined;
   /** Created for the first command if there are several groups. */
@@ -76,6 +74,7 @@ export class CommandExecution {
 
   constructor(connection: ExecutingClient) {
     this.connection = connection;
+    this.keeper = new CommandKeeper(connection);
     this.waits = new CommandWaits(connection, this);
     this.forwarding = new CommandForwarding(connection, this);
   }
@@ -110,10 +109,8 @@ export class CommandExecution {
     this.seed = this.draws = undefined;
     const definition = command.spec.function;
     if (!command.isShort) {
-      const { server, transaction } = this.connection;
-      server.accounting.settle(this.connection);
-      if (command.spec.name === "exec" && this.keepsCommands)
-        this.exec = keptExec(this.connection, transaction);
+      this.connection.server.accounting.settle(this.connection);
+      if (command.spec.name === "exec") this.keeper.beforeExec();
       if (definition.kind === "evaluated" && definition.withoutLeader?.(this.connection) === true) {
         return this.executed(command, 0);
       }
@@ -121,34 +118,19 @@ export class CommandExecution {
     if (this.connection.spansGroups) return this.runOverGroups(command);
     if (definition.kind === "evaluated") return this.evaluate(command, 0);
     const steps = definition.run(this.connection);
-    if (steps === undefined) this.ranLocally(command);
-    else this.suspendUntilDone(command, (done) => runLocally(this.connection, steps, done));
+    if (steps !== undefined) this.runSteps(command, steps);
+    else if (command.publishes) this.published(command);
+    else this.executed(command, 0);
   }
 
-  /** A published message waits for the client's last write, and is lost with it. So the command belongs to the same gate. */
-  private ranLocally(command: Command): void {
-    const { replies } = this.connection;
-    const { source } = replies;
-    const awaited = command.publishes && this.keepsCommands ? replies.lastAwaited : undefined;
-    if (awaited !== undefined) {
-      replies.source = awaited.source;
-      replies.kept = keptCommand(this.connection, false);
-    }
-    this.executed(command, 0);
-    replies.source = source;
+  // The next two are separate methods, so that `run` creates no closures.
+
+  private runSteps(command: Command, steps: Steps): void {
+    this.suspendUntilDone(command, (done) => runLocally(this.connection, steps, done));
   }
 
-  private get keepsCommands(): boolean {
-    return this.connection.server.repeatsCommands && !this.connection.isStandIn;
-  }
-
-  /** Keeps a copy of an evaluated command while its reply waits for a commit. */
-  private keep(command: Command, sequence: number): void {
-    const { connection } = this;
-    const { name, function: definition } = command.spec;
-    if (sequence === 0 && connection.replies.isUngated) return;
-    if (definition.kind !== "evaluated" || !this.keepsCommands) return;
-    connection.replies.kept = name === "exec" ? this.exec : keptCommand(connection, command.mayBlock);
+  private published(command: Command): void {
+    this.keeper.published(() => this.executed(command, 0));
   }
 
   runOverGroups(command: Command): void {
@@ -194,7 +176,7 @@ export class CommandExecution {
   /** The command has its reply. */
   private forget(command: Command): void {
     const { server, tracking } = this.connection;
-    this.exec = undefined;
+    this.keeper.exec = undefined;
     if (!this.waits.isEmpty) this.waits.end();
     if (tracking !== undefined) server.tracking.end(tracking, command);
   }
@@ -400,7 +382,8 @@ export class CommandExecution {
     connection.awaited = undefined;
     if (connection.reachesFar && connection.replies.takeBack()) return this.runOverGroups(command);
     if (sequence >= 0) {
-      if (awaited === undefined && connection.server.forwarder !== undefined) this.keep(command, sequence);
+      if (awaited === undefined && connection.server.forwarder !== undefined)
+        this.keeper.ran(command, sequence);
       if (awaited === undefined) this.executed(command, sequence);
       else this.waits.begin(command, awaited, sequence);
       if (keyWaits.hasReady) keyWaits.serve();

@@ -45,7 +45,7 @@ export class CommandWaits {
     const { connection } = this;
     const { forwarder } = connection.server;
     this.beginElsewhere(command, wait, (answered) => {
-      forwarder?.awaitData(to, connection, answered);
+      forwarder?.awaitData(to, connection.site, connection, answered);
       return () => forwarder?.stopAwaiting(connection.id);
     });
   }

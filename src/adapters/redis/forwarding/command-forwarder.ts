@@ -54,6 +54,13 @@ const NOTHING = Buffer.alloc(0);
 
 export class CommandForwarder {
   private readonly represented = new Map<number, Represented>();
+  /** The blocked clients that have asked a leader for data, by connection. */
+  private readonly awaiting = new Map<
+    number,
+    { readonly to: number; readonly site: Site; readonly end: () => void }
+  >();
+  /** The sum of the terms of all groups that have a leader. */
+  private terms = 0;
 
   constructor(
     readonly nodes: Forwarder,
@@ -115,13 +122,34 @@ export class CommandForwarder {
     represented.nodes = [];
   }
 
-  /** Asks node `to` when a blocked client's command may find data. `answered` is called in any case, with the key if that is certain. */
-  awaitData(to: number, client: AskingClient, answered: (readyKey: ByteString | undefined) => void): void {
-    this.ask(to, client, AWAIT, (reply) => answered(reply?.[0] === DOLLAR ? bulkOf(reply) : undefined));
+  /** Asks node `to` when a blocked client's command may find data. `answered` gets the key if that is certain. */
+  awaitData(
+    to: number,
+    site: Site,
+    client: AskingClient,
+    answered: (readyKey: ByteString | undefined) => void,
+  ): void {
+    const end = (reply?: Buffer): void => {
+      if (this.awaiting.get(client.id)?.end !== end) return;
+      this.awaiting.delete(client.id);
+      answered(reply?.[0] === DOLLAR ? bulkOf(reply) : undefined);
+    };
+    this.awaiting.set(client.id, { to, site, end });
+    this.ask(to, client, AWAIT, end);
+  }
+
+  /** A leader that is cut off or paused does not say that it was replaced. Call this often, so that blocked clients turn to the next one. */
+  checkLeaders(): void {
+    const terms = this.placement.all.reduce((sum, { leader, term }) => sum + (leader === 0 ? 0 : term), 0);
+    if (terms === this.terms) return;
+    this.terms = terms;
+    for (const { to, site, end } of [...this.awaiting.values()])
+      if (site.leader !== 0 && site.leader !== to) end();
   }
 
   /** A blocked client does not wait for data any more. It keeps the numbers of its requests. */
   stopAwaiting(connection: number): void {
+    this.awaiting.delete(connection);
     const represented = this.represented.get(connection);
     const node = represented?.nodes.at(-1);
     if (represented !== undefined && node !== undefined) this.nodes.release(node, represented.client);

@@ -19,8 +19,8 @@ export interface Intercepted {
   readonly request: ForwardedRequest;
   /** Undefined on the way to the leader. */
   readonly answer: ForwardAnswer | undefined;
-  pass(): void;
-  lose(): void;
+  readonly pass: () => void;
+  readonly lose: () => void;
 }
 
 export class InProcessForwarding implements ForwardingTransport {

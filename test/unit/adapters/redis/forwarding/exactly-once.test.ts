@@ -166,6 +166,23 @@ test("a write whose batch is lost with a silent leader runs again, without a bro
   expect(cluster.node(2).forwarder.statistics).toMatchObject({ recovered: 1, unknown: 0 });
 });
 
+test("a blocked client turns to the next leader although the last one stays silent", () => {
+  const { cluster, client } = ledBy1();
+  cluster.node(2).server.start();
+  client.send("BLPOP", "l", 0);
+  cluster.pass(200);
+  let isHeld = false;
+  cluster.forwarding.intercept = ({ answer, request, pass }) => {
+    if (!isHeld && answer !== undefined && request.command.includes("AWAIT")) isHeld = true;
+    else pass();
+  };
+  cluster.hosts.isolate(1);
+  cluster.pass(4 * ELECTION_MS);
+  expect([isHeld, cluster.connect(3).call("RPUSH", "l", "a")]).toEqual([true, 1]);
+  cluster.pass(200);
+  expect(client.taken()).toEqual([["l", "a"]]);
+});
+
 test("a request that waits on the leader is cancelled by its inquiry", () => {
   const { cluster, client } = ledBy1();
   const { evaluator } = cluster.node(1);
