@@ -23,6 +23,7 @@ import { RefusedClients } from "./clients/refused-clients";
 import { Strangers } from "./clients/strangers";
 import { Monitors } from "./clients/monitors";
 import { Broadcasts } from "./cluster/broadcasts";
+import { CatchUp } from "./cluster/catch-up";
 import { Confirmations } from "./cluster/confirmations";
 import { Failover } from "./cluster/failover";
 import { LoneNode } from "./cluster/lone-node";
@@ -192,7 +193,7 @@ export class RedisServer implements ConnectionServer {
     this.rates = new TrafficRates(clock.monotonicMs());
     const broadcasts = (this.broadcasts = new Broadcasts(options.bus, this.level));
     const { nodeId, scheduler } = options;
-    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler);
+    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, this.level, new CatchUp(this));
     this.missedChanges = new MissedChanges(this);
     this.sharedSettings = new SharedSettings(this);
     this.subscriptionFeed = new SubscriptionFeed(

@@ -39,8 +39,8 @@ function keyOf(kind: number, ...numbers: readonly number[]): ByteString {
   return String.fromCharCode(Space.receipt, kind) + textOf(bytes, 0, bytes.length);
 }
 
-export function receiptsKey(node: number, process: number, number: number): ByteString {
-  return keyOf(RowKind.receipts, node, process) + u32String(number);
+export function receiptsKey(node: number, processNumber: number, number: number): ByteString {
+  return keyOf(RowKind.receipts, node, processNumber) + u32String(number);
 }
 
 export function floorsKey(node: number): ByteString {

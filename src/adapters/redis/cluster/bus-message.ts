@@ -20,6 +20,10 @@
 //     resubscribe     format (u8) ‖ 13 (u8) ‖ sender (u64) ‖ 0 (u64): asks for all subscriptions
 //     sharedSettings  format (u8) ‖ 14 (u8) ‖ committed settings, in the format of their row
 //     ownSettings     format (u8) ‖ 15 (u8) ‖ packed strings: names and values that a client of the receiver sets for that node
+//
+// From level 3 on:
+//
+//     catchUp         format (u8) ‖ 16 (u8) ‖ sender (u64) ‖ index (u64): confirm nothing before this entry of group 1 is applied
 import { BasaltError, ByteReader, bytesOf, putU32, putU64 } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { getU32String, packStrings, u32String, unpackStrings } from "../../../storage/index";
@@ -53,6 +57,7 @@ enum Kind {
   resubscribe = 13,
   sharedSettings = 14,
   ownSettings = 15,
+  catchUp = 16,
 }
 
 export type BusMessage =
@@ -69,7 +74,11 @@ export type BusMessage =
   | { readonly kind: "monitor" }
   | { readonly kind: "scripts" }
   | { readonly kind: "script"; readonly code: ByteString }
-  | { readonly kind: "confirm" | "confirmed" | "resubscribe"; readonly node: number; readonly number: number }
+  | {
+      readonly kind: "confirm" | "confirmed" | "catchUp" | "resubscribe";
+      readonly node: number;
+      readonly number: number;
+    }
   | {
       readonly kind: "subscriptions";
       readonly node: number;
@@ -122,7 +131,7 @@ export function encodeScript(code: ByteString): Buffer {
   return withText(Kind.script, code);
 }
 
-export function encodeRound(kind: "confirm" | "confirmed", node: number, round: number): Buffer {
+export function encodeRound(kind: "confirm" | "confirmed" | "catchUp", node: number, round: number): Buffer {
   return numbered(Kind[kind], node, round);
 }
 
@@ -172,6 +181,7 @@ function decodeNumbered(kind: Kind, message: Buffer): BusMessage | undefined {
   if (reader.failed) return undefined;
   if (kind === Kind.confirm) return { kind: "confirm", ...head };
   if (kind === Kind.confirmed) return { kind: "confirmed", ...head };
+  if (kind === Kind.catchUp) return { kind: "catchUp", ...head };
   if (kind === Kind.resubscribe) return { kind: "resubscribe", ...head };
   const process = reader.u32();
   if (reader.failed) return undefined;
@@ -214,7 +224,8 @@ export function decodeBusMessage(message: Buffer): BusMessage | undefined {
 /** Throws a BasaltError if packed strings are damaged. */
 function decodeKind(kind: Kind, message: Buffer): BusMessage | undefined {
   const text = (): ByteString => message.toString("latin1", 2);
-  if (kind >= Kind.confirm && kind <= Kind.resubscribe) return decodeNumbered(kind, message);
+  if ((kind >= Kind.confirm && kind <= Kind.resubscribe) || kind === Kind.catchUp)
+    return decodeNumbered(kind, message);
   if (kind === Kind.script) return { kind: "script", code: text() };
   if (kind === Kind.sharedSettings) return { kind: "sharedSettings", settings: decodeSettings(text()) };
   if (kind === Kind.ownSettings) return decodeOwnSettings(unpackStrings(text()));

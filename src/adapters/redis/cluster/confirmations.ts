@@ -7,11 +7,13 @@
 // Messages to a node arrive in order, so its answer covers everything that was sent before. All commands of a turn share a round. A node
 // without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
 // every second, because its question may have been lost.
-import type { Scheduler } from "../../../base/index";
+import { Level } from "../../../base/index";
+import type { ClusterLevel, Scheduler } from "../../../base/index";
 import { awaitVerdict, isReleased } from "../../../kv/index";
 import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../../kv/index";
 import type { Broadcasts } from "./broadcasts";
 import { encodeRound } from "./bus-message";
+import type { CatchUp } from "./catch-up";
 
 const POLL_MS = 100;
 const POLLS_UNTIL_SILENT = 10;
@@ -38,24 +40,49 @@ export class Confirmations {
     private readonly self: number,
     private readonly broadcasts: Broadcasts,
     private readonly scheduler: Scheduler,
+    private readonly level: Pick<ClusterLevel, "current">,
+    readonly catchUp: CatchUp,
   ) {}
 
   /**
    * A source for a gate before a reply, with the one sequence 1. It is released when `batch` is lost, or when it is committed and all nodes have
    * received the messages that were sent until then. Undefined if there is no node to wait for.
    */
-  after(batch: AwaitedBatch): ReleaseSource | undefined {
+  after(batch: AwaitedBatch, firstGroup: { readonly committedIndex: number }): ReleaseSource | undefined {
     if (this.broadcasts.peers.length === 0) return undefined;
     const confirmation = new Confirmation();
-    const ask = (): void => this.ask(() => confirmation.release());
-    if (isReleased(batch)) ask();
-    else awaitVerdict(batch, (verdict) => (verdict === "done" ? ask() : confirmation.release()));
+    const release = (): void => confirmation.release();
+    const { doubt } = batch.source;
+    if (isReleased(batch)) this.ask(release);
+    else {
+      awaitVerdict(batch, (verdict) => {
+        if (verdict !== "done") release();
+        else if (batch.source.doubt === doubt) this.ask(release);
+        // This node has lost its leadership meanwhile, and has taken the change back.
+        else this.askToCatchUp(firstGroup.committedIndex, release);
+      });
+    }
     return confirmation;
+  }
+
+  /** The same for a change of users or settings whose leader may not have announced it. `index` is an entry of group 1 that includes it. */
+  afterEntry(index: number): ReleaseSource {
+    const confirmation = new Confirmation();
+    this.askToCatchUp(index, () => confirmation.release());
+    return confirmation;
+  }
+
+  private askToCatchUp(index: number, done: () => void): void {
+    const { broadcasts, catchUp, level, self } = this;
+    if (level.current >= Level.receipts)
+      for (const node of broadcasts.peers) broadcasts.tell(node, encodeRound("catchUp", self, index));
+    catchUp.to(index);
+    this.ask(() => catchUp.whenDone(done));
   }
 
   /** Another node wants a confirmation. */
   asked(node: number, round: number): void {
-    this.broadcasts.tell(node, encodeRound("confirmed", this.self, round));
+    this.catchUp.whenDone(() => this.broadcasts.tell(node, encodeRound("confirmed", this.self, round)));
   }
 
   answered(node: number, round: number): void {

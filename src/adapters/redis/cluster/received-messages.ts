@@ -30,6 +30,7 @@ interface Receivers {
 
 /** These are no broadcasts, so the statistics leave them out. */
 const ONLY_FOR_THIS_NODE = new Set<string | undefined>([
+  "catchUp",
   "confirm",
   "confirmed",
   "subscriptions",
@@ -63,6 +64,8 @@ export function deliver(bytes: Buffer, to: Receivers): void {
       if (typeof script !== "string") to.scripts.remember(script);
       return;
     }
+    case "catchUp":
+      return to.confirmations.catchUp.to(message.number);
     case "confirm":
       return to.confirmations.asked(message.node, message.number);
     case "confirmed":

@@ -432,7 +432,7 @@ export class CommandExecution {
   private awaitAllNodes(sequence: number): void {
     const { replies, server } = this.connection;
     this.connection.awaitsAllNodes = false;
-    const confirmation = server.confirmations.after({ source: replies.source, sequence });
+    const confirmation = server.confirmations.after({ source: replies.source, sequence }, server.evaluator);
     if (confirmation !== undefined) replies.holdBack({ source: confirmation, sequence: 1 }, this.startedMs);
   }
 

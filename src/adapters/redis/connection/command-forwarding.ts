@@ -68,6 +68,11 @@ export class CommandForwarding {
     const forwarded = new ForwardedCommand(connection, command, forwarder, to);
     if (forwarded.answeredHere()) return execution.answered(command, 0);
     const answer = (): void => {
+      const index = forwarded.unannouncedIndex;
+      if (index > 0) {
+        const source = connection.server.confirmations.afterEntry(index);
+        connection.replies.holdBack({ source, sequence: 1 }, execution.startedMs);
+      }
       forwarded.answer();
       execution.answered(command, 0);
     };

@@ -83,6 +83,14 @@ export class ForwardedCommand {
     return this.outcome?.kind === "notRun" ? this.outcome.reason : undefined;
   }
 
+  /** The entry of a change of users or settings, if the reply comes from a receipt. Only such an answer has an index. Otherwise 0. */
+  get unannouncedIndex(): number {
+    const { command, connection, isExec, outcome } = this;
+    if (outcome?.kind !== "done" || outcome.index === 0) return 0;
+    const commands = isExec ? connection.transaction.queued.map((each) => each.command) : [command];
+    return commands.some((each) => each.changesFirstGroup) ? outcome.index : 0;
+  }
+
   /** Set if the command has found no data and has to wait. A script may return the same error, but it never waits. */
   get wait(): RemoteWait | undefined {
     const { command, outcome } = this;

@@ -2,6 +2,7 @@
 import { fixedLevel } from "../../../../../src/base/index";
 import {
   decodeBusMessage,
+  encodeRound,
   encodeMonitored,
   encodeMonitorRequest,
   encodeScriptFlush,
@@ -128,4 +129,10 @@ test("messages that wait for a commit take limited memory, and are dropped if th
   node.evaluator.following();
   node.settle();
   expect(sent).toHaveLength(4);
+});
+
+test("the request to catch up has the bytes of its description", () => {
+  const bytes = Buffer.from("0110" + "0000000000000002" + "0000000000000135", "hex");
+  expect(encodeRound("catchUp", 2, 309)).toEqual(bytes);
+  expect(decodeBusMessage(bytes)).toEqual({ kind: "catchUp", node: 2, number: 309 });
 });

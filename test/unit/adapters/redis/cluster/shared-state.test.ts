@@ -186,12 +186,14 @@ describe("CONFIG SET", () => {
     cluster.disconnected.add(3);
     const { sharedSettings } = cluster.node(3).server;
     const refresh = jest.spyOn(sharedSettings, "refresh").mockImplementation(() => undefined);
-    client.call("CONFIG", "SET", "client-output-buffer-limit", "normal 1 2 3", "lua-time-limit", 1);
+    client.call("CONFIG", "SET", "client-output-buffer-limit", "normal 1000 2000 3", "lua-time-limit", 1);
     client.call("CONFIG", "SET", "client-output-buffer-limit", "pubsub 4 5 6", "busy-reply-threshold", 2);
     client.call("CONFIG", "SET", "lua-time-limit", 3);
     refresh.mockRestore();
     cluster.pass(ELECTION_MS);
-    expect(valuesOf(cluster, "client-output-buffer-limit")[2]).toMatch(/^normal 1 2 3 .* pubsub 4 5 6$/);
+    expect(valuesOf(cluster, "client-output-buffer-limit")[2]).toMatch(
+      /^normal 1000 2000 3 .* pubsub 4 5 6$/,
+    );
     expect(valuesOf(cluster, "busy-reply-threshold")).toEqual(["3", "3", "3"]);
   });
 

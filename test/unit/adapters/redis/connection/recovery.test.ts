@@ -89,6 +89,17 @@ describe.each(["survive", "are replaced"])("if the entries of a deposed leader %
     for (const subscriber of subscribers) expect(subscriber.taken()).toEqual([["message", "news", "x"]]);
   });
 
+  test("a new user exists on every node", () => {
+    const { cluster, client } = ledBy1();
+    losingLeadership(cluster, entries, () => client.send("ACL", "SETUSER", "ada"));
+    expect(client.taken()).toEqual(["OK"]);
+    expect([1, 2, 3].map((id) => cluster.node(id).server.access.users.get("ada")?.name)).toEqual([
+      "ada",
+      "ada",
+      "ada",
+    ]);
+  });
+
   test("an EXEC with watched keys either stands or answers nil", () => {
     const { cluster, client } = ledBy1();
     client.call("WATCH", "n");

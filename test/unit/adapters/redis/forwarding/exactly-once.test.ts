@@ -205,6 +205,19 @@ test("a request that waits on the leader is cancelled by its inquiry", () => {
   expect([client.taken(), client.call("GET", "n")]).toEqual([[1], "1"]);
 });
 
+test("a change of users and settings holds on every node when its reply comes from a receipt", () => {
+  const { cluster, client } = ledBy1();
+  // The leader's announcements are lost, and so is its answer.
+  cluster.disconnected.add(1);
+  const send = (): void =>
+    client.sendAll(["MULTI"], ["ACL", "SETUSER", "ada"], ["CONFIG", "SET", "timeout", 77], ["EXEC"]);
+  expect(withLostAnswers(cluster, client, send, () => cluster.hosts.isolate(1)).at(-1)).toEqual(["OK", "OK"]);
+  for (const id of [2, 3]) {
+    const { access, parameters } = cluster.node(id).server;
+    expect([access.users.get("ada")?.name, parameters.find("timeout")?.get()]).toEqual(["ada", "77"]);
+  }
+});
+
 test("a long write has its receipt in its last batch", () => {
   const { cluster, client } = ledBy1();
   const send = (): void => client.send("APPEND", "long", "v".repeat(3_000_000));
