@@ -103,7 +103,7 @@ export const serverOptions = {
     kind: wordKind("yes", "no"),
     default: { value: undefined },
     shownDefault: "yes if Redis has only its TLS port",
-    meaning: "TLS on --kv-port and --dynamodb-port, with the files of --redis-tls-port",
+    meaning: "TLS on the ports of all APIs, with Redis's files",
     owner: "server",
   }),
   versionRetention: option<number>({
