@@ -36,8 +36,10 @@ export function unlessStale<Output>(output: Output | typeof STALE): Output {
 const MAX_KNOWN_TABLES = 4096;
 
 export class Call extends Task {
-  /** The tables that this try has taken from the node's memory. */
-  private remembered: string[] = [];
+  /** `unused`: no definition has come from the node's memory yet. `distrusted`: an earlier try has failed with one. */
+  private memory: "unused" | "used" | "distrusted" = "unused";
+  /** The definitions that this try has got from the leader. */
+  private current: Map<string, Table> | undefined;
 
   constructor(
     override readonly scope: CallScope,
@@ -54,10 +56,11 @@ export class Call extends Task {
 
   /** The definition of a table, possibly an old one. Checks the caller's rights. */
   *table(name: string, access: Access): Flow<Table> {
-    const known = this.scope.knownTables.get(name);
+    const current = this.current?.get(name);
+    const known = current ?? (this.memory === "distrusted" ? undefined : this.scope.knownTables.get(name));
     if (known === undefined) return yield* this.currentTable(name, access, notFound);
     this.authorize(access, name);
-    this.remembered.push(name);
+    if (current === undefined) this.memory = "used";
     return known;
   }
 
@@ -67,6 +70,7 @@ export class Call extends Task {
     const table = yield* this.run(this.operations.readTable, name);
     this.remember(name, table);
     if (table === null) throw missing();
+    (this.current ??= new Map()).set(name, table);
     return table;
   }
 
@@ -89,9 +93,10 @@ export class Call extends Task {
 
   /** Makes the next try ask the leader. Returns false if this one has done so for all its tables. */
   forgetTables(): boolean {
-    const names = this.remembered.splice(0);
-    for (const name of names) this.scope.knownTables.delete(name);
-    return names.length > 0;
+    const wasUsed = this.memory === "used";
+    this.memory = "distrusted";
+    this.current = undefined;
+    return wasUsed;
   }
 
   private remember(name: string, table: Table | null): void {
