@@ -2,8 +2,8 @@
 //
 // This is slower than the hand-written code for messages between nodes (frame.ts), but needs no code per message. Use it
 // for services that people call. Field names are in camel case, and integers are numbers.
-import { Namespace, Service, parse } from "protobufjs";
-import type { IConversionOptions, Method, Root, Type } from "protobufjs";
+import { Namespace, Service, Type, parse } from "protobufjs";
+import type { IConversionOptions, Method, Root } from "protobufjs";
 import { FileDescriptorProto, FileDescriptorSet } from "protobufjs/ext/descriptor";
 import type { IFileDescriptorSet } from "protobufjs/ext/descriptor";
 import { assert } from "../base/index";
@@ -33,6 +33,8 @@ export class ServiceSchema {
   private readonly services: readonly Service[];
   /** The package with a dot behind it, or nothing. */
   private readonly prefix: string;
+  /** The full names of everything that the schema defines. */
+  private readonly symbols: ReadonlySet<string>;
   private description: Uint8Array | undefined;
 
   /** `source` is the text of a .proto file that imports no other file. */
@@ -48,6 +50,7 @@ export class ServiceSchema {
     const top = parsed.package === undefined ? this.root : this.root.lookup(parsed.package);
     assert(top instanceof Namespace, "the package exists");
     this.services = top.nestedArray.filter((each) => each instanceof Service);
+    this.symbols = new Set(symbolsIn(top));
   }
 
   /** Full names, without a leading dot. */
@@ -63,7 +66,8 @@ export class ServiceSchema {
 
   /** Whether the schema defines this service, method, message or enum. */
   defines(symbol: string): boolean {
-    return symbol.startsWith(this.prefix) && this.root.lookup(`.${symbol}`) !== null;
+    // The library's own search would recurse for each dot, and remember every name that it was asked for.
+    return this.symbols.has(symbol);
   }
 
   /** The schema as an encoded FileDescriptorProto. */
@@ -99,4 +103,13 @@ function formatOf(type: Type): MessageFormat {
     encode: (message) => Buffer.from(type.encode(type.fromObject(message)).finish()),
     decode: (bytes) => type.toObject(type.decode(bytes), CONVERSION),
   };
+}
+
+function symbolsIn(namespace: Namespace): string[] {
+  const methods = namespace instanceof Service ? namespace.methodsArray : [];
+  const fields = namespace instanceof Type ? namespace.fieldsArray : [];
+  return [...namespace.nestedArray, ...methods, ...fields].flatMap((each) => [
+    each.fullName.slice(".".length),
+    ...(each instanceof Namespace ? symbolsIn(each) : []),
+  ]);
 }

@@ -36,6 +36,8 @@ test.each(["v1", "v1alpha"])("tools find RaftAdmin without a leading dot (%s)", 
   ]) {
     await reflection.getDescriptorBySymbol(symbol);
   }
+  // A search through the schema would recurse once for each dot.
+  await expect(reflection.getDescriptorBySymbol(".".repeat(20_000))).rejects.toThrow("does not know");
   await expect(reflection.getDescriptorBySymbol("Unheard")).rejects.toThrow("does not know Unheard");
 });
 
