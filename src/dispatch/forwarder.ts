@@ -9,12 +9,13 @@
 //                   └─ no leader for 10 s ─────────────────────────▶ unknown
 //
 // So the forwarder never sends a request twice. Its caller repeats what has not run, as a new request, wherever the keys are by then.
-import { Level, RingQueue } from "../base/index";
+import { Level } from "../base/index";
 import type { Site } from "../kv/index";
 import { plainRequest } from "./forwarding";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
 import type { LeaderWaits } from "./leader-waits";
 import type { Outcome } from "./outcome";
+import { Pending, PendingList } from "./pending";
 
 /** The replies to the first commands of a request. The others have certainly not run. */
 export type Replies = Pick<Extract<ForwardAnswer, { kind: "answered" }>, "reply" | "replies" | "database">;
@@ -34,32 +35,12 @@ const TERM_POLL_MS = 100;
 /** Inquiries end after this time, even if leaders come and go. The receipts are kept for a minute. */
 const INQUIRY_TIMEOUT_MS = 30_000;
 
-/** A request with a ticket, until its outcome is known. */
-class Pending {
-  isResolved = false;
-  /** The term of the last node that was asked. */
-  askedTerm: number;
-  /** The number of inquiries. Only the failure of the latest one counts. */
-  inquiries = 0;
-  /** When the first inquiry began; monotonic. */
-  inquiredMs: number | undefined;
-
-  constructor(
-    readonly site: Site,
-    readonly client: ClientName,
-    readonly ticket: Ticket,
-    readonly done: (outcome: ForwardOutcome) => void,
-  ) {
-    this.askedTerm = ticket.term;
-  }
-}
-
 export class Forwarder {
   /** Requests by their last answer. `recovered` counts those that an inquiry has resolved. */
   readonly statistics = { answered: 0, notSent: 0, stateLost: 0, severalGroups: 0, unknown: 0, recovered: 0 };
   readonly nodeId: number;
-  /** By group, oldest first. The first one is not resolved. */
-  private readonly pending = new Map<number, RingQueue<Pending>>();
+  /** By group, oldest first. */
+  private readonly pending = new Map<number, PendingList>();
   private lastId = 0;
   private unansweredBytes = 0;
   private isPolling = false;
@@ -109,11 +90,11 @@ export class Forwarder {
     if (!this.hasReceipts) return this.ask(node, request, done);
     const { group } = site;
     let queue = this.pending.get(group);
-    if (queue === undefined) this.pending.set(group, (queue = new RingQueue()));
+    if (queue === undefined) this.pending.set(group, (queue = new PendingList()));
     const id = ++this.lastId;
-    const resolved = (queue.peek()?.ticket.id ?? id) - 1;
+    const resolved = (queue.first?.ticket.id ?? id) - 1;
     request.ticket = { group, term: oldest?.term ?? site.term, id, since: oldest?.id ?? id, resolved };
-    const pending = new Pending(site, request.client, request.ticket, done);
+    const pending = new Pending(site, request.client, request.ticket, (answer) => done(outcomeOf(answer)));
     queue.push(pending);
     if (!this.isPolling) this.pollLater();
     this.transmit(node, request, (answer) => {
@@ -161,19 +142,17 @@ export class Forwarder {
   private resolve(pending: Pending, answer: ForwardAnswer): void {
     if (pending.isResolved) return;
     pending.isResolved = true;
-    const queue = this.pending.get(pending.ticket.group)!;
-    while (queue.peek()?.isResolved === true) queue.shift();
+    this.pending.get(pending.ticket.group)!.delete(pending);
     this.statistics[answer.kind]++;
-    pending.done(outcomeOf(answer));
+    pending.done(answer);
   }
 
   private pollLater(): void {
     this.isPolling = true;
     this.options.leaderWaits.options.scheduler.after(TERM_POLL_MS, () => {
       for (const [group, queue] of this.pending) {
-        if (queue.length === 0) this.pending.delete(group);
-        for (let i = 0; i < queue.length; i++) {
-          const pending = queue.at(i)!;
+        if (queue.size === 0) this.pending.delete(group);
+        for (const pending of queue.toArray()) {
           if (pending.site.leader !== 0 && pending.site.term > pending.askedTerm) this.inquire(pending);
         }
       }

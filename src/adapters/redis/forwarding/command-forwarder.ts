@@ -34,6 +34,7 @@ export interface Outgoing {
   readonly isBehind?: boolean;
   /** The ticket of the oldest one, if this request must not overtake it after a failure. */
   readonly oldest?: Ticket | undefined;
+  /** Default: the client watches nothing. A stand-in that still did would go on after a command that it has given back. */
   readonly watched?: WatchedState;
   /** The commands between MULTI and EXEC. Undefined if `command` is not an EXEC. */
   readonly queued?: readonly Arguments[] | undefined;
@@ -93,7 +94,8 @@ export class CommandForwarder {
     question: Buffer | Outgoing,
     answered: (reply: Buffer | undefined) => void,
   ): void {
-    const outgoing = "command" in question ? question : { command: question, count: 1 };
+    const outgoing =
+      "command" in question ? question : ({ command: question, count: 1, watched: "any" } as const);
     this.nodes.ask(to, this.requestTo(to, client, outgoing), (outcome) => {
       answered(outcome.kind === "done" ? outcome.value.reply : undefined);
     });
@@ -171,7 +173,7 @@ function bulkOf(reply: Buffer): ByteString {
 /** The request as the stand-in with this name receives it. */
 export function requestOf(
   { author, database, hasWaited, protocol, readyKey, user }: AskingClient,
-  { command, count, isBehind, queued, watched = "any" }: Outgoing,
+  { command, count, isBehind, queued, watched = "dropped" }: Outgoing,
   name: ClientName,
   number: number,
 ): ForwardedRequest {

@@ -220,7 +220,12 @@ export class Pipeline {
   private answered(command: Command, startedMs: number, elapsedUs: number): void {
     const { client } = this.scope;
     client.server.accounting.forwarded(client, command, client.replies.replyAt, elapsedUs);
-    client.replies.answered(command, 0, startedMs);
+    // The client's next command may belong to another group. This reply must not share the fate of that group's gate.
+    const { replies } = client;
+    const { source } = replies;
+    replies.source = this.site.evaluator ?? source;
+    replies.answered(command, 0, startedMs);
+    replies.source = source;
     if (client.tracking !== undefined) client.server.tracking.end(client.tracking, command);
   }
 

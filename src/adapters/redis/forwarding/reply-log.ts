@@ -21,7 +21,6 @@ interface LoggedClient {
   readonly database: number;
   /** Set by a blocking command that has found nothing. It has no reply yet. */
   readonly awaited: unknown;
-  readonly lastInteractionMs: number;
 }
 
 interface Expected {
@@ -67,7 +66,7 @@ export class ReplyLog {
     this.expectedReplies = first + count;
     this.hasTickets ||= ticket !== undefined;
     const receipts = ticket && this.nodeReceipts.of(ticket.group);
-    const sender = ticket && receipts?.heard(client, ticket, this.client.lastInteractionMs);
+    const sender = ticket && receipts?.heard(client, ticket, receipts.evaluator.clock.monotonicMs());
     this.expected.push({ request, first, receipts, sender });
   }
 

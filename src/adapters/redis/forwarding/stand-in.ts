@@ -115,7 +115,9 @@ export class StandIn implements ClientSocket {
     this.lastNumber = request.number;
     if (request.isFirst) {
       assert(!this.isBusy, "the first request finds nothing under way");
-      if (request.watched === "dropped") connection.transaction.discard();
+      const { transaction } = connection;
+      if (request.watched === "dropped" && (transaction.isOpen || transaction.hasWatched))
+        transaction.discard();
       connection.database = request.database;
       connection.reply.protocol = request.protocol;
       connection.author = request.author;

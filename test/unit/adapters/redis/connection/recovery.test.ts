@@ -163,6 +163,21 @@ test("of a pipeline over two lost groups, each command runs once", () => {
   expect(client.taken()).toEqual([1, 1, 2, 2]);
 });
 
+test("a forwarded write keeps its reply when a command of another group before it is refused", () => {
+  const cluster = newShardedCluster();
+  const [a, b] = [0, 1].map((rest) =>
+    ["a", "b", "c", "d", "e", "f"].find((key) => slotOfString(key) % 3 === rest)!,
+  );
+  const client = cluster.connect(1);
+  losingLeadership(cluster, "are replaced", () => {
+    // An EXEC that selects a database cannot run again.
+    client.sendAll(["MULTI"], ["SELECT", 0], ["SET", a!, 1], ["EXEC"]);
+    client.send("INCR", b!);
+    client.send("EXISTS", a!);
+  });
+  expect(client.taken().slice(3, 5)).toEqual([ERR_NOT_PROPOSED, 1]);
+});
+
 test("a node that stays cut off answers UNKNOWN after ten seconds", () => {
   const { cluster, client } = ledBy1();
   cluster.hosts.isolate(1);

@@ -287,6 +287,36 @@ test("a script that reaches for another group is coordinated by the client's nod
   ]);
 });
 
+test("a write behind a command that reaches for another group runs once, also after UNWATCH", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(2);
+  const [list, counter] = [`{${keyIn(1)}}list`, `{${keyIn(1)}}counter`];
+  client.call("RPUSH", list, keyIn(3));
+  client.call("WATCH", list);
+  client.call("UNWATCH");
+  client.sendAll(["SORT", list, "BY", "nosort", "GET", "*"], ["INCR", counter]);
+  cluster.pass(ELECTION_MS);
+  expect([client.taken(), client.call("GET", counter)]).toEqual([[[null], 1], "1"]);
+});
+
+test("a client that was idle for a minute does not make its node look silent", () => {
+  const { cluster, client } = ledBy1();
+  client.call("GET", "n");
+  cluster.pass(61_000);
+  const sweep = (): void => cluster.node(1).receiver.receipts.of(1)!.sweep();
+  expect(withLostAnswers(cluster, client, () => client.send("INCR", "n"), sweep)).toEqual([1]);
+});
+
+test("a slow request does not keep the answered ones behind it in memory", () => {
+  const { cluster, client } = ledBy1();
+  const held = holding(cluster, "answers");
+  client.send("INCR", "n");
+  cluster.pass(200);
+  held();
+  for (let i = 0; i < 5; i++) cluster.connect(2).call("GET", "n");
+  expect(cluster.node(2).forwarder["pending"].get(1)?.size).toBe(1);
+});
+
 test("after ten seconds without a leader, a write that has left is unknown, and later ones have not run", () => {
   const { cluster, client } = ledBy1();
   const held = holding(cluster, "answers");
