@@ -37,6 +37,8 @@ export interface CoordinatorOptions {
 export type TransactionEnd = "committed" | "unknown" | "leaderless" | "tooLarge" | "waiting";
 
 const REFUSALS_BEFORE_LOCKS = 2;
+/** Slow attempts that miss a leader let the shared wait begin anew each time. So a transaction also has a limit of its own. */
+const MAX_LEADERLESS_MS = 30_000;
 /** The first retry begins at once. Later ones wait a little longer each time. */
 const MAX_DELAY_MS = 10;
 
@@ -129,9 +131,11 @@ export class Transaction {
   private needsAllKeys = false;
   private current: TransactionAttempt | undefined;
   private isCalledOff = false;
+  /** Since when all attempts have missed a leader; monotonic. */
+  private leaderlessSinceMs: number | undefined;
 
   constructor(
-    private readonly options: Pick<CoordinatorOptions, "leaderWaits" | "placement" | "scheduler">,
+    private readonly options: Pick<CoordinatorOptions, "clock" | "leaderWaits" | "placement" | "scheduler">,
     private readonly command: TransactionCommand,
     private readonly scope: TransactionScope,
     private earlier?: Transaction,
@@ -186,7 +190,7 @@ export class Transaction {
   }
 
   private attemptEnded(end: AttemptEnd): void {
-    const { leaderWaits, placement, scheduler } = this.options;
+    const { clock, leaderWaits, placement, scheduler } = this.options;
     if (end.kind === "waiting") return this.scope.ended("waiting");
     this.known = this.current?.known ?? [];
     this.needsAllKeys ||= this.current?.needsAllKeys === true;
@@ -195,10 +199,13 @@ export class Transaction {
     if (end.kind === "refused") {
       this.scope.refused();
       this.refusals++;
+      this.leaderlessSinceMs = undefined;
       if (isLater(end.floor, this.floor)) this.floor = end.floor;
       return void scheduler.after(Math.min(this.refusals - 1, MAX_DELAY_MS), () => this.begin());
     }
     if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);
+    const nowMs = clock.monotonicMs();
+    if (nowMs - (this.leaderlessSinceMs ??= nowMs) >= MAX_LEADERLESS_MS) return this.end("leaderless");
     const wait = leaderWaits.of(placement.all.find(({ group }) => group === end.group));
     if (wait === undefined) this.end("leaderless");
     else wait((hasLeader) => (hasLeader ? this.begin() : this.end("leaderless")));

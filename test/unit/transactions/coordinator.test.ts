@@ -372,6 +372,18 @@ test("while a group has no leader, a command waits, but not for ever", () => {
   expect(groups.ended).toBe("committed");
 });
 
+test("a command gives up although each of its attempts takes long to miss the leader", () => {
+  const groups = new Groups();
+  let attempts = 0;
+  groups.answer = (request, group) => {
+    if (group !== 2 || request.kind !== "read" || ++attempts > 500) return undefined;
+    groups.clock.monotonic += 200;
+    return { kind: "notLeader" };
+  };
+  groups.run(setBoth);
+  expect(groups.ended).toBe("leaderless");
+});
+
 test("a command judges expiry at one time, also if later answers bring a later clock", () => {
   const groups = new Groups();
   groups.values.set(A, stored("alive", 6000));
