@@ -95,16 +95,35 @@ export class ApiLogin {
       if (!this.isLocal) return OTHER_MACHINE;
       if (!this.namesThisMachine(headers)) return FOREIGN_NAME;
     }
-    if (!this.isKnown) {
-      this.isKnown = true;
-      this.becameKnown();
-    }
-    return user;
+    return this.welcome(user);
+  }
+
+  /** If not, `identify` takes a request without credentials for one of the user `default`. */
+  get needsCredentials(): boolean {
+    return !this.access.users.areOptional;
+  }
+
+  /** Logs in a user for whom the protocol has checked another proof, such as a signature. undefined if it is deleted or disabled. */
+  admit(name: ByteString): User | undefined {
+    const user = this.access.users.get(name);
+    return user?.rules.isEnabled === true ? this.welcome(user) : undefined;
+  }
+
+  hasUser(name: ByteString): boolean {
+    return this.access.users.get(name) !== undefined;
   }
 
   /** Notes a denial in the log. */
   denied(call: DeniedCall): void {
     this.access.denied(call, this.remoteAddress);
+  }
+
+  private welcome(user: User): User {
+    if (!this.isKnown) {
+      this.isKnown = true;
+      this.becameKnown();
+    }
+    return user;
   }
 
   private userOf(authorization: string): User | LoginFailure {

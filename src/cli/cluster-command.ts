@@ -78,7 +78,7 @@ export async function runClusterCommand<Target>(
   }
 }
 
-function actionNamed<Target>(
+export function actionNamed<Target>(
   { name: command, actions }: { readonly name: string; readonly actions: Actions<Target> },
   name: string,
   given: readonly string[],
@@ -104,6 +104,12 @@ export function usageError(form: string, problem: string): BasaltError {
   return new BasaltError("BAD_OPTION", `The command is \`${form}\`, but ${problem}.`);
 }
 
+export function actionLines<Target>(actions: Actions<Target>): string {
+  return Object.entries(actions)
+    .map(([name, action]) => `  ${[name, ...action.arguments].join(" ").padEnd(28)} ${action.meaning}`)
+    .join("\n");
+}
+
 function helpOf<Target>({
   name: command,
   options,
@@ -111,14 +117,11 @@ function helpOf<Target>({
   introduction,
   failures,
 }: ClusterCommand<Target>): string {
-  const lines = Object.entries(actions).map(
-    ([name, action]) => `  ${[name, ...action.arguments].join(" ").padEnd(28)} ${action.meaning}`,
-  );
   return `Usage: basalt ${command} COMMAND [OPTIONS]
 
 ${introduction}
 
-${lines.join("\n")}
+${actionLines(actions)}
 
 Options:
 ${optionsHelp(options)}

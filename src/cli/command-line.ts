@@ -34,13 +34,22 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     arguments: "COMMAND",
     meaning: "turn on the features of a new release when all nodes run it",
   },
+  { name: "access-keys", arguments: "COMMAND", meaning: "manage the keys of the DynamoDB API's clients" },
   { name: "import", arguments: "FILE", meaning: "load a dump file or a live Redis into a running server" },
   { name: "export", arguments: "FILE", meaning: "write all data to a dump file that Redis can load" },
   { name: "help", arguments: "[COMMAND]", meaning: "show this help, or that of a command" },
   { name: "version", arguments: "", meaning: "show the version" },
 ];
 
-const HAVE_HELP: readonly string[] = ["cluster", "raft", "shards", "upgrade", "import", "export"];
+const HAVE_HELP: readonly string[] = [
+  "cluster",
+  "raft",
+  "shards",
+  "upgrade",
+  "access-keys",
+  "import",
+  "export",
+];
 
 export interface CommandLine {
   readonly version: string;
@@ -87,6 +96,8 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
     }
     case "upgrade":
       return (await import("./upgrade.js")).runUpgrade(rest, line);
+    case "access-keys":
+      return (await import("./access-keys.js")).runAccessKeys(rest, line);
     case "import":
       return (await import("./transfer/transfer.js")).runImport(rest, line);
     case "export":

@@ -1,6 +1,6 @@
-// The options of `basalt import` and `basalt export`.
-import { integerKind, textKind, wordKind } from "./option-kinds";
-import { option } from "./option-table";
+// The options of `basalt import`, `basalt export` and `basalt access-keys`.
+import { integerKind, passwordKind, textKind, wordKind } from "./option-kinds";
+import { option, secretFileOption } from "./option-table";
 import type { Option } from "./option-table";
 
 function certificateOption(meaning: string): Option<string | undefined> {
@@ -20,10 +20,36 @@ const server = option<string>({
 });
 
 const certificates = {
-  tlsCa: certificateOption("authority that has issued the certificates of servers at rediss:// addresses"),
+  tlsCa: certificateOption(
+    "authority that has issued the certificates of servers at rediss:// or https:// addresses",
+  ),
   tlsCert: certificateOption("certificate to show to these servers"),
   tlsKey: certificateOption("private key of that certificate"),
 };
+
+const dynamoDbLogin = {
+  endpoint: option<string>({
+    kind: textKind("URL"),
+    default: { value: "http://127.0.0.1:8000" },
+    meaning: "DynamoDB port of any node",
+    owner: "redis",
+  }),
+  user: option<string>({
+    kind: textKind("NAME"),
+    default: { value: "default" },
+    meaning: "user who logs in at that port",
+    owner: "redis",
+  }),
+  password: option<string>({
+    kind: passwordKind,
+    default: { value: "" },
+    meaning: "that user's password",
+    owner: "redis",
+  }),
+  passwordFile: secretFileOption("password", "redis"),
+};
+
+export const accessKeyOptions = { ...dynamoDbLogin, ...certificates };
 
 export const exportOptions = { server, ...certificates };
 

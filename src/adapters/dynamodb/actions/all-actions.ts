@@ -1,5 +1,6 @@
 // The actions of the API, by the header `X-Amz-Target` that names them. To add one, add it here.
 import { DynamoError } from "../store/index";
+import { createAccessKey, deleteAccessKey, listAccessKeys } from "./access-keys";
 import type { Action } from "./call";
 import { batchGetItem, batchWriteItem } from "./items/batches";
 import { query, scan } from "./items/queries";
@@ -31,6 +32,12 @@ const DYNAMODB: Readonly<Record<string, Action>> = {
   UntagResource: untagResource,
   UpdateItem: updateItem,
   UpdateTable: updateTable,
+};
+
+const BASALT: Readonly<Record<string, Action>> = {
+  CreateAccessKey: createAccessKey,
+  DeleteAccessKey: deleteAccessKey,
+  ListAccessKeys: listAccessKeys,
 };
 
 /** Actions that only make sense at AWS, by the advice that their refusal gives. */
@@ -70,6 +77,7 @@ function targetsOf(service: string, actions: Readonly<Record<string, Action>>): 
   return Object.entries(actions).map(([name, run]) => [`${service}_20120810.${name}`, { name, run }]);
 }
 
-export const ACTIONS: ReadonlyMap<string, NamedAction> = new Map(
-  targetsOf("DynamoDB", { ...DYNAMODB, ...refusals() }),
-);
+export const ACTIONS: ReadonlyMap<string, NamedAction> = new Map([
+  ...targetsOf("DynamoDB", { ...DYNAMODB, ...refusals() }),
+  ...targetsOf("Basalt", BASALT),
+]);

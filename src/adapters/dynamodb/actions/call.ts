@@ -7,12 +7,14 @@ import type { Sizes } from "./sizes";
 /** Throws a DynamoError to refuse the request. It may be started again until it has changed something. */
 export type Action = (call: Call, request: Json) => Flow<Json> | Json;
 
-/** `manage` creates, changes or deletes the table itself. */
-export type Access = "read" | "write" | "manage";
+/** `manage` creates, changes or deletes the table itself. `administer` concerns access keys. */
+export type Access = "read" | "write" | "manage" | "administer";
 
 export interface Caller {
   /** The host and port by which the client has reached this node. */
   readonly endpoint: string;
+  /** Absent where there are no users. */
+  readonly hasUser?: (name: string) => boolean;
   /** Throws a DynamoError unless the caller may do that. Without a table, the action concerns no single one. */
   authorize(action: string, access: Access, table: string | undefined): void;
 }

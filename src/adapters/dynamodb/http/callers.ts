@@ -1,35 +1,78 @@
-// Finds out who makes a request, and what that caller may do.
+// Finds out who makes a request, and what that caller may do. There are three ways in:
+//
+//   the user `default` needs no password   any signature counts as that user, from this machine
+//   Signature Version 4                    the user of the access key
+//   `authorization: Basic`                 a user with its password, as on the other ports. That is how the first key is made
 import type { IncomingMessage } from "node:http";
 import { denialOfKey } from "../../../access/index";
 import type { ApiLogin, User } from "../../../access/index";
 import type { Caller } from "../actions/call";
-import { DynamoError } from "../store/index";
+import { DynamoError, utf8Bytes } from "../store/index";
+import type { Flow, Task } from "../store/index";
+import type { KnownKeys } from "./known-keys";
+import { invalidSignature, signatureOf } from "./signatures";
+import type { Signature } from "./signatures";
+
+/** A signature covers the body, so its caller is known only when that has arrived. The flow throws a DynamoError to refuse it. */
+export type SignedCaller = (task: Task, body: Buffer) => Flow<Caller>;
 
 function accessDenied(message: string): DynamoError {
   return new DynamoError("AccessDeniedException", message);
 }
 
-/** Judges the headers, before the body is read. Any signature counts as the user `default`, if that user needs no password. */
+/** Judges the headers, before the body is read. */
 export function callerOf(
-  { headers: { host, origin } }: IncomingMessage,
+  request: IncomingMessage,
   login: ApiLogin,
-): Caller | DynamoError {
-  const user = login.identify({ host, origin, authorization: undefined });
-  if (!("failure" in user)) return callerFor(user, login, host ?? "");
-  return accessDenied(
-    user.failure === "forbidden"
-      ? user.message
-      : "This server has a password, so its DynamoDB port serves nobody.",
+  keys: KnownKeys,
+  nowMs: number,
+): Caller | SignedCaller | DynamoError {
+  const { host, origin, authorization = "" } = request.headers;
+  const hasPassword = /^basic /i.test(authorization);
+  if (hasPassword || !login.needsCredentials) {
+    const user = login.identify({ host, origin, authorization: hasPassword ? authorization : undefined });
+    return "failure" in user ? accessDenied(user.message) : callerFor(user, login, host ?? "");
+  }
+  const signature = signatureOf(request, nowMs);
+  if (signature instanceof DynamoError) return signature;
+  return function* (task, body) {
+    return callerFor(yield* signerOf(task, signature, body, keys, login), login, host ?? "");
+  };
+}
+
+function* signerOf(
+  task: Task,
+  signature: Signature,
+  body: Buffer,
+  keys: KnownKeys,
+  login: ApiLogin,
+): Flow<User> {
+  const signer = yield* keys.verify(task, signature, body);
+  const user = signer?.isAuthentic === true ? login.admit(signer.user) : undefined;
+  if (user !== undefined) return user;
+  login.denied({ reason: "auth", object: "AUTH", user: signer?.user ?? signature.keyId });
+  if (signer?.isAuthentic === false)
+    throw invalidSignature(
+      "The request signature we calculated does not match the signature you provided. Check your AWS Secret Access Key and signing method.",
+    );
+  throw new DynamoError(
+    "UnrecognizedClientException",
+    "The security token included in the request is invalid.",
   );
 }
 
-/** A table counts as the key `dynamodb:NAME`. Reading needs the right to GET it, and all else the right to SET it. */
+/**
+ * A table counts as the key `dynamodb:NAME`. Reading needs the right to GET it, and all else the right to SET it. A key gives all rights
+ * of its user, so administering keys needs the right to `ACL SETUSER`.
+ */
 function callerFor(user: User, login: ApiLogin, endpoint: string): Caller {
   return {
     endpoint,
+    hasUser: (name) => login.hasUser(utf8Bytes(name)),
     authorize(action, access, table) {
       if (user.allowsAll) return;
-      const denial = denialOfKey(user, access === "read" ? "get" : "set", table && `dynamodb:${table}`);
+      const command = access === "administer" ? "acl|setuser" : access === "read" ? "get" : "set";
+      const denial = denialOfKey(user, command, table && `dynamodb:${table}`);
       if (denial === undefined) return;
       login.denied(denial);
       const resource = table === undefined ? "" : ` on table: ${table}`;

@@ -13,6 +13,7 @@ import type { TaskScope } from "../store/index";
 import { callerOf } from "./callers";
 import { Exchange } from "./exchange";
 import type { ExchangeLimits, ExchangeScope } from "./exchange";
+import { KnownKeys } from "./known-keys";
 
 export const EXCHANGE_LIMITS: ExchangeLimits = {
   openRequests: 10_000,
@@ -22,6 +23,8 @@ export const EXCHANGE_LIMITS: ExchangeLimits = {
 
 /** A connection is closed after this many requests in a row that have not logged in. */
 const MAX_FAILED_LOGINS = 256;
+/** Until it has logged in, a connection cannot fill the port with requests that wait for their access key. */
+const MAX_STRANGER_REQUESTS = 8;
 /** How long open requests may take when the server stops. */
 const STOP_MS = 2000;
 const STOP_POLL_MS = 10;
@@ -36,11 +39,14 @@ export interface DynamoDbServerOptions {
 interface Connection {
   readonly login: ApiLogin;
   failedLogins: number;
+  /** Its open requests that came before any had logged in. */
+  strangerRequests: number;
 }
 
 export class DynamoDbServer {
   private readonly scope: ExchangeScope;
   private readonly connections = new WeakMap<Socket, Connection>();
+  private readonly keys = new KnownKeys();
   private readonly stallChecks: NodeJS.Timeout;
   // Idle connections stay open. Closing one could cross a request, which the SDK would then repeat.
   private readonly http = createServer({ keepAliveTimeout: 0 }, (request, response) =>
@@ -57,11 +63,13 @@ export class DynamoDbServer {
     const nextRequestId = (): string => `${idPrefix}-${++requests}`;
     this.scope = {
       api,
+      store,
       limits,
       clock,
       statistics,
       open: new Set(),
       heldBytes: 0,
+      strangerBytes: 0,
       isStopping: false,
       nextRequestId,
     };
@@ -73,7 +81,7 @@ export class DynamoDbServer {
   }
 
   serve(socket: Socket, login: ApiLogin): void {
-    this.connections.set(socket, { login, failedLogins: 0 });
+    this.connections.set(socket, { login, failedLogins: 0, strangerRequests: 0 });
     this.http.emit("connection", socket);
     socket.resume();
   }
@@ -96,13 +104,15 @@ export class DynamoDbServer {
     const connection = this.connections.get(request.socket)!;
     const target = String(request.headers["x-amz-target"] ?? "");
     const action = request.method === "POST" ? ACTIONS.get(target) : undefined;
-    const exchange = new Exchange(this.scope, request, response, action);
-    const caller = callerOf(request, connection.login);
+    const { login } = connection;
+    const caller = callerOf(request, login, this.keys, this.scope.clock.wallMs());
+    const exchange = new Exchange(this.scope, request, response, action, !login.isKnown);
     if (caller instanceof DynamoError) {
       if (++connection.failedLogins >= MAX_FAILED_LOGINS) request.socket.destroy();
       return exchange.answer(caller);
     }
-    connection.failedLogins = 0;
+    if (login.isKnown) connection.failedLogins = 0;
+    else if (!admitsStranger(connection, response)) return void request.socket.destroy();
     if (this.scope.isStopping) return exchange.abort();
     if (action !== undefined) return exchange.serve(action, caller);
     const message =
@@ -111,4 +121,12 @@ export class DynamoDbServer {
       new DynamoError("UnknownOperationException", target === "" ? message : `Unknown action: ${target}`),
     );
   }
+}
+
+/** Counts a signed request of a connection that has not logged in. Returns false if it has sent too many. */
+function admitsStranger(connection: Connection, response: ServerResponse): boolean {
+  response.once("close", () => connection.strangerRequests--);
+  return (
+    ++connection.strangerRequests <= MAX_STRANGER_REQUESTS && ++connection.failedLogins < MAX_FAILED_LOGINS
+  );
 }

@@ -2,6 +2,8 @@
 //
 //   headers ──▶ receiving ──▶ running ──▶ replying ──▶ closed
 //      └───────────┴── refused ──────────────┘
+//
+// A signed request is verified when it begins to run, before its JSON is parsed.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ByteString, Clock } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
@@ -10,7 +12,9 @@ import type { Call, Caller } from "../actions/call";
 import type { DynamoDbApi } from "../dynamodb-api";
 import { MAX_REQUEST_BYTES, encodeError, encodeReply, parseBody } from "../requests/body";
 import type { Json } from "../requests/shapes";
-import { DynamoError, outcomeUnknown, unavailable } from "../store/index";
+import { DynamoError, Task, outcomeUnknown, unavailable } from "../store/index";
+import type { TaskScope } from "../store/index";
+import type { SignedCaller } from "./callers";
 
 export interface ExchangeLimits {
   readonly openRequests: number;
@@ -23,14 +27,21 @@ export interface ExchangeLimits {
 /** What the exchanges of a port share. */
 export interface ExchangeScope {
   readonly api: DynamoDbApi;
+  readonly store: TaskScope;
   readonly limits: ExchangeLimits;
   readonly clock: Clock;
   readonly statistics: CallStatistics;
   readonly open: Set<Exchange>;
   heldBytes: number;
+  /** The part of them that is held for connections that have not logged in. */
+  strangerBytes: number;
   isStopping: boolean;
   nextRequestId(): string;
 }
+
+/** Strangers can take this share of `heldBytes`. A small request passes anyway, so they cannot keep a new client out. */
+const STRANGER_SHARE = 1 / 4;
+const SMALL_BYTES = 64 * 1024;
 
 function tooLarge(): DynamoError {
   return new DynamoError("RequestEntityTooLarge", `A request can have ${MAX_REQUEST_BYTES} bytes.`, {}, 413);
@@ -50,6 +61,7 @@ export class Exchange {
   private chunks: Buffer[] = [];
   private heldBytes = 0;
   private call: Call | undefined;
+  private verification: Task | undefined;
 
   constructor(
     private readonly scope: ExchangeScope,
@@ -57,6 +69,8 @@ export class Exchange {
     private readonly response: ServerResponse,
     /** undefined if the request names none that exists. */
     private readonly action: NamedAction | undefined,
+    /** No request on this connection has logged in so far. */
+    private readonly isStranger: boolean,
   ) {
     this.startMs = this.phaseMs = scope.clock.monotonicMs();
     scope.open.add(this);
@@ -64,7 +78,7 @@ export class Exchange {
   }
 
   /** Reads the body, and runs the action. */
-  serve(action: NamedAction, caller: Caller): void {
+  serve(action: NamedAction, caller: Caller | SignedCaller): void {
     const { scope, request } = this;
     if (Number(request.headers["content-length"]) > MAX_REQUEST_BYTES) return this.answer(tooLarge());
     if (scope.open.size > scope.limits.openRequests) return this.answer(overloaded());
@@ -73,10 +87,10 @@ export class Exchange {
       this.chunks.push(chunk);
       this.hold(this.heldBytes + chunk.length);
       if (this.heldBytes > MAX_REQUEST_BYTES) this.answer(tooLarge());
-      else if (scope.heldBytes > scope.limits.heldBytes) this.answer(overloaded());
+      else if (this.holdsTooMuch()) this.answer(overloaded());
     });
     request.on("end", () => {
-      if (this.phase === "receiving") this.run(action, caller);
+      if (this.phase === "receiving") this.received(action, caller);
     });
   }
 
@@ -103,25 +117,50 @@ export class Exchange {
   /** The server stops. Without a reply, an SDK would send a write again. */
   abort(): void {
     if (this.phase !== "receiving" && this.phase !== "running") return;
+    this.verification?.cancel();
     this.call?.cancel();
     this.answer(this.call?.mayHaveWritten === true ? outcomeUnknown() : unavailable("The node is stopping."));
   }
 
-  private run(action: NamedAction, caller: Caller): void {
+  private holdsTooMuch(): boolean {
+    const { heldBytes, strangerBytes, limits } = this.scope;
+    if (heldBytes > limits.heldBytes) return true;
+    return (
+      this.isStranger && this.heldBytes > SMALL_BYTES && strangerBytes > limits.heldBytes * STRANGER_SHARE
+    );
+  }
+
+  private received(action: NamedAction, caller: Caller | SignedCaller): void {
     const { chunks } = this;
+    const bytes = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
     this.phase = "running";
     this.chunks = [];
+    if (typeof caller !== "function") return this.run(action, caller, bytes);
+    const task = (this.verification = new Task(this.scope.store));
+    task.start(
+      caller(task, bytes),
+      (verified) => this.run(action, verified, bytes),
+      (error) => {
+        if (!(error instanceof DynamoError)) throw error;
+        this.finish(error);
+      },
+    );
+  }
+
+  private run(action: NamedAction, caller: Caller, bytes: Buffer): void {
     let body: Json;
     try {
-      body = parseBody(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks));
+      body = parseBody(bytes);
     } catch (error) {
       if (!(error instanceof DynamoError)) throw error;
-      return this.answer(error);
+      return this.finish(error);
     }
-    this.call = this.scope.api.call(action, body, caller, (reply) => {
-      this.answer(reply);
-      if (this.request.socket.destroyed) this.close();
-    });
+    this.call = this.scope.api.call(action, body, caller, (reply) => this.finish(reply));
+  }
+
+  private finish(reply: Json | DynamoError): void {
+    this.answer(reply);
+    if (this.request.socket.destroyed) this.close();
   }
 
   private send(status: number, body: ByteString): void {
@@ -138,6 +177,7 @@ export class Exchange {
 
   private hold(bytes: number): void {
     this.scope.heldBytes += bytes - this.heldBytes;
+    if (this.isStranger) this.scope.strangerBytes += bytes - this.heldBytes;
     this.heldBytes = bytes;
   }
 

@@ -61,6 +61,10 @@ const NAMESPACES: ReadonlyMap<string, string> = new Map([
   ["SerializationException", "com.amazon.coral.service"],
   ["UnknownOperationException", "com.amazon.coral.service"],
   ["AccessDeniedException", "com.amazon.coral.service"],
+  ["IncompleteSignatureException", "com.amazon.coral.service"],
+  ["InvalidSignatureException", "com.amazon.coral.service"],
+  ["MissingAuthenticationTokenException", "com.amazon.coral.service"],
+  ["UnrecognizedClientException", "com.amazon.coral.service"],
 ]);
 /** SDKs with strict types look for `Message` in these errors. */
 const CAPITALIZED = ["TransactionCanceledException", "IdempotentParameterMismatchException"];

@@ -24,6 +24,7 @@ export type {
   Update,
   UpdateAction,
 } from "./expressions/tree";
+export type { AccessKey } from "./operations/access-keys";
 export { STALE } from "./operations/definitions";
 export type { ItemRead } from "./operations/read-items";
 export type { MeasuredPage, PageRequest } from "./operations/read-page";

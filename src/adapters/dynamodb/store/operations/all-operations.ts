@@ -1,4 +1,5 @@
 // The operations on tables and items. Every node registers all of them.
+import { addAccessKey, deleteAccessKey, listAccessKeys, readAccessKey } from "./access-keys";
 import { backfillPage, isBackfilled } from "./backfill";
 import { Definitions } from "./definitions";
 import { deleteGarbage } from "./garbage";
@@ -26,6 +27,10 @@ export function tableOperations(routesVersion: () => number) {
     isBackfilled,
     deleteGarbage,
     deleteExpiredTokens,
+    readAccessKey,
+    listAccessKeys,
+    addAccessKey,
+    deleteAccessKey,
   } as const;
 }
 
