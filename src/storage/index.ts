@@ -39,11 +39,13 @@ export {
   isPlainRow,
   isPlainSpace,
   isTableRow,
+  needsKeyStamp,
   needsStamp,
   orderedKeyOfRow,
   slotOfRow,
   slotOffset,
   stamped,
+  stampedKey,
 } from "./plain-rows";
 export { SnapshotFamily, decodeSnapshotDescription, encodeSnapshotDescription } from "./group-snapshot";
 export type {

@@ -75,7 +75,7 @@ export function orderedKeyOfRow(key: ByteString): ByteString | undefined {
 
 // ── Commit times ────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Stands for the commit time in the value of a head or an older version, after the format byte. */
+/** Stands for the commit time in the value of a head or an older version, after the format byte, and in the key of a stream's record. */
 export const COMMIT_TIME: ByteString = "\xff".repeat(VERSION_BYTES);
 
 /** Whether the value has to get its commit time before it is stored. */
@@ -87,4 +87,16 @@ export function needsStamp(key: ByteString, value: ByteString): boolean {
 /** Replaces `COMMIT_TIME` by a time. */
 export function stamped(value: ByteString, ms: number, counter: number): ByteString {
   return value.charAt(0) + versionBytes(ms, counter) + value.slice(1 + VERSION_BYTES);
+}
+
+/** After space ‖ stream u32 ‖ shard u8. */
+const RECORD_TIME_AT = 6;
+
+/** Whether the key has to get its commit time before the row is stored. Until then, the row is locked under the key as it is. */
+export function needsKeyStamp(key: ByteString): boolean {
+  return key.charCodeAt(0) === Space.streamRecord && key.startsWith(COMMIT_TIME, RECORD_TIME_AT);
+}
+
+export function stampedKey(key: ByteString, ms: number, counter: number): ByteString {
+  return key.slice(0, RECORD_TIME_AT) + versionBytes(ms, counter) + key.slice(RECORD_TIME_AT + VERSION_BYTES);
 }

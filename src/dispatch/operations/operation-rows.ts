@@ -7,7 +7,7 @@ import { isLater, notReady } from "../../kv/index";
 import type { Evaluator, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
 import type { RowRoutes } from "../../routing/index";
-import { isPlainRow, isTableRow, needsStamp, stamped } from "../../storage/index";
+import { isPlainRow, isTableRow, needsKeyStamp, needsStamp, stamped, stampedKey } from "../../storage/index";
 import type { Rows } from "./operation";
 
 /** A client may read at a time that is this far ahead of the leader's wall clock. */
@@ -69,13 +69,17 @@ export class OperationRows implements Rows {
 
   put(key: ByteString, value: ByteString): void {
     if (!this.mayChange(key)) return;
+    const stampsKey = needsKeyStamp(key);
     // In a transaction, each group stamps its rows when it knows the commit time.
-    if (this.place.group === undefined || !needsStamp(key, value)) return this.session.put(key, value);
+    if (this.place.group === undefined || !(stampsKey || needsStamp(key, value)))
+      return this.session.put(key, value);
     if (this.commitTime === undefined) {
       const { versionMs, versionCounter } = this.newVersion();
       this.commitTime = { ms: versionMs, counter: versionCounter };
     }
-    this.session.put(key, stamped(value, this.commitTime.ms, this.commitTime.counter));
+    const { ms, counter } = this.commitTime;
+    if (stampsKey) this.session.put(stampedKey(key, ms, counter), value);
+    else this.session.put(key, stamped(value, ms, counter));
   }
 
   delete(key: ByteString): void {

@@ -7,8 +7,10 @@ import {
   databaseRange,
   decodeValueHeader,
   hasElementRows,
+  needsKeyStamp,
   needsStamp,
   stamped,
+  stampedKey,
   withVersion,
 } from "../../storage/index";
 import { PLAIN_DATABASE, PLAIN_PHYSICAL } from "../../kv/index";
@@ -44,6 +46,8 @@ export function physicalRange(
 export function applyEffect(session: Session, effect: Effect, commitTime: Moment): void {
   switch (effect.kind) {
     case "put":
+      if (needsKeyStamp(effect.key))
+        return session.put(stampedKey(effect.key, commitTime.ms, commitTime.counter), effect.value);
       return session.put(physicalRow(session, effect.key), versioned(session, effect, commitTime));
     case "delete":
       return session.delete(physicalRow(session, effect.key));
@@ -102,7 +106,7 @@ export function changesOf(encoded: Buffer): Changes {
     if (effect.kind !== "put" && effect.kind !== "delete") continue;
     const key = keyOfRow(effect.key);
     if (key !== undefined) keys.set(keyName(key), key);
-    stamps ||= effect.kind === "put" && needsStamp(effect.key, effect.value);
+    stamps ||= effect.kind === "put" && (needsStamp(effect.key, effect.value) || needsKeyStamp(effect.key));
   }
   return { effects, keys: [...keys.values()], locksAll, changesDatabases, stamps };
 }

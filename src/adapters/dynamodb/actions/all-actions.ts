@@ -6,9 +6,11 @@ import { batchGetItem, batchWriteItem } from "./items/batches";
 import { query, scan } from "./items/queries";
 import { deleteItem, getItem, putItem, updateItem } from "./items/single-items";
 import { transactGetItems, transactWriteItems } from "./items/transactions";
+import { describeStream, getRecords, getShardIterator, listStreams } from "./streams/streams";
 import { createTable } from "./tables/create-table";
 import { deleteTable, describeEndpoints, describeLimits, describeTable, listTables } from "./tables/tables";
 import { listTagsOfResource, tagResource, untagResource } from "./tables/tags";
+import { describeTimeToLive, updateTimeToLive } from "./tables/time-to-live";
 import { updateTable } from "./tables/update-table";
 
 const DYNAMODB: Readonly<Record<string, Action>> = {
@@ -20,6 +22,7 @@ const DYNAMODB: Readonly<Record<string, Action>> = {
   DescribeEndpoints: describeEndpoints,
   DescribeLimits: describeLimits,
   DescribeTable: describeTable,
+  DescribeTimeToLive: describeTimeToLive,
   GetItem: getItem,
   ListTables: listTables,
   ListTagsOfResource: listTagsOfResource,
@@ -32,6 +35,14 @@ const DYNAMODB: Readonly<Record<string, Action>> = {
   UntagResource: untagResource,
   UpdateItem: updateItem,
   UpdateTable: updateTable,
+  UpdateTimeToLive: updateTimeToLive,
+};
+
+const STREAMS: Readonly<Record<string, Action>> = {
+  DescribeStream: describeStream,
+  GetRecords: getRecords,
+  GetShardIterator: getShardIterator,
+  ListStreams: listStreams,
 };
 
 const BASALT: Readonly<Record<string, Action>> = {
@@ -79,5 +90,6 @@ function targetsOf(service: string, actions: Readonly<Record<string, Action>>): 
 
 export const ACTIONS: ReadonlyMap<string, NamedAction> = new Map([
   ...targetsOf("DynamoDB", { ...DYNAMODB, ...refusals() }),
+  ...targetsOf("DynamoDBStreams", STREAMS),
   ...targetsOf("Basalt", BASALT),
 ]);

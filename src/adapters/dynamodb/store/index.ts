@@ -44,8 +44,19 @@ export {
   tokenRow,
 } from "./rows/item-rows";
 export { checkIndexKeys, checkItemKey, checkKey, checkKeyValue } from "./rows/key-checks";
-export { NEW_ID, attributesOf, keyNamesOf, projectedItem } from "./rows/table";
-export type { Capacity, Index, KeyAttribute, KeySchema, Table, TableName } from "./rows/table";
+export {
+  POSITION_BYTES,
+  RETENTION_MS,
+  STREAM_SHARDS,
+  TRIM_DELAY_MS,
+  decodeRecord,
+  positionAt,
+  timeOfPosition,
+} from "./rows/stream-rows";
+export { NEW_ID, attributesOf, keyNamesOf, openStreamOf, projectedItem } from "./rows/table";
+export type { Capacity, Index, KeyAttribute, KeySchema, Stream, Table, TableName } from "./rows/table";
+export { currentPosition, newestPosition, readShard } from "./stream-reader";
+export type { StreamShard } from "./stream-reader";
 export { TableStore } from "./table-store";
 export { Task } from "./task";
 export type { Flow, TaskScope } from "./task";

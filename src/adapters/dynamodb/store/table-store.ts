@@ -3,6 +3,7 @@ import type { Operation, OperationRunner } from "../../../dispatch/index";
 import type { Catalog } from "../../../routing/index";
 import { backfillJob } from "./jobs/backfill-job";
 import { garbageJob, tokenJob } from "./jobs/cleanup-jobs";
+import { expiryJob, trimJob } from "./jobs/expiry-jobs";
 import { Jobs } from "./jobs/jobs";
 import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
@@ -13,7 +14,7 @@ export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" 
   readonly catalog: () => Catalog;
 }
 
-const JOBS = [backfillJob, garbageJob, tokenJob];
+const JOBS = [backfillJob, garbageJob, tokenJob, expiryJob, trimJob];
 
 export class TableStore {
   /** For the tasks of requests. */
@@ -28,10 +29,14 @@ export class TableStore {
       runner.register(operation as Operation<unknown, unknown>);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {
-      const { version, routes } = catalog();
-      if (known?.version !== version)
-        known = { version, groups: [...new Set(routes.map(({ group }) => group))] };
-      return known;
+      const { version, routes, groups: listed } = catalog();
+      if (known?.version === version) return known;
+      const groups = [...new Set(routes.map(({ group }) => group))];
+      return (known = {
+        version,
+        groups,
+        allGroups: [...new Set([...groups, ...listed.map(({ id }) => id)])],
+      });
     };
     this.scope = { runner, operations, owners, level, clock, scheduler };
     this.jobs = new Jobs(JOBS, this.scope, options);

@@ -13,6 +13,8 @@ export interface SlotOwners {
   readonly version: number;
   /** Those that own slots. */
   readonly groups: readonly number[];
+  /** Also those that have no slots so far. */
+  readonly allGroups: readonly number[];
 }
 
 export interface TaskScope {

@@ -74,8 +74,7 @@ export class TableCluster extends OperationCluster {
   /** `abandon` stops the call where it is, as the death of its node would. */
   begin(action: string, request: object, node = 1): { reply: Reply | undefined; abandon(): void } {
     const call = { reply: undefined as Reply | undefined, abandon: () => running.cancel() };
-    const named =
-      ACTIONS.get(`DynamoDB_20120810.${action}`) ?? ACTIONS.get(`DynamoDBStreams_20120810.${action}`)!;
+    const named = [...ACTIONS.values()].find(({ name }) => name === action)!;
     const running = this.apis
       .get(node)!
       .call(named, parseBody(Buffer.from(JSON.stringify(request))), CALLER, (reply) => {

@@ -5,6 +5,7 @@ import type { Json, ValueOf } from "../../requests/shapes";
 import { DynamoError, NEW_ID, attributesOf, invalid, invalidParameter } from "../../store/index";
 import type { Flow, Index, KeySchema, Table } from "../../store/index";
 import type { Call } from "../call";
+import { withStream } from "../streams/stream-settings";
 import { describe } from "./descriptions";
 import {
   ATTRIBUTE_DEFINITIONS,
@@ -87,7 +88,7 @@ function definitionOf(name: string, request: ValueOf<typeof CREATE>, nowMs: numb
         : `Some AttributeDefinitions are not used. AttributeDefinitions: [${[...types.keys()].slice(0, 200).join(", ")}], keys used: [${[...used].join(", ")}]`,
     );
   }
-  return withTags(table, request.Tags ?? []);
+  return withTags(withStream(table, request.StreamSpecification, nowMs), request.Tags ?? []);
 }
 
 function checkCount(field: string, indexes: readonly unknown[] | undefined, max: number): void {

@@ -5,6 +5,7 @@ import { attributesOf, sourcePrefix } from "../../store/index";
 import type { Capacity, Flow, Index, KeySchema, Table } from "../../store/index";
 import type { Call } from "../call";
 import type { Size } from "../sizes";
+import { describeStreams } from "../streams/stream-settings";
 
 const DAY_MS = 86_400_000;
 
@@ -55,6 +56,7 @@ export function describe(
         : { BillingMode: billing, LastUpdateToPayPerRequestDateTime: secondsOf(onDemandSinceMs) },
     LocalSecondaryIndexes: described("local"),
     GlobalSecondaryIndexes: described("global"),
+    ...describeStreams(table),
     TableClassSummary: tableClass && { TableClass: tableClass },
     DeletionProtectionEnabled: table.isProtected,
   };

@@ -4,6 +4,7 @@ import { flag, integer, list, oneOf, required, struct, text } from "../../reques
 import type { Struct, ValueOf } from "../../requests/shapes";
 import { DynamoError, NEW_ID, invalid, invalidParameter } from "../../store/index";
 import type { Capacity, Index, KeySchema, ScalarType, Table } from "../../store/index";
+import { STREAM_SPECIFICATION } from "../streams/stream-settings";
 
 export const MAX_INDEXES = { local: 5, global: 20 } as const;
 /** Only `DescribeLimits` shows it, and capacities must not exceed it. */
@@ -45,6 +46,7 @@ export const TABLE_SETTINGS = {
   ...CAPACITY,
   TableClass: oneOf("STANDARD", "STANDARD_INFREQUENT_ACCESS"),
   DeletionProtectionEnabled: flag,
+  StreamSpecification: STREAM_SPECIFICATION,
   SSESpecification: struct({ Enabled: flag }),
 };
 

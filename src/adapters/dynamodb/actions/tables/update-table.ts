@@ -5,6 +5,7 @@ import type { Json, Struct, ValueOf } from "../../requests/shapes";
 import { DynamoError, attributesOf, invalid, invalidParameter, notFound } from "../../store/index";
 import type { Capacity, Flow, Index, Table } from "../../store/index";
 import type { Call } from "../call";
+import { withStream } from "../streams/stream-settings";
 import { describeWithSizes } from "./descriptions";
 import {
   ATTRIBUTE_DEFINITIONS,
@@ -84,7 +85,7 @@ function updated(before: Table, request: Request, nowMs: number): Table {
     );
   for (const update of updates) table = { ...table, indexes: updatedIndexes(table, update, request, nowMs) };
   checkTable(table);
-  return table;
+  return withStream(table, request.StreamSpecification, nowMs);
 }
 
 /** DynamoDB refuses a request that only repeats the present capacity. */

@@ -2,9 +2,11 @@
 import { addAccessKey, deleteAccessKey, listAccessKeys, readAccessKey } from "./access-keys";
 import { backfillPage, isBackfilled } from "./backfill";
 import { Definitions } from "./definitions";
+import { expireItems } from "./expiry";
 import { deleteGarbage } from "./garbage";
 import { readItems } from "./read-items";
 import { measurePage, readPage } from "./read-page";
+import { readRecords, readShardEnd, trimStream } from "./streams";
 import { deleteTable, listTables, readTable, writeTable } from "./tables";
 import { deleteExpiredTokens } from "./tokens";
 import { writeItems } from "./write-items";
@@ -27,6 +29,10 @@ export function tableOperations(routesVersion: () => number) {
     isBackfilled,
     deleteGarbage,
     deleteExpiredTokens,
+    expireItems: expireItems(definitions),
+    readShardEnd: readShardEnd(definitions, routesVersion),
+    readRecords: readRecords(definitions, routesVersion),
+    trimStream,
     readAccessKey,
     listAccessKeys,
     addAccessKey,

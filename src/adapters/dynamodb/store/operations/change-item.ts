@@ -3,8 +3,12 @@ import type { ByteString } from "../../../../base/index";
 import type { Rows } from "../../../../dispatch/index";
 import { entryRow } from "../rows/item-rows";
 import type { Image } from "../rows/item-rows";
-import type { Table } from "../rows/table";
+import { encodeRecord, recordRow } from "../rows/stream-rows";
+import type { StreamRecord } from "../rows/stream-rows";
+import { keyNamesOf, openStreamOf } from "../rows/table";
+import type { Stream, Table } from "../rows/table";
 import { FORMAT } from "../rows/table-rows";
+import { areEqualItems, itemSize, pickAttributes } from "../values/attribute-values";
 
 export interface ItemChange {
   readonly table: Table;
@@ -13,15 +17,18 @@ export interface ItemChange {
   readonly before: Image | null;
   /** null deletes the item. */
   readonly after: Image | null;
+  /** The time to live deletes it. */
+  readonly isExpiry?: boolean;
 }
 
 /** If not, an item may be replaced or deleted without being read. */
 export function needsOldImage(table: Table): boolean {
-  return table.indexes.length > 0;
+  return table.indexes.length > 0 || openStreamOf(table) !== undefined;
 }
 
-/** The caller has checked the new image. This function cannot fail. */
-export function changeItem(rows: Rows, { table, row, before, after }: ItemChange): void {
+/** The caller has checked the new image. This function cannot fail. Each change of an operation has another `ordinal`. */
+export function changeItem(rows: Rows, change: ItemChange, ordinal: number): void {
+  const { table, row, before, after } = change;
   if (after === null) rows.delete(row);
   else rows.put(row, after.value);
   for (const index of table.indexes) {
@@ -32,4 +39,29 @@ export function changeItem(rows: Rows, { table, row, before, after }: ItemChange
     if (oldEntry !== undefined) rows.delete(oldEntry);
     if (newEntry !== undefined) rows.put(newEntry, FORMAT);
   }
+  const stream = openStreamOf(table);
+  if (stream === undefined) return;
+  const record = recordOf(change, stream);
+  if (record !== undefined) rows.put(recordRow(stream.id, row, ordinal), encodeRecord(record));
+}
+
+/** undefined if the item stays as it is. */
+function recordOf(
+  { table, before, after, isExpiry }: ItemChange,
+  { view }: Stream,
+): StreamRecord | undefined {
+  const image = after ?? before;
+  if (image === null || (before !== null && after !== null && areEqualItems(before.item, after.item)))
+    return undefined;
+  const keys = pickAttributes(image.item, keyNamesOf(table));
+  const oldImage = view.includes("OLD") ? before : null;
+  const newImage = view.includes("NEW") ? after : null;
+  const removal = isExpiry === true ? "EXPIRE" : "REMOVE";
+  return {
+    event: after === null ? removal : before === null ? "INSERT" : "MODIFY",
+    size: itemSize(keys) + (oldImage?.size ?? 0) + (newImage?.size ?? 0),
+    keys,
+    before: oldImage?.item,
+    after: newImage?.item,
+  };
 }

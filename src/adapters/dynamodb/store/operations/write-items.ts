@@ -98,7 +98,7 @@ function* run(definitions: Definitions, rows: Rows, input: Writes): Steps<Writes
   const results = judged.map((change, at): Written => {
     const write = writes[at]!;
     const isUnread = write.edit.kind === "delete" && !isRead(write, at);
-    if (change.before !== change.after || isUnread) changeItem(rows, change);
+    if (change.before !== change.after || isUnread) changeItem(rows, change, at);
     return {
       before: write.returnsOld === true ? change.before?.value : undefined,
       after: write.returnsNew === true ? change.after?.value : undefined,

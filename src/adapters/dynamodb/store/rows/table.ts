@@ -42,6 +42,15 @@ export interface Index {
   readonly isBackfilling: boolean;
 }
 
+export interface Stream {
+  readonly id: number;
+  readonly view: "KEYS_ONLY" | "NEW_IMAGE" | "OLD_IMAGE" | "NEW_AND_OLD_IMAGES";
+  /** No two streams of a table have the same. */
+  readonly createdMs: number;
+  /** An ended stream gets no records, but can be read. */
+  readonly endedMs?: number | undefined;
+}
+
 export interface Table {
   readonly name: string;
   /** Tables and indexes take their ids from one counter. No id is used twice. */
@@ -58,6 +67,10 @@ export interface Table {
   readonly tableClass?: "STANDARD" | "STANDARD_INFREQUENT_ACCESS" | undefined;
   readonly isProtected: boolean;
   readonly tags: readonly (readonly [key: string, value: string])[];
+  /** The attribute that has the time at which an item expires. */
+  readonly ttlAttribute?: string | undefined;
+  /** The oldest comes first. All but the last have ended. */
+  readonly streams?: readonly Stream[] | undefined;
 }
 
 /** Names a table in an operation. The id tells it from an earlier or later table of that name. */
@@ -68,14 +81,24 @@ export const NEW_ID = 0;
 
 /** The ids under which the table has rows. Rows under any other id are garbage. */
 export function idsOf(table: Table): readonly number[] {
-  return [table.id, ...table.indexes.map(({ id }) => id)];
+  return [table, ...table.indexes, ...(table.streams ?? [])].map(({ id }) => id);
 }
 
 /** Replaces every `NEW_ID`. */
 export function withIds(table: Table, freshId: () => number): Table {
   const identified = <Part extends { readonly id: number }>(part: Part): Part =>
     part.id === NEW_ID ? { ...part, id: freshId() } : part;
-  return { ...identified(table), indexes: table.indexes.map(identified) };
+  return {
+    ...identified(table),
+    indexes: table.indexes.map(identified),
+    streams: table.streams?.map(identified),
+  };
+}
+
+/** The stream that gets the table's changes. */
+export function openStreamOf({ streams }: Table): Stream | undefined {
+  const last = streams?.at(-1);
+  return last?.endedMs === undefined ? last : undefined;
 }
 
 export function attributesOf({ partition, sort }: KeySchema): readonly KeyAttribute[] {

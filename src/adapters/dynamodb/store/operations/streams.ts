@@ -1,0 +1,139 @@
+// Reads and trims one group's part of a stream's shard. stream-reader.ts merges the parts.
+import { prefixEnd } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import type { Operation } from "../../../../dispatch/index";
+import { loaded } from "../../../../kv/index";
+import type { Moment } from "../../../../kv/index";
+import { COMMIT_TIME } from "../../../../storage/index";
+import {
+  RETENTION_MS,
+  STREAM_SHARDS,
+  TRIM_DELAY_MS,
+  positionAfter,
+  positionAt,
+  shardPrefix,
+} from "../rows/stream-rows";
+import type { TableName } from "../rows/table";
+import type { Definitions } from "./definitions";
+import { jsonCodec } from "./json-codec";
+
+export interface ShardPart {
+  readonly group: number;
+  readonly table: TableName;
+  readonly streamId: number;
+  readonly shard: number;
+}
+
+export interface ShardEnd {
+  /** The position of the group's last record. */
+  readonly newest: ByteString | null;
+  /** The group will write no further record. */
+  readonly hasEnded: boolean;
+  readonly clock: Moment;
+  readonly routesVersion: number;
+}
+
+export interface RecordsRequest extends ShardPart {
+  /** The first position that is wanted. */
+  readonly from: ByteString;
+  /** The last commit time that is wanted. It is closed first. */
+  readonly until: Moment;
+  readonly maxRows: number;
+  readonly maxBytes: number;
+}
+
+export interface RecordPage {
+  readonly records: readonly (readonly [position: ByteString, value: ByteString])[];
+  /** The next page's `from`. null at the end. */
+  readonly next: ByteString | null;
+  /** false if the group has no such stream. */
+  readonly isKnown: boolean;
+  readonly routesVersion: number;
+}
+
+const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
+
+/** Logs nothing, so a consumer that waits for records costs only reads. */
+export function readShardEnd(
+  definitions: Definitions,
+  routesVersion: () => number,
+): Operation<ShardPart, ShardEnd> {
+  return {
+    name: "dynamodb.readShardEnd",
+    kind: "read",
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, { table: name, streamId, shard }) {
+      const table = yield* loaded(() => definitions.of(rows, name));
+      const stream = table?.streams?.find(({ id }) => id === streamId);
+      const prefix = shardPrefix(streamId, shard);
+      let newest: ByteString | undefined;
+      let upper: ByteString | undefined = prefix + COMMIT_TIME;
+      while (newest === undefined && upper !== undefined) {
+        const below: ByteString = upper;
+        const page = yield* loaded(() => rows.scan(prefix, below, { ...ONE_KEY, reverse: true }));
+        [newest] = page.keys;
+        upper = page.next;
+      }
+      return {
+        newest: newest?.slice(prefix.length) ?? null,
+        hasEnded: stream === undefined || stream.endedMs !== undefined,
+        clock: rows.clock,
+        routesVersion: routesVersion(),
+      };
+    },
+  };
+}
+
+export function readRecords(
+  definitions: Definitions,
+  routesVersion: () => number,
+): Operation<RecordsRequest, RecordPage> {
+  return {
+    name: "dynamodb.readRecords",
+    kind: "read",
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, { group, table: name, streamId, shard, from, until, maxRows, maxBytes }) {
+      const prefix = shardPrefix(streamId, shard);
+      yield* rows.closeTime(until);
+      // Prepared transactions have locked their records under the keys without a time. This waits for those that may commit by `until`.
+      yield* loaded(() => rows.scan(prefix + COMMIT_TIME, prefixEnd(prefix)!, ONE_KEY));
+      const table = yield* loaded(() => definitions.of(rows, name));
+      const isKnown = table?.streams?.some(({ id }) => id === streamId) === true;
+      const upper = positionAfter(until);
+      if (!isKnown || from >= upper)
+        return { records: [], next: null, isKnown, routesVersion: routesVersion() };
+      const { keys, values, next } = yield* loaded(() =>
+        rows.scan(prefix + from, prefix + upper, { maxRows, maxBytes }),
+      );
+      return {
+        records: keys.flatMap((key, at) =>
+          rows.groupOf(key) === group ? [[key.slice(prefix.length), values[at]!] as const] : [],
+        ),
+        next: next?.slice(prefix.length) ?? null,
+        isKnown,
+        routesVersion: routesVersion(),
+      };
+    },
+  };
+}
+
+/** Deletes the records that are too old, in all shards of a stream. */
+export const trimStream: Operation<Pick<ShardPart, "group" | "streamId">, null> = {
+  name: "dynamodb.trimStream",
+  kind: "remove",
+  codec: jsonCodec(),
+  targets: ({ group }) => [{ group }],
+  *run(rows, { streamId }) {
+    const horizon = positionAt(rows.nowMs - RETENTION_MS - TRIM_DELAY_MS);
+    const stale: ByteString[] = [];
+    for (let shard = 0; shard < STREAM_SHARDS; shard++) {
+      const prefix = shardPrefix(streamId, shard);
+      const { keys, next } = yield* loaded(() => rows.scan(prefix, prefix + horizon, ONE_KEY));
+      if (keys.length > 0 || next !== undefined) stale.push(prefix);
+    }
+    for (const prefix of stale) rows.deleteGarbage(prefix, prefix + horizon);
+    return null;
+  },
+};
