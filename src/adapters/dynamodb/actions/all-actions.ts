@@ -6,6 +6,7 @@ import { batchGetItem, batchWriteItem } from "./items/batches";
 import { query, scan } from "./items/queries";
 import { deleteItem, getItem, putItem, updateItem } from "./items/single-items";
 import { transactGetItems, transactWriteItems } from "./items/transactions";
+import { batchExecuteStatement, executeStatement, executeTransaction } from "./statements/statements";
 import { describeStream, getRecords, getShardIterator, listStreams } from "./streams/streams";
 import { createTable } from "./tables/create-table";
 import { deleteTable, describeEndpoints, describeLimits, describeTable, listTables } from "./tables/tables";
@@ -14,6 +15,7 @@ import { describeTimeToLive, updateTimeToLive } from "./tables/time-to-live";
 import { updateTable } from "./tables/update-table";
 
 const DYNAMODB: Readonly<Record<string, Action>> = {
+  BatchExecuteStatement: batchExecuteStatement,
   BatchGetItem: batchGetItem,
   BatchWriteItem: batchWriteItem,
   CreateTable: createTable,
@@ -23,6 +25,8 @@ const DYNAMODB: Readonly<Record<string, Action>> = {
   DescribeLimits: describeLimits,
   DescribeTable: describeTable,
   DescribeTimeToLive: describeTimeToLive,
+  ExecuteStatement: executeStatement,
+  ExecuteTransaction: executeTransaction,
   GetItem: getItem,
   ListTables: listTables,
   ListTagsOfResource: listTagsOfResource,

@@ -12,7 +12,7 @@ export {
   unavailable,
 } from "./errors";
 export { holds } from "./expressions/conditions";
-export { project } from "./expressions/paths";
+export { project, valueAt } from "./expressions/paths";
 export { pathsOf } from "./expressions/tree";
 export type {
   Comparator,
@@ -43,7 +43,7 @@ export {
   sourcePrefix,
   tokenRow,
 } from "./rows/item-rows";
-export { checkIndexKeys, checkItemKey, checkKey, checkKeyValue } from "./rows/key-checks";
+export { checkIndexKeys, checkItemKey, checkKey, checkKeyValue, keyFault } from "./rows/key-checks";
 export {
   POSITION_BYTES,
   RETENTION_MS,

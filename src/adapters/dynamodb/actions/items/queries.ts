@@ -149,7 +149,7 @@ function* readOf(call: Call, name: string, request: Read["request"], compiled: C
   return read;
 }
 
-function unprojected(
+export function unprojected(
   table: Table,
   index: Index,
   paths: NonNullable<Compiled["projection"]>,

@@ -39,7 +39,7 @@ import type { WantedWrite } from "./writes";
 
 const ITEMS = { min: 1, max: 100 } as const;
 const MAX_BYTES = 4 * 1024 * 1024;
-const DUPLICATES = "Transaction request cannot include multiple operations on one item";
+export const DUPLICATES = "Transaction request cannot include multiple operations on one item";
 
 const TABLE = { TableName: required(text()) };
 const KEYED = { Key: required(json), ...TABLE };
@@ -64,10 +64,12 @@ const WRITE = struct({
   ...CLIENT_TOKEN,
 });
 
-export function cancelled(failures: readonly (WriteFailure | null)[]): DynamoError {
+type Reason = WriteFailure | { readonly code: "DuplicateItem"; readonly message: string };
+
+export function cancelled(failures: readonly (Reason | null)[]): DynamoError {
   const reasons = failures.map((failure) => {
     if (failure === null) return { Code: "None" };
-    if (failure.code === "ValidationError") return { Code: failure.code, Message: failure.message };
+    if (failure.code !== "ConditionalCheckFailed") return { Code: failure.code, Message: failure.message };
     const item = failure.before === undefined ? undefined : Image.decode(failure.before).item;
     return { Code: failure.code, Message: CONDITION_FAILED, Item: item };
   });
@@ -79,7 +81,7 @@ export function cancelled(failures: readonly (WriteFailure | null)[]): DynamoErr
   );
 }
 
-function checkBytes(bytes: number): void {
+export function checkBytes(bytes: number): void {
   if (bytes > MAX_BYTES) throw invalid(`Transaction request cannot be larger than 4 MB. Size: ${bytes}`);
 }
 
@@ -159,6 +161,7 @@ export function* transact(
   call: Call,
   { writes, countsUnits }: Writes,
   clientToken: string | undefined,
+  errorOf: (failures: readonly (WriteFailure | null)[]) => DynamoError = cancelled,
 ): Flow<Extract<WritesResult, { kind: "written" | "repeated" }>> {
   checkDistinct(writes, DUPLICATES);
   const token =
@@ -172,7 +175,7 @@ export function* transact(
     const message = "The outcome of the transaction is unknown. Repeat it with the same ClientRequestToken.";
     throw new DynamoError("InternalServerError", message, {}, 500);
   }
-  if (result.kind === "failed") throw cancelled(result.failures);
+  if (result.kind === "failed") throw errorOf(result.failures);
   if (result.kind !== "mismatch") return result;
   throw new DynamoError(
     "IdempotentParameterMismatchException",
