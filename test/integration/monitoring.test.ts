@@ -82,7 +82,7 @@ function samplesOf(text: string): Map<string, Set<string>> {
 
 test("both nodes become ready, and every panel uses only metrics and labels that they have", async () => {
   const directory = temporaryDirectory("monitoring");
-  const nodes = await startCluster(directory.path);
+  const nodes = await startCluster(directory.path, "--dynamodb-port", "0");
   for (const node of nodes) while ((await get(node, "/ready")).status !== 200) await sleep(50);
   const client = await RedisClient.connect(nodes[0]!.redisPort);
   await client.send("SET", "a", "text", "PX", 1);
@@ -91,6 +91,12 @@ test("both nodes become ready, and every panel uses only metrics and labels that
   await client.send("HSET", "h", "f", "v");
   await client.send("INCR", "h");
   await client.send("GET");
+  const listTables = {
+    method: "POST",
+    headers: { "x-amz-target": "DynamoDB_20120810.ListTables" },
+    body: "{}",
+  };
+  await (await fetch(`http://127.0.0.1:${nodes[0]!.ports["dynamodb"]}/`, listTables)).text();
   // The metrics about garbage collection appear only after a collection.
   let samples = new Map<string, Set<string>>();
   while (!samples.has("nodejs_gc_duration_seconds_sum")) {

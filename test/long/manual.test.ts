@@ -14,6 +14,7 @@ test.each([
   ["cluster.md", "All 3 groups have a leader."],
   ["backup.md", "backup.rdb has"],
   ["security.md", "Node 1 leads"],
+  ["dynamodb.md", "is deleted"],
   ["moving-from-redis.md", "back/dump.rdb has"],
 ])("the commands of %s work", async (page, output) => {
   expect(await runCommands(textOf(page))).toContain(output);
