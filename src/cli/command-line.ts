@@ -35,7 +35,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     meaning: "turn on the features of a new release when all nodes run it",
   },
   { name: "access-keys", arguments: "COMMAND", meaning: "manage the keys of the DynamoDB API's clients" },
-  { name: "import", arguments: "FILE", meaning: "load a dump file or a live Redis into a running server" },
+  { name: "import", arguments: "FILE", meaning: "load a dump file, a live Redis or an export of DynamoDB" },
   { name: "export", arguments: "FILE", meaning: "write all data to a dump file that Redis can load" },
   { name: "help", arguments: "[COMMAND]", meaning: "show this help, or that of a command" },
   { name: "version", arguments: "", meaning: "show the version" },

@@ -15,6 +15,17 @@ export interface DynamoDbClientOptions extends CertificatePaths {
 
 const TIMEOUT_MS = 30_000;
 
+/** An error of the DynamoDB API. */
+export class Refusal extends BasaltError {
+  constructor(
+    /** Such as "ValidationException". */
+    readonly type: string,
+    message: string,
+  ) {
+    super("REFUSED", message);
+  }
+}
+
 export class DynamoDbClient {
   private readonly url: URL;
   private readonly certificates: Certificates;
@@ -32,11 +43,11 @@ export class DynamoDbClient {
     this.login = { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}` };
   }
 
-  /** `target` is such as "DynamoDB_20120810.PutItem". Throws BasaltError UNREACHABLE, or REFUSED with the server's message. */
+  /** `target` is such as "DynamoDB_20120810.PutItem". Throws BasaltError UNREACHABLE, or a `Refusal`. */
   async call<Reply>(target: string, body: object): Promise<Reply> {
     const { origin } = this.url;
     let response: IncomingMessage;
-    let reply: { readonly message?: string };
+    let reply: { readonly __type?: string; readonly message?: string };
     try {
       response = await this.send(target, JSON.stringify(body));
       reply = JSON.parse(await text(response)) as typeof reply;
@@ -45,8 +56,8 @@ export class DynamoDbClient {
       throw new BasaltError("UNREACHABLE", sentence, { cause: error });
     }
     if (response.statusCode === 200) return reply as Reply;
-    throw new BasaltError(
-      "REFUSED",
+    throw new Refusal(
+      reply.__type?.split("#")[1] ?? "",
       reply.message ?? `${origin} has answered with status ${response.statusCode}.`,
     );
   }

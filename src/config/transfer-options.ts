@@ -67,5 +67,18 @@ export const importOptions = {
     meaning: "with --follow: yes deletes the data that Basalt already has",
     owner: "redis",
   }),
+  table: option<string | undefined>({
+    kind: textKind("NAME"),
+    default: { value: undefined },
+    meaning: "DynamoDB table that gets the items of an export",
+    owner: "redis",
+  }),
+  key: option<string | undefined>({
+    kind: textKind("KEY"),
+    default: { value: undefined },
+    meaning: "with --table: creates a missing table with this key, such as id:S,day:N",
+    owner: "redis",
+  }),
+  ...dynamoDbLogin,
   ...certificates,
 };

@@ -12,13 +12,15 @@ const PREFIX = "BASALT_";
 const OF_PLATFORMS = /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP|SCTP)(_|$)|^BASALT_(NAME$|ENV_)/;
 /** The scripts and the tests read these. */
 const OF_TOOLS = /^BASALT_((CONFIG|ALLOCATOR|COMMAND|INSTALL|NODE_HEADERS|SEED)$|TEST_|LONG_)/;
+/** Commands read it, but whoever sets it for a server expects it to protect that server. */
+const MISLEADING = "BASALT_PASSWORD";
 
 /** One warning for each such variable. None shows the value, which may be a password. */
 export function unknownVariables(environment: NodeJS.ProcessEnv): string[] {
   const ofServer = Object.keys(serverOptions).map(environmentName);
-  const ofOthers = Object.keys({ ...clientOptions, ...localClusterOptions, ...importOptions }).map(
-    environmentName,
-  );
+  const ofOthers = Object.keys({ ...clientOptions, ...localClusterOptions, ...importOptions })
+    .map(environmentName)
+    .filter((name) => name !== MISLEADING);
   const guesses = ofServer.map((name) => name.slice(PREFIX.length));
   return Object.entries(environment).flatMap(([name, text = ""]) => {
     if (!name.toUpperCase().startsWith(PREFIX) || text === "" || isServiceLink(name, text)) return [];

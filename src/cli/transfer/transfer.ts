@@ -2,6 +2,8 @@
 import { BasaltError } from "../../base/index";
 import { exportOptions, importOptions, loadOptions, optionsHelp } from "../../config/index";
 import { ExitCode } from "../serve";
+import { DynamoDbClient } from "../dynamodb-client";
+import { importTable } from "../tables/import-table";
 import { exportFile } from "./export-file";
 import { importFile } from "./import-file";
 import { importLive } from "./live-copy";
@@ -29,6 +31,19 @@ export function runImport(words: readonly string[], line: TransferCommandLine): 
     const options = loadOptions(importOptions, flags, line.environment, "import");
     if (options === "help") return helped(line, importHelp());
     const [source] = named("import", "dump.rdb", given);
+    const { table, key, connections } = options;
+    if (table !== undefined) {
+      if (words.includes(FOLLOW) || isRedisAddress(source))
+        throw new BasaltError(
+          "BAD_OPTION",
+          "--table takes the files of an export, and neither an address nor --follow.",
+        );
+      const client = new DynamoDbClient(options);
+      const isComplete = await importTable(source, { client, table, key, connections }, outputOf(line));
+      return isComplete ? ExitCode.stopped : ExitCode.cannotStart;
+    }
+    if (key !== undefined || /\.json(\.gz)?$/.test(source))
+      throw new BasaltError("BAD_OPTION", "An export of DynamoDB needs the name of its table. Give --table.");
     const target = {
       address: redisAddress(options.server),
       certificates: readCertificates(options),
@@ -106,6 +121,7 @@ function notLive(source: string): BasaltError {
 function importHelp(): string {
   return `Usage: basalt import FILE [OPTIONS]
        basalt import redis://HOST:PORT [--follow] [OPTIONS]
+       basalt import PATH --table NAME [--key KEY] [OPTIONS]
 
 Loads a dump file of Redis (dump.rdb), or the data of a live Redis server, into a running Basalt. Keys that exist are replaced,
 and all others stay. The command can be repeated. It names each key that could not be stored, and then its exit code is 1.
@@ -121,6 +137,9 @@ With --follow, it then copies every change, until you switch over:
 
 If the command is interrupted in another way, start it again: it goes on where it has stopped. Until it ends, only it may write
 to Basalt, and keys do not expire by themselves. The key ${MARKER} notes how far it is.
+
+With --table, PATH is an export of DynamoDB: its folder, or one file of DynamoDB JSON, gzipped or not. The items go to the
+DynamoDB port (--endpoint, --user, --password).
 
 Options:
 ${optionsHelp(importOptions)}

@@ -62,7 +62,7 @@ const ONLY_AT_AWS: Readonly<Record<string, string>> = {
   "It has no regions. Every node of a cluster serves all tables.": `CreateGlobalTable DescribeGlobalTable ListGlobalTables
     UpdateGlobalTable DescribeGlobalTableSettings UpdateGlobalTableSettings DescribeTableReplicaAutoScaling
     UpdateTableReplicaAutoScaling`,
-  "It has no access to S3.":
+  "It has no access to S3. To load an export, run `basalt import`.":
     "ExportTableToPointInTime DescribeExport ListExports ImportTable DescribeImport ListImports",
   "It has no access to Kinesis.": `EnableKinesisStreamingDestination DisableKinesisStreamingDestination
     DescribeKinesisStreamingDestination UpdateKinesisStreamingDestination`,

@@ -28,6 +28,7 @@ export function malformedStatement(why: string): DynamoError {
 }
 
 function tokensOf(source: string): readonly Token[] {
+  if (/\p{Surrogate}/u.test(source)) throw malformedStatement("It is not valid Unicode");
   const tokens: Token[] = [];
   for (let at = 0; at < source.length; at = TOKEN.lastIndex) {
     TOKEN.lastIndex = at;

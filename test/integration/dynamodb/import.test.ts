@@ -1,0 +1,115 @@
+// `basalt import --table`, against a real server.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import type { DynamoDB } from "@aws-sdk/client-dynamodb";
+import { runImport } from "../../../src/cli/transfer/transfer";
+import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
+import { dynamoDbAt } from "../support/dynamodb-client";
+
+const directory = temporaryDirectory("import-table");
+let server: BasaltProcess;
+let client: DynamoDB;
+
+const itemOf = (day: number) => ({
+  id: { S: `é${day % 7}` },
+  day: { N: String(day) },
+  text: { S: "ü".repeat(300) },
+});
+const linesOf = (items: readonly object[]): string =>
+  items.map((Item) => `${JSON.stringify({ Item })}\n`).join("");
+const days = (from: number, end: number): string =>
+  linesOf(Array.from({ length: end - from }, (_, at) => itemOf(from + at)));
+
+function file(name: string, content: string | Buffer): string {
+  const path = join(directory.path, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content);
+  return path;
+}
+
+async function load(
+  path: string,
+  table: string,
+  ...flags: string[]
+): Promise<{ code: number; text: string }> {
+  let text = "";
+  const print = (more: string): void => void (text += more);
+  const words = [
+    path,
+    "--table",
+    table,
+    "--endpoint",
+    `http://127.0.0.1:${server.ports["dynamodb"]}`,
+    ...flags,
+  ];
+  const code = await runImport(words, { environment: {}, isTerminal: true, print, complain: print });
+  return { code, text };
+}
+
+beforeAll(async () => {
+  server = await BasaltProcess.start({
+    directory: join(directory.path, "node"),
+    flags: ["--dynamodb-port", "0"],
+  });
+  client = dynamoDbAt(server.ports["dynamodb"]!);
+});
+
+afterAll(async () => {
+  client.destroy();
+  await server.kill();
+  directory.remove();
+});
+
+test("the folder of an export is loaded into a new table, and can be loaded again", async () => {
+  const folder = dirname(
+    file("export/manifest-summary.json", '{"itemCount": 530, "outputFormat": "DYNAMODB_JSON"}'),
+  );
+  file("export/manifest-files.json", "{}\n{}\n");
+  file("export/data/a.json.gz", gzipSync(days(0, 300)));
+  file("export/data/b.json", days(300, 530).trimEnd());
+  file("export/data/empty.json.gz", gzipSync(""));
+  expect((await load(folder, "days")).text).toContain("give --key");
+  for (const flags of [["--key", "id:S,day:N"], []]) {
+    const { code, text } = await load(folder, "days", ...flags);
+    expect([code, text]).toEqual([
+      0,
+      expect.stringMatching(/\] \d+ %.*Imported 530 of 530 items into days/s),
+    ]);
+  }
+  const { Items = [] } = await client.scan({ TableName: "days" });
+  expect(linesOf(Items.sort((a, b) => Number(a["day"]!.N) - Number(b["day"]!.N)))).toBe(days(0, 530));
+});
+
+test("items that the table refuses are named, and the others are stored", async () => {
+  const path = file(
+    "mixed.json",
+    linesOf([itemOf(1), { day: { N: "2" } }, itemOf(3), { id: { S: "x" }, n: { N: "many" } }]),
+  );
+  const { code, text } = await load(path, "mixed", "--key", "id:S");
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/line 2: .*Missing the key.*line 4: .*numeric.*2 of 4 .*2 were refused/s),
+  ]);
+  expect((await client.scan({ TableName: "mixed" })).Count).toBe(2);
+});
+
+test("a damaged export changes nothing", async () => {
+  file("short/data/a.json", days(0, 2));
+  const damaged = {
+    "line 41": file("broken.json", `${days(0, 40)}{"Item": `),
+    "unexpected end": file("cut.json.gz", gzipSync(days(0, 400)).subarray(0, -20)),
+    "a line must be": file("other.json", '{"Keys": {}}'),
+    "counts 3 items": dirname(file("short/manifest-summary.json", '{"itemCount": 3}')),
+    DYNAMODB_JSON: dirname(file("ion/manifest-summary.json", '{"outputFormat": "ION"}')),
+    "no such file": join(directory.path, "absent"),
+  };
+  for (const [why, path] of Object.entries(damaged))
+    expect(await load(path, "never", "--key", "id:S")).toEqual({
+      code: 1,
+      text: expect.stringContaining(why) as string,
+    });
+  expect((await load(damaged["line 41"], "never", "--key", "id")).text).toContain("Invalid --key");
+  expect((await load(damaged["line 41"], "never", "--follow")).text).toContain("--follow");
+  expect((await client.listTables({})).TableNames).not.toContain("never");
+});
