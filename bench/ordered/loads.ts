@@ -1,5 +1,6 @@
 // The loads on ordered keys, and the figures that they are judged by.
 import type { GrpcCallName, LoadSpec } from "../load/index";
+import type { Target } from "../report/index";
 
 export const CLIENTS = 50;
 export const VALUE_BYTES = 64;
@@ -52,16 +53,7 @@ export const loads = {
 export type LoadName = keyof typeof loads;
 export const LOAD_NAMES = Object.keys(loads) as readonly LoadName[];
 
-export interface Target {
-  readonly title: string;
-  /** `speed` divides the requests per second, and `cost` the CPU time per request. */
-  readonly compares: "speed" | "cost";
-  readonly pair: readonly [LoadName, LoadName];
-  readonly floor: number;
-  readonly aim: number;
-}
-
-export const targets: readonly Target[] = [
+export const targets: readonly Target<LoadName>[] = [
   { title: "RawPut against etcd", compares: "speed", pair: ["put", "putEtcd"], floor: 1, aim: 2 },
   { title: "RawGet against etcd", compares: "speed", pair: ["get", "getEtcd"], floor: 1, aim: 2 },
   {

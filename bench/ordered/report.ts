@@ -1,8 +1,9 @@
 // The report of `npm run bench:ordered`, as Markdown.
+import { targetTable } from "../report/index";
 import type { Environment } from "../report/index";
-import { median, ratioOfPairs } from "../statistics";
+import { median } from "../statistics";
 import { CLIENTS, CONNECTIONS, VALUE_BYTES, loads, targets } from "./loads";
-import type { LoadName, Target } from "./loads";
+import type { LoadName } from "./loads";
 import type { LoadRun } from "./session";
 
 /** The runs of each load, in the order of the repetitions. */
@@ -22,7 +23,6 @@ const FIGURES = {
 } as const;
 
 const whole = (value: number): string => Math.round(value).toLocaleString("en-US");
-const times = (value: number): string => `${value.toFixed(2)} ×`;
 
 export function renderReport(results: Results, { environment, etcd, keys, seconds }: Facts): string {
   const { startedAt, commit, modified, processor, cores, kernel, node, dataFileSystem, loadAverage } =
@@ -32,9 +32,7 @@ export function renderReport(results: Results, { environment, etcd, keys, second
 Three nodes of Basalt${etcd === undefined ? "" : ` and three members of etcd ${etcd}`} ran on one machine together with the load generator. Only one of them had load at a time.
 The same generator drove both: ${CLIENTS} clients on ${CONNECTIONS} connections, to the leader unless a row says otherwise. There were ${whole(keys)} keys with values of ${VALUE_BYTES} bytes.
 
-| what | measured | range | times | floor | aim | reached |
-| --- | ---: | ---: | ---: | ---: | ---: | --- |
-${targets.map((target) => targetRow(target, results)).join("\n")}
+${targetTable(targets, (name, compares) => (results.get(name) ?? []).map(FIGURES[compares]))}
 
 Each load ran for ${seconds} s in each repetition. Ratios were formed within a repetition, and the tables show medians.
 
@@ -49,19 +47,6 @@ started ${startedAt}; commit ${commit}${modified ? " with uncommitted changes" :
 ${environment.command}
 \`\`\`
 `;
-}
-
-function targetRow({ title, compares, pair, floor, aim }: Target, results: Results): string {
-  const figures = (name: LoadName) =>
-    new Map((results.get(name) ?? []).map((run, at) => [at, FIGURES[compares](run)]));
-  const ratio = ratioOfPairs(figures(pair[0]), figures(pair[1]));
-  const limits = `${times(floor)} | ${times(aim)}`;
-  if (ratio === undefined) return `| ${title} | – | – | 0 | ${limits} | not measured |`;
-  const reaches = (limit: number): boolean =>
-    compares === "speed" ? ratio.median >= limit : ratio.median <= limit;
-  const verdict = reaches(aim) ? "aim" : reaches(floor) ? "floor" : "**no**";
-  const range = `${times(ratio.lowest)} – ${times(ratio.highest)}`;
-  return `| ${title} | **${times(ratio.median)}** | ${range} | ${ratio.count} | ${limits} | ${verdict} |`;
 }
 
 function loadRow(name: LoadName, runs: readonly LoadRun[]): string {

@@ -20,3 +20,5 @@ export { replaceReport, reportStem, writeReport } from "./report-files";
 export type { ReportFiles } from "./report-files";
 export { summarise, summariseDisk } from "./summary";
 export type { DiskSummary } from "./summary";
+export { judgeTarget, targetTable } from "./targets";
+export type { FiguresOf, Target } from "./targets";

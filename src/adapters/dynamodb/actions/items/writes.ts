@@ -63,6 +63,13 @@ export function writeTo(table: Table, { key, edit, condition }: WantedWrite): It
     const name = keyNamesOf(table).find((each) => edit.update.some(({ path }) => path[0] === each));
     if (name !== undefined)
       throw invalidParameter(`Cannot update attribute ${name}. This attribute is part of the key`);
+    // A value that cannot fit an index is refused before the condition is tested.
+    const given = edit.update.flatMap((action) =>
+      action.kind === "SET" && action.path.length === 1 && action.term.kind === "value"
+        ? [[action.path[0], action.term.value] as const]
+        : [],
+    );
+    checkIndexKeys(table, Object.fromEntries(given));
   }
   return { table: { name: table.name, id: table.id }, row: itemRow(table, key), edit, condition };
 }

@@ -1,0 +1,177 @@
+// Starts the servers that the loads need, fills their tables, and runs the loads with autocannon.
+import { once } from "node:events";
+import { request as httpRequest } from "node:http";
+import type { IncomingMessage } from "node:http";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import autocannon from "autocannon";
+import { BasaltError } from "../../src/base/index";
+import type { Children } from "../children";
+import { processUsage, totalUs, untilQuiet } from "../measure/index";
+import { ServerProcess } from "../servers/index";
+import type { ServerKind, ServerProgram } from "../servers/index";
+import { CONNECTIONS, ITEM_BYTES, PARTITION_ITEMS, itemOf, loads, requestOf, tableRequest } from "./loads";
+import type { Load, LoadName, System, TableName } from "./loads";
+
+export const SMALL_ITEMS = 10_000;
+/** Each connection repeats its requests. Together they reach all items of the small table. */
+const ITEMS_PER_CONNECTION = SMALL_ITEMS / CONNECTIONS;
+const BATCH_ITEMS = 25;
+const QUIET_WINDOW_MS = 100;
+const QUIET_LIMIT_MS = 500;
+/** After a table is filled, compactions take a while. */
+const FILLED_LIMIT_MS = 15_000;
+
+export interface LoadRun {
+  /** Requests per second. */
+  readonly speed: number;
+  /** The server's CPU time for a request, in microseconds. */
+  readonly cost: number;
+  readonly p99Ms: number;
+}
+
+export interface SessionOptions {
+  readonly children: Children;
+  readonly basalt: ServerKind;
+  readonly dataDir: string;
+  readonly largeItems: number;
+}
+
+function headersOf(action: string): Record<string, string> {
+  return {
+    "Content-Type": "application/x-amz-json-1.0",
+    "X-Amz-Target": `DynamoDB_20120810.${action}`,
+    "X-Amz-Date": "20260101T000000Z",
+    Authorization:
+      "AWS4-HMAC-SHA256 Credential=dummy/20260101/local/dynamodb/aws4_request, SignedHeaders=host, Signature=dummy",
+  };
+}
+
+async function ask(port: number, action: string, request: object): Promise<string> {
+  const sent = httpRequest({ host: "127.0.0.1", port, method: "POST", headers: headersOf(action) });
+  const [response] = (await once(sent.end(JSON.stringify(request)), "response")) as [IncomingMessage];
+  const reply = await text(response);
+  if (response.statusCode !== 200) throw new BasaltError("WRONG_REPLY", `${action} has failed: ${reply}`);
+  return reply;
+}
+
+function acceptsConnections(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(port, "127.0.0.1", () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.on("error", () => resolve(false));
+  });
+}
+
+function programOf(system: System, basalt: ServerKind): ServerProgram {
+  const named = { name: `dynamodb-${system}`, program: process.execPath, isReady: acceptsConnections };
+  if (system === "bare")
+    return {
+      ...named,
+      title: "The bare server",
+      args: (port) => [join(__dirname, "bare-server.js"), String(port)],
+    };
+  if (system === "dynalite") {
+    const words = [require.resolve("dynalite/cli.js"), "--host", "127.0.0.1", "--createTableMs", "0"];
+    return {
+      ...named,
+      title: "dynalite",
+      args: (port, dataDir) => [...words, "--port", String(port), "--path", dataDir],
+    };
+  }
+  const args = (port: number, dataDir: string): string[] => {
+    const words = basalt.args(0, dataDir);
+    return [...words.with(words.indexOf("--dynamodb-port") + 1, String(port)), "--shards", String(system)];
+  };
+  return { ...named, title: basalt.title, program: basalt.program, args };
+}
+
+export class Session {
+  private readonly servers = new Map<System, ServerProcess<ServerProgram>>();
+  /** The tables that exist, as "system table". */
+  private readonly tables = new Set<string>();
+
+  constructor(private readonly options: SessionOptions) {}
+
+  async prepare(name: LoadName): Promise<void> {
+    const { system, table, call }: Load = loads[name];
+    const { children, basalt, dataDir } = this.options;
+    const server =
+      this.servers.get(system) ??
+      (await children.started(ServerProcess.start(programOf(system, basalt), dataDir, children.environment)));
+    this.servers.set(system, server);
+    if (system === "bare" || this.tables.has(`${system} ${table}`)) return;
+    this.tables.add(`${system} ${table}`);
+    await ask(server.port, "CreateTable", tableRequest(table));
+    while (
+      !(await ask(server.port, "DescribeTable", { TableName: table })).includes('"TableStatus":"ACTIVE"')
+    );
+    if (call === "put") return;
+    await fill(server.port, table, this.itemsOf(table));
+    await untilQuiet(server.pid, QUIET_WINDOW_MS, FILLED_LIMIT_MS);
+  }
+
+  async run(name: LoadName, seconds: number): Promise<LoadRun> {
+    const load: Load = loads[name];
+    const server = this.servers.get(load.system)!;
+    const minReplyBytes =
+      { put: 0, get: 1, query: PARTITION_ITEMS, queryIndex: PARTITION_ITEMS }[load.call] * ITEM_BYTES;
+    const requests = Array.from({ length: CONNECTIONS }, () => this.requestsOf(load));
+    const beforeUs = totalUs(processUsage(server.pid));
+    const running = autocannon({
+      ...{
+        url: `http://127.0.0.1:${server.port}`,
+        connections: CONNECTIONS,
+        duration: seconds,
+        sampleInt: 100,
+      },
+      setupClient: (client) => client.setRequests(requests.pop()!),
+    });
+    // The connections are set up, and their requests are encoded.
+    const startMs = performance.now();
+    const result = await running;
+    const elapsedMs = performance.now() - startMs;
+    await untilQuiet(server.pid, QUIET_WINDOW_MS, QUIET_LIMIT_MS);
+    server.assertRunning();
+    const count = result["2xx"];
+    if (count === 0 || result.errors + result.non2xx > 0 || result.throughput.total < count * minReplyBytes)
+      throw new BasaltError("WRONG_REPLY", `The load ${name} got errors, or replies without their items.`);
+    const cost = (totalUs(processUsage(server.pid)) - beforeUs) / count;
+    return { speed: (count * 1000) / elapsedMs, cost, p99Ms: result.latency.p99 };
+  }
+
+  private itemsOf(table: TableName): number {
+    return table === "large" ? this.options.largeItems : SMALL_ITEMS;
+  }
+
+  /** Puts alternate between two versions of their items, so nearly all of them move the entries of both indexes. */
+  private requestsOf(load: Load): autocannon.Request[] {
+    const numbers = Array.from({ length: ITEMS_PER_CONNECTION }, () =>
+      Math.floor(Math.random() * this.itemsOf(load.table)),
+    );
+    const versions = load.call === "put" ? [1, 2].map(() => Math.floor(Math.random() * 1000)) : [0];
+    return versions.flatMap((version) =>
+      numbers.map((number) => {
+        const [action, request] = requestOf(load, number, version);
+        return { method: "POST", path: "/", headers: headersOf(action), body: JSON.stringify(request) };
+      }),
+    );
+  }
+}
+
+async function fill(port: number, table: TableName, items: number): Promise<void> {
+  let next = 0;
+  const write = async (): Promise<void> => {
+    while (next < items) {
+      const puts = Array.from({ length: Math.min(BATCH_ITEMS, items - next) }, () => ({
+        PutRequest: { Item: itemOf(next++) },
+      }));
+      const reply = await ask(port, "BatchWriteItem", { RequestItems: { [table]: puts } });
+      if (reply.includes("PutRequest")) throw new BasaltError("WRONG_REPLY", "A batch was not processed.");
+    }
+  };
+  await Promise.all(Array.from({ length: 16 }, write));
+}
