@@ -51,6 +51,7 @@ export class LocalRun<In, Out> implements Run {
   private hasEffects = false;
   private isConfirmed = false;
   private loads = 0;
+  private lockMark: number | undefined;
 
   /** `done` is called once, unless the run is cancelled. It may be called within `start`. */
   constructor(
@@ -100,7 +101,8 @@ export class LocalRun<In, Out> implements Run {
     const { evaluator, loads } = this;
     const isRead = this.request.operation.kind === "read";
     const session = isRead ? evaluator.beginCommitted(loads) : evaluator.beginLatest(loads);
-    const rows = new OperationRows(this.place, session);
+    this.lockMark = evaluator.locks.mark(this.lockMark);
+    const rows = new OperationRows(this.place, session, this.lockMark);
     const value = this.runSteps(rows);
     if (rows.spansGroups) {
       evaluator.abandon();
@@ -141,7 +143,7 @@ export class LocalRun<In, Out> implements Run {
       evaluator.abandon();
       throw error;
     } finally {
-      evaluator.locks.readTime = undefined;
+      evaluator.locks.readTime = evaluator.locks.readMark = undefined;
     }
   }
 

@@ -3,7 +3,7 @@
 // A put cannot answer "not ready". So an obstacle is only noted here, and the caller takes the whole evaluation back.
 import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { isLater, notReady } from "../../kv/index";
+import { PLAIN_PHYSICAL, isLater, notReady } from "../../kv/index";
 import type { Evaluator, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
 import type { RowRoutes } from "../../routing/index";
@@ -33,6 +33,8 @@ export class OperationRows implements Rows {
   constructor(
     private readonly place: Place,
     private readonly session: Session,
+    /** Of the locks, from the first evaluation of this run. */
+    private readonly lockMark: number,
   ) {
     // Changes are checked by themselves.
     session.passesReadLocks = true;
@@ -65,6 +67,14 @@ export class OperationRows implements Rows {
 
   isLocked(lower: ByteString, upper: ByteString): boolean {
     return this.place.evaluator.locks.inRange(lower, upper, true, this.session.mayWrite) !== undefined;
+  }
+
+  isRowLocked(key: ByteString): boolean {
+    return this.place.evaluator.locks.on(PLAIN_PHYSICAL, key, false, true) !== undefined;
+  }
+
+  passLaterLocks(): void {
+    this.place.evaluator.locks.readMark = this.lockMark;
   }
 
   put(key: ByteString, value: ByteString): void {

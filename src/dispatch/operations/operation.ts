@@ -14,6 +14,13 @@ export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" |
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
   /** Whether a `scan` of this range would wait for a transaction. */
   isLocked(lower: ByteString, upper: ByteString): boolean;
+  /** Whether a change of this row would wait for a transaction. */
+  isRowLocked(key: ByteString): boolean;
+  /**
+   * From here on, reads wait only for transactions that had locked their rows when the operation first ran. They see the old rows of later
+   * ones, which cannot have ended before the request began. Without this, overlapping transactions can stop a long read for ever.
+   */
+  passLaterLocks(): void;
   /** Deletes the rows in [lower, upper), which nothing will ever read or write again. Only for an operation of one group. */
   deleteGarbage(lower: ByteString, upper: ByteString): void;
   /** The group's clock. It is not below the time of any write that the group has acknowledged. */

@@ -47,6 +47,8 @@ export class KeyLock {
   readonly waiters: (() => void)[] = [];
   /** The end of the transaction is being evaluated, or has been. From now on, only reads of committed data heed the lock. */
   isEnding = false;
+  /** Locks are numbered in the order in which they are added. */
+  number = 0;
 
   constructor(readonly request: LockRequest) {}
 
@@ -69,6 +71,11 @@ export class KeyLocks {
   reader: Attempt | undefined;
   /** The closed time at which rows are being read. Transactions that will commit after it do not stop the read. */
   readTime: Moment | undefined;
+  /** The `mark` of the present evaluation, if locks of single keys that were added after it do not stop its reads. */
+  readMark: number | undefined;
+  private lastNumber = 0;
+  /** Marks below this number are from an earlier leadership. */
+  private firstMark = 0;
   private readonly locks = new Set<KeyLock>();
   /** The lock of a transaction that has locked all keys. It is the only one. */
   private whole: KeyLock | undefined;
@@ -89,6 +96,7 @@ export class KeyLocks {
     const { keys, locksAll } = lock.request;
     assert(this.whole === undefined && (locksAll === false || this.count === 0), "locks do not conflict");
     this.count++;
+    lock.number = ++this.lastNumber;
     this.locks.add(lock);
     if (locksAll !== false) this.whole = lock;
     const entries = keys.map(({ database, userKey, isWritten }) => {
@@ -124,7 +132,13 @@ export class KeyLocks {
   /** Leadership was lost. Everybody who waits must look for the new leader. */
   clear(): void {
     this.ended = [];
+    this.firstMark = ++this.lastNumber;
     for (const lock of [...this.locks]) this.end(lock);
+  }
+
+  /** Divides the present locks from later ones. An `earlier` mark stays, unless the locks were cleared: old transactions then lock again. */
+  mark(earlier: number | undefined): number {
+    return earlier !== undefined && earlier >= this.firstMark ? earlier : this.lastNumber;
   }
 
   /**
@@ -134,7 +148,8 @@ export class KeyLocks {
   on(database: number, userKey: ByteString, onlyReads: boolean, isLatest: boolean): KeyLock | undefined {
     if (this.whole !== undefined) return this.wholeFor(onlyReads, isLatest);
     for (const { lock, isWritten } of this.entries.of(database, userKey))
-      if ((isWritten || !onlyReads) && !this.isPassed(lock, isLatest)) return lock;
+      if ((!onlyReads || (isWritten && !this.isAfterMark(lock))) && !this.isPassed(lock, isLatest))
+        return lock;
     return undefined;
   }
 
@@ -156,13 +171,17 @@ export class KeyLocks {
     return this.reader !== undefined && isSameAttempt(request.attempt, this.reader);
   }
 
+  private isAfterMark({ number }: KeyLock): boolean {
+    return this.readMark !== undefined && number > this.readMark;
+  }
+
   /** A lock that conflicts with a read of [lower, upper): its transaction changes headers or plain rows there, or has locked all keys. */
   inRange(lower: ByteString, upper: ByteString, onlyReads: boolean, isLatest: boolean): KeyLock | undefined {
     const isPlain = isPlainRow(lower);
     if ((!isPlain && lower.charCodeAt(0) !== Space.header) || this.whole !== undefined)
       return this.wholeFor(onlyReads, isLatest);
     for (const lock of this.locks) {
-      if (this.isPassed(lock, isLatest)) continue;
+      if (this.isPassed(lock, isLatest) || this.isAfterMark(lock)) continue;
       for (const { database, userKey, isWritten } of lock.request.keys) {
         if (!isWritten || isPlain !== (database === PLAIN_PHYSICAL)) continue;
         const key = isPlain ? userKey : headerKey(database, userKey);

@@ -1,6 +1,14 @@
 // One request, as its action sees it: the task that runs its operations, its caller, and the tables that it names.
 import type { Json } from "../requests/shapes";
-import { STALE, Task, changeTable, notFound } from "../store/index";
+import {
+  STALE,
+  TOO_LARGE,
+  TRANSACTION_TOO_LARGE,
+  Task,
+  changeTable,
+  invalid,
+  notFound,
+} from "../store/index";
 import type { Flow, Table, TaskScope } from "../store/index";
 import type { Sizes } from "./sizes";
 
@@ -29,8 +37,9 @@ export interface CallScope extends TaskScope {
 /** A table that the action has used is gone. Nothing was changed, and the action starts again. */
 export class StaleTable extends Error {}
 
-/** Throws `StaleTable` if an operation has not found its table. */
-export function unlessStale<Output>(output: Output | typeof STALE): Output {
+/** Throws `StaleTable` if an operation has not found its table, and a DynamoError if its items are too large. */
+export function unlessStale<Output>(output: Output | typeof STALE | typeof TOO_LARGE): Output {
+  if (output === TOO_LARGE) throw invalid(TRANSACTION_TOO_LARGE);
   if (output === STALE) throw new StaleTable();
   return output;
 }

@@ -73,6 +73,8 @@ export interface Compiled {
   /** The condition of a write, or the filter of a read. */
   readonly condition?: Condition | undefined;
   readonly keyCondition?: Condition | undefined;
+  /** The JSON that has replaced placeholders. */
+  readonly placeholderBytes?: number;
 }
 
 /** `takingValues` are those of the action's expressions that can have values. Throws a DynamoError. */
@@ -111,7 +113,7 @@ function parseAll(request: ExpressionFields): Compiled {
     projection: projection === undefined ? undefined : parseProjection(projection, defined),
   };
   defined.checkAllUsed();
-  return compiled;
+  return { ...compiled, placeholderBytes: defined.usedBytes };
 }
 
 function compileLegacy(request: ExpressionFields): Compiled {

@@ -35,13 +35,17 @@ const RULES = {
 type Operator = keyof typeof RULES;
 const operator = oneOf(...(Object.keys(RULES) as Operator[]));
 
+/** A filter runs for every item. So it gets the limits of expressions. */
+const MAX_TESTS = 300;
+const valueList = list(json, { max: 100 });
+
 export const legacyJunction = oneOf("OR", "AND");
-export const legacyAttributes = list(text({ max: 65_535 }), { min: 1 });
+export const legacyAttributes = list(text({ max: 65_535 }), { min: 1, max: 2048 });
 export const legacyConditions = map(
-  struct({ AttributeValueList: list(json), ComparisonOperator: required(operator) }),
+  struct({ AttributeValueList: valueList, ComparisonOperator: required(operator) }),
 );
 export const legacyExpected = map(
-  struct({ Value: json, Exists: flag, AttributeValueList: list(json), ComparisonOperator: operator }),
+  struct({ Value: json, Exists: flag, AttributeValueList: valueList, ComparisonOperator: operator }),
 );
 export const legacyUpdates = map(struct({ Value: json, Action: oneOf("ADD", "PUT", "DELETE") }));
 
@@ -79,6 +83,7 @@ export function compileConditions(
   conditions: ValueOf<typeof legacyConditions>,
   junction?: "AND" | "OR",
 ): Condition | undefined {
+  if (conditions.size > MAX_TESTS) throw invalidParameter(`A filter can have ${MAX_TESTS} conditions`);
   const tests = [...conditions].map(([name, { ComparisonOperator, AttributeValueList = [] }]) =>
     testOf(name, ComparisonOperator, AttributeValueList),
   );

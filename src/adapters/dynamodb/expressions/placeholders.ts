@@ -7,6 +7,8 @@ import type { AttributeValue } from "../store/index";
 const NAMES = "ExpressionAttributeNames";
 const VALUES = "ExpressionAttributeValues";
 const MAX_PLACEHOLDER_BYTES = 255;
+/** The tree has a copy for each use. This is more than the JSON of the largest item. */
+const MAX_USED_BYTES = 8 * 1024 * 1024;
 
 export interface PlaceholderFields {
   readonly ExpressionAttributeNames?: ReadonlyMap<string, string> | undefined;
@@ -14,6 +16,8 @@ export interface PlaceholderFields {
 }
 
 export class Placeholders {
+  /** The JSON of all uses. */
+  usedBytes = 0;
   private readonly names: ReadonlyMap<string, string>;
   private readonly values = new Map<string, AttributeValue>();
   private readonly used = new Set<string>();
@@ -36,13 +40,21 @@ export class Placeholders {
   }
 
   name(key: string): string | undefined {
-    this.used.add(key);
-    return this.names.get(key);
+    return this.use(key, this.names.get(key));
   }
 
   value(key: string): AttributeValue | undefined {
+    return this.use(key, this.values.get(key));
+  }
+
+  private use<Meaning>(key: string, meaning: Meaning | undefined): Meaning | undefined {
     this.used.add(key);
-    return this.values.get(key);
+    this.usedBytes += JSON.stringify(meaning ?? "").length;
+    if (this.usedBytes > MAX_USED_BYTES)
+      throw invalid(
+        `The expressions have more than ${MAX_USED_BYTES} bytes once their placeholders are replaced`,
+      );
+    return meaning;
   }
 
   /** Call this after all expressions are parsed. */

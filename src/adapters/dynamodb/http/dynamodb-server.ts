@@ -14,10 +14,12 @@ import { callerOf } from "./callers";
 import { Exchange } from "./exchange";
 import type { ExchangeLimits, ExchangeScope } from "./exchange";
 import { KnownKeys } from "./known-keys";
+import { ReplyBudget } from "./reply-budget";
 
 export const EXCHANGE_LIMITS: ExchangeLimits = {
   openRequests: 10_000,
   heldBytes: 256 * 1024 * 1024,
+  replyBytes: 512 * 1024 * 1024,
   stallMs: 60_000,
 };
 
@@ -68,6 +70,7 @@ export class DynamoDbServer {
       clock,
       statistics,
       open: new Set(),
+      budget: new ReplyBudget(limits.replyBytes),
       heldBytes: 0,
       strangerBytes: 0,
       isStopping: false,

@@ -15,11 +15,14 @@ import type { Json } from "../requests/shapes";
 import { DynamoError, Task, outcomeUnknown, unavailable } from "../store/index";
 import type { TaskScope } from "../store/index";
 import type { SignedCaller } from "./callers";
+import type { ReplyBudget } from "./reply-budget";
 
 export interface ExchangeLimits {
   readonly openRequests: number;
   /** Of all requests and replies together. */
   readonly heldBytes: number;
+  /** Reserved for the replies of running requests. */
+  readonly replyBytes: number;
   /** For a client to send its body, or to read its reply. */
   readonly stallMs: number;
 }
@@ -32,6 +35,7 @@ export interface ExchangeScope {
   readonly clock: Clock;
   readonly statistics: CallStatistics;
   readonly open: Set<Exchange>;
+  readonly budget: ReplyBudget;
   heldBytes: number;
   /** The part of them that is held for connections that have not logged in. */
   strangerBytes: number;
@@ -60,7 +64,7 @@ export class Exchange {
   private phaseMs: number;
   private chunks: Buffer[] = [];
   private heldBytes = 0;
-  private call: Call | undefined;
+  private running: Call | undefined;
   private verification: Task | undefined;
 
   constructor(
@@ -118,8 +122,10 @@ export class Exchange {
   abort(): void {
     if (this.phase !== "receiving" && this.phase !== "running") return;
     this.verification?.cancel();
-    this.call?.cancel();
-    this.answer(this.call?.mayHaveWritten === true ? outcomeUnknown() : unavailable("The node is stopping."));
+    this.running?.cancel();
+    this.answer(
+      this.running?.mayHaveWritten === true ? outcomeUnknown() : unavailable("The node is stopping."),
+    );
   }
 
   private holdsTooMuch(): boolean {
@@ -155,7 +161,20 @@ export class Exchange {
       if (!(error instanceof DynamoError)) throw error;
       return this.finish(error);
     }
-    this.call = this.scope.api.call(action, body, caller, (reply) => this.finish(reply));
+    this.scope.budget.reserve(action.name, (release) => this.call(action, body, caller, release));
+  }
+
+  private call(action: NamedAction, body: Json, caller: Caller, release: () => void): void {
+    const { scope } = this;
+    const done = (reply: Json | DynamoError): void => {
+      this.finish(reply);
+      release();
+    };
+    // The server has stopped meanwhile.
+    if (this.phase !== "running") return release();
+    const isLate = scope.clock.monotonicMs() - this.startMs >= scope.limits.stallMs;
+    if (isLate || scope.heldBytes > scope.limits.heldBytes) return done(overloaded());
+    this.running = scope.api.call(action, body, caller, done);
   }
 
   private finish(reply: Json | DynamoError): void {

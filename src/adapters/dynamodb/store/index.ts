@@ -26,6 +26,7 @@ export type {
 } from "./expressions/tree";
 export type { AccessKey } from "./operations/access-keys";
 export { STALE } from "./operations/definitions";
+export { MAX_TRANSACTION_BYTES, TOO_LARGE, TRANSACTION_TOO_LARGE } from "./operations/read-items";
 export type { ItemRead } from "./operations/read-items";
 export type { MeasuredPage, PageRequest } from "./operations/read-page";
 export type { Edit, ItemWrite, WriteFailure, Writes, WritesResult, Written } from "./operations/write-items";
@@ -34,6 +35,7 @@ export { readRange } from "./range-reader";
 export type { RangeItems, RangeRequest } from "./range-reader";
 export {
   Image,
+  MAX_JSON_BYTES,
   entryRow,
   hashPrefix,
   itemRow,

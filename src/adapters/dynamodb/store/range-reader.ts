@@ -31,6 +31,8 @@ interface Cursor {
 }
 
 const MAX_PAGE_ROWS = 1000;
+/** Items whose JSON is even longer end the reading early. */
+const MAX_JSON_PER_BYTE = 8;
 const MIN_PAGE_BYTES = 64 * 1024;
 
 export function* readRange(task: Task, request: RangeRequest): Flow<RangeItems | Stale> {
@@ -58,7 +60,7 @@ function* readByCurrentRoutes(task: Task, request: RangeRequest): Flow<RangeItem
     at: 0,
   }));
   const images: Image[] = [];
-  let bytes = 0;
+  let [bytes, jsonBytes] = [0, 0];
   for (let round = 0; cursors.length > 0; round++) {
     const empty = cursors.filter(({ page }) => page === undefined);
     if (round > 0 && empty.length > 0) yield* task.pause(0);
@@ -72,7 +74,9 @@ function* readByCurrentRoutes(task: Task, request: RangeRequest): Flow<RangeItem
       const first = firstOf(cursors, range.isReversed);
       const image = Image.decode(first.page!.values[first.at++]!);
       bytes += image.size;
-      if (images.push(image) >= maxItems || bytes >= maxBytes) return { images, bytes, isCut: true };
+      jsonBytes += image.value.length;
+      if (images.push(image) >= maxItems || bytes >= maxBytes || jsonBytes >= MAX_JSON_PER_BYTE * maxBytes)
+        return { images, bytes, isCut: true };
     }
     cursors = cursors.filter((cursor) => hasRow(cursor) || turnPage(cursor));
   }

@@ -10,7 +10,7 @@ import type { Logger } from "../../../../src/observability/index";
 import { eventually } from "../../../cluster/deadlines";
 import { TableCluster, tableRequest } from "./table-cluster";
 
-const LIMITS = { openRequests: 3, heldBytes: 10_000, stallMs: 400 };
+const LIMITS = { openRequests: 3, heldBytes: 10_000, replyBytes: 16 * 1024 * 1024, stallMs: 400 };
 const cluster = new TableCluster();
 const sockets: Socket[] = [];
 let server: DynamoDbServer;
@@ -108,6 +108,19 @@ test("a running request keeps its place although its client has left", async () 
   cluster.redis.pass(500);
   await whenOpen(0);
   expect(cluster.definition("things")).toBeDefined();
+});
+
+test("a request waits until the memory for its reply is free", async () => {
+  cluster.ok("CreateTable", tableRequest("remote"));
+  const Keys = [cluster.keyIn(2, "remote")];
+  const batch = send("BatchGetItem", JSON.stringify({ RequestItems: { remote: { Keys } } }));
+  await whenOpen(1);
+  const next = send("DescribeLimits", "{}");
+  await whenOpen(2);
+  await sleep(50);
+  expect(next.received).toBe("");
+  cluster.redis.pass(200);
+  for (const client of [batch, next]) expect(await replyTo(client)).toMatch(/^HTTP\/1.1 200/);
 });
 
 test("a server that stops tells a running write that its outcome is unknown, and a waiting request that it has not run", async () => {

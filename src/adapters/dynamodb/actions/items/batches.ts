@@ -24,7 +24,7 @@ const MAX_READS = 100;
 const MAX_WRITES = 25;
 const MAX_REPLY_BYTES = 16 * 1024 * 1024;
 /** Reading stops at the limit of the reply, so not all keys are read at once. */
-const READS_PER_ROUND = 50;
+const READS_PER_ROUND = 25;
 const DUPLICATES = "Provided list of item keys contains duplicates";
 
 const GET = struct({
@@ -115,7 +115,8 @@ export function* batchGetItem(call: Call, body: Json): Flow<Json> {
       const { given, entry, projection, read } = round[at]!;
       const [value = null] = unlessStale(outcome.value);
       const image = value === null ? undefined : Image.decode(value);
-      bytes += image?.size ?? 0;
+      // JSON can be far longer than DynamoDB counts.
+      bytes += Math.max(image?.size ?? 0, (value?.length ?? 0) / 2);
       if (bytes > MAX_REPLY_BYTES) break;
       unprocessed.delete(round[at]!);
       capacity.add(read.table.name, readUnits(image?.size ?? 0, entry.ConsistentRead));

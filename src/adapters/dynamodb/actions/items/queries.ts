@@ -18,7 +18,7 @@ import {
   projectedItem,
   readRange,
 } from "../../store/index";
-import type { Flow, Image, Index, RangeItems, Table } from "../../store/index";
+import type { Condition, Flow, Image, Index, RangeItems, Table } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
 import { keyTestsOf, queryRange, rangeAfter, segmentRange } from "./ranges";
@@ -26,6 +26,8 @@ import type { RowRange } from "./ranges";
 import { ConsumedCapacity, RETURN_CAPACITY, readUnits } from "./reports";
 
 export const MAX_PAGE_BYTES = 1024 * 1024;
+/** The length of a filter as JSON, times the items that it tests. */
+const FILTER_BYTES_PER_TURN = 1024 * 1024;
 const MAX_SEGMENTS = 1_000_000;
 
 const READ = {
@@ -77,12 +79,10 @@ export function* query(call: Call, body: Json): Flow<Json> {
   const range = remainder(read, queryRange(source, tests), isReversed);
   if (range === undefined)
     throw invalid("The provided starting key is outside query boundaries based on provided conditions");
-  for (const [filtered] of compiled.condition ? pathsOf(compiled.condition) : []) {
-    if (!attributesOf(source.key).some((attribute) => attribute.name === filtered)) continue;
+  for (const [tested] of compiled.condition ? pathsOf(compiled.condition) : []) {
+    if (!attributesOf(source.key).some((attribute) => attribute.name === tested)) continue;
     const filter = request.QueryFilter ? "QueryFilter" : "Filter Expression";
-    throw invalid(
-      `${filter} can only contain non-primary key attributes: Primary key attribute: ${filtered}`,
-    );
+    throw invalid(`${filter} can only contain non-primary key attributes: Primary key attribute: ${tested}`);
   }
   return yield* answer(call, read, range, { isReversed, isInOneGroup: read.index?.kind !== "global" });
 }
@@ -183,7 +183,7 @@ function* answer(
     ...{ ...range, ...order, maxItems: request.Limit ?? Infinity, maxBytes: MAX_PAGE_BYTES },
   });
   const { images, bytes, isCut }: RangeItems = unlessStale(found);
-  const matches = condition ? images.filter(({ item }) => holds(condition, item)) : images;
+  const matches = condition ? yield* filtered(call, images, condition) : images;
   const capacity = new ConsumedCapacity(request.ReturnConsumedCapacity);
   capacity.add(table.name, readUnits(bytes, request.ConsistentRead, index));
   if (fetchesItems) {
@@ -197,6 +197,21 @@ function* answer(
     LastEvaluatedKey: isCut ? pickAttributes(images.at(-1)!.item, keyNamesOf(table, index)) : undefined,
     ConsumedCapacity: capacity.only,
   };
+}
+
+/** A long filter over many items would stop the node for seconds. So it pauses in between. */
+export function* filtered(
+  call: Call,
+  images: readonly Image[],
+  condition: Condition,
+): Flow<readonly Image[]> {
+  const itemsPerTurn = Math.ceil(FILTER_BYTES_PER_TURN / JSON.stringify(condition).length);
+  const matches: Image[] = [];
+  for (const [at, image] of images.entries()) {
+    if (at > 0 && at % itemsPerTurn === 0) yield* call.pause(0);
+    if (holds(condition, image.item)) matches.push(image);
+  }
+  return matches;
 }
 
 function shownItems(

@@ -9,7 +9,10 @@ import type { Json, ValueOf } from "../../requests/shapes";
 import {
   DynamoError,
   Image,
+  MAX_JSON_BYTES,
+  MAX_TRANSACTION_BYTES,
   OUTCOME_UNKNOWN,
+  TRANSACTION_TOO_LARGE,
   invalid,
   itemSize,
   tokenRow,
@@ -38,7 +41,6 @@ import {
 import type { WantedWrite } from "./writes";
 
 const ITEMS = { min: 1, max: 100 } as const;
-const MAX_BYTES = 4 * 1024 * 1024;
 export const DUPLICATES = "Transaction request cannot include multiple operations on one item";
 
 const TABLE = { TableName: required(text()) };
@@ -82,7 +84,7 @@ export function cancelled(failures: readonly (Reason | null)[]): DynamoError {
 }
 
 export function checkBytes(bytes: number): void {
-  if (bytes > MAX_BYTES) throw invalid(`Transaction request cannot be larger than 4 MB. Size: ${bytes}`);
+  if (bytes > MAX_TRANSACTION_BYTES) throw invalid(TRANSACTION_TOO_LARGE);
 }
 
 export function* transactGetItems(call: Call, body: Json): Flow<Json> {
@@ -108,7 +110,6 @@ export function* transactGetItems(call: Call, body: Json): Flow<Json> {
   checkDistinct(reads, DUPLICATES);
   const values = unlessStale(yield* call.run(call.operations.readItems, reads));
   const images = values.map((value) => (value === null ? undefined : Image.decode(value)));
-  checkBytes(images.reduce((sum, image) => sum + (image?.size ?? 0), 0));
   const capacity = new ConsumedCapacity(request.ReturnConsumedCapacity, "ReadCapacityUnits");
   const responses = gets.map(({ name, projection }, at) => {
     const image = images[at];
@@ -128,6 +129,7 @@ function wantedOf({ ConditionCheck, Put, Delete, Update }: ValueOf<typeof WRITE_
     : compile(part, "ConditionExpression");
   return {
     name: checkedTableName(part.TableName),
+    placeholderBytes: compiled.placeholderBytes ?? 0,
     returnsOldOnFailure: part.ReturnValuesOnConditionCheckFailure === "ALL_OLD",
     ...wantedWrite(kind, "Item" in part ? part.Item : part.Key, compiled),
   };
@@ -145,6 +147,15 @@ function bytesOf({ key, edit }: WantedWrite): number {
     bytes +=
       action.kind === "SET" ? ofTerm(action.term) : action.kind === "REMOVE" ? 0 : valueSize(action.value);
   return bytes;
+}
+
+function checkSize(wanted: readonly (WantedWrite & { readonly placeholderBytes: number })[]): void {
+  let [size, jsonBytes] = [0, 0];
+  for (const each of wanted) {
+    size += bytesOf(each);
+    jsonBytes += each.placeholderBytes + JSON.stringify(each.key).length;
+    if (size > MAX_TRANSACTION_BYTES || jsonBytes > MAX_JSON_BYTES) throw invalid(TRANSACTION_TOO_LARGE);
+  }
 }
 
 /** The order of an object's fields does not count, because some SDKs choose another for each try. */
@@ -186,7 +197,7 @@ export function* transact(
 export function* transactWriteItems(call: Call, body: Json): Flow<Json> {
   const request = checked(WRITE, body);
   const wanted = request.TransactItems.map(wantedOf);
-  checkBytes(wanted.reduce((sum, each) => sum + bytesOf(each), 0));
+  checkSize(wanted);
   const planned = [];
   for (const each of wanted) {
     const { name, key, edit, returnsOldOnFailure } = each;

@@ -6,14 +6,12 @@ import type { Json } from "../../requests/shapes";
 import {
   DynamoError,
   Image,
-  MAX_ITEM_BYTES,
   checkIndexKeys,
   checkItemKey,
   checkKey,
   invalid,
   invalidParameter,
   itemRow,
-  itemSize,
   keyNamesOf,
 } from "../../store/index";
 import type {
@@ -49,7 +47,7 @@ export function wantedWrite(
   const key = checkedItem(source);
   if (kind === "update") return { key, condition, edit: { kind, key, update } };
   if (kind !== "put") return { key, condition, edit: { kind } };
-  if (itemSize(key) > MAX_ITEM_BYTES) throw invalid("Item size has exceeded the maximum allowed size");
+  if (Image.of(key).isTooLarge) throw invalid("Item size has exceeded the maximum allowed size");
   return { key, condition, edit: { kind, item: key } };
 }
 

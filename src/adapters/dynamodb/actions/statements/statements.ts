@@ -134,7 +134,6 @@ function* readTogether(call: Call, selects: readonly Select[], capacity: Consume
   checkDistinct(reads, DUPLICATES);
   const values = unlessStale(yield* call.run(call.operations.readItems, reads));
   const images = values.map((value) => (value === null ? undefined : Image.decode(value)));
-  checkBytes(images.reduce((sum, image) => sum + (image?.size ?? 0), 0));
   selects.forEach(({ table }, at) => capacity.add(table, readUnits(images[at]?.size ?? 0, true)));
   return {
     Responses: selects.map((select, at) => ({ Item: itemOfRead(select, images[at]) })),

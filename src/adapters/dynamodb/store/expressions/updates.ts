@@ -2,7 +2,16 @@
 //
 // Example: on {l: [x, y, z]}, `SET l[1] = l[2], l[9] = :w REMOVE l[0], l[3]` gives {l: [z, z, w]}.
 import { invalid } from "../errors";
-import { MAX_LEVELS, TOO_DEEP, levelsOf, membersOf, setAttribute, typeOf } from "../values/attribute-values";
+import {
+  MAX_ITEM_BYTES,
+  MAX_LEVELS,
+  TOO_DEEP,
+  levelsOf,
+  membersOf,
+  setAttribute,
+  typeOf,
+  valueSize,
+} from "../values/attribute-values";
 import type { AttributeValue, Item } from "../values/attribute-values";
 import { addNumbers } from "../values/numbers";
 import { childOf, valueAt } from "./paths";
@@ -17,13 +26,16 @@ export const UPDATE_TOO_LARGE = "Item size to update has exceeded the maximum al
 export function updated(before: Item, update: Update): Item {
   const isFlat = update.every(({ path }) => path.length === 1);
   const after = isFlat ? { ...before } : (JSON.parse(JSON.stringify(before)) as Item);
+  let bytes = 0;
   // Parents are found first, because a removal shifts the elements of a list.
-  const edits = update.map((action) => ({
-    parent: parentOf(after, action.path),
-    step: action.path.at(-1)!,
-    existed: valueAt(before, action.path) !== undefined,
-    value: resultOf(action, before),
-  }));
+  const edits = update.map((action) => {
+    const parent = parentOf(after, action.path);
+    const value = resultOf(action, before);
+    // A short expression can copy a large value hundreds of times.
+    bytes += value === undefined ? 0 : valueSize(value);
+    if (bytes > MAX_ITEM_BYTES) throw invalid(UPDATE_TOO_LARGE);
+    return { parent, value, step: action.path.at(-1)!, existed: valueAt(before, action.path) !== undefined };
+  });
   const indexOf = ({ step }: (typeof edits)[number]): number => (typeof step === "number" ? step : -1);
   edits.sort((a, b) => indexOf(a) - indexOf(b));
   for (const { parent, step, value } of edits) {

@@ -46,10 +46,23 @@ export function backfillPage(
         return { isFinished: true, items: 0 };
       const prefix = sourcePrefix(table);
       const lower = cursor?.slice(FORMAT.length) ?? prefix;
-      const { values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, PAGE));
-      for (const value of values) {
+      // A transaction that changes an item's entry has locked that entry. For any other, the old item gives the right one.
+      rows.passLaterLocks();
+      const page = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, PAGE));
+      const { keys, values } = page;
+      // This node's catalog is old. It would take the entries for those of another group.
+      if (keys.some((key) => rows.groupOf(key) !== backfill.group))
+        return { isFinished: false, items: PAGE.maxRows };
+      let { next } = page;
+      for (const [at, value] of values.entries()) {
         const entry = entryRow(table, index, Image.decode(value).item);
-        if (entry !== undefined) rows.put(entry, FORMAT);
+        if (entry === undefined) continue;
+        // All entries of a page may never be free at once. So only its first one is waited for.
+        if (at > 0 && rows.isRowLocked(entry)) {
+          next = keys[at];
+          break;
+        }
+        rows.put(entry, FORMAT);
       }
       rows.put(cursorRow(backfill), FORMAT + (next ?? ""));
       return { isFinished: next === undefined, items: values.length };

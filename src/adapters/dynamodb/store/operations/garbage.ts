@@ -27,6 +27,7 @@ export const deleteGarbage: Operation<
   codec: jsonCodec(),
   targets: ({ group }) => [{ group }],
   *run(rows, { prefix, from }) {
+    rows.passLaterLocks();
     const { keys, next } = yield* loaded(() => rows.scan(from, prefixEnd(prefix)!, ONE_KEY));
     if (keys[0] === undefined) return next ?? null;
     const id = getU32String(keys[0], prefix.length);

@@ -2,10 +2,16 @@
 import type { ByteString } from "../../../../base/index";
 import type { Operation } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
+import { Image, MAX_JSON_BYTES } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
 import { STALE } from "./definitions";
 import type { Definitions, Stale } from "./definitions";
 import { jsonCodec } from "./json-codec";
+
+export const MAX_TRANSACTION_BYTES = 4 * 1024 * 1024;
+export const TRANSACTION_TOO_LARGE = "Transaction request cannot be larger than 4 MB";
+/** The output for items that exceed the limit of a transaction. One item never does. */
+export const TOO_LARGE = "tooLarge";
 
 export interface ItemRead {
   readonly table: TableName;
@@ -15,7 +21,7 @@ export interface ItemRead {
 /** The output has the value of each row. */
 export function readItems(
   definitions: Definitions,
-): Operation<readonly ItemRead[], readonly (ByteString | null)[] | Stale> {
+): Operation<readonly ItemRead[], readonly (ByteString | null)[] | Stale | typeof TOO_LARGE> {
   return {
     name: "dynamodb.readItems",
     kind: "read",
@@ -23,7 +29,13 @@ export function readItems(
     targets: (reads) => reads,
     *run(rows, reads) {
       if ((yield* loaded(() => definitions.ofAll(rows, reads))) === null) return STALE;
-      return yield* loaded(() => allReady(reads.map(({ row }) => rows.get(row))));
+      const values = yield* loaded(() => allReady(reads.map(({ row }) => rows.get(row))));
+      let [size, jsonBytes] = [0, 0];
+      for (const value of values) {
+        size += value === null ? 0 : Image.decode(value).size;
+        jsonBytes += value?.length ?? 0;
+      }
+      return size > MAX_TRANSACTION_BYTES || jsonBytes > MAX_JSON_BYTES ? TOO_LARGE : values;
     },
   };
 }

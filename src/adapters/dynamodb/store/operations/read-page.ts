@@ -57,6 +57,7 @@ export function readPage(
       const table = yield* loaded(() => definitions.of(rows, request.table));
       const index = table?.indexes.find(({ id }) => id === indexId);
       if (table === null || (indexId !== null && index === undefined)) return STALE;
+      rows.passLaterLocks();
       const page = yield* loaded(() => rows.scan(lower, upper, { maxRows, maxBytes, reverse: isReversed }));
       const isOwned = page.keys.map((key) => group === null || rows.groupOf(key) === group);
       let keys = page.keys.filter((_, at) => isOwned[at]);

@@ -49,10 +49,12 @@ export const deleteExpiredTokens: Operation<
   codec: jsonCodec(),
   targets: ({ group }) => [{ group }],
   *run(rows, { group, from }) {
+    rows.passLaterLocks();
     const prefix = sourcePrefix({ id: TOKENS_ID });
     const { keys, values, next } = yield* loaded(() => rows.scan(from ?? prefix, prefixEnd(prefix)!, PAGE));
     const expired = keys.filter(
-      (key, at) => hasExpired(values[at]!, rows.nowMs) && rows.groupOf(key) === group,
+      (key, at) =>
+        hasExpired(values[at]!, rows.nowMs) && rows.groupOf(key) === group && !rows.isRowLocked(key),
     );
     for (const key of expired) rows.delete(key);
     return { next: next ?? null, keptRows: keys.length - expired.length };

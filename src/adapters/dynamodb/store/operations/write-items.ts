@@ -7,16 +7,16 @@ import { DynamoError, invalid } from "../errors";
 import { holds } from "../expressions/conditions";
 import type { Condition, Update } from "../expressions/tree";
 import { UPDATE_TOO_LARGE, updated } from "../expressions/updates";
-import { Image } from "../rows/item-rows";
+import { Image, MAX_JSON_BYTES } from "../rows/item-rows";
 import { checkIndexKeys } from "../rows/key-checks";
 import type { Table, TableName } from "../rows/table";
-import { MAX_ITEM_BYTES } from "../values/attribute-values";
 import type { Item } from "../values/attribute-values";
 import { changeItem, needsOldImage } from "./change-item";
 import type { ItemChange } from "./change-item";
 import { STALE } from "./definitions";
 import type { Definitions, Stale } from "./definitions";
 import { jsonCodec } from "./json-codec";
+import { TRANSACTION_TOO_LARGE } from "./read-items";
 import { judgeToken, keepToken } from "./tokens";
 import type { Token } from "./tokens";
 import { writeUnits } from "./write-units";
@@ -91,7 +91,14 @@ function* run(definitions: Definitions, rows: Rows, input: Writes): Steps<Writes
   if (use === "mismatch") return { kind: use };
   if (use === "repeated") return { kind: use, sizes: images.map((image) => image?.size ?? 0) };
 
-  const judged = writes.map((write, at) => judge(write, tables[at]!, images[at] ?? null));
+  let jsonBytes = 0;
+  const judged = writes.map((write, at): ItemChange | WriteFailure => {
+    jsonBytes += values[at]?.length ?? 0;
+    if (jsonBytes > MAX_JSON_BYTES) return { code: "ValidationError", message: TRANSACTION_TOO_LARGE };
+    const result = judge(write, tables[at]!, images[at] ?? null);
+    if ("row" in result && write.edit.kind !== "check") jsonBytes += result.after?.value.length ?? 0;
+    return result;
+  });
   if (!judged.every((each) => "row" in each))
     return { kind: "failed", failures: judged.map((each) => ("code" in each ? each : null)) };
   if (token !== undefined) keepToken(rows, token);
@@ -138,7 +145,7 @@ function edited(edit: Edit, table: Table, before: Image | null): Image | null {
   const onlyRemoves = update.length > 0 && update.every(({ kind }) => kind === "REMOVE" || kind === "DELETE");
   if (before === null && onlyRemoves) return null;
   const after = Image.of(item);
-  if (after.size > MAX_ITEM_BYTES) throw invalid(UPDATE_TOO_LARGE);
+  if (after.isTooLarge) throw invalid(UPDATE_TOO_LARGE);
   checkIndexKeys(table, item, before?.item);
   return after;
 }

@@ -2,7 +2,14 @@
 import { keyHashOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { Space, getU32String, u16String, u32String } from "../../../../storage/index";
-import { attributeOf, itemSize, sortableBytes, utf8Bytes, utf8Text } from "../values/attribute-values";
+import {
+  MAX_ITEM_BYTES,
+  attributeOf,
+  itemSize,
+  sortableBytes,
+  utf8Bytes,
+  utf8Text,
+} from "../values/attribute-values";
 import type { AttributeValue, Item } from "../values/attribute-values";
 import { keyFault } from "./key-checks";
 import type { Index, KeyAttribute, Table } from "./table";
@@ -17,6 +24,11 @@ const ITEM_PREFIX_BYTES = 11;
 const GLOBAL_PREFIX_BYTES = 9;
 /** Of format ‖ size. */
 export const ITEM_HEADER_BYTES = 5;
+
+/** JSON can be far longer than DynamoDB counts. Only tens of thousands of numbers like 1E+125 reach this limit. */
+const MAX_ROW_BYTES = 4 * 1024 * 1024;
+/** The JSON of all items that one operation reads or writes by their keys. */
+export const MAX_JSON_BYTES = 32 * 1024 * 1024;
 
 /** The rows of tokens lie among the items, as if this were their table. */
 export const TOKENS_ID = 0;
@@ -128,6 +140,13 @@ export class Image {
 
   get value(): ByteString {
     return (this.stored ??= FORMAT + u32String(this.size) + utf8Bytes(JSON.stringify(this.parsed)));
+  }
+
+  get isTooLarge(): boolean {
+    // No byte counts for more than 128 bytes of JSON.
+    return (
+      this.size > MAX_ITEM_BYTES || (this.size > MAX_ROW_BYTES / 128 && this.value.length > MAX_ROW_BYTES)
+    );
   }
 
   /** In UTF-8. */

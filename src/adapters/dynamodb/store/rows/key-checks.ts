@@ -13,10 +13,16 @@ export function keyFault(
   { type }: KeyAttribute,
   part: keyof KeySchema,
   value: AttributeValue,
-): "type" | "empty" | "size" | undefined {
+): "type" | "empty" | "unicode" | "size" | undefined {
   if (value[type] === undefined) return "type";
   if (value[type] === "") return "empty";
+  // Half a surrogate pair has no UTF-8, so different strings would share a row.
+  if (type === "S" && /\p{Surrogate}/u.test(value.S!)) return "unicode";
   return type !== "N" && valueSize(value) > MAX_BYTES[part] ? "size" : undefined;
+}
+
+function notUnicode(name: string): Error {
+  return invalid(`${NOT_VALID} The string of a key attribute is not valid Unicode. Key: ${name}`);
 }
 
 function emptyValue({ type }: KeyAttribute): string {
@@ -31,6 +37,7 @@ export function checkKeyValue(attribute: KeyAttribute, part: keyof KeySchema, va
   if (fault === "type")
     throw invalidParameter(`Type mismatch for key ${name} expected: ${type} actual: ${typeOf(value)}`);
   if (fault === "empty") throw invalid(`${NOT_VALID} ${emptyValue(attribute)} Key: ${name}`);
+  if (fault === "unicode") throw notUnicode(name);
   // DynamoDB's first message lacks the space, too.
   throw invalidParameter(
     part === "partition"
@@ -69,6 +76,7 @@ export function checkIndexKeys(table: Table, item: Item, before?: Item): void {
         const fault = value && keyFault(attribute, part, value);
         if (value === undefined || fault === undefined) continue;
         if (before !== undefined && areEqual(value, attributeOf(before, name))) continue;
+        if (fault === "unicode") throw notUnicode(name);
         if (fault === "empty") {
           throw invalid(
             `${NOT_VALID} A value specified for a secondary index key is not supported. ${emptyValue(attribute)} IndexName: ${index.name}, IndexKey: ${name}`,
