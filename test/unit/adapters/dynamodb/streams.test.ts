@@ -1,6 +1,7 @@
 // Streams and the time to live, on three nodes in memory.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { labelOf } from "../../../../src/adapters/dynamodb/actions/streams/stream-names";
 import type { Item } from "../../../../src/adapters/dynamodb/store/index";
 import {
   decodeRecord,
@@ -339,4 +340,9 @@ test("records have the bytes of their vectors", () => {
     expect([key, encodeRecord(record)].map((each) => bytesOf(each).toString("hex"))).toEqual([row, value]);
     expect(decodeRecord(bytes(value))).toEqual(record);
   }
+});
+
+test("a stream's label is the time of its creation", () => {
+  for (let createdMs = 0; createdMs < 4.2e12; createdMs += 3_999_999_937)
+    expect(`${labelOf({ createdMs })}Z`).toBe(new Date(createdMs).toISOString());
 });
