@@ -8,7 +8,7 @@
 import { checkedItem } from "../requests/items";
 import { checkedTableName } from "../requests/names";
 import { invalid, membersOf } from "../store/index";
-import type { AttributeValue, Condition, Path, Term, Update, UpdateAction } from "../store/index";
+import type { AttributeValue, Condition, Path, Term, UpdateAction } from "../store/index";
 import { conditionOf } from "./conditions";
 import { pathOf, pathOrValueOf, valueOf } from "./operands";
 import type { Returning, Select, Statement, Write } from "./statement";
@@ -35,6 +35,7 @@ function whereOf(tokens: Tokens): Condition | undefined {
 
 function selectOf(tokens: Tokens): Select {
   const projection = tokens.take("*") ? undefined : tokens.list(() => pathOf(tokens));
+  checkDisjoint(projection ?? []);
   tokens.expect("FROM");
   const table = tableOf(tokens);
   const index = tokens.take(".") && tokens.name();
@@ -97,7 +98,7 @@ function updateOf(tokens: Tokens): Write {
       ),
     );
   }
-  checkDisjoint(update);
+  checkDisjoint(update.map(({ path }) => path));
   return { kind: "UPDATE", table, update, where: whereOf(tokens), returning: returningOf(tokens) };
 }
 
@@ -106,8 +107,8 @@ function textOf(path: Path): string {
   return path.map((step) => `${JSON.stringify(step)},`).join("");
 }
 
-function checkDisjoint(update: Update): void {
-  const texts = update.map(({ path }) => textOf(path)).sort();
+function checkDisjoint(paths: readonly Path[]): void {
+  const texts = paths.map(textOf).sort();
   if (texts.some((text, at) => texts[at + 1]?.startsWith(text)))
     throw invalid("Two document paths overlap with each other; must remove or rewrite one of these paths");
 }

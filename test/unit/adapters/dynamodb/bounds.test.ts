@@ -211,6 +211,28 @@ describe("beside transactions that always overlap", () => {
     expect(scan!.reply!.Items).toHaveLength(items.length);
   });
 
+  test("items expire beside locked ones, and a locked item stays", () => {
+    const { cluster, items, local } = filled();
+    const until = N(Math.floor(cluster.redis.node(1).host.clock.wallMs() / 1000) + 2);
+    cluster.putAll(
+      TableName,
+      items.map((item) => ({ ...item, until })),
+    );
+    const table = cluster.definition(TableName)!;
+    const rows = local.map((item) => itemRow(table, item));
+    const left = () =>
+      rows.filter((row) => cluster.redis.node(2).host.storage.get(2, row, "anywhere") !== null);
+    cluster.ok("UpdateTimeToLive", {
+      TableName,
+      TimeToLiveSpecification: { Enabled: true, AttributeName: "until" },
+    });
+    cluster.redis.pass(4 * TICK_MS);
+    overlap(cluster, rows, () => left().length < rows.length);
+    expect(left()).toHaveLength(1);
+    cluster.redis.pass(3000);
+    expect(left()).toEqual([]);
+  });
+
   test.each(["items", "entries"])("a backfill gets past locked %s", (locked) => {
     const { cluster, items, local } = filled();
     cluster.ok("UpdateTable", ADD_INDEX);

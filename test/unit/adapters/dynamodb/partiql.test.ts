@@ -119,6 +119,7 @@ test("a bad statement is refused, and changes nothing", () => {
     "SELECT * FROM things WHERE pk IN ['a', 'b'] ORDER BY sk": "ORDER BY must",
     "SELECT * FROM things LIMIT 1": "well formed",
     "SELECT n FROM things.byColor": "does not project",
+    "SELECT m, m.a FROM things": "overlap",
     "SELECT * FROM nothing": "ResourceNotFound",
     [`EXISTS(SELECT * FROM things ${at("a", 1)})`]: "only be used in ExecuteTransaction",
   };

@@ -11,6 +11,7 @@ import {
 import type { StreamRecord } from "../../../../src/adapters/dynamodb/store/rows/stream-rows";
 import { SeededRandom, bytesOf } from "../../../../src/base/index";
 import { Space, stampedKey } from "../../../../src/storage/index";
+import { ELECTION_MS } from "../../raft/host/host-cluster";
 import { GROUPS, N, S, TableCluster, tableRequest } from "./table-cluster";
 
 interface ShownRecord {
@@ -89,6 +90,22 @@ const adding = (Key: Item) => ({
   ExpressionAttributeValues: { ":one": N(1) },
 });
 
+/** Each item was counted up from 1, and its records must show every step. */
+function expectCountsInOrder(consumer: Consumer, keys: readonly { pk: { S: string } }[]): void {
+  const records = consumer.seen.flat();
+  for (const Key of keys) {
+    const total = Number(cluster.ok("GetItem", { TableName, Key }).Item!["n"]!.N);
+    const counts = records
+      .filter((record) => keyOf(record) === Key.pk.S)
+      .map(({ dynamodb }) => Number(dynamodb.NewImage!["n"]!.N));
+    expect(counts).toEqual(Array.from({ length: total }, (_, at) => at + 1));
+  }
+  for (const shard of consumer.seen) {
+    const numbers = shard.map(({ dynamodb }) => dynamodb.SequenceNumber);
+    expect(numbers).toEqual([...new Set(numbers)].sort());
+  }
+}
+
 test.each([
   ["NEW_AND_OLD_IMAGES", true, true],
   ["NEW_IMAGE", false, true],
@@ -161,17 +178,39 @@ test.each([1, 2, 3])(
     }
     const records = consumer.drain(7);
     expect(records.length).toBeGreaterThan(150);
-    for (const Key of keys) {
-      const total = Number(cluster.ok("GetItem", { TableName, Key }).Item!["n"]!.N);
-      const counts = records
-        .filter((record) => keyOf(record) === Key.pk.S)
-        .map(({ dynamodb }) => Number(dynamodb.NewImage!["n"]!.N));
-      expect(counts).toEqual(Array.from({ length: total }, (_, at) => at + 1));
+    expectCountsInOrder(consumer, keys);
+  },
+);
+
+test.each([1, 2, 3])(
+  "no record is lost or doubled when a leader is cut off amid writes (seed %i)",
+  (seed) => {
+    const consumer = new Consumer(create());
+    const random = new SeededRandom(seed);
+    const keys = Array.from({ length: 9 }, (_, at) => ({ pk: S(`item${at}`) }));
+    cluster.redis.node(2).host.clock.wall += 400;
+    for (let round = 0; round < 6; round++) {
+      const leader = GROUPS.find((node) => cluster.evaluator(node, (round % 3) + 1).available)!;
+      const other = (leader % 3) + 1;
+      const TransactItems = random
+        .shuffle([...keys])
+        .slice(0, 3)
+        .map((Key) => ({ Update: adding(Key) }));
+      const calls = [
+        cluster.begin("TransactWriteItems", { TransactItems }, other),
+        ...keys.map((Key) => cluster.begin("UpdateItem", adding(Key), random.pick(GROUPS))),
+      ];
+      for (let hops = random.below(3); hops > 0; hops--) cluster.redis.hop();
+      cluster.redis.hosts.isolate(leader);
+      cluster.redis.pass(4 * ELECTION_MS);
+      expect(cluster.evaluator(leader, (round % 3) + 1).available).toBe(false);
+      consumer.poll(3, other);
+      cluster.redis.hosts.heal();
+      for (const call of calls) cluster.finish(call);
+      cluster.redis.pass(2 * ELECTION_MS);
     }
-    for (const shard of consumer.seen) {
-      const numbers = shard.map(({ dynamodb }) => dynamodb.SequenceNumber);
-      expect(numbers).toEqual([...new Set(numbers)].sort());
-    }
+    expect(consumer.drain().length).toBeGreaterThan(40);
+    expectCountsInOrder(consumer, keys);
   },
 );
 

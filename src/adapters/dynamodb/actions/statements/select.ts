@@ -6,7 +6,6 @@ import type { Json } from "../../requests/shapes";
 import {
   attributesOf,
   entryRow,
-  holds,
   invalid,
   invalidParameter,
   itemRow,
@@ -21,7 +20,7 @@ import {
 import type { Flow, Image, Index, Item, Table } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
-import { MAX_PAGE_BYTES, readableIndex, unprojected } from "../items/queries";
+import { MAX_PAGE_BYTES, filtered, readableIndex, unprojected } from "../items/queries";
 import { segmentRange } from "../items/ranges";
 import type { RowRange } from "../items/ranges";
 import { readUnits } from "../items/reports";
@@ -150,7 +149,7 @@ export function* runSelect(
     last = found.isCut ? images.at(-1)!.item : undefined;
     if (found.isCut) break;
   }
-  const items = images.map(({ item }) => item).filter((item) => where === undefined || holds(where, item));
+  const items = (where ? yield* filtered(call, images, where) : images).map(({ item }) => item);
   const hidesRest = index !== undefined && fetchesItems && select.projection === undefined;
   const lastRow = last && (index ? entryRow(table, index, last) : itemRow(table, last));
   return {

@@ -230,7 +230,8 @@ export function* batchExecuteStatement(call: Call, body: Json): Flow<Json> {
     reads.map(({ plan }) => [plan]),
   );
   reads.forEach(({ entry }, at) =>
-    entry.finish(found[at]!, ([value = null]) => {
+    entry.finish(found[at]!, (output) => {
+      const [value = null] = unlessStale(output);
       const select = entry.statement as Select;
       const image = value === null ? undefined : Image.decode(value);
       capacity.add(select.table, readUnits(image?.size ?? 0, entry.given.ConsistentRead));

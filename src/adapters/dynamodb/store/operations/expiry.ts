@@ -1,10 +1,9 @@
 // Deletes the expired items in one page of a table. They are judged and deleted in one evaluation, so an item that a client has just
 // renewed stays. The deletion is an ordinary one, with index entries and a stream record.
-import { SLOT_COUNT, prefixEnd } from "../../../../base/index";
+import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import type { Operation, Rows } from "../../../../dispatch/index";
+import type { Operation } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
-import { slotOfRow, u16String } from "../../../../storage/index";
 import { Image, sourcePrefix } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
 import { attributeOf } from "../values/attribute-values";
@@ -34,15 +33,6 @@ function hasExpired(image: Image, attribute: string, nowMs: number): boolean {
   return ageMs > 0 && ageMs <= MAX_AGE_MS;
 }
 
-/** A scan waits for every transaction in its range, and a busy table always has one. So the range is cut to slots that have none. */
-function unlockedEnd(rows: Rows, prefix: ByteString, lower: ByteString): ByteString {
-  const slot = slotOfRow(lower)!;
-  let upper = prefixEnd(prefix)!;
-  for (let slots = SLOT_COUNT / 4; slots >= 1 && rows.isLocked(lower, upper); slots /= 4)
-    if (slot + slots < SLOT_COUNT) upper = prefix + u16String(slot + slots);
-  return upper;
-}
-
 export function expireItems(definitions: Definitions): Operation<ExpiryRequest, ExpiryPage> {
   return {
     name: "dynamodb.expireItems",
@@ -54,16 +44,18 @@ export function expireItems(definitions: Definitions): Operation<ExpiryRequest, 
       const attribute = table?.ttlAttribute;
       if (table === null || attribute === undefined) return { next: null, keptRows: 0 };
       const prefix = sourcePrefix(table);
-      const lower = request.from ?? prefix + u16String(0);
-      const upper = unlockedEnd(rows, prefix, lower);
-      const { keys, values, next } = yield* loaded(() => rows.scan(lower, upper, PAGE));
+      const lower = request.from ?? prefix;
+      // An item that a transaction has locked is left for the next search.
+      rows.passLaterLocks();
+      const { keys, values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, PAGE));
       let keptRows = 0;
       keys.forEach((row, at) => {
         const before = Image.decode(values[at]!);
-        if (!hasExpired(before, attribute, rows.nowMs) || rows.groupOf(row) !== request.group) keptRows++;
+        const isDue = hasExpired(before, attribute, rows.nowMs) && rows.groupOf(row) === request.group;
+        if (!isDue || rows.isRowLocked(row)) keptRows++;
         else changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
       });
-      return { next: next ?? (upper.startsWith(prefix) ? upper : null), keptRows };
+      return { next: next ?? null, keptRows };
     },
   };
 }
