@@ -25,8 +25,7 @@ export class TableStore {
   constructor(options: TableStoreOptions) {
     const { runner, catalog, level, clock, scheduler } = options;
     const operations = tableOperations(() => catalog().version);
-    for (const operation of Object.values(operations))
-      runner.register(operation as Operation<unknown, unknown>);
+    for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {
       const { version, routes, groups: listed } = catalog();

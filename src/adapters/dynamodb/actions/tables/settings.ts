@@ -2,8 +2,8 @@
 import { resourceName } from "../../requests/names";
 import { flag, integer, list, oneOf, required, struct, text } from "../../requests/shapes";
 import type { Struct, ValueOf } from "../../requests/shapes";
-import { DynamoError, NEW_ID, invalid, invalidParameter } from "../../store/index";
-import type { Capacity, Index, KeySchema, ScalarType, Table } from "../../store/index";
+import { NEW_ID, invalid, invalidParameter } from "../../store/index";
+import type { Capacity, DynamoError, Index, KeySchema, ScalarType, Table } from "../../store/index";
 import { STREAM_SPECIFICATION } from "../streams/stream-settings";
 
 export const MAX_INDEXES = { local: 5, global: 20 } as const;
