@@ -1,4 +1,4 @@
-// The three simulators behind one interface, for the command line and for the tests of canaries.
+// The simulators behind one interface, for the command line and for the tests of canaries.
 import { CANARIES } from "../canaries";
 import { CANARY_SEEDS, CLUSTER_CANARIES } from "../cluster/cluster-canaries";
 import { ClusterWorld, runCluster } from "../cluster/cluster-world";
@@ -90,4 +90,13 @@ export const SHARDS: Simulator = {
   },
 };
 
-export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS];
+/** The same cluster, with a DynamoDB table besides. */
+export const TABLES: Simulator = {
+  name: "tables",
+  canaries: [],
+  async run(seed) {
+    return (await new ShardWorld({ seed, hasTables: true }).run()).figures;
+  },
+};
+
+export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS, TABLES];

@@ -23,9 +23,12 @@ import { Subscribers } from "./subscribers";
 /** The groups remember up to which time they have refused or forgotten attempts. All other records of transactions must be gone. */
 const FLOORS = [floorRow(FIRST_MOMENT)[0], floorRow(FIRST_MOMENT, "forgottenFloor")[0]];
 /** Each group has a copy of these rows. */
-const SHARED_ROWS = [MetaField.library, MetaField.script].map((field) => metaKey(field));
-/** The bank checks these rows by reading them. */
-const ORDERED_SPACES = [
+const SHARED_ROWS = [MetaField.library, MetaField.script, MetaField.table].map((field) => metaKey(field));
+/** The bank and the clients of the table check these rows by reading them. */
+const PLAIN_SPACES = [
+  Space.item,
+  Space.globalIndex,
+  Space.streamRecord,
   Space.ordered,
   Space.orderedVersion,
   Space.orderedValue,
@@ -37,7 +40,7 @@ const ORDERED_SPACES = [
 const OTHER_ROWS = [
   ...SHARED_ROWS,
   ...FLOORS,
-  ...ORDERED_SPACES.map((space) => String.fromCharCode(space)),
+  ...PLAIN_SPACES.map((space) => String.fromCharCode(space)),
   ...[MetaField.catalog, MetaField.ownership, MetaField.user, MetaField.settings].map((field) =>
     metaKey(field),
   ),
@@ -58,6 +61,7 @@ export class ShardEnding {
     await this.comeToRest();
     this.compareSharedRows();
     await this.world.bank.audit();
+    await this.world.tables?.audit();
     await this.readEverything();
     await this.runScripts();
     await this.sweepEverything();
@@ -73,6 +77,7 @@ export class ShardEnding {
     world.subscribers.calm();
     world.exporter.calm();
     world.bank.calm();
+    world.tables?.calm();
     for (const node of world.nodes) {
       node.disk.failing.clear();
       node.clock.offsetMs = AHEAD_OF_ALL_CLOCKS_MS;
@@ -81,6 +86,7 @@ export class ShardEnding {
     const isQuiet = (): boolean =>
       world.exporter.haveEnded &&
       world.bank.hasEnded &&
+      world.tables?.hasEnded !== false &&
       world.clients.allAnswered &&
       world.clients.areGone &&
       this.isIdle &&
@@ -138,7 +144,10 @@ export class ShardEnding {
     });
     for (const rows of others) {
       const difference = rowsDifference(first!, rows);
-      assert(difference === undefined, `all groups have the same libraries and scripts: ${difference}`);
+      assert(
+        difference === undefined,
+        `all groups have the same libraries, scripts and tables: ${difference}`,
+      );
     }
   }
 

@@ -30,6 +30,7 @@ import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
 import { ADDED_GROUPS, FIRST_GROUPS, SHARD_KEYS } from "./shard-keys";
 import { ShardOperator } from "./shard-operator";
+import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
 import { Subscribers } from "./subscribers";
 import { TransactionNotes, participantOf } from "./transaction-notes";
@@ -38,6 +39,8 @@ export interface ShardOptions {
   readonly seed: number;
   /** Simulated time with clients and faults. */
   readonly mainMs?: number;
+  /** Further clients use a DynamoDB table. */
+  readonly hasTables?: boolean;
   readonly sabotage?: ClusterSabotage | undefined;
 }
 
@@ -71,6 +74,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly subscribers: Subscribers;
   readonly exporter: Exporter;
   readonly bank: ShardBank;
+  readonly tables: ShardTables | undefined;
   private readonly network: Network;
   /** The faults have stopped, and no client waits for a reply. */
   private hasEnded = false;
@@ -130,6 +134,7 @@ export class ShardWorld extends SimulatedCluster {
     this.access = new AccessChecks(this, this.network, this.history.operations);
     this.subscribers = new Subscribers(this, random.fork());
     this.exporter = new Exporter(this, this.history, random.fork());
+    this.tables = options.hasTables === true ? new ShardTables(this, random.fork()) : undefined;
   }
 
   private surroundings(limits: NodeLimits): ClusterSurroundings {
@@ -273,6 +278,7 @@ export class ShardWorld extends SimulatedCluster {
       this.subscribers.start();
       this.exporter.start();
       this.bank.start();
+      this.tables?.start();
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
       await new ShardEnding(this).run();
@@ -301,6 +307,7 @@ export class ShardWorld extends SimulatedCluster {
       "checks of those on a node": this.access.witnessed,
       exports: this.exporter.dumps,
       ...this.bank.figures,
+      ...this.tables?.figures,
       "added groups": this.processes[0]!.replicas.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),
