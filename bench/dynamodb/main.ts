@@ -18,6 +18,7 @@ import type { LoadRun } from "./session";
 /** This file is compiled to build/bench/dynamodb/main.js. */
 const ROOT = join(__dirname, "../../..");
 
+const WARM_UP_SECONDS = 2;
 const CI_LOADS: readonly LoadName[] = ["get", "getBare", "put", "putIndexed", "putBare"];
 /** CI runs on busy machines, so it only finds gross mistakes. */
 const CI_SHARE_OF_FLOOR = 0.6;
@@ -61,7 +62,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     });
     for (const name of names) await session.prepare(name);
     // The servers compile their hot code meanwhile.
-    for (const name of names) await session.run(name, seconds);
+    for (const name of names) await session.run(name, Math.max(seconds, WARM_UP_SECONDS));
     const look = (): Promise<Results> => measure(session, names, repetitions, seconds);
     if (options.has("ci")) return holdsInCi(await look()) || holdsInCi(await look()) ? 0 : 1;
     const text = renderReport(await look(), environment, seconds, largeItems);

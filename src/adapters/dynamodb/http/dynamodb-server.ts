@@ -71,6 +71,7 @@ export class DynamoDbServer {
       statistics,
       open: new Set(),
       budget: new ReplyBudget(limits.replyBytes),
+      unsent: [],
       heldBytes: 0,
       strangerBytes: 0,
       isStopping: false,

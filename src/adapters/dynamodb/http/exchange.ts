@@ -36,6 +36,8 @@ export interface ExchangeScope {
   readonly statistics: CallStatistics;
   readonly open: Set<Exchange>;
   readonly budget: ReplyBudget;
+  /** The replies of this turn. */
+  readonly unsent: (() => void)[];
   heldBytes: number;
   /** The part of them that is held for connections that have not logged in. */
   strangerBytes: number;
@@ -46,6 +48,10 @@ export interface ExchangeScope {
 /** Strangers can take this share of `heldBytes`. A small request passes anyway, so they cannot keep a new client out. */
 const STRANGER_SHARE = 1 / 4;
 const SMALL_BYTES = 64 * 1024;
+
+function sendAll(unsent: (() => void)[]): void {
+  for (const write of unsent.splice(0)) write();
+}
 
 function tooLarge(): DynamoError {
   return new DynamoError("RequestEntityTooLarge", `A request can have ${MAX_REQUEST_BYTES} bytes.`, {}, 413);
@@ -191,7 +197,10 @@ export class Exchange {
       ...["x-amzn-RequestId", scope.nextRequestId()],
     ];
     if (scope.isStopping) headers.push("Connection", "close");
-    response.writeHead(status, headers).end(body, "latin1");
+    const write = (): void => void response.writeHead(status, headers).end(body, "latin1");
+    // Replies to writes come in bursts anyway. Other replies wait for the end of the turn, so that clients are woken less often.
+    if (this.running?.mayHaveWritten === true) write();
+    else if (scope.unsent.push(write) === 1) setImmediate(sendAll, scope.unsent);
   }
 
   private hold(bytes: number): void {

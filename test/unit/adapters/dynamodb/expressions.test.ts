@@ -304,6 +304,11 @@ describe("numbers", () => {
     expect(() => canonicalNumber(text)).toThrow(message);
   });
 
+  test("a number counts one byte, one for each pair of digits, and one for a minus sign", () => {
+    const sizes = { "0": 1, "7": 2, "12": 2, "123": 3, "120": 3, "1200": 2, "1.5": 3, "0.15": 2, "-12": 3 };
+    expect(Object.keys(sizes).map((text) => itemSize({ "": N(text) }))).toEqual(Object.values(sizes));
+  });
+
   test("a sum is exact, or refused", () => {
     expect(addNumbers("0.1", "0.2")).toBe("0.3");
     expect(() => addNumbers("1".repeat(38), "0.1")).toThrow("more than 38 significant digits");

@@ -18,6 +18,8 @@ interface Decimal {
 
 const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/;
 const SHORT_INTEGER = /^-?[1-9]\d{0,37}$/;
+/** Positive, and without a zero at either end. */
+const PLAIN_INTEGER = /^[1-9]\d*(?<!0)$/;
 
 function parse(text: string): Decimal {
   const [, sign, whole = "", fraction = "", power = "0"] = NUMBER.exec(text) ?? [];
@@ -75,6 +77,7 @@ export function sortableNumber(text: string): ByteString {
 
 /** DynamoDB counts one byte, one for each pair of digits on either side of the point, and one for a minus sign. */
 export function numberSize(text: string): number {
+  if (PLAIN_INTEGER.test(text)) return 1 + Math.ceil(text.length / 2);
   const { isNegative, digits, exponent } = parse(text);
   if (digits === "") return 1;
   return 1 + Math.ceil((digits.length + (exponent & 1)) / 2) + (isNegative ? 1 : 0);
