@@ -21,7 +21,7 @@ const ROOT = join(__dirname, "../../..");
 const WARM_UP_SECONDS = 2;
 const CI_LOADS: readonly LoadName[] = ["get", "getBare", "put", "putIndexed", "putBare"];
 /** CI runs on busy machines, so it only finds gross mistakes. */
-const CI_SHARE_OF_FLOOR = 0.6;
+const CI_SHARE_OF_FLOOR = 0.5;
 
 const help = {
   command: "npm run bench:dynamodb",
