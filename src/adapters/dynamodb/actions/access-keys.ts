@@ -48,7 +48,9 @@ export function* listAccessKeys(call: Call, body: Json): Flow<Json> {
 export function* deleteAccessKey(call: Call, body: Json): Flow<Json> {
   const { AccessKeyId: id } = checked(DELETE, body);
   call.authorize("administer");
-  if (!(yield* call.run(call.operations.deleteAccessKey, id))) throw notFound(`Access key: ${id}`);
+  const wasThere = yield* call.run(call.operations.deleteAccessKey, id);
+  // An earlier call without a reply may have deleted it a moment ago.
   yield* call.pause(DELETION_WAIT_MS);
+  if (!wasThere) throw notFound(`Access key: ${id}`);
   return {};
 }

@@ -43,7 +43,9 @@ export function invalidSignature(message: string): DynamoError {
 
 /** Checks all that needs neither the body nor the secret. */
 export function signatureOf(head: RequestHead, nowMs: number): Signature | DynamoError {
-  const header = (name: string): string => (head.headersDistinct[name] ?? []).join(",");
+  // The client chooses the names, and early releases of Node 20 give this object a prototype.
+  const header = (name: string): string =>
+    Object.hasOwn(head.headersDistinct, name) ? (head.headersDistinct[name] ?? []).join(",") : "";
   const authorization = header("authorization");
   if (authorization === "")
     return new DynamoError("MissingAuthenticationTokenException", "Request is missing Authentication Token");

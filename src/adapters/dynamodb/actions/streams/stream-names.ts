@@ -38,7 +38,8 @@ export function streamArn(table: string, stream: Stream): string {
 
 /** Throws a DynamoError. */
 export function parseStreamArn(arn: string): { readonly table: string; readonly label: string } {
-  const [ofTable = "", label] = arn.split("/stream/");
+  // The table may be named "stream", too.
+  const [, ofTable = "", label] = /^(.*)\/stream\/([^/]*)$/.exec(arn) ?? [];
   const table = tableOfArn(ofTable);
   if (table === undefined || label === undefined) throw invalid("Invalid StreamArn");
   return { table, label };

@@ -9,22 +9,27 @@ import type { Job } from "./jobs";
 
 /** The search for expired items never ends, so it runs this many times slower than the other jobs. */
 const SEARCH_SLOWDOWN = 10;
+const INTERVAL_MS = 2000;
 
 export const expiryJob: Job = {
-  intervalMs: 2000,
+  intervalMs: INTERVAL_MS,
   *run(run) {
     const { task, group } = run;
-    let searches = run.tables
+    const { clock } = task.scope;
+    const searches = run.tables
       .filter(({ ttlAttribute }) => ttlAttribute !== undefined)
-      .map(({ name, id }) => ({ group, table: { name, id }, from: null as ByteString | null }));
-    while (searches.length > 0) {
+      .map(({ name, id }) => ({ table: { name, id }, from: null as ByteString | null, dueMs: 0 }));
+    // The job ends when every table was searched once. Until then, a small table does not wait for a large one.
+    while (searches.some(({ dueMs }) => dueMs === 0)) {
       for (const search of searches) {
-        const page: ExpiryPage = yield* task.run(task.operations.expireItems, { ...search });
+        if (search.dueMs > clock.monotonicMs()) continue;
+        const { table, from } = search;
+        const page: ExpiryPage = yield* task.run(task.operations.expireItems, { group, table, from });
         search.from = page.next;
+        if (page.next === null) search.dueMs = clock.monotonicMs() + INTERVAL_MS;
         // Deleted items do not count. Otherwise clients could write them faster than they go.
         yield* run.throttle((1 + page.keptRows) * SEARCH_SLOWDOWN);
       }
-      searches = searches.filter(({ from }) => from !== null);
     }
   },
 };

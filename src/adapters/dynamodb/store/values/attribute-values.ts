@@ -62,10 +62,21 @@ export function sortableBytes({ S, N, B }: AttributeValue): ByteString | undefin
   return B === undefined ? undefined : Buffer.from(B, "base64").toString("latin1");
 }
 
+/** A filter compares one value of its request with thousands of items. If it is long, it is decoded only once. */
+const LONG_VALUE_CHARACTERS = 256;
+const decodedValues = new WeakMap<AttributeValue, ByteString>();
+
+function comparableBytes(value: AttributeValue): ByteString | undefined {
+  if (((value.S ?? value.B)?.length ?? 0) < LONG_VALUE_CHARACTERS) return sortableBytes(value);
+  const bytes = decodedValues.get(value) ?? sortableBytes(value)!;
+  decodedValues.set(value, bytes);
+  return bytes;
+}
+
 /** Negative, zero or positive. NaN if the two have no common order, so every comparison with it is false. */
 export function compareValues(left: AttributeValue, right: AttributeValue): number {
   if (typeOf(left) !== typeOf(right)) return NaN;
-  const [first, second] = [sortableBytes(left), sortableBytes(right)];
+  const [first, second] = [comparableBytes(left), comparableBytes(right)];
   if (first === undefined || second === undefined) return NaN;
   return first < second ? -1 : first > second ? 1 : 0;
 }
