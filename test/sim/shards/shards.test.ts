@@ -1,5 +1,4 @@
-// The simulator of a sharded cluster. Ordinary seeds must pass, a seed must replay exactly, and every canary must be found.
-import { findCanary } from "../runner/canary-seeds";
+// The simulator of a sharded cluster. Ordinary seeds must pass, and a seed must replay exactly. canaries.test.ts looks for the canaries.
 import { SHARDS, averagesText, sumOf } from "../runner/simulators";
 import type { Figures } from "../runner/simulators";
 import { KEYS_BY_GROUP } from "./shard-keys";
@@ -23,14 +22,4 @@ test("a seed replays exactly, and the keys of the clients are spread over all gr
   expect(worlds[1]!.trace.hash).toBe(worlds[0]!.trace.hash);
   const groups = KEYS_BY_GROUP.map((keys) => new Set(keys.map((key) => worlds[0]!.groupOf(key))));
   expect(groups.map((each) => [...each].filter((group) => group <= 3))).toEqual([[1], [2], [3]]);
-});
-
-describe("an ordinary seed finds this bug, and passes without it:", () => {
-  const canaries = SHARDS.canaries.filter(({ isRare }) => isRare !== true);
-  test.each(canaries.map((canary) => [canary.name, canary] as const))("%s", async (_, canary) => {
-    const { seed, message } = await findCanary(SHARDS, canary);
-    expect(message).toMatch(new RegExp(`^seed ${seed}, step \\d+: `));
-    // The first test runs the first seeds without a canary.
-    if (seed > SEEDS) await SHARDS.run(seed);
-  });
 });

@@ -66,5 +66,6 @@ test("every room stands once in the table, and all protocol adapters share one l
   expect(ROOMS.filter((room) => room.line === line).map(({ folder }) => folder)).toEqual([
     "adapters/redis",
     "adapters/grpc",
+    "adapters/dynamodb",
   ]);
 });

@@ -27,7 +27,7 @@ export interface Caller {
   authorize(action: string, access: Access, table: string | undefined): void;
 }
 
-/** What the calls on one node share. */
+/** The state that the calls on one node share. */
 export interface CallScope extends TaskScope {
   /** Definitions by name. They may be old, so they only help to find the rows. Leaders have the last word. */
   readonly knownTables: Map<string, Table>;

@@ -1,4 +1,4 @@
-// What all expressions share: tokens, paths, values, and errors. A syntax error is thrown at once. Any other mistake is kept until the
+// The common parts of all expressions: tokens, paths, values, and errors. A syntax error is thrown at once. Any other mistake is kept until the
 // end, because DynamoDB reports it only if the syntax is right.
 import { MAX_LEVELS, invalid, typeOf } from "../store/index";
 import type { AttributeValue, DynamoError, Operand, Path, Term, ValueType } from "../store/index";

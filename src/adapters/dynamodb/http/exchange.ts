@@ -27,7 +27,7 @@ export interface ExchangeLimits {
   readonly stallMs: number;
 }
 
-/** What the exchanges of a port share. */
+/** The state that the exchanges of a port share. */
 export interface ExchangeScope {
   readonly api: DynamoDbApi;
   readonly store: TaskScope;

@@ -12,7 +12,7 @@ export interface RequestHead {
   readonly headersDistinct: Readonly<Record<string, readonly string[] | undefined>>;
 }
 
-/** What the headers of a request claim. Only its body and the secret can prove it. */
+/** The signature in a request's headers. Only the body and the secret can prove it. */
 export interface Signature {
   readonly keyId: string;
   /** day/region/service/aws4_request */

@@ -36,7 +36,7 @@ export function firstPart({ ranges }: OrderedRoutes, { start, end }: KeyRange, r
     : { start, end: next.start, group: first.group };
 }
 
-/** What remains of a range after its first or last part. undefined if nothing does. */
+/** The rest of a range after its first or last part. undefined if it is empty. */
 export function restAfter(range: KeyRange, part: KeyRange, reverse: boolean): KeyRange | undefined {
   if (reverse) return part.start === range.start ? undefined : { start: range.start, end: part.start };
   return part.end === range.end ? undefined : { start: part.end, end: range.end };

@@ -10,7 +10,7 @@ export const RETURN_METRICS = { ReturnItemCollectionMetrics: oneOf("SIZE", "NONE
 
 type Detail = ValueOf<typeof RETURN_CAPACITY.ReturnConsumedCapacity> | undefined;
 
-/** What DynamoDB would charge for reading so many bytes. */
+/** The capacity units that DynamoDB would charge for reading this number of bytes. */
 export function readUnits(bytes: number, isConsistent: boolean | undefined, index?: Index): Units {
   const units = Math.max(1, Math.ceil(bytes / 4096)) / (isConsistent === true ? 1 : 2);
   if (index === undefined) return { table: units, indexes: [] };

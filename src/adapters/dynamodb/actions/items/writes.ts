@@ -1,4 +1,4 @@
-// What single writes, batches and transactions share: from the parts of a request to an `ItemWrite`, and from its failure to an error.
+// The steps that single writes, batches and transactions share: from the parts of a request to an `ItemWrite`, and from its failure to an error.
 import type { Compiled } from "../../expressions/compile";
 import { checkedItem } from "../../requests/items";
 import { oneOf } from "../../requests/shapes";

@@ -1,4 +1,4 @@
-// What CreateTable and UpdateTable share: key schemas, indexes and capacities, from a request to a definition.
+// The settings of CreateTable and UpdateTable: key schemas, indexes and capacities, from a request to a definition.
 import { resourceName } from "../../requests/names";
 import { flag, integer, list, oneOf, required, struct, text } from "../../requests/shapes";
 import type { Struct, ValueOf } from "../../requests/shapes";

@@ -47,7 +47,7 @@ export function intentOf(rows: Rows, key: ByteString): Intent | null | NotReady 
   return row === notReady || row === null ? row : decodeIntent(row);
 }
 
-/** What a writer must know about a key. */
+/** The state of a key, as a writer needs it. */
 export interface KeyState {
   readonly key: ByteString;
   readonly head: Timed | null;

@@ -40,6 +40,9 @@ test("a leader that has lost its term forgets changes that were not committed", 
   lost.send("ACL", "SETUSER", "ada", "off");
   lost.send("ACL", "SETUSER", "bob", "on");
   cluster.settle();
+  // Otherwise its commands would run again.
+  lost.close();
+  cluster.settle();
   cluster.lead(2);
   cluster.connect(2).call("ACL", "SETUSER", "eve", "on");
   cluster.hosts.heal();
