@@ -1,4 +1,4 @@
-// What became of a request. Every protocol translates these three cases into its own replies.
+// The outcome of a request. Every protocol translates these three cases into its own replies.
 
 /** Why a request has certainly not run. */
 export type NotRunReason =

@@ -23,7 +23,7 @@ export interface ReleaseSource {
   readonly doubt?: { whenDecided(sequence: number, done: (verdict: Verdict) => void): void } | undefined;
 }
 
-/** What became of a batch. */
+/** The outcome of a batch. */
 export type Verdict = "done" | "notRun" | "unknown";
 
 /** A batch that must be committed before something is true. */

@@ -30,7 +30,7 @@ export class SpaceReturn {
 
   start(): void {
     this.countGarbage();
-    // What was collected before this start is not known to be on the disk still.
+    // Rows that were collected before this start may or may not still be on the disk.
     this.garbageBytes = 0;
     this.wait();
   }

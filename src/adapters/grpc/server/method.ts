@@ -1,4 +1,4 @@
-// What a service gives to the server, and what it gets for each call.
+// The methods that a service gives to the server, and the context of each call.
 import type { status } from "@grpc/grpc-js";
 import type { DeniedCall, User } from "../../../access/index";
 

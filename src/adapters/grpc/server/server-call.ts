@@ -18,7 +18,7 @@ export interface CallLimits {
   readonly stallMs: number;
 }
 
-/** What the calls of a server share. */
+/** The state that the calls of a server share. */
 export interface CallScope {
   readonly limits: CallLimits;
   readonly clock: Clock;
