@@ -19,10 +19,18 @@ export const Level = {
   orderedKeys: 3,
   /** The tables of the DynamoDB API. */
   tables: 3,
+  /** Slots and ordered ranges move between groups, with their rows. */
+  moves: 4,
+  /** Groups that have replicas on only some nodes. */
+  placement: 4,
+  /** Each node's report of its zone, its disk and the groups that it leads. */
+  reports: 4,
+  /** Backups of the whole cluster. */
+  backups: 4,
 } as const;
 
 /** The highest level that this release can run. */
-export const HIGHEST_LEVEL = 3;
+export const HIGHEST_LEVEL = 4;
 
 export interface ClusterLevel {
   /** The level that the cluster has reached, as far as this node knows. It never falls. */

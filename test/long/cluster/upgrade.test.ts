@@ -55,11 +55,11 @@ test("three nodes with three shards are upgraded one by one, and no write is los
       await cluster.start(3, ENTRY);
       await cluster.caughtUp(3);
       expect(await cluster.administer("upgrade", "status")).toMatch(/has level 1[^]*All nodes are ready/);
-      expect(await finish()).toContain("has level 3");
+      expect(await finish()).toContain("has level 4");
       for (const node of cluster.running) {
-        expect(await send(cluster, node, "INFO", "server")).toContain("basalt_level:3");
+        expect(await send(cluster, node, "INFO", "server")).toContain("basalt_level:4");
       }
-      expect(await finish()).toContain("has level 3");
+      expect(await finish()).toContain("has level 4");
     });
     expect(broken).toEqual([]);
 
