@@ -84,6 +84,7 @@ export interface NativeEngine {
   reclaimSpace(): void;
   reclaimDeletions(): void;
   checkpoint(load: number, name: string, kept: number): void;
+  measureGroup(load: number, group: number): void;
   releaseMemory(load: number): void;
   statistics(): Record<string, number>;
   close(): void;

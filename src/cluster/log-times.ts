@@ -19,6 +19,12 @@ export class LogTimes {
     if (this.samples.length > MAX_SAMPLES) this.samples.shift();
   }
 
+  /** Drops the samples that `msBehind` does not need for `index` or a higher one. */
+  forgetBefore(index: number): void {
+    const complete = this.samples.findLastIndex(({ lastIndex }) => lastIndex <= index);
+    if (complete > 0) this.samples.splice(0, complete);
+  }
+
   /** The age of the oldest entry behind `index`, rounded up to the time between two samples. 0 if no sample has one. */
   msBehind(index: number, nowMs: number): number {
     const { samples } = this;

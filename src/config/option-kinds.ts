@@ -84,6 +84,17 @@ export const hostKind: OptionKind<string> = {
   show: (value) => value,
 };
 
+/** The name of a zone. Without one, the text is empty. */
+export const zoneKind: OptionKind<string> = {
+  placeholder: "NAME",
+  takesNumber: false,
+  parse: (text) =>
+    /^[\w.:/-]{0,64}$/.test(text)
+      ? { value: text }
+      : { expected: "up to 64 letters, digits and characters of _.:/-" },
+  show: (value) => value,
+};
+
 /** A host and a port. */
 export const addressKind: OptionKind<string> = {
   placeholder: "HOST:PORT",

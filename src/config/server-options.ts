@@ -14,6 +14,7 @@ import {
   secretKind,
   textKind,
   wordKind,
+  zoneKind,
 } from "./option-kinds";
 import type { PortSetting } from "./option-kinds";
 import { option, secretFileOption } from "./option-table";
@@ -123,6 +124,13 @@ export const serverOptions = {
     default: { value: undefined },
     shownDefault: "1",
     meaning: "shards over which a new cluster spreads its keys; all first members need the same number",
+    owner: "raft",
+  }),
+  zone: option<string>({
+    kind: zoneKind,
+    default: { value: "" },
+    meaning:
+      "nodes that may fail together, such as a machine or a rack; copies of a shard go to different zones",
     owner: "raft",
   }),
   clusterSecret: option<string>({

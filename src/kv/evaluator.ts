@@ -413,6 +413,12 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.keyWaits.add(waiter, this.databases.physical(waiter.database, undefined));
   }
 
+  /** The rows that commands have looked up or written: a measure of the group's load. */
+  get rowsTotal(): number {
+    const { hitsTotal, missesTotal } = this.cache.statistics;
+    return hitsTotal + missesTotal + this.batches.operationsTotal;
+  }
+
   get cacheStatistics(): { rows: number; bytes: number; hitsTotal: number; missesTotal: number } {
     return { rows: this.cache.rows, bytes: this.cache.bytes, ...this.cache.statistics };
   }

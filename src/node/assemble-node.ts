@@ -90,6 +90,7 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
       },
     },
     isHeld: () => above.redis?.pause.isActive === true,
+    elected: () => above.cluster?.reporter.soon(),
     opened: (group) => {
       above.redis?.serve(group.evaluator);
       tuning?.opened?.(group);
@@ -123,9 +124,9 @@ function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk
 }
 
 function newCluster(
-  { host, groups, foundedCount, catalog, offers, transactions }: NodeShards,
+  { host, groups, foundedCount, catalog, offers, reports, transactions }: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
-  { config, logger, clock, scheduler, processNumber, disk, network, tuning }: NodeOptions,
+  { config, logger, clock, scheduler, processNumber, busyMs, disk, network, tuning }: NodeOptions,
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
@@ -138,6 +139,8 @@ function newCluster(
     shards: foundedCount,
     catalog,
     offers,
+    reports,
+    busyMs: busyMs ?? (() => 0),
     transactions: transactions.router,
     ...shared,
     maxStandIns: tuning?.maxStandIns,

@@ -51,6 +51,7 @@ export interface DiskSpaceMonitorOptions {
 export class DiskSpaceMonitor implements DiskSpace {
   isShort = false;
   freeBytes: number | undefined;
+  totalBytes: number | undefined;
   private readonly options: DiskSpaceMonitorOptions;
   private hasDefault: boolean;
   private cannotRead = false;
@@ -119,6 +120,7 @@ export class DiskSpaceMonitor implements DiskSpace {
     }
     const { minFreeDiskBytes } = settings;
     this.freeBytes = freeBytes;
+    this.totalBytes = totalBytes;
     const isShort = freeBytes < minFreeDiskBytes * (this.isShort ? MARGIN : 1);
     if (++this.readings % READINGS_PER_RECLAIM === 0) {
       if (isShort) this.options.reclaim();

@@ -18,6 +18,8 @@ export interface NodeOptions {
   readonly random: SeededRandom;
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
+  /** The time for which the JavaScript thread has worked. Without it, the node counts as idle. */
+  readonly busyMs?: () => number;
   readonly disk: NodeDisk;
   /** Absent if the node is alone and listens for no others. */
   readonly network: NodeNetwork | undefined;

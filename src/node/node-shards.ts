@@ -1,7 +1,14 @@
 // The data side of a node: its Raft groups with their evaluators, their part in transactions, and the catalog that says which keys they own.
 //
 //   catalog ──changes──▶ groups (opens and removes them) ──▶ placement (the group of a key) ◀──released slots── offers
-import { RoutePlacement, ShardCatalog, ShardGroups, SlotOffers, TransactionGroups } from "../cluster/index";
+import {
+  ClusterReports,
+  RoutePlacement,
+  ShardCatalog,
+  ShardGroups,
+  SlotOffers,
+  TransactionGroups,
+} from "../cluster/index";
 import type { OpenGroup } from "../cluster/index";
 import { EvaluatorStatistics, NodeMemory, SweeperStatistics } from "../kv/index";
 import type { NodeHost } from "../raft/host/index";
@@ -17,6 +24,8 @@ export interface ShardUsers {
   readonly isHeld: () => boolean;
   /** Hears of each group before any client can use it. */
   readonly opened: (group: OpenGroup) => void;
+  /** This node has begun to lead a group. */
+  readonly elected: () => void;
 }
 
 export class NodeShards {
@@ -27,17 +36,20 @@ export class NodeShards {
   readonly catalog: ShardCatalog;
   readonly placement: RoutePlacement;
   readonly offers: SlotOffers;
+  /** What all nodes have reported, with the leader of each group. */
+  readonly reports: ClusterReports;
   /** The number of groups with which the cluster has begun. */
   readonly foundedCount: number;
 
   constructor(
     readonly host: NodeHost,
     options: NodeOptions,
-    { network, isHeld, opened }: ShardUsers,
+    { network, isHeld, opened, elected }: ShardUsers,
   ) {
     const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
     const { storage, start } = options.disk;
     const shared = { storage, clock, scheduler };
+    this.reports = new ClusterReports(clock);
     const transactions = (this.transactions = new TransactionGroups({
       ...shared,
       node: config.nodeId,
@@ -58,6 +70,7 @@ export class NodeShards {
       leading: (group, term) => {
         if (group === this.first && !group.raft.isAlone) logger.info({ term }, "this node leads");
         this.placement.leads(group);
+        elected();
       },
     }));
 

@@ -116,6 +116,7 @@ async function openNode(
       ...surroundings,
       random: new SeededRandom(randomInt(2 ** 47)),
       processNumber: randomInt(2 ** 47),
+      busyMs: () => performance.eventLoopUtilization().active,
       disk,
       network: await loadNetwork(config, disk.start, clock, logger),
       hotRowsBytes,

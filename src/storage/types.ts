@@ -259,6 +259,9 @@ export interface Storage extends RowStorage {
   /** The names of all checkpoints, oldest first. */
   checkpoints(): string[];
 
+  /** Estimates the disk space of the group's rows. RocksDB counts rows once they are flushed, and deleted ones until they are compacted. */
+  measureGroup(group: number, done: (bytes: number) => void): void;
+
   /** Returns unused memory to the operating system. */
   releaseMemory(done: () => void): void;
   memory(): StorageMemory;

@@ -8,6 +8,7 @@
 #include "addon/arguments.h"
 #include "addon/open-engines.h"
 #include "base/assertion.h"
+#include "formats/row-format.h"
 
 namespace basalt {
 namespace {
@@ -61,6 +62,7 @@ Napi::Function EngineObject::Define(Napi::Env env) {
           InstanceMethod<&EngineObject::ReclaimDeletions>("reclaimDeletions"),
           InstanceMethod<&EngineObject::Checkpoint>("checkpoint"),
           InstanceMethod<&EngineObject::ReleaseMemory>("releaseMemory"),
+          InstanceMethod<&EngineObject::MeasureGroup>("measureGroup"),
           InstanceMethod<&EngineObject::Statistics>("statistics"),
           InstanceMethod<&EngineObject::Close>("close"),
           InstanceMethod<&EngineObject::FinishClose>("finishClose"),
@@ -330,6 +332,25 @@ Napi::Value EngineObject::ReleaseMemory(const Info& info) {
     malloc_trim(0);
 #endif
     load_results_.Put(load, std::string());
+    engine_->events().Loaded(load);
+  });
+  return info.Env().Undefined();
+}
+
+/** measureGroup(load, group): the load's result is the size of the group's rows in tables, as a decimal number. */
+Napi::Value EngineObject::MeasureGroup(const Info& info) {
+  const uint64_t load = ToU64(info.Env(), info[0]);
+  const uint32_t group = ToU32(info.Env(), info[1]);
+  engine_->SubmitLoad([this, load, group] {
+    const Instances& instances = engine_->instances();
+    const std::string begin = GroupPrefix(group);
+    // No key space has this byte.
+    const std::string end = begin + '\xff';
+    const rocksdb::Range rows(begin, end);
+    uint64_t bytes = 0;
+    const rocksdb::Status status =
+        instances.data()->GetApproximateSizes(rocksdb::SizeApproximationOptions(), instances.key_values, &rows, 1, &bytes);
+    load_results_.Put(load, std::to_string(status.ok() ? bytes : 0));
     engine_->events().Loaded(load);
   });
   return info.Env().Undefined();

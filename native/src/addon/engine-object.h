@@ -52,6 +52,7 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Value ReclaimDeletions(const Info& info);
   Value Checkpoint(const Info& info);
   Value ReleaseMemory(const Info& info);
+  Value MeasureGroup(const Info& info);
   Value Statistics(const Info& info);
   Value Close(const Info& info);
   Value FinishClose(const Info& info);

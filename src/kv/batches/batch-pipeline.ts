@@ -68,6 +68,8 @@ export class BatchPipeline {
   private readonly uncommitted = new RingQueue<Batch>();
   private readonly unapplied = new RingQueue<Batch>();
   private isSealScheduled = false;
+  /** The operations of this group alone. `statistics` has those of the whole node. */
+  operationsTotal = 0;
   /** The open batch waits for the log thread, and is sealed when that can take it. */
   private waitsForLog = false;
   private uncommittedOperations = 0;
@@ -166,6 +168,7 @@ export class BatchPipeline {
 
   private count({ operationCount, length }: Batch): void {
     const { statistics } = this.parts;
+    this.operationsTotal += operationCount;
     statistics.batchesTotal++;
     statistics.operationsTotal += operationCount;
     statistics.bytesTotal += length;

@@ -6,6 +6,7 @@ import type { AdministeredNode } from "../../adapters/grpc/index";
 import type { Introduction } from "../../peers/index";
 import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } from "../../dispatch/index";
 import type {
+  ClusterReports,
   ClusterStart,
   MemberLogs,
   Membership,
@@ -43,6 +44,7 @@ export interface ClusterNetworkOptions {
   readonly otherLogs: LinksOptions["otherLogs"];
   readonly administered: AdministeredNode;
   readonly space: ClusterSpace;
+  readonly reports: ClusterReports;
   readonly level: NodeLevel;
   readonly peerLevels: PeerLevels;
   readonly createLinks: CreateLinks;
@@ -99,6 +101,7 @@ export class ClusterNetwork {
       released: (client) => this.standIns?.release(client),
       heard: (message) => {
         if (options.space.receive(message) || options.peerLevels.receive(message)) return;
+        if (options.reports.receive(message)) return;
         this.redis?.receive(message);
       },
     };
@@ -158,6 +161,7 @@ export class ClusterNetwork {
 
   /** The row of a node has changed: connects to its present address, or ends the connection if it has left. */
   connect({ node, address, isRemoved }: NodeRow): void {
+    if (isRemoved) this.options.reports.forgetNode(node);
     if (isRemoved) this.links.removeNode(node);
     else this.links.setAddress(node, address);
   }

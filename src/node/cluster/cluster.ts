@@ -11,6 +11,7 @@ import {
   NodeDirectory,
   PeerLevels,
   ReplicaDigests,
+  Reporter,
   ShardAdministration,
   ShardDistribution,
   Upgrade,
@@ -23,7 +24,7 @@ import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index"
 import type { ClusterBus, ClusterView, DiskSpace, RedisServer } from "../../adapters/redis/index";
 import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
-import type { RedisPorts, Replica, ShardCatalog, SlotOffers } from "../../cluster/index";
+import type { RedisPorts, Replica, ReportedDisk, ShardCatalog, SlotOffers } from "../../cluster/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
@@ -34,7 +35,9 @@ type Given =
   "directory" | "group" | "memberLogs" | "otherLogs" | "membership" | "administered" | "space" | "peerLevels";
 
 export interface ClusterOptions extends Omit<ClusterNetworkOptions, Given> {
-  readonly diskSpace: DiskSpace;
+  readonly diskSpace: DiskSpace & ReportedDisk;
+  /** The time for which the JavaScript thread has worked. */
+  readonly busyMs: () => number;
   readonly leaderWaits: LeaderWaits;
   /** The catalog of the groups and their slots. */
   readonly catalog: ShardCatalog;
@@ -53,6 +56,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly view: ClusterView;
   readonly forwarder: Forwarder;
   readonly space: ClusterSpace;
+  readonly reporter: Reporter;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
   private readonly periodic: readonly { start(): void; stop(): void }[];
@@ -116,6 +120,8 @@ export class Cluster implements PeerTransport, ClusterBus {
       clock,
       logger,
     }));
+    const { zone } = config;
+    this.reporter = new Reporter({ ...options, self, zone, disk: options.diskSpace, isConnected, tell });
     this.balance = new LeadershipBalance({
       self,
       groups,
@@ -147,7 +153,15 @@ export class Cluster implements PeerTransport, ClusterBus {
       otherLogs,
     });
     this.network = network;
-    this.periodic = [directory, upkeep, memberLogs, distribution, this.balance, options.receiver.receipts];
+    this.periodic = [
+      directory,
+      upkeep,
+      memberLogs,
+      distribution,
+      this.balance,
+      this.reporter,
+      options.receiver.receipts,
+    ];
     const { leaderWaits, processNumber } = options;
     this.forwarder = new Forwarder({ process: processNumber, transport: network.transport(), leaderWaits });
     this.log = new ClusterLog({
@@ -221,6 +235,7 @@ export class Cluster implements PeerTransport, ClusterBus {
     const { replicas, scheduler, logger } = this.options;
     if (this.first.isAlone || this.first.failed) return;
     this.balance.stop();
+    this.reporter.announceStop();
     await leave({
       groups: () => replicas.map(({ raft }) => raft),
       servedRequests: () => this.network.servedRequests,

@@ -60,6 +60,18 @@ export abstract class MemoryReads {
     return this.image.get(u32String(group) + key) ?? null;
   }
 
+  measureGroup(group: number, done: (bytes: number) => void): void {
+    const measure = (image: RowImage): number => {
+      let bytes = 0;
+      image.walk(u32String(group), u32String(group) + "\xff", false, (key, value) => {
+        bytes += key.length + value.length;
+        return true;
+      });
+      return bytes;
+    };
+    this.load(undefined, measure, done);
+  }
+
   getBehind(group: number, buffer: Buffer, keyStart: number, keyEnd: number, tier: ReadTier): number {
     const value = this.get(group, buffer.toString("latin1", keyStart, keyEnd), tier);
     // As in the addon, which puts the group there.

@@ -295,6 +295,11 @@ export class NativeStorage implements Storage {
     return this.copies.names();
   }
 
+  measureGroup(group: number, done: (bytes: number) => void): void {
+    const load = this.addLoad((packed) => done(Number(packed.toString("latin1"))));
+    if (load !== undefined) this.engine.measureGroup(load, group);
+  }
+
   releaseMemory(done: () => void): void {
     const load = this.addLoad(() => done());
     if (load !== undefined) this.engine.releaseMemory(load);

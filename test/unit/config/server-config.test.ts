@@ -36,6 +36,7 @@ describe("defaults", () => {
   test("without options, serve uses the documented defaults, and every port that nothing serves yet is closed", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
+      zone: "",
       dataDir: "./data",
       nodeId: 1,
       host: "127.0.0.1",

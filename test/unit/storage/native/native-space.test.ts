@@ -37,6 +37,10 @@ test("a large deletion frees its disk space without further writes", async () =>
       await node.flush();
     }
     expect(fileBytes(directory.path, "data")).toBeGreaterThan(10 * MEGABYTE);
+    const measure = (group: number): Promise<number> =>
+      new Promise((done) => node.storage.measureGroup(group, done));
+    expect((await measure(GROUP)) / MEGABYTE).toBeCloseTo(14, 0);
+    expect(await measure(GROUP + 1)).toBe(0);
     await node.write(put(row("small"), "stays"), removeRange(row("large:"), row("large;")));
     await eventually(FREED_MS, "the space of the deleted rows is still occupied", async () => {
       node.storage.reclaimDeletions();

@@ -1,0 +1,75 @@
+// Measures a group while this node leads it: its size, its load, and the lag of its replicas.
+import type { Evaluator } from "../../kv/index";
+import type { RaftGroup } from "../../raft/host/index";
+import type { Storage } from "../../storage/index";
+import { LogTimes } from "../log-times";
+import type { LedGroup } from "./report-format";
+
+export interface MeteredGroup {
+  readonly raft: Pick<RaftGroup, "id" | "status" | "progress">;
+  readonly evaluator: Pick<Evaluator, "rowsTotal">;
+}
+
+export interface MeterOptions {
+  readonly self: number;
+  readonly storage: Pick<Storage, "measureGroup">;
+  readonly isConnected: (node: number) => boolean;
+}
+
+/** The size of a group that is written to is measured this often. Compactions change the size of an idle one, too. */
+const BUSY_SIZE_MS = 5000;
+const IDLE_SIZE_MS = 60_000;
+
+export class GroupMeter {
+  private readonly commits = new LogTimes();
+  private rowsPerSecond = 0;
+  private rowsTotal: number;
+  private sizedMs = Number.NEGATIVE_INFINITY;
+  private sizedIndex = 0;
+  private lagsMs = new Map<number, number>();
+
+  /** `bytes` is the size until the first measurement arrives. */
+  constructor(
+    private readonly group: MeteredGroup,
+    private readonly options: MeterOptions,
+    private bytes: number,
+    private sampledMs: number,
+  ) {
+    this.rowsTotal = group.evaluator.rowsTotal;
+    this.commits.add(group.raft.status.commitIndex, sampledMs);
+  }
+
+  /** Call this every second. */
+  sample(nowMs: number): void {
+    const { raft, evaluator } = this.group;
+    const { commitIndex } = raft.status;
+    const { rowsTotal } = evaluator;
+    this.rowsPerSecond = Math.round(
+      ((rowsTotal - this.rowsTotal) * 1000) / Math.max(1, nowMs - this.sampledMs),
+    );
+    this.rowsTotal = rowsTotal;
+    this.sampledMs = nowMs;
+    const matches = [...raft.progress].map(([node, { match }]) => [node, match] as const);
+    this.lagsMs = new Map(
+      matches.map(([node, match]) => [node, Math.round(this.commits.msBehind(match, nowMs))]),
+    );
+    this.commits.add(commitIndex, nowMs);
+    this.commits.forgetBefore(Math.min(...matches.map(([, match]) => match)));
+    if (nowMs - this.sizedMs < (commitIndex === this.sizedIndex ? IDLE_SIZE_MS : BUSY_SIZE_MS)) return;
+    this.sizedMs = nowMs;
+    this.sizedIndex = commitIndex;
+    this.options.storage.measureGroup(raft.id, (bytes) => (this.bytes = bytes));
+  }
+
+  report(): LedGroup {
+    const { self, isConnected } = this.options;
+    const { id, status, progress } = this.group.raft;
+    const replicas = [...progress].map(([node, { isLearner, isAnswering }]) => ({
+      node,
+      isVoter: !isLearner,
+      isAnswering: node === self || (isAnswering && isConnected(node)),
+      lagMs: node === self ? 0 : (this.lagsMs.get(node) ?? 0),
+    }));
+    return { group: id, term: status.term, bytes: this.bytes, rowsPerSecond: this.rowsPerSecond, replicas };
+  }
+}

@@ -1,0 +1,123 @@
+// The message in which a node reports on itself and on the groups that it leads. README.md in this folder has the layout.
+import { ByteReader, putVarint, varintLength } from "../../base/index";
+
+const KIND = 0x18;
+const FORMAT = 1;
+
+enum NodeFlag {
+  isShort = 1,
+  isStopping = 2,
+}
+
+enum ReplicaFlag {
+  isVoter = 1,
+  isAnswering = 2,
+}
+
+/** A replica, as the leader of its group sees it. */
+export interface ReplicaReport {
+  readonly node: number;
+  readonly isVoter: boolean;
+  readonly isAnswering: boolean;
+  /** The age of the oldest committed entry that the replica lacks. Less than a second counts as 0. */
+  readonly lagMs: number;
+}
+
+export interface LedGroup {
+  readonly group: number;
+  readonly term: number;
+  /** An estimate of the space that one replica takes on the disk. */
+  readonly bytes: number;
+  /** The group's load: rows that its leader has read or written. */
+  readonly rowsPerSecond: number;
+  /** The leader's own replica is among them. */
+  readonly replicas: readonly ReplicaReport[];
+}
+
+export interface NodeReport {
+  readonly node: number;
+  /** "" if the node has none. */
+  readonly zone: string;
+  /** Less than `min-free-disk` is free. */
+  readonly isShort: boolean;
+  /** The node is about to stop, so it takes no leadership. */
+  readonly isStopping: boolean;
+  /** Both are 0 if the disk is not measured. */
+  readonly diskBytes: number;
+  readonly freeBytes: number;
+  /** The share of the time in which the JavaScript thread has worked. */
+  readonly busyPercent: number;
+  readonly groups: readonly LedGroup[];
+}
+
+export function encodeReport(report: NodeReport): Buffer {
+  const { node, diskBytes, freeBytes, busyPercent, groups } = report;
+  const flags = (report.isShort ? NodeFlag.isShort : 0) | (report.isStopping ? NodeFlag.isStopping : 0);
+  const zone = Buffer.from(report.zone);
+  const numbers = [node, flags, diskBytes, freeBytes, busyPercent, groups.length];
+  for (const { group, term, bytes, rowsPerSecond, replicas } of groups) {
+    numbers.push(group, term, bytes, rowsPerSecond, replicas.length);
+    for (const { node, isVoter, isAnswering, lagMs } of replicas) {
+      numbers.push(
+        node,
+        (isVoter ? ReplicaFlag.isVoter : 0) | (isAnswering ? ReplicaFlag.isAnswering : 0),
+        lagMs,
+      );
+    }
+  }
+  const message = Buffer.alloc(numbers.reduce((sum, number) => sum + varintLength(number), 3 + zone.length));
+  message.set([KIND, FORMAT, zone.length, ...zone]);
+  numbers.reduce((at, number) => putVarint(message, at, number), 3 + zone.length);
+  return message;
+}
+
+export function isReport(message: Buffer): boolean {
+  return message[0] === KIND;
+}
+
+/** Returns undefined if the message is cut short or has a later format. Bytes after the last group are skipped. */
+export function decodeReport(message: Buffer): NodeReport | undefined {
+  if (!isReport(message) || message[1] !== FORMAT) return undefined;
+  const zoneEnd = 3 + (message[2] ?? 0);
+  const reader = new ByteReader(message, zoneEnd);
+  const node = reader.varint();
+  const flags = reader.varint();
+  const report = {
+    node,
+    zone: message.toString("utf8", 3, zoneEnd),
+    isShort: (flags & NodeFlag.isShort) !== 0,
+    isStopping: (flags & NodeFlag.isStopping) !== 0,
+    diskBytes: reader.varint(),
+    freeBytes: reader.varint(),
+    busyPercent: reader.varint(),
+    groups: listOf(reader, readGroup),
+  };
+  return reader.failed ? undefined : report;
+}
+
+function readGroup(reader: ByteReader): LedGroup {
+  return {
+    group: reader.varint(),
+    term: reader.varint(),
+    bytes: reader.varint(),
+    rowsPerSecond: reader.varint(),
+    replicas: listOf(reader, readReplica),
+  };
+}
+
+function readReplica(reader: ByteReader): ReplicaReport {
+  const node = reader.varint();
+  const flags = reader.varint();
+  return {
+    node,
+    isVoter: (flags & ReplicaFlag.isVoter) !== 0,
+    isAnswering: (flags & ReplicaFlag.isAnswering) !== 0,
+    lagMs: reader.varint(),
+  };
+}
+
+function listOf<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
+  const list: T[] = [];
+  for (let left = reader.varint(); left > 0 && !reader.failed; left--) list.push(read(reader));
+  return list;
+}

@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+"""Writes reports.json: golden vectors for the format of src/cluster/reports/README.md, computed without Basalt's own code.
+
+Run as `python3 test/vectors/reports.py > test/vectors/reports.json`. The format is frozen: lines may be added, but not changed.
+"""
+import json
+
+
+def varint(value):
+    return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
+
+
+def varints(*values):
+    return b"".join(map(varint, values))
+
+
+def replica(node, voter, answering, lag):
+    return varints(node, voter + 2 * answering, lag), {"node": node, "isVoter": voter, "isAnswering": answering, "lagMs": lag}
+
+
+def group(id, term, size, rows, *replicas):
+    value = {"group": id, "term": term, "bytes": size, "rowsPerSecond": rows, "replicas": [each[1] for each in replicas]}
+    return varints(id, term, size, rows, len(replicas)) + b"".join(each[0] for each in replicas), value
+
+
+def report(node, zone, short, stopping, disk, free, busy, *groups):
+    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping, disk, free, busy, len(groups))
+    value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "diskBytes": disk, "freeBytes": free}
+    value |= {"busyPercent": busy, "groups": [each[1] for each in groups]}
+    return {"message": (message + b"".join(each[0] for each in groups)).hex(), "report": value}
+
+
+print(json.dumps([
+    report(1, "", False, True, 0, 0, 0),
+    report(300, "eu-west-1a", True, False, 2**40, 2**29, 100,
+           group(1, 7, 0, 0, replica(300, True, True, 0)),
+           group(4000, 2**33, 17 * 2**30, 250000, replica(300, True, True, 0), replica(2, True, False, 61000), replica(9, False, True, 1000))),
+], indent=2))
