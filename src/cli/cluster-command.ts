@@ -28,6 +28,8 @@ type Options = typeof clusterOptions | typeof clientOptions;
 export interface ClusterCommand<Target> {
   readonly name: string;
   readonly options: Options;
+  /** Options without a value, such as `--json`, with their meanings. */
+  readonly switches?: Readonly<Record<string, string>>;
   readonly actions: Actions<Target>;
   /** Stands in the help before the list of actions. */
   readonly introduction: string;
@@ -37,8 +39,11 @@ export interface ClusterCommand<Target> {
   target(
     client: AdminClient,
     options: { readonly address: string; readonly group?: number | undefined },
+    switches: ReadonlySet<string>,
   ): Target;
 }
+
+export const JSON_SWITCH = { "--json": "print JSON instead of text" } as const;
 
 /** Runs `basalt NAME WORDS` and returns the exit code. */
 export async function runClusterCommand<Target>(
@@ -47,7 +52,8 @@ export async function runClusterCommand<Target>(
   line: ClusterCommandLine,
 ): Promise<number> {
   try {
-    const { given, flags } = separateArguments(words);
+    const switches = new Set(words.filter((word) => Object.hasOwn(command.switches ?? {}, word)));
+    const { given, flags } = separateArguments(words.filter((word) => !switches.has(word)));
     const options: ValuesOf<Options> | "help" = loadOptions(
       command.options,
       flags,
@@ -63,7 +69,9 @@ export async function runClusterCommand<Target>(
     const tls = readTlsFiles(options, Date.now());
     const client = new AdminClient({ secret: options.clusterSecret, tls });
     try {
-      const isWell = await action.run(command.target(client, options), rest, (text) => line.print(text));
+      const isWell = await action.run(command.target(client, options, switches), rest, (text) =>
+        line.print(text),
+      );
       return isWell ? ExitCode.stopped : ExitCode.cannotStart;
     } finally {
       client.close();
@@ -113,10 +121,12 @@ export function actionLines<Target>(actions: Actions<Target>): string {
 function helpOf<Target>({
   name: command,
   options,
+  switches = {},
   actions,
   introduction,
   failures,
 }: ClusterCommand<Target>): string {
+  const switchLines = Object.entries(switches).map(([name, meaning]) => `  ${name.padEnd(28)} ${meaning}\n`);
   return `Usage: basalt ${command} COMMAND [OPTIONS]
 
 ${introduction}
@@ -124,7 +134,7 @@ ${introduction}
 ${actionLines(actions)}
 
 Options:
-${optionsHelp(options)}
+${switchLines.join("")}${optionsHelp(options)}
 
 Every option can also be set in the environment: --cluster-secret is BASALT_CLUSTER_SECRET.
 The exit code is 1 if the command failed${failures}.
