@@ -11,7 +11,7 @@
 // - When leadership is lost, the overlay is dropped. Every reply that was not released is in doubt (batches/doubt.ts).
 // - Too many bytes that are not applied cause congestion: adapters then stop reading commands.
 import { assert } from "../base/index";
-import type { Clock, Scheduler } from "../base/index";
+import type { ByteString, Clock, Scheduler } from "../base/index";
 import type { GroupHandle, GroupListener } from "../raft/host/index";
 import { MetaField, metaKey, notInMemory } from "../storage/index";
 import type { RowStorage } from "../storage/index";
@@ -42,6 +42,7 @@ import type { LongWriteScope } from "./long/long-writes";
 import { PinnedViews } from "./long/pinned-views";
 import type { ViewScope } from "./long/pinned-views";
 import type { InFlightGroup, NodeMemory } from "./node-memory";
+import { Ownership } from "./ownership/ownership";
 import { Loads } from "./rows/loads";
 import type { LoadScope } from "./rows/loads";
 import { Overlay } from "./rows/overlay";
@@ -78,6 +79,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     const { isEmpty, sequence } = this.overlay.open;
     return isEmpty ? sequence - 1 : sequence;
   });
+  /** The keys that the group serves, if it has ever taken part in a move. */
+  readonly ownership: Ownership = new Ownership(this);
   private readonly evaluatedChanges: EvaluatedChanges;
   private readonly keyChanges = new KeyChanges();
   readonly longWrites: LongWrites;
@@ -113,6 +116,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   onCommit: ((ms: number) => void) | undefined;
   /** Adds the receipts of forwarded commands to a batch. */
   beforeSeal: ((batch: RowWriter) => void) | undefined;
+  /** Receives the committed entries while keys move to another group. */
+  onEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
   readonly statistics: EvaluatorStatistics;
 
   constructor(group: GroupHandle, options: EvaluatorOptions) {
@@ -163,6 +168,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
       claimAllKeys,
       locks: this.locks,
       overlay: this.overlay,
+      ownership: this.ownership,
       scheduler: this.scheduler,
       storage: this.storage,
       maxEffectsBytes: limits.maxEffectsBytes,
@@ -419,6 +425,14 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     return hitsTotal + missesTotal + this.batches.operationsTotal;
   }
 
+  /** Drops all cached rows. Returns false, and does nothing, unless everything that was evaluated is applied. */
+  forgetRows(): boolean {
+    const { open, appliedSequence } = this.overlay;
+    if (!open.isEmpty || appliedSequence !== open.sequence - 1) return false;
+    this.overlay.clear(open);
+    return true;
+  }
+
   get cacheStatistics(): { rows: number; bytes: number; hitsTotal: number; missesTotal: number } {
     return { rows: this.cache.rows, bytes: this.cache.bytes, ...this.cache.statistics };
   }
@@ -440,11 +454,16 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     const applied = this.storage.readApplied(this.group.id);
     this.hlc.observe(applied.hlcMs, applied.hlcCounter);
     this.leadershipTerm = term;
-    const row = this.storage.get(this.group.id, metaKey(MetaField.databases), "anywhere");
-    assert(row !== notInMemory, "a read that may block is answered");
-    this.databases = new Databases(row);
+    this.databases = new Databases(this.metaRow(MetaField.databases));
     this.leads = true;
+    this.ownership.load(this.metaRow(MetaField.ownedKeys));
     this.transactions?.leading();
+  }
+
+  private metaRow(field: number): ByteString | null {
+    const row = this.storage.get(this.group.id, metaKey(field), "anywhere");
+    assert(row !== notInMemory, "a read that may block is answered");
+    return row;
   }
 
   /**
@@ -469,6 +488,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.available = this.leads = false;
     this.changeInFlight(-this.inFlightBytes);
     this.batches.lost();
+    this.ownership.load(null);
     this.watches.touchAll();
     this.transactions?.following();
     this.locks.clear();
@@ -497,6 +517,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
 
   entriesCommitted(entries: readonly (CommittedEntry & { readonly term: number })[]): void {
     this.keyChanges.add(entries);
+    this.onEntries?.(entries);
     if (this.doubt?.isOpen === true) this.doubt.entriesCommitted(entries);
   }
 

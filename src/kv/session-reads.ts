@@ -16,6 +16,7 @@ import type { Databases } from "./databases";
 import { sampleByPages } from "./long/slot-samples";
 import { countByPages } from "./reader";
 import type { Announcement, Reader, SlotRange } from "./reader";
+import type { Ownership } from "./ownership/ownership";
 import type { HeaderRow } from "./rows/header-row";
 import type { Overlay } from "./rows/overlay";
 import { mergeScan } from "./rows/scan";
@@ -31,6 +32,7 @@ export interface ReadScope {
   readonly overlay: Overlay;
   readonly locks: KeyLocks;
   readonly databases: Databases;
+  readonly ownership: Ownership;
 }
 
 export abstract class SessionReads<Scope extends ReadScope> implements Reader {
@@ -174,7 +176,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
 
   /**
    * A page of rows in [from, to), in key order. The range lies in one space. Headers are returned as stored: the caller
-   * must check whether they have expired.
+   * must check whether they have expired. Rows of other groups' keys are left out, so a page before the last may be empty.
    */
   scan(from: ByteString, to: ByteString, limits: ScanLimits): ScanResult | NotReady {
     if (
@@ -192,7 +194,8 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     }
     const result = mergeScan(this.overlay, this.committed, lower, upper, limits, page);
     this.observe(result.observedSequence);
-    return result;
+    const { ownership } = this.scope;
+    return ownership.row === undefined ? result : ownership.visible(result);
   }
 
   /** Keeps the rows of a page in memory. It must come from `scan` just now, with whole values. */

@@ -341,6 +341,12 @@ export class Session extends SessionReads<SessionScope> {
     this.wrote();
   }
 
+  /** Adds `count` operations that are encoded as in a log entry. */
+  append(operations: Buffer, count: number): void {
+    this.batch.append(operations, count);
+    this.wrote();
+  }
+
   /** Deletes the rows in [lower, upper). The range lies in one space. */
   deleteRange(lower: ByteString, upper: ByteString): void {
     this.batch.deleteRange(rowBound(lower), rowBound(upper));

@@ -18,3 +18,5 @@ export { RouteEngine } from "./route-engine";
 export type { RouteWatcher } from "./route-engine";
 export { ownerOfRow } from "./row-owner";
 export type { RowRoutes } from "./row-owner";
+export { KeySet } from "./key-set";
+export type { KeyBorders } from "./key-set";

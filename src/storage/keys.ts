@@ -60,6 +60,8 @@ export const MetaField = {
   level: 13,
   settings: 14,
   table: 15,
+  ownedKeys: 0x20,
+  job: 0x21,
 } as const;
 
 export const MAX_KEY_BYTES = 64 * 1024;

@@ -22,3 +22,4 @@ export type {
   TransactionTransport,
 } from "./protocol";
 export { keyOfRow, rowOfKey } from "./transaction-keys";
+export { rowInDatabase } from "./effects";

@@ -143,6 +143,12 @@ export class Batch implements ViewedBytes {
     this.operationCount++;
   }
 
+  append(operations: Buffer, count: number): void {
+    this.reserve(operations.length);
+    this.length += operations.copy(this.bytes, this.length);
+    this.operationCount += count;
+  }
+
   /** Puts a header row. Key and value are encoded directly into the buffer. */
   putHeader(database: number, userKey: ByteString, header: ValueHeader): void {
     const { rest } = header;

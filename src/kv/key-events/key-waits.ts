@@ -221,6 +221,17 @@ export class KeyWaits {
     return false;
   }
 
+  /** Keys have moved to another group. Their waiters go on as after a loss of leadership. */
+  sendAway(isGone: (userKey: ByteString) => boolean): void {
+    const waiters = [...this.all.keys()].filter(({ keys }) => keys.some(isGone));
+    // A waiter may be invited to data in a key that stays.
+    for (const waiter of waiters) {
+      if (waiter.isInvited) this.declined(waiter);
+      else this.delete(waiter);
+    }
+    for (const waiter of waiters) waiter.leadershipLost();
+  }
+
   leadershipLost(): void {
     const waiters = [...this.all.keys()];
     for (const waiter of waiters) this.delete(waiter);

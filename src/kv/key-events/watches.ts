@@ -128,6 +128,10 @@ export class Watches {
     }
   }
 
+  touchWhere(hasChanged: (key: WatchedKey) => boolean): void {
+    for (const watcher of this.all) if (watcher.keys.some(hasChanged)) watcher.touch();
+  }
+
   /** Leadership was lost, so no earlier read is reliable any more. */
   touchAll(): void {
     for (const watcher of this.all) watcher.touch();

@@ -16,6 +16,8 @@ import {
 } from "../../storage/index";
 import type { RowStorage, ScanPage, SlotSample, Snapshot, ValueHeader } from "../../storage/index";
 import { Databases } from "../databases";
+import { decodeOwnership } from "../ownership/ownership-row";
+import type { OwnershipRow } from "../ownership/ownership-row";
 import type { SlotRange } from "../reader";
 import type { ScanLimits } from "../rows/scan";
 
@@ -31,10 +33,13 @@ export class PinnedView {
   private readonly storage: RowStorage;
   private readonly group: number;
   private readonly snapshot: Snapshot;
-  private readonly databases: readonly number[];
   private readonly counts = new Set<Count>();
   private calledOff = false;
   readonly nowMs: number;
+  /** The last log entry that the view shows. */
+  readonly index: number;
+  /** The physical ids of the logical databases. */
+  readonly databases: readonly number[];
 
   /**
    * `nowMsAt` returns the time at which to judge expiry. Its argument is the log index of the last entry that the view
@@ -46,7 +51,8 @@ export class PinnedView {
     this.snapshot = storage.pinSnapshot();
     // Read both rows from the snapshot itself: storage may have applied more entries by now.
     const applied = this.metaRow(MetaField.applied);
-    this.nowMs = nowMsAt(applied === null ? 0 : getU64(bytesOf(applied), APPLIED_INDEX_OFFSET));
+    this.index = applied === null ? 0 : getU64(bytesOf(applied), APPLIED_INDEX_OFFSET);
+    this.nowMs = nowMsAt(this.index);
     this.databases = new Databases(this.metaRow(MetaField.databases)).all();
   }
 
@@ -56,6 +62,14 @@ export class PinnedView {
     const page = this.storage.scan(this.group, request, "anywhere");
     assert(page !== notInMemory, "a read that may block is answered");
     return page.values[0] ?? null;
+  }
+
+  /**
+   * Reads which keys the group owns in this view. The view may have rows of other keys, too. undefined if the group has never taken part in a
+   * move: then it has only its own rows, and the catalog is right.
+   */
+  readOwnership(): OwnershipRow | undefined {
+    return decodeOwnership(this.metaRow(MetaField.ownedKeys));
   }
 
   database(logical: number): number {

@@ -188,7 +188,8 @@ export class Sweeper {
 
   /** Reading an expired header deletes it. */
   private expire(key: ByteString): boolean | typeof notReady {
-    const { session } = this.evaluator;
+    const { session, ownership } = this.evaluator;
+    if (ownership.hides(key)) return false;
     const header = session.header(databaseOfKey(key), userKeyOfHeader(key));
     if (header === notReady) return notReady;
     if (!session.hasWritten) return false;
@@ -197,11 +198,13 @@ export class Sweeper {
   }
 
   private deleteOrphans(prefix: ByteString): boolean | typeof notReady {
-    const { session } = this.evaluator;
+    const { session, ownership } = this.evaluator;
+    // The elements of a key that is arriving may be ahead of its header.
+    if (ownership.receives(prefix)) return false;
     const parts = elementPrefixLength(prefix) === prefix.length ? parseElementKey(prefix) : undefined;
     const upper = prefixEnd(prefix);
     if (parts === undefined || upper === undefined) return false;
-    const header = session.header(parts.db, parts.userKey);
+    const header = ownership.hides(prefix) ? null : session.header(parts.db, parts.userKey);
     if (header === notReady) return notReady;
     if (header !== null && hasElementRows(header)) {
       if (versionBytes(header.versionMs, header.versionCounter) === parts.version) return false;

@@ -111,7 +111,7 @@ test("a node that has missed the last step finds the level in the row of group 1
 
 test("a hello brings the level, and nodes whose release cannot run it are refused", () => {
   const { first } = newCluster();
-  expect(first.peers.greeted(2, { highestLevel: 4, clusterLevel: 4 })).toMatch(
+  expect(first.peers.greeted(2, { highestLevel: 5, clusterLevel: 5 })).toMatch(
     /Node 1 runs a release that is too old/,
   );
   expect(first.level.current).toBe(1);

@@ -1,0 +1,61 @@
+// A chunk: operations on rows that travel from one group to another. They are encoded as in a log entry (storage/README.md), but name logical
+// databases. So the receiver only has to put its own physical ids in.
+import { BasaltError, xxhash32 } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import type { Session } from "../../kv/index";
+import { OperationReader, OperationTag, packString } from "../../storage/index";
+import { hasDatabase } from "./key-rows";
+import type { Rows } from "./key-rows";
+
+export interface Chunk {
+  readonly operations: Buffer;
+  readonly count: number;
+  /** xxHash32 of the operations, with the seed 0. */
+  readonly checksum: number;
+}
+
+const PUT = String.fromCharCode(OperationTag.put);
+
+/** A put with its value, a deletion without one, or a range deletion with its end. */
+export function encodeOperation(tag: number, key: ByteString, second: ByteString): ByteString {
+  return String.fromCharCode(tag) + packString(key) + (tag === OperationTag.delete ? "" : packString(second));
+}
+
+export function putsOf({ keys, values }: Rows): ByteString[] {
+  return keys.map((key, at) => PUT + packString(key) + packString(values[at]!));
+}
+
+export function chunkOf(encoded: readonly ByteString[]): Chunk {
+  const operations = Buffer.from(encoded.join(""), "latin1");
+  return { operations, count: encoded.length, checksum: xxhash32(operations, 0) };
+}
+
+export function isIntact({ operations, checksum }: Chunk): boolean {
+  return xxhash32(operations, 0) === checksum;
+}
+
+/**
+ * Writes a chunk in the present evaluation. None of its rows may be locked. `databases` has the physical ids.
+ * Throws BasaltError CORRUPT_PAYLOAD before it writes anything.
+ */
+export function writeChunk(
+  session: Session,
+  { operations, count }: Chunk,
+  databases: readonly number[],
+): void {
+  // The sender may be on this node, and may send the chunk again.
+  const bytes = Buffer.from(operations);
+  const translate = (keyStart: number): void => {
+    const physical = databases[bytes.readUInt32BE(keyStart + 1)];
+    if (physical === undefined)
+      throw new BasaltError("CORRUPT_PAYLOAD", "A chunk names an unknown database.");
+    bytes.writeUInt32BE(physical, keyStart + 1);
+  };
+  const reader = new OperationReader(bytes, 0, bytes.length, count);
+  while (reader.next()) {
+    if (!hasDatabase(bytes[reader.keyStart]!)) continue;
+    translate(reader.keyStart);
+    if (reader.tag === OperationTag.deleteRange) translate(reader.valueStart);
+  }
+  session.append(bytes, count);
+}

@@ -1,0 +1,147 @@
+// Finds all rows that belong to a set of keys, in every space. storage/README.md has the layouts:
+//
+//   headers, elements, items      space ‖ id u32 ‖ slot ‖ …     one range for each database or table, and each range of slots
+//   clients' transactions         space ‖ slot ‖ …              one range for each range of slots
+//   ordered keys                  space ‖ key …                 one range for each range of keys
+//   global indexes, streams       space ‖ … ‖ slot              scattered: the whole space is read and filtered
+//
+// Outside a group, headers and elements name their logical database. Each group has its own physical ids.
+import { prefixEnd } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import type { PinnedView, ScanLimits } from "../../kv/index";
+import type { KeySet } from "../../routing/index";
+import { Space, databaseRange, getU32String, u16String } from "../../storage/index";
+import type { ScanPage } from "../../storage/index";
+import { rowInDatabase } from "../../transactions/index";
+
+/** Rows from `lower` up to, but without, `upper`. */
+export interface RowRange {
+  readonly lower: ByteString;
+  readonly upper: ByteString;
+}
+
+/** The applied rows of a group, or a pinned view of them. */
+export interface RowSource {
+  /** The physical ids of the logical databases. */
+  readonly databases: readonly number[];
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Promise<ScanPage>;
+}
+
+export interface Rows {
+  readonly keys: readonly ByteString[];
+  readonly values: readonly ByteString[];
+}
+
+const IN_DATABASES: readonly number[] = [Space.header, Space.element];
+const SCATTERED: readonly number[] = [Space.globalIndex, Space.streamRecord];
+const BY_SLOT = [Space.item, ...SCATTERED, Space.clientTransaction];
+const BY_ESCAPED_KEY: readonly number[] = [Space.orderedVersion, Space.orderedValue];
+const BY_KEY: readonly number[] = [Space.ordered, Space.intent, ...BY_ESCAPED_KEY];
+const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
+
+export function hasDatabase(space: number): boolean {
+  return IN_DATABASES.includes(space);
+}
+
+/** Whether the rows of different slots are mixed in this space. */
+export function isScattered(space: number): boolean {
+  return SCATTERED.includes(space);
+}
+
+/** The first range in the space of `from` that ends after it and may have rows of the keys. */
+export function nextRange(keys: KeySet, from: ByteString): RowRange | undefined {
+  const space = from.charCodeAt(0);
+  if (BY_KEY.includes(space)) return nextOrderedRange(keys, from);
+  if (keys.slots.length === 0) return undefined;
+  if (isScattered(space)) return spaceRange(space);
+  if (space === Space.clientTransaction) return nextSlotRange(keys, from, 1);
+  if (!hasDatabase(space) && space !== Space.item) return undefined;
+  const nextId = prefixEnd(from.slice(0, 5).padEnd(5, "\0"))!;
+  const isLastId = nextId.charCodeAt(0) !== space;
+  return nextSlotRange(keys, from, 5) ?? (isLastId ? undefined : nextSlotRange(keys, nextId, 5));
+}
+
+function nextSlotRange(keys: KeySet, from: ByteString, slotAt: number): RowRange | undefined {
+  const head = from.slice(0, slotAt + 2).padEnd(slotAt + 2, "\0");
+  const slots = keys.slotRangeFrom((head.charCodeAt(slotAt) << 8) | head.charCodeAt(slotAt + 1));
+  const prefix = head.slice(0, slotAt);
+  return slots && { lower: prefix + u16String(slots[0]), upper: prefix + u16String(slots[1]) };
+}
+
+function nextOrderedRange(keys: KeySet, from: ByteString): RowRange | undefined {
+  const space = from.charCodeAt(0);
+  const { lower, upper } = spaceRange(space);
+  const bound = (key: ByteString): ByteString =>
+    lower + (BY_ESCAPED_KEY.includes(space) ? key.replaceAll("\0", "\0\xff") : key);
+  return keys.orderedRanges
+    .map(([start, end]) => ({ lower: bound(start), upper: end === "" ? upper : bound(end) }))
+    .find((range) => range.upper > from);
+}
+
+function spaceRange(space: number): RowRange {
+  return { lower: String.fromCharCode(space), upper: String.fromCharCode(space + 1) };
+}
+
+/** The ranges that have rows of the keys. Their order is the same in every group. In a scattered space, the range has other rows, too. */
+export async function* rangesOf(keys: KeySet, source: RowSource): AsyncGenerator<RowRange> {
+  const inDatabases = IN_DATABASES.flatMap((space) => source.databases.map((id) => databaseRange(space, id)));
+  const areas = [
+    ...(keys.slots.length === 0 ? [] : [...inDatabases, ...BY_SLOT.map(spaceRange)]),
+    ...(keys.ordered.length === 0 ? [] : BY_KEY.map(spaceRange)),
+  ];
+  for (const area of areas) {
+    // Usually, one scan finds that all ranges up to the next row are empty.
+    for (let from = area.lower; from < area.upper;) {
+      const [row] = (await source.scan(from, area.upper, ONE_KEY)).keys;
+      const range = row === undefined ? undefined : nextRange(keys, row);
+      if (row === undefined || range === undefined) break;
+      if (row >= range.lower) yield range;
+      from = row >= range.lower ? range.upper : range.lower;
+    }
+  }
+}
+
+/** The rows of the keys within a range. A page may be empty. */
+export async function* pagesIn(
+  range: RowRange,
+  keys: KeySet,
+  source: RowSource,
+  limits: ScanLimits,
+): AsyncGenerator<Rows> {
+  for (let from: ByteString | undefined = range.lower; from !== undefined;) {
+    const page: ScanPage = await source.scan(from, range.upper, limits);
+    from = page.done ? undefined : `${page.keys.at(-1)!}\0`;
+    if (!isScattered(range.lower.charCodeAt(0))) yield page;
+    else {
+      const isWanted = page.keys.map((key) => keys.hasRow(key));
+      yield {
+        keys: page.keys.filter((_, at) => isWanted[at]),
+        values: page.values.filter((_, at) => isWanted[at]),
+      };
+    }
+  }
+}
+
+/** All rows of the keys, with logical databases. A page may be empty. */
+export async function* pagesOf(keys: KeySet, source: RowSource, limits: ScanLimits): AsyncGenerator<Rows> {
+  for await (const range of rangesOf(keys, source)) {
+    const logical = logicalDatabaseOf(range.lower, source.databases);
+    for await (const page of pagesIn(range, keys, source, limits)) {
+      if (logical === undefined) yield page;
+      else yield { keys: page.keys.map((key) => rowInDatabase(key, logical)), values: page.values };
+    }
+  }
+}
+
+/** undefined if the row has no database, and -1 if its database was flushed. */
+export function logicalDatabaseOf(row: ByteString, databases: readonly number[]): number | undefined {
+  return hasDatabase(row.charCodeAt(0)) ? databases.indexOf(getU32String(row, 1)) : undefined;
+}
+
+/** The rows of a view. */
+export function sourceOfView(view: PinnedView): RowSource {
+  return {
+    databases: view.databases,
+    scan: (lower, upper, limits) => new Promise((resolve) => view.scan(lower, upper, limits, resolve)),
+  };
+}
