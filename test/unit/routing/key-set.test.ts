@@ -4,7 +4,7 @@ import { FIRST_CATALOG, KeySet } from "../../../src/routing/index";
 const KEYS = ["", "\0", "a", "a\0", "ab", "b", "m", "z", "\xff"];
 const SLOTS = [0, 1, 2, 7, 8, 100, SLOT_COUNT - 1];
 
-function draw(random) {
+function draw(random: SeededRandom) {
   const slots = new Set(SLOTS.filter(() => random.next32() % 2 === 0));
   const ordered = KeySet.from({ slots: [], ordered: KEYS.filter(() => random.next32() % 2 === 0) });
   return KeySet.ofSlotsWhere((slot) => slots.has(slot)).union(ordered);
@@ -14,7 +14,7 @@ test("union, intersection and difference agree with membership", () => {
   const random = new SeededRandom(1);
   for (let round = 0; round < 40; round++) {
     const [one, other] = [draw(random), draw(random)];
-    const members = (set) => [
+    const members = (set: KeySet) => [
       ...SLOTS.map((slot) => set.hasSlot(slot)),
       ...KEYS.map((key) => set.hasOrdered(key)),
     ];
