@@ -41,3 +41,11 @@ export { LatencyHistogram } from "./latency-histogram";
 export { HIGHEST_LEVEL, Level, fixedLevel } from "./level";
 export type { ClusterLevel } from "./level";
 export { Glob } from "./glob";
+export {
+  MAX_GENERATION,
+  MAX_PLACED_NODE,
+  generationOfReplica,
+  isReservedForReplicas,
+  nodeOfReplica,
+  replicaIdOf,
+} from "./replica-id";

@@ -28,6 +28,8 @@ export type { NodeRow } from "./nodes/node-row";
 export { ClusterReports } from "./reports/cluster-reports";
 export { Reporter } from "./reports/reporter";
 export type { ReportedDisk } from "./reports/reporter";
+export { ReplicaControl } from "./replicas/replica-control";
+export type { ReplicaChange, ReplicaRefusal } from "./replicas/replica-control";
 export { LeadershipBalance } from "./shards/leadership-balance";
 export { routesPage } from "./shards/routes-page";
 export { ShardAdministration } from "./shards/shard-administration";

@@ -8,6 +8,7 @@ import { SLOT_COUNT, assert } from "../base/index";
 import type { ByteString } from "../base/index";
 import { FIRST_ORDERED_ROUTE, checkedOrderedRoutes } from "./ordered-routes";
 import type { OrderedRoute } from "./ordered-routes";
+import type { ReplicaSet } from "./replica-set";
 import type { RingOptions } from "./ring";
 import { FIRST_GROUP, NEVER, RouteState, routeAt } from "./route";
 import type { Route } from "./route";
@@ -15,10 +16,12 @@ import type { Route } from "./route";
 export interface ShardGroup {
   /** Never used again. */
   readonly id: number;
-  /** The nodes that had a replica at first. Later members are in the group's own configuration. */
+  /** The replica ids of the first voters. Later members are in the group's own configuration. */
   readonly founders: readonly number[];
   /** Other groups may still ask for a group that was removed. So its entry stays. */
   readonly isRemoved: boolean;
+  /** Absent while every node has a replica. That is always so for group 1. */
+  readonly replicas?: ReplicaSet;
 }
 
 export interface Catalog {

@@ -4,6 +4,8 @@ import { SLOT_COUNT } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { Catalog, CatalogChange, ShardGroup } from "./catalog";
 import { MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "./ordered-routes";
+import { foundedSet } from "./replica-set";
+import type { ReplicaSet } from "./replica-set";
 import { slotsOnRing } from "./ring";
 import type { RingOptions } from "./ring";
 import { FIRST_GROUP, NEVER, RouteState } from "./route";
@@ -100,6 +102,22 @@ export function distribute(
 export function addGroup(catalog: Catalog, founders: readonly number[]): CatalogChange {
   const id = catalog.nextGroup;
   return { ...unchanged(catalog), nextGroup: id + 1, groups: [{ id, founders, isRemoved: false }] };
+}
+
+/** The same for a group that has replicas on these nodes only. */
+export function addPlacedGroup(catalog: Catalog, nodes: readonly number[]): CatalogChange {
+  const replicas = foundedSet(nodes);
+  const change = addGroup(catalog, replicas.voters);
+  return { ...change, groups: change.groups.map((group) => ({ ...group, replicas })) };
+}
+
+/** Gives groups other replica sets. */
+export function withReplicas(catalog: Catalog, sets: ReadonlyMap<number, ReplicaSet>): CatalogChange {
+  const groups = catalog.groups.flatMap((group) => {
+    const replicas = sets.get(group.id);
+    return replicas === undefined ? [] : [{ ...group, replicas }];
+  });
+  return { ...unchanged(catalog), groups };
 }
 
 /**

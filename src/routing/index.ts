@@ -11,6 +11,17 @@ export {
 } from "./ordered-routes";
 export type { OrderedRoute } from "./ordered-routes";
 export { addGroup, distribute, reassign, removeGroup, split, splitOrdered } from "./changes";
+export { addPlacedGroup, withReplicas } from "./changes";
+export {
+  changedSet,
+  firstSet,
+  isChanging,
+  isRetired,
+  replicaOn,
+  settledSet,
+  wantedNodesOf,
+} from "./replica-set";
+export type { ReplicaSet, WantedNodes } from "./replica-set";
 export type { Split } from "./changes";
 export { slotsOnRing } from "./ring";
 export type { RingOptions } from "./ring";

@@ -62,6 +62,8 @@ export const MetaField = {
   table: 15,
   ownedKeys: 0x20,
   job: 0x21,
+  replicationFactor: 0x28,
+  replicaEpoch: 0x29,
 } as const;
 
 export const MAX_KEY_BYTES = 64 * 1024;

@@ -18,6 +18,7 @@ import type {
   Catalog,
   CatalogChange,
   OrderedRoute,
+  ReplicaSet,
   RingOptions,
   Route,
   RouteState,
@@ -28,6 +29,7 @@ import type {
 const FORMAT = 1;
 const HASHES = ["murmur3", "xxhash"] as const;
 const IS_REMOVED = 1;
+const HAS_REPLICAS = 2;
 
 const CATALOG = metaKey(MetaField.catalog);
 const Kind = { head: "\x01", group: "\x02", route: "\x03", change: "\x04", orderedRoute: "\x05" } as const;
@@ -97,10 +99,18 @@ function headRow({ version, ring, nextRoute, nextGroup }: Head): RowChange {
   return [HEAD_KEY, byteString(bytes, 0, bytes.length)];
 }
 
-function groupRow({ id, isRemoved, founders }: ShardGroup): RowChange {
-  const flags = isRemoved ? IS_REMOVED : 0;
-  const head = String.fromCharCode(FORMAT, flags) + u16String(founders.length);
-  return [groupKey(id), head + founders.map(u64String).join("")];
+function groupRow({ id, isRemoved, founders, replicas }: ShardGroup): RowChange {
+  const flags = (isRemoved ? IS_REMOVED : 0) | (replicas === undefined ? 0 : HAS_REPLICAS);
+  const head = String.fromCharCode(FORMAT, flags) + idsString(founders);
+  return [groupKey(id), replicas === undefined ? head : head + replicasString(replicas)];
+}
+
+function replicasString({ epoch, settledEpoch, voters, learners, leaving }: ReplicaSet): ByteString {
+  return u32String(epoch) + u32String(settledEpoch) + [voters, learners, leaving].map(idsString).join("");
+}
+
+function idsString(ids: readonly number[]): ByteString {
+  return u16String(ids.length) + ids.map(u64String).join("");
 }
 
 function routeRow({ id, state, start, end, group, parent, splitAt }: Route): RowChange {
@@ -192,10 +202,18 @@ function decodeHead(reader: ByteReader): Head {
 }
 
 function decodeGroup(id: number, reader: ByteReader): ShardGroup {
-  const isRemoved = (reader.u8() & IS_REMOVED) !== 0;
+  const flags = reader.u8();
+  const group = { id, isRemoved: (flags & IS_REMOVED) !== 0, founders: decodeIds(reader) };
+  if ((flags & HAS_REPLICAS) === 0) return group;
+  const [epoch, settledEpoch] = [reader.u32(), reader.u32()];
+  const [voters, learners, leaving] = [decodeIds(reader), decodeIds(reader), decodeIds(reader)];
+  return { ...group, replicas: { epoch, settledEpoch, voters, learners, leaving } };
+}
+
+function decodeIds(reader: ByteReader): number[] {
   const count = reader.u16();
-  demand(reader.remaining === count * 8);
-  return { id, isRemoved, founders: Array.from({ length: count }, () => reader.u64()) };
+  demand(reader.remaining >= count * 8);
+  return Array.from({ length: count }, () => reader.u64());
 }
 
 function decodeRoute(id: number, reader: ByteReader): Route {

@@ -10,6 +10,7 @@ import {
   MembershipUpkeep,
   NodeDirectory,
   PeerLevels,
+  ReplicaControl,
   ReplicaDigests,
   Reporter,
   ShardAdministration,
@@ -56,6 +57,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly view: ClusterView;
   readonly forwarder: Forwarder;
   readonly space: ClusterSpace;
+  readonly replicaControl: ReplicaControl;
   readonly reporter: Reporter;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
@@ -78,6 +80,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       group: group.id,
       changed: (row) => this.network.connect(row),
     });
+    this.replicaControl = new ReplicaControl({ ...options, first: replicas[0]!, directory });
     const upkeep = new MembershipUpkeep({ ...options, self, directory });
     const membership = new Membership({ replicas, directory, upkeep, scheduler, logger });
     const groupOf = (id: number): RaftGroup | undefined =>
