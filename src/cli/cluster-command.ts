@@ -1,13 +1,17 @@
 // Commands that talk to a running cluster through the gRPC port of any node, such as `basalt raft`: their arguments, help and exit codes.
 import { BasaltError } from "../base/index";
 import { loadOptions, nearest, optionsHelp, readTlsFiles } from "../config/index";
-import type { ValuesOf, clientOptions, clusterOptions } from "../config/index";
+import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../config/index";
 import { AdminClient } from "../peers/index";
 import { separateArguments } from "./arguments";
 import { ExitCode } from "./serve";
 
 export interface ClusterCommandLine {
   readonly environment: NodeJS.ProcessEnv;
+  /** Whether `print` goes to a terminal. */
+  readonly isTerminal?: boolean;
+  /** Calls `handler` when the user presses Ctrl-C, the first time. */
+  readonly onInterrupt?: (handler: () => void) => void;
   print(text: string): void;
   complain(sentence: string): void;
 }
@@ -22,7 +26,7 @@ export interface Action<Target> {
 
 type Actions<Target> = Readonly<Record<string, Action<Target>>>;
 
-type Options = typeof clusterOptions | typeof clientOptions;
+type Options = typeof clusterOptions | typeof clientOptions | typeof jobOptions;
 
 /** `Target` is the part of the cluster on which the actions work. */
 export interface ClusterCommand<Target> {
@@ -35,10 +39,14 @@ export interface ClusterCommand<Target> {
   readonly introduction: string;
   /** Other failures of this command, behind "if the command failed". */
   readonly failures: string;
-  /** `group` is there if `options` has it. */
+  /** `group` and `rate` are there if `options` has them. */
   target(
     client: AdminClient,
-    options: { readonly address: string; readonly group?: number | undefined },
+    options: {
+      readonly address: string;
+      readonly group?: number | undefined;
+      readonly rate?: number | undefined;
+    },
     switches: ReadonlySet<string>,
   ): Target;
 }

@@ -29,6 +29,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     arguments: "COMMAND",
     meaning: "show and change which group owns which keys",
   },
+  { name: "reshard", arguments: "COMMAND", meaning: "split and merge shards, and move keys between them" },
   {
     name: "upgrade",
     arguments: "COMMAND",
@@ -45,6 +46,7 @@ const HAVE_HELP: readonly string[] = [
   "cluster",
   "raft",
   "shards",
+  "reshard",
   "upgrade",
   "access-keys",
   "import",
@@ -94,6 +96,8 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       const { runShards } = await import("./shards.js");
       return runShards(rest, line);
     }
+    case "reshard":
+      return (await import("./reshard.js")).runReshard(rest, line);
     case "upgrade":
       return (await import("./upgrade.js")).runUpgrade(rest, line);
     case "access-keys":

@@ -1,9 +1,10 @@
 // `basalt shards`: shows and changes which Raft group owns which hash slots.
 import { BasaltError, SLOT_COUNT } from "../base/index";
-import { clusterOptions } from "../config/index";
+import { jobOptions } from "../config/index";
 import { slotKey, slotOfRouteKey } from "../peers/index";
 import type { AdminClient, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../peers/index";
-import { runClusterCommand, usageError } from "./cluster-command";
+import { JOB_SWITCHES, JobClient } from "./job-client";
+import { JSON_SWITCH, runClusterCommand, usageError } from "./cluster-command";
 import type { Action, ClusterCommandLine } from "./cluster-command";
 import { RaftGroupClient } from "./raft-group";
 import { tableText } from "./table-text";
@@ -25,7 +26,14 @@ class ShardsClient {
     private readonly client: AdminClient,
     /** Any node of the cluster. */
     private readonly address: string,
+    /** Absent without --move. */
+    readonly jobs: JobClient | undefined,
+    private readonly wantsJson: boolean,
   ) {}
+
+  shown(value: object, text: string): string {
+    return this.wantsJson ? `${JSON.stringify(value, undefined, 2)}\n` : text;
+  }
 
   list(address = this.address): Promise<RoutesMessage> {
     return this.client.call(address, "listRoutes", {}, LIST_TIMEOUT_MS);
@@ -75,21 +83,29 @@ const ACTIONS: Readonly<Record<string, Action<ShardsClient>>> = {
     async run(shards, [group], print) {
       if (group === undefined) {
         const { catalogVersion, shards: groups } = await shards.groups();
-        print(`Version ${catalogVersion} of the catalog\n\n${groupsText(groups)}`);
+        print(
+          shards.shown(
+            { catalogVersion, shards: groups },
+            `Version ${catalogVersion} of the catalog\n\n${groupsText(groups)}`,
+          ),
+        );
         return true;
       }
       const own = (await shards.list()).routes.map(rangeOf).filter((range) => String(range.group) === group);
       if (own.length === 0) throw new BasaltError("NOT_FOUND", `No group \`${group}\` owns any slots.`);
-      print(routesText(own));
+      print(shards.shown({ routes: own }, routesText(own)));
       return true;
     },
   },
   add: {
     arguments: [],
-    meaning: "add a group with a replica on every node; it takes over empty slots only",
+    meaning: "add a group; it takes over its share of the slots with --move, or else the empty ones",
     async run(shards, _given, print) {
-      const { groupId, slots, fairSlots } = await shards.add();
-      print(`Group ${groupId} was added. ${shareText(slots, fairSlots)}\n`);
+      if (shards.jobs !== undefined) return shards.jobs.run({ kind: "add" });
+      const added = await shards.add();
+      print(
+        shards.shown(added, `Group ${added.groupId} was added. ${shareText(added.slots, added.fairSlots)}\n`),
+      );
       return true;
     },
   },
@@ -101,7 +117,7 @@ const ACTIONS: Readonly<Record<string, Action<ShardsClient>>> = {
       if (group === undefined)
         throw usageError("shards remove GROUP", `\`${text}\` is not the number of a group`);
       await shards.remove(group);
-      print(`Group ${group} was removed.\n`);
+      print(shards.shown({ groupId: group }, `Group ${group} was removed.\n`));
       return true;
     },
   },
@@ -113,7 +129,8 @@ const ACTIONS: Readonly<Record<string, Action<ShardsClient>>> = {
       if (slot >= SLOT_COUNT) {
         throw usageError("shards split SLOT", `\`${text}\` is not a slot from 0 to ${SLOT_COUNT - 1}`);
       }
-      print(routesText(await shards.split(slot)));
+      const routes = await shards.split(slot);
+      print(shards.shown({ routes }, routesText(routes)));
       return true;
     },
   },
@@ -124,12 +141,24 @@ export function runShards(words: readonly string[], line: ClusterCommandLine): P
   return runClusterCommand(
     {
       name: "shards",
-      options: clusterOptions,
+      options: jobOptions,
+      switches: { "--move": "with add: also move the slots that have keys", ...JOB_SWITCHES, ...JSON_SWITCH },
       actions: ACTIONS,
       introduction: `Shows and changes which group owns which keys. Each key lies in one of ${SLOT_COUNT} hash slots (CLUSTER KEYSLOT), and
 each slot belongs to one Raft group. Any node will do.`,
       failures: "",
-      target: (client, { address }) => new ShardsClient(client, address),
+      target(client, options, switches) {
+        const movesKeys = switches.has("--move");
+        const stray =
+          Object.keys(JOB_SWITCHES).find((name) => switches.has(name)) ??
+          (options.rate === undefined ? undefined : "--rate");
+        if (!movesKeys && stray !== undefined)
+          throw new BasaltError("BAD_OPTION", `${stray} belongs to \`shards add --move\`.`);
+        if (movesKeys && !words.includes("add"))
+          throw new BasaltError("BAD_OPTION", "--move belongs to `shards add`.");
+        const jobs = movesKeys ? new JobClient(client, options, switches, line) : undefined;
+        return new ShardsClient(client, options.address, jobs, switches.has("--json"));
+      },
     },
     words,
     line,
@@ -150,10 +179,9 @@ function groupsText(groups: readonly ShardMessage[]): string {
   return tableText([["group", "slots", "share", "routes"], ...rows]);
 }
 
-/** Keys stay in their groups, so a new group gets only slots without keys. */
 function shareText(slots: number, fairSlots: number): string {
   if (slots === fairSlots) return `It owns ${slots} slots. They were empty.`;
-  return `It owns ${slots} slots. Its fair share is ${fairSlots}, but the others have keys, and keys cannot move yet.`;
+  return `It owns ${slots} slots. Its fair share is ${fairSlots}, but the others have keys. \`basalt reshard move\` moves such slots.`;
 }
 
 function routesText(ranges: readonly SlotRange[]): string {

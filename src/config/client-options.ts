@@ -1,5 +1,5 @@
 // The options of commands that talk to a running cluster.
-import { addressKind, integerKind, secretKind } from "./option-kinds";
+import { addressKind, bytesKind, integerKind, secretKind } from "./option-kinds";
 import { option, secretFileOption } from "./option-table";
 import { tlsOptions } from "./tls-options";
 
@@ -28,6 +28,18 @@ export const clientOptions = {
     default: { value: undefined },
     shownDefault: "all groups",
     meaning: "show, compare or transfer only this Raft group",
+    owner: "raft",
+  }),
+};
+
+/** The same for commands that move keys. */
+export const jobOptions = {
+  ...clusterOptions,
+  rate: option<number | undefined>({
+    kind: bytesKind(0, Number.MAX_SAFE_INTEGER),
+    default: { value: undefined },
+    shownDefault: "32MiB",
+    meaning: "bytes that a node copies per second; 0 is no limit",
     owner: "raft",
   }),
 };

@@ -7,7 +7,7 @@ export { rewriteConfigFile } from "./file-rewrite";
 export type { FileChange } from "./file-rewrite";
 export { defaultOf, optionsHelp, serverOptionsHelp } from "./help-text";
 export { loadOptions } from "./option-values";
-export { clientOptions, clusterOptions } from "./client-options";
+export { clientOptions, clusterOptions, jobOptions } from "./client-options";
 export { localClusterOptions } from "./local-cluster-options";
 export { accessKeyOptions, exportOptions, importOptions } from "./transfer-options";
 export { withoutSecrets } from "./secrets";

@@ -126,6 +126,21 @@ export const serverOptions = {
     meaning: "shards over which a new cluster spreads its keys; all first members need the same number",
     owner: "raft",
   }),
+  hashFunction: option<"murmur3" | "xxhash" | undefined>({
+    kind: wordKind("murmur3", "xxhash"),
+    default: { value: undefined },
+    shownDefault: "murmur3",
+    meaning:
+      "hash of the ring that gives slots to the shards of a new cluster; give all first members the same",
+    owner: "raft",
+  }),
+  virtualNodes: option<number | undefined>({
+    kind: integerKind(1, 4096),
+    default: { value: undefined },
+    shownDefault: "256",
+    meaning: "points of each shard on that ring; more make the shares more even",
+    owner: "raft",
+  }),
   zone: option<string>({
     kind: zoneKind,
     default: { value: "" },

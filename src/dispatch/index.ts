@@ -20,5 +20,6 @@ export { MAX_RECEIPT_BYTES } from "./receipts/receipts";
 export type { Receipts } from "./receipts/receipts";
 export type { Sender } from "./receipts/sender";
 export { Receiver } from "./receiver";
+export { plainRequest } from "./forwarding";
 export type { RequestServer } from "./receiver";
 export { Retries } from "./retries";

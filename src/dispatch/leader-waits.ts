@@ -34,9 +34,9 @@ export class LeaderWaits {
     this.forOwner = new LeaderWait(undefined, options);
   }
 
-  /** Undefined if a request should not wait for this group, because others have waited in vain. Without a site: no group owns the keys. */
+  /** Undefined if a request should not wait for this group, because others have waited in vain. Without a site, or with group 0: no group owns the keys. */
   of(site: Site | undefined): Wait | undefined {
-    let wait = site === undefined ? this.forOwner : this.waits.get(site);
+    let wait = site === undefined || site.group === 0 ? this.forOwner : this.waits.get(site);
     if (wait === undefined) this.waits.set(site!, (wait = new LeaderWait(site, this.options)));
     return wait.mayWait() ? wait.wait : undefined;
   }

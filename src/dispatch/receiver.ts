@@ -11,6 +11,8 @@ export class Receiver implements RequestServer {
   /** Serves the commands of Redis clients. Undefined until this node is ready for them. */
   commands: RequestServer | undefined;
   operations: RequestServer | undefined;
+  /** Parts of the control plane, by the name that stands in place of an operation. */
+  readonly services = new Map<string, RequestServer>();
 
   constructor(readonly receipts: NodeReceipts) {}
 
@@ -18,7 +20,10 @@ export class Receiver implements RequestServer {
     const { client, ticket } = request;
     if (request.isInquiry === true && ticket !== undefined)
       return this.receipts.inquire(client, ticket, done);
-    const server = request.operation === undefined ? this.commands : this.operations;
+    const server =
+      request.operation === undefined
+        ? this.commands
+        : (this.services.get(request.operation) ?? this.operations);
     if (server === undefined) done({ kind: "notSent" });
     else server.serve(request, done);
   }

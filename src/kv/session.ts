@@ -402,6 +402,11 @@ export class Session extends SessionReads<SessionScope> {
     return this.scope.claimAllKeys?.() ?? true;
   }
 
+  /** Call this before a change of rows that no transaction can have locked one by one, because the group does not own their keys. */
+  beforeBulkChange(): void | NotReady {
+    if (this.awaits(this.locks.wholeFor(false, true))) return notReady;
+  }
+
   /** Call this before a change of the map of databases. No pause may lie in between. */
   beforeDatabaseChange(): void | NotReady {
     if (this.awaits(this.locks.present[0])) return notReady;

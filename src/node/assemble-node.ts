@@ -10,9 +10,9 @@ import { TableStore } from "../adapters/dynamodb/store/index";
 import { OrderedStore } from "../adapters/grpc/ordered/index";
 import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../adapters/redis/index";
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
-import { snapshotLog } from "../cluster/index";
+import { MOVE_SERVICE, snapshotLog } from "../cluster/index";
 import { NodeHost } from "../raft/host/index";
-import { LeaderWaits, NodeReceipts, Operations, Receiver } from "../dispatch/index";
+import { LeaderWaits, NodeReceipts, Operations, Receiver, plainRequest } from "../dispatch/index";
 import { assert } from "../base/index";
 import { orderedRangesOf } from "../routing/index";
 import { Cluster } from "./cluster/cluster";
@@ -89,8 +89,23 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
         else above.cluster.links.requestTransaction(node, group, request, done);
       },
     },
+    moveNetwork: {
+      request: (node, message, done) => {
+        if (above.cluster === undefined) scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
+        else
+          above.cluster.links.request(
+            node,
+            plainRequest(above.cluster.forwarder.clientOf(0), message, MOVE_SERVICE),
+            done,
+          );
+      },
+      broadcast: (message) => void above.cluster?.broadcast(message),
+    },
     isHeld: () => above.redis?.pause.isActive === true,
-    elected: () => above.cluster?.reporter.soon(),
+    elected: () => {
+      above.cluster?.reporter.soon();
+      above.cluster?.jobs.elected();
+    },
     opened: (group) => {
       above.redis?.serve(group.evaluator);
       tuning?.opened?.(group);
@@ -124,7 +139,7 @@ function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk
 }
 
 function newCluster(
-  { host, groups, foundedCount, catalog, offers, reports, transactions }: NodeShards,
+  { host, groups, foundedCount, catalog, offers, moves, reports, transactions }: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
   { config, logger, clock, scheduler, processNumber, busyMs, disk, network, tuning }: NodeOptions,
   above: Above,
@@ -139,6 +154,8 @@ function newCluster(
     shards: foundedCount,
     catalog,
     offers,
+    moves,
+    moveBytes: tuning?.moves?.moveBytes,
     reports,
     busyMs: busyMs ?? (() => 0),
     transactions: transactions.router,

@@ -55,6 +55,7 @@ export interface NodeTuning {
   readonly host?: Pick<NodeHostOptions, "compaction" | "snapshotLimits" | "snapshotEvent" | "maxLogBytes">;
   readonly evaluator?: ShardGroupsOptions["evaluatorOptions"];
   readonly maxStandIns?: number;
+  readonly moves?: { readonly chunkBytes: number; readonly moveBytes: number } | undefined;
   /** How long a client's transaction on ordered keys may live. All nodes need the same value. */
   readonly transactionLifeMs?: number | undefined;
   /** Hears of each group before it does anything. Group 1 comes first. */

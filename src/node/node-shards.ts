@@ -3,23 +3,26 @@
 //   catalog ──changes──▶ groups (opens and removes them) ──▶ placement (the group of a key) ◀──released slots── offers
 import {
   ClusterReports,
+  NodeMoves,
   RoutePlacement,
   ShardCatalog,
   ShardGroups,
   SlotOffers,
   TransactionGroups,
 } from "../cluster/index";
-import type { OpenGroup } from "../cluster/index";
+import type { MoveNetwork, OpenGroup } from "../cluster/index";
 import { EvaluatorStatistics, NodeMemory, SweeperStatistics } from "../kv/index";
 import type { NodeHost } from "../raft/host/index";
 import { FIRST_GROUP } from "../routing/index";
 import type { TransactionTransport } from "../transactions/index";
+import { GROUP_STATE } from "./group-state";
 import type { NodeOptions } from "./node-options";
 
 /** The parts that are built on top of the shards. */
 export interface ShardUsers {
   /** Leads to the groups of other nodes. */
   readonly network: TransactionTransport;
+  readonly moveNetwork: MoveNetwork;
   /** Whether clients are paused. */
   readonly isHeld: () => boolean;
   /** Hears of each group before any client can use it. */
@@ -36,6 +39,7 @@ export class NodeShards {
   readonly catalog: ShardCatalog;
   readonly placement: RoutePlacement;
   readonly offers: SlotOffers;
+  readonly moves: NodeMoves;
   /** What all nodes have reported, with the leader of each group. */
   readonly reports: ClusterReports;
   /** The number of groups with which the cluster has begun. */
@@ -44,7 +48,7 @@ export class NodeShards {
   constructor(
     readonly host: NodeHost,
     options: NodeOptions,
-    { network, isHeld, opened, elected }: ShardUsers,
+    { network, moveNetwork, isHeld, opened, elected }: ShardUsers,
   ) {
     const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
     const { storage, start } = options.disk;
@@ -70,6 +74,7 @@ export class NodeShards {
       leading: (group, term) => {
         if (group === this.first && !group.raft.isAlone) logger.info({ term }, "this node leads");
         this.placement.leads(group);
+        this.moves.leads(group.group, group.evaluator);
         elected();
       },
     }));
@@ -88,13 +93,23 @@ export class NodeShards {
 
     const catalog = (this.catalog = new ShardCatalog({ storage, scheduler, group: FIRST_GROUP, evaluator }));
     const { routes, writer } = catalog;
-    const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog));
+    const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog, scheduler));
+    this.moves = new NodeMoves({
+      ...shared,
+      node: config.nodeId,
+      placement,
+      network: moveNetwork,
+      state: GROUP_STATE,
+      logger,
+      chunkBytes: tuning.moves?.chunkBytes,
+    });
     this.offers = new SlotOffers({
       sites,
       routes,
       writer,
       storage,
       scheduler,
+      level: options.disk.level,
       released: ({ group }, slots) => placement.release(group, slots),
     });
     const follow = (): void => {
@@ -114,6 +129,8 @@ export class NodeShards {
   stop(): void {
     this.groups.stop();
     this.offers.stop();
+    this.moves.stop();
+    this.placement.owners.stop();
     this.catalog.stop();
     this.transactions.stop();
     this.host.stop();

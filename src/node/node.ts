@@ -129,6 +129,7 @@ export class Node {
     this.tables.stop();
     this.shards.catalog.stop();
     this.shards.offers.stop();
+    this.shards.moves.stop();
     // Every unanswered command has received its error reply by now. Closing the server lets the sockets send them.
     void this.redis.close().finally(() => this.fail(error));
   }

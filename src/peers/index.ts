@@ -43,6 +43,14 @@ export { raftAdminService } from "./admin/raft-admin-service";
 export type { RefusalStatus } from "./admin/raft-administration";
 export { REPLICAS_SCHEMA, replicasService } from "./admin/replicas-service";
 export { readSchema, schemaText } from "./admin/schema-file";
+export { RESHARDING_SCHEMA, reshardingService } from "./admin/resharding-service";
+export type {
+  JobMessage,
+  KeysMessage,
+  LegMessage,
+  Resharding,
+  SubmitJobRequest,
+} from "./admin/resharding-service";
 export { shardsService } from "./admin/shards-service";
 export { definitionOf, streamService, unaryService } from "./admin/unary-service";
 export type { Handlers, PortService } from "./admin/unary-service";

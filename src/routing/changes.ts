@@ -3,9 +3,11 @@
 import { SLOT_COUNT } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { Catalog, CatalogChange, ShardGroup } from "./catalog";
+import { KeySet } from "./key-set";
 import { MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "./ordered-routes";
 import { foundedSet } from "./replica-set";
 import type { ReplicaSet } from "./replica-set";
+import type { OrderedRoute } from "./ordered-routes";
 import { slotsOnRing } from "./ring";
 import type { RingOptions } from "./ring";
 import { FIRST_GROUP, NEVER, RouteState } from "./route";
@@ -98,6 +100,11 @@ export function distribute(
   };
 }
 
+/** Chooses the ring that proposes slots for new groups. No slot changes hands. */
+export function withRing(catalog: Catalog, ring: RingOptions): CatalogChange {
+  return { ...unchanged(catalog), ring };
+}
+
 /** Adds a group that owns no slots yet. `founders` are its first voters. */
 export function addGroup(catalog: Catalog, founders: readonly number[]): CatalogChange {
   const id = catalog.nextGroup;
@@ -148,6 +155,37 @@ export function reassign(
     deletedRoutes.push(route.id);
   }
   return { ...unchanged(catalog), nextRoute: catalog.nextRoute + routes.length, routes, deletedRoutes };
+}
+
+/** Routes keys to the group that has taken them over. Every route that changes is replaced by new ones. */
+export function moveRoutes(catalog: Catalog, keys: KeySet, group: number, splitAt: Timestamp): CatalogChange {
+  const owners = new Map<number, number>();
+  for (const [start, end] of keys.slotRanges)
+    for (let slot = start; slot < end; slot++) owners.set(slot, group);
+  const change = reassign(catalog, owners, splitAt);
+  const orderedRoutes: OrderedRoute[] = [];
+  const deletedOrderedRoutes: number[] = [];
+  for (const route of catalog.orderedRoutes) {
+    const whole = KeySet.ofOrdered(route.start, route.end);
+    const moved = whole.intersect(keys);
+    if (moved.isEmpty) continue;
+    deletedOrderedRoutes.push(route.id);
+    for (const [part, owner] of [
+      [moved, group],
+      [whole.without(keys), route.group],
+    ] as const) {
+      for (const [start, end] of part.orderedRanges) {
+        const id = change.nextRoute + orderedRoutes.length;
+        orderedRoutes.push({ ...route, id, start, end, group: owner, parent: route.id, splitAt });
+      }
+    }
+  }
+  return {
+    ...change,
+    nextRoute: change.nextRoute + orderedRoutes.length,
+    orderedRoutes,
+    deletedOrderedRoutes,
+  };
 }
 
 /** Marks a group as removed. Only a group that owns nothing can go, and never group 1, which stores the catalog. */

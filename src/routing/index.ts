@@ -10,7 +10,6 @@ export {
   MAX_SPLIT_KEYS_BYTES,
 } from "./ordered-routes";
 export type { OrderedRoute } from "./ordered-routes";
-export { addGroup, distribute, reassign, removeGroup, split, splitOrdered } from "./changes";
 export { addPlacedGroup, withReplicas } from "./changes";
 export {
   changedSet,
@@ -22,6 +21,16 @@ export {
   wantedNodesOf,
 } from "./replica-set";
 export type { ReplicaSet, WantedNodes } from "./replica-set";
+export {
+  addGroup,
+  distribute,
+  moveRoutes,
+  reassign,
+  removeGroup,
+  split,
+  splitOrdered,
+  withRing,
+} from "./changes";
 export type { Split } from "./changes";
 export { slotsOnRing } from "./ring";
 export type { RingOptions } from "./ring";

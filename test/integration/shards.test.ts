@@ -43,7 +43,7 @@ test("keys of all groups survive a crash", async () => {
       flags: ["--shards", "4"],
     });
     expect(refused.code).toBe(1);
-    expect(refused.output).toMatch(/has data in 3 shards, and keys cannot move to others yet/);
+    expect(refused.output).toMatch(/has data in 3 shards. Start it without --shards/);
   } finally {
     await node.kill();
     directory.remove();

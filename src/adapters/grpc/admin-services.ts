@@ -3,9 +3,11 @@ import {
   DISTRIBUTION_SCHEMA,
   RAFT_ADMIN_SCHEMA,
   REPLICAS_SCHEMA,
+  RESHARDING_SCHEMA,
   raftAdminService,
   readSchema,
   replicasService,
+  reshardingService,
   shardsService,
   upgradesService,
 } from "../../peers/index";
@@ -16,6 +18,7 @@ import type {
   PortService,
   RaftAdministration,
   Replicas,
+  Resharding,
   Shards,
   Upgrades,
 } from "../../peers/index";
@@ -28,6 +31,7 @@ export interface AdministeredNode {
   readonly listReplicas: () => NodeReplicas;
   readonly distribution: Distribution;
   readonly shards: Shards;
+  readonly resharding: Resharding;
   readonly upgrades: Upgrades;
 }
 
@@ -40,8 +44,9 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
     raftAdminService(raftAdmin, node.administration, secret),
     replicasService(replicas, node.replicas, node.listReplicas, secret),
     shardsService(replicas, node.shards, secret),
+    reshardingService(node.resharding, secret),
     upgradesService(replicas, node.upgrades, secret),
     distributionService(distribution, node.distribution, secret),
-    ...reflectionServices([raftAdmin, replicas, distribution]),
+    ...reflectionServices([raftAdmin, replicas, readSchema(RESHARDING_SCHEMA), distribution]),
   ];
 }

@@ -1,19 +1,19 @@
 // Finds the group of a slot by this node's copy of the catalog.
 import { SLOT_COUNT, assert } from "../../base/index";
-import type { ByteString } from "../../base/index";
+import type { ByteString, Scheduler } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
 import { orderedRouteOf, ownerOfRow } from "../../routing/index";
-import type { RouteEngine } from "../../routing/index";
+import type { KeySet, RouteEngine } from "../../routing/index";
 import type { Storage } from "../../storage/index";
+import { KnownOwners, NO_GROUP } from "./known-owners";
 import { releasedBy } from "./released-slots";
 import type { ReleasedSlots } from "./released-slots";
 import { hasSharedRows } from "./shared-rows";
 
-/** Every group has a higher number. */
-const NO_GROUP = 0;
-
 export class RoutePlacement implements Placement {
   only: Site | undefined;
+  /** Owners that this node knows ahead of its copy of the catalog. */
+  readonly owners: KnownOwners;
   private sites: ReadonlyMap<number, Site> = new Map();
   /** Slots that groups led by this node have released, as far as there are any. */
   private readonly released = new Map<number, ReleasedSlots>();
@@ -31,7 +31,9 @@ export class RoutePlacement implements Placement {
     readonly all: readonly Site[],
     private readonly storage: Pick<Storage, "get">,
     private readonly copy: { readonly isCurrent: boolean },
+    scheduler: Scheduler,
   ) {
+    this.owners = new KnownOwners(routes, scheduler, () => this.refresh());
     const [first] = all;
     const isDecided = (): boolean => this.isDistributed && this.held === undefined;
     this.undecided = {
@@ -53,13 +55,20 @@ export class RoutePlacement implements Placement {
   /** Call this after every change of the catalog, too, when its groups are open. */
   refresh(): void {
     this.sites = new Map(this.all.map((site) => [site.group, site]));
-    const isOnly = this.all.length === 1 && !this.isDistributed && this.released.size === 0;
+    this.owners.refresh();
+    const isOnly =
+      this.all.length === 1 && !this.isDistributed && this.released.size === 0 && this.owners.isSettled;
     this.only = isOnly ? this.all[0] : undefined;
     this.refreshHeld();
   }
 
   /** This node begins to lead the group. */
-  leads({ group }: Site): void {
+  leads({ group, evaluator }: Site): void {
+    if (evaluator !== undefined) {
+      const { ownership } = evaluator;
+      ownership.onChange = (): void => this.owners.setOwned(group, ownership.row?.owned);
+      ownership.onChange();
+    }
     this.release(group, releasedBy(this.storage, group));
   }
 
@@ -111,14 +120,27 @@ export class RoutePlacement implements Placement {
 
   groupOfOrderedKey(key: ByteString): number {
     if (this.only !== undefined) return this.only.group;
-    return this.isDistributed ? orderedRouteOf(this.routes.catalog, key).group : NO_GROUP;
+    if (!this.isDistributed) return NO_GROUP;
+    const { group } = orderedRouteOf(this.routes.catalog, key);
+    return this.owners.isSettled ? group : this.siteAhead((keys) => keys.hasOrdered(key), group).group;
   }
 
   siteOf(slot: number): Site {
     if (this.only !== undefined) return this.only;
     if (!this.isDistributed || this.held?.[slot] === 1) return this.undecided;
+    if (!this.owners.isSettled) return this.siteOfMovingSlot(slot);
     const site = this.sites.get(this.routes.groupOf(slot));
     assert(site !== undefined, "the group of each slot is open");
     return site;
+  }
+
+  /** A separate method, so that `siteOf` creates no closure. */
+  private siteOfMovingSlot(slot: number): Site {
+    return this.siteAhead((keys) => keys.hasSlot(slot), this.routes.groupOf(slot));
+  }
+
+  /** The new owner may be a group that this node's catalog does not have yet. */
+  private siteAhead(isIn: (keys: KeySet) => boolean, routed: number): Site {
+    return this.sites.get(this.owners.groupOf(isIn, routed)) ?? this.undecided;
   }
 }

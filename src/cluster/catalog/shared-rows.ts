@@ -5,7 +5,7 @@
 //   afterwards                         group 1 refuses a change that leaves the group out, and the group refuses it until it has its copy
 import { assert, prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { eachPage } from "../../kv/index";
+import { OWNERSHIP_ROW, eachPage } from "../../kv/index";
 import type { Session, Steps } from "../../kv/index";
 import { MetaField, metaKey, notInMemory } from "../../storage/index";
 import type { Storage } from "../../storage/index";
@@ -19,7 +19,9 @@ export type SharedRowsSource = Pick<Storage, "get" | "scan">;
 
 /** A group with slots has been there from the beginning, or has got them after its copy. A new one notes the copy in its ownership row. */
 export function hasSharedRows(storage: Pick<Storage, "get">, group: number, ownsSlots: boolean): boolean {
-  return ownsSlots || group === FIRST_GROUP || releasedBy(storage, group).offeredTo >= group;
+  if (ownsSlots || group === FIRST_GROUP || releasedBy(storage, group).offeredTo >= group) return true;
+  // All its slots may have moved away.
+  return typeof storage.get(group, OWNERSHIP_ROW, "anywhere") === "string";
 }
 
 /** Whether group 1 has any library, script or table. */

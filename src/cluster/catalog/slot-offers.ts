@@ -1,4 +1,4 @@
-// Gives empty slots to new groups. Keys cannot move yet, so slots with keys stay where they are.
+// Gives a new group its shared rows. Below the cluster level of moves, it also gives it empty slots; slots with keys stay where they are.
 //
 //   1. The catalog has a new group. The ring says which slots it should own. The group copies the rows that every group has (shared-rows.ts).
 //   2. The leader of each other group releases those of them that are empty (released-slots.ts).
@@ -6,7 +6,7 @@
 //
 // Between 2 and 3, nobody serves these slots, and commands wait. Every step follows from what is committed. So if a leader fails, the next one
 // goes on from there.
-import { SLOT_COUNT } from "../../base/index";
+import { Level, SLOT_COUNT } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { loaded } from "../../kv/index";
 import type { Evaluator, Site, Steps } from "../../kv/index";
@@ -26,6 +26,8 @@ export interface SlotOffersOptions {
   readonly writer: Pick<CatalogWriter, "change">;
   readonly storage: SharedRowsSource & Pick<Storage, "sampleSlots">;
   readonly scheduler: Scheduler;
+  /** Once a node has promised the level of moves, only jobs hand slots over. */
+  readonly level: { readonly promised: number };
   /** A group led by this node has released slots. From now on, this node must not serve them. */
   readonly released: (site: Site, slots: ReleasedSlots) => void;
 }
@@ -71,7 +73,7 @@ export class SlotOffers {
   }
 
   private look(): void {
-    const { sites, storage } = this.options;
+    const { sites, storage, level } = this.options;
     const plan = this.presentPlan();
     if (plan.settled.size >= sites.length) return;
     if (!this.haveSharedRows(plan)) return;
@@ -81,7 +83,7 @@ export class SlotOffers {
       const released = releasedBy(storage, site.group);
       const pending = plan.heldBy(site.group, released);
       for (const slot of pending) owners.set(slot, plan.ring[slot]!);
-      const misplaced = plan.misplacedIn(site.group);
+      const misplaced = level.promised < Level.moves ? plan.misplacedIn(site.group) : [];
       const hasOffered = misplaced.length === 0 || released.offeredTo >= plan.newest;
       if (hasOffered && pending.length === 0) plan.settled.add(site.group);
       else if (!hasOffered && site.evaluator?.available === true && !this.offering.has(site.group))

@@ -13,6 +13,7 @@ import type { Levels, NodeLevel } from "./node-level";
 import type { PeerLevels } from "./peer-levels";
 
 export interface UpgradeOptions {
+  readonly offers: { readonly areSettled: boolean };
   readonly self: number;
   readonly level: NodeLevel;
   readonly peers: PeerLevels;
@@ -59,9 +60,15 @@ export class Upgrade implements Upgrades {
   }
 
   private async decide(): Promise<Refused | undefined> {
-    const { level, evaluator, membership, scheduler } = this.options;
+    const { level, evaluator, membership, offers, scheduler } = this.options;
     const unready = whyUnready(this.status());
     if (unready !== undefined) return refused("FAILED_PRECONDITION", unready);
+    // From the level of moves on, a group must not get slots in any other way.
+    if (!(await eventually(scheduler, ANSWER_TIMEOUT_MS, () => offers.areSettled)))
+      return refused(
+        "ABORTED",
+        "A new shard is still getting its slots. Has every shard a leader? Try again later.",
+      );
     const { nodes } = membership;
     level.promise(HIGHEST_LEVEL);
     const silent = await this.silentAbout("promised", nodes);

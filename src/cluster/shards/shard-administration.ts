@@ -1,5 +1,9 @@
 // Adds and removes groups for administrators, on the leader of group 1.
+import { Level } from "../../base/index";
 import type { Scheduler } from "../../base/index";
+import { isFinished } from "../jobs/job";
+import type { Job } from "../jobs/job";
+import type { Jobs } from "../jobs/jobs";
 import type { Answer, ShardList, ShardMessage, Shards } from "../../peers/index";
 import { takesPart } from "../../transactions/index";
 import type { NodeDirectory } from "../nodes/node-directory";
@@ -21,6 +25,8 @@ export interface ShardAdministrationOptions {
   /** The number of groups with which the cluster has begun. */
   readonly shards: number;
   readonly offers: Pick<SlotOffers, "areSettled">;
+  readonly jobs: Pick<Jobs, "submit" | "list" | "uses">;
+  readonly level: { readonly promised: number };
   readonly storage: Pick<Storage, "scan">;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
@@ -41,13 +47,63 @@ export class ShardAdministration implements Shards {
     return { catalogVersion: catalog.version, shards: shardsOf(catalog) };
   }
 
+  /** Whether the first groups have their slots, and no slot is between two owners below the level of moves. */
+  get isSettled(): boolean {
+    return this.isDistributed && this.options.offers.areSettled;
+  }
+
+  /** Before that, a new group would take the id of one of the first groups, and those would never get their slots. */
+  private get isDistributed(): boolean {
+    return this.options.shards === 1 || this.options.catalog.routes.catalog.groups.length > 1;
+  }
+
+  /** Adds a group that takes over empty slots only. */
   async add(): Promise<Answer<ShardMessage>> {
-    const { catalog, directory, scheduler, logger, shards } = this.options;
-    // The new group would take the id of one of the first groups, and those would never get their slots.
-    const isDistributed = (): boolean => shards === 1 || catalog.routes.catalog.groups.length > 1;
-    if (!isDistributed() && !(await eventually(scheduler, READ_TIMEOUT_MS, isDistributed))) {
+    const { scheduler, level } = this.options;
+    if (!this.isDistributed && !(await eventually(scheduler, READ_TIMEOUT_MS, () => this.isDistributed))) {
       return refused("ABORTED", "The first shards have not got their slots yet. Are enough nodes up?");
     }
+    const outcome = await (level.promised < Level.moves ? this.addByOffers() : this.addByJob());
+    if ("refusal" in outcome) return outcome;
+    const added = this.list().shards.find(({ groupId }) => groupId === outcome.value);
+    return added === undefined
+      ? refused("ABORTED", `Group ${outcome.value} was removed again.`)
+      : { value: added };
+  }
+
+  private async addByJob(): Promise<Answer<number>> {
+    const { jobs, scheduler } = this.options;
+    const submitted = await jobs.submit({ kind: "add", onlyEmpty: true }, "operator");
+    if ("refusal" in submitted) return submitted;
+    const job = (): Job => jobs.list().find(({ id }) => id === submitted.value.id) ?? submitted.value;
+    await eventually(scheduler, SETTLE_TIMEOUT_MS, () => isFinished(job()));
+    const { id, state, adds } = job();
+    if (state === "done" && adds !== undefined) return { value: adds };
+    if (isFinished(job()))
+      return refused("ABORTED", `Job ${id} has not added a group: \`basalt reshard status\` says why.`);
+    return refused(
+      "UNKNOWN",
+      `Job ${id} is still adding the group. Do not add it again: \`basalt reshard status\` shows when it has ended.`,
+    );
+  }
+
+  private async addByOffers(): Promise<Answer<number>> {
+    const { replicas, offers, scheduler } = this.options;
+    const founded = await this.found();
+    if ("refusal" in founded) return founded;
+    const id = founded.value;
+    const isReady = (): boolean =>
+      replicas.some(({ group, leader }) => group === id && leader !== 0) && offers.areSettled;
+    if (await eventually(scheduler, SETTLE_TIMEOUT_MS, isReady)) return founded;
+    return refused(
+      "UNKNOWN",
+      `Group ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
+    );
+  }
+
+  /** Adds a group without keys to the catalog, and answers with its id. If `wanted` is given, the group must get that id. */
+  async found(wanted?: number): Promise<Answer<number>> {
+    const { catalog, directory, scheduler, logger } = this.options;
     const { lastIndex } = this.first.status;
     // A node that is leaving must not become a member of the new group.
     if (!(await eventually(scheduler, READ_TIMEOUT_MS, () => directory.reaches(lastIndex)))) {
@@ -55,8 +111,9 @@ export class ShardAdministration implements Shards {
     }
     let id = 0;
     const { version } = catalog.routes.catalog;
-    const outcome = await catalog.writer.change<never>(version, (present) => {
+    const outcome = await catalog.writer.change(version, (present) => {
       id = present.nextGroup;
+      if (id !== (wanted ?? id)) return "stale";
       const isLeaving = (node: number): boolean => directory.nodes.get(node)?.isLeaving === true;
       return addGroup(
         present,
@@ -66,20 +123,15 @@ export class ShardAdministration implements Shards {
     const refusal = this.refusalOf(outcome);
     if (refusal !== undefined) return refusal;
     logger.info({ group: id }, "a group was added");
-    const { replicas, offers } = this.options;
-    const isReady = (): boolean =>
-      replicas.some(({ group, leader }) => group === id && leader !== 0) && offers.areSettled;
-    if (!(await eventually(scheduler, SETTLE_TIMEOUT_MS, isReady))) {
-      return refused(
-        "UNKNOWN",
-        `Group ${id} was added, but has not got all its slots yet. Do not add it again: \`basalt shards list\` shows when it has.`,
-      );
-    }
-    const added = this.list().shards.find(({ groupId }) => groupId === id);
-    return added === undefined ? refused("ABORTED", `Group ${id} was removed again.`) : { value: added };
+    return { value: id };
   }
 
-  async remove(id: number): Promise<Answer<undefined>> {
+  remove(id: number): Promise<Answer<undefined>> {
+    return this.removeEmptied(id, () => this.options.jobs.uses(id));
+  }
+
+  /** `isNeeded` is asked at the moment of the change. */
+  async removeEmptied(id: number, isNeeded = (): boolean => false): Promise<Answer<undefined>> {
     const { catalog, scheduler, logger } = this.options;
     const isPossible = typeof removeGroup(catalog.routes.catalog, id) !== "string";
     if (isPossible && !(await eventually(scheduler, FINISH_TIMEOUT_MS, () => !this.takesPart(id)))) {
@@ -89,8 +141,15 @@ export class ShardAdministration implements Shards {
       );
     }
     const { version } = catalog.routes.catalog;
-    const outcome = await catalog.writer.change(version, (present) => removeGroup(present, id));
+    const outcome = await catalog.writer.change(version, (present) =>
+      isNeeded() ? "needed" : removeGroup(present, id),
+    );
     switch (outcome) {
+      case "needed":
+        return refused(
+          "FAILED_PRECONDITION",
+          `A job moves keys from or to group ${id}. \`basalt reshard status\` shows it.`,
+        );
       case "unknownGroup":
         return refused("NOT_FOUND", `There is no group ${id}.`);
       case "firstGroup":
@@ -98,12 +157,12 @@ export class ShardAdministration implements Shards {
       case "ownsSlots":
         return refused(
           "FAILED_PRECONDITION",
-          `Group ${id} owns slots. Keys cannot move to other groups yet, so it cannot be removed.`,
+          `Group ${id} owns slots. \`basalt reshard merge\` moves them to another group, and removes this one.`,
         );
       case "ownsOrderedKeys":
         return refused(
           "FAILED_PRECONDITION",
-          `Group ${id} owns ordered keys. Keys cannot move to other groups yet, so it cannot be removed.`,
+          `Group ${id} owns ordered keys. \`basalt reshard merge\` moves them to another group, and removes this one.`,
         );
       default: {
         const refusal = this.refusalOf(outcome);

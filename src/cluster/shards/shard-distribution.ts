@@ -2,7 +2,10 @@
 // The leader of group 1 then decides who owns which slots. Until a node knows that, it runs no command with keys.
 import type { Scheduler } from "../../base/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { Logger } from "../../observability/index";
 import { distribute } from "../../routing/index";
+import { chooseRing, ringOf } from "./ring-choice";
+import type { RingConfig } from "./ring-choice";
 
 const LOOK_MS = 50;
 
@@ -10,6 +13,8 @@ export interface ShardDistributionOptions {
   readonly catalog: ShardCatalog;
   readonly scheduler: Scheduler;
   readonly shards: number;
+  readonly ring: RingConfig;
+  readonly logger: Pick<Logger, "warn">;
   /** The ids of the first members. */
   readonly founders: readonly number[];
 }
@@ -17,12 +22,13 @@ export interface ShardDistributionOptions {
 export class ShardDistribution {
   private cancel: (() => void) | undefined;
   private isStopped = false;
+  private hasRing = false;
 
   constructor(private readonly options: ShardDistributionOptions) {}
 
   /** Ends by itself when the slots are distributed. */
   start(): void {
-    if (this.isStopped || this.isDone) return;
+    if (this.isStopped || this.hasRing) return;
     this.cancel = this.options.scheduler.after(
       LOOK_MS,
       () => void this.distribute().then(() => this.start()),
@@ -34,18 +40,19 @@ export class ShardDistribution {
     this.cancel?.();
   }
 
-  private get isDone(): boolean {
+  private get isDistributed(): boolean {
     return this.options.shards === 1 || this.options.catalog.routes.catalog.groups.length > 1;
   }
 
   /** Does nothing unless this node leads group 1. If the change fails, this node or another one tries again. */
   private async distribute(): Promise<void> {
-    const { catalog, shards, founders } = this.options;
+    const { catalog, shards, founders, ring, logger } = this.options;
+    if (this.isDistributed) return void (this.hasRing = await chooseRing(ring, catalog, logger));
     const groups = Array.from({ length: shards }, (_, at) => ({ id: at + 1, founders, isRemoved: false }));
     const { version } = catalog.routes.catalog;
     // The copy may have caught up since the last poll. A second distribution would take slots with keys from groups that were added.
     await catalog.writer.change(version, (present) =>
-      present.groups.length > 1 ? "distributed" : distribute(present, groups, present.ring),
+      present.groups.length > 1 ? "distributed" : distribute(present, groups, ringOf(ring, present)),
     );
   }
 }

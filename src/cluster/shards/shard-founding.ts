@@ -7,16 +7,29 @@ import type { Logger } from "../../observability/index";
 import { FIRST_CATALOG, distribute } from "../../routing/index";
 import { existSharedRows } from "../catalog/shared-rows";
 import type { ShardCatalog } from "../catalog/shard-catalog";
+import { chooseRing, ringOf } from "./ring-choice";
+import type { RingConfig } from "./ring-choice";
 import { Space, notInMemory } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 
 /** Throws a BasaltError if the directory does not fit --shards. */
 export async function foundShards(
-  { shards, dataDir, nodeId }: Pick<ServerConfig, "shards" | "dataDir" | "nodeId">,
+  config: Pick<ServerConfig, "shards" | "dataDir" | "nodeId"> & RingConfig,
+  catalog: ShardCatalog,
+  storage: Storage,
+  logger: Logger,
+): Promise<void> {
+  await distributeFirst(config, catalog, storage, logger);
+  await chooseRing(config, catalog, logger);
+}
+
+async function distributeFirst(
+  config: Pick<ServerConfig, "shards" | "dataDir" | "nodeId"> & RingConfig,
   { routes, writer }: ShardCatalog,
   storage: Storage,
   logger: Logger,
 ): Promise<void> {
+  const { shards, dataDir, nodeId } = config;
   const present = routes.catalog.groups.filter(({ isRemoved }) => !isRemoved);
   if (shards === undefined || shards === present.length) return;
   // Removed groups stay in the catalog, so this can be the number with which the node began. The same command must start it again.
@@ -31,7 +44,7 @@ export async function foundShards(
   if (version !== FIRST_CATALOG.version || hasKeys(storage) || existSharedRows(storage)) {
     throw new BasaltError(
       "BAD_OPTION",
-      `${dataDir} has data in ${present.length} shards, and keys cannot move to others yet. Start it without --shards, or choose an empty directory.`,
+      `${dataDir} has data in ${present.length} shards. Start it without --shards, and add shards with \`basalt shards add --move\`, or choose an empty directory.`,
     );
   }
   const groups = Array.from({ length: shards }, (_, at) => ({
@@ -39,7 +52,9 @@ export async function foundShards(
     founders: [nodeId],
     isRemoved: false,
   }));
-  const outcome = await writer.change(version, (catalog) => distribute(catalog, groups, catalog.ring));
+  const outcome = await writer.change(version, (catalog) =>
+    distribute(catalog, groups, ringOf(config, catalog)),
+  );
   if (outcome !== "changed") {
     throw new BasaltError(
       "NO_LEADER",

@@ -49,7 +49,7 @@ export class TransactionGroups {
       isRemoved: (group) => this.removed.has(group),
     });
     this.participants.push(participant);
-    this.router.add(raft.id, new SlotGuard(participant, evaluator, owns, hasSharedRows));
+    this.router.add(raft.id, new SlotGuard(participant, evaluator, hasSharedRows));
   }
 
   /** Call this before the storage is closed. */

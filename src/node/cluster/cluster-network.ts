@@ -12,6 +12,7 @@ import type {
   Membership,
   NodeDirectory,
   NodeLevel,
+  NodeMoves,
   NodeRow,
   PeerLevels,
 } from "../../cluster/index";
@@ -45,6 +46,7 @@ export interface ClusterNetworkOptions {
   readonly administered: AdministeredNode;
   readonly space: ClusterSpace;
   readonly reports: ClusterReports;
+  readonly moves: NodeMoves;
   readonly level: NodeLevel;
   readonly peerLevels: PeerLevels;
   readonly createLinks: CreateLinks;
@@ -101,7 +103,7 @@ export class ClusterNetwork {
       released: (client) => this.standIns?.release(client),
       heard: (message) => {
         if (options.space.receive(message) || options.peerLevels.receive(message)) return;
-        if (options.reports.receive(message)) return;
+        if (options.reports.receive(message) || options.moves.receive(message)) return;
         this.redis?.receive(message);
       },
     };

@@ -3,8 +3,11 @@ import { BasaltError } from "../../base/index";
 import {
   ClusterLog,
   GroupAdministration,
+  JobAdministration,
+  Jobs,
   LeadershipBalance,
   LogTimes,
+  MOVE_SERVICE,
   MemberLogs,
   Membership,
   MembershipUpkeep,
@@ -43,6 +46,8 @@ export interface ClusterOptions extends Omit<ClusterNetworkOptions, Given> {
   /** The catalog of the groups and their slots. */
   readonly catalog: ShardCatalog;
   readonly offers: Pick<SlotOffers, "areSettled">;
+  /** About this much of a job goes in one move. */
+  readonly moveBytes: number | undefined;
   /** All groups of this node. Group 1 comes first. Groups come and go while the node runs. */
   readonly replicas: readonly Replica[];
   /** This node cannot stay in the cluster. */
@@ -59,6 +64,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly space: ClusterSpace;
   readonly replicaControl: ReplicaControl;
   readonly reporter: Reporter;
+  readonly jobs: Jobs;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
   private readonly periodic: readonly { start(): void; stop(): void }[];
@@ -91,8 +97,21 @@ export class Cluster implements PeerTransport, ClusterBus {
     const peerLevels = (this.peerLevels = new PeerLevels({ self, level, storage, tell }));
     level.isAlone = (): boolean => group.isAlone && membership.isSettled && membership.nodes.length === 1;
     level.isFounded = (): boolean => this.network.clusterId !== "";
+    const bytesOf = (id: number): number => options.reports.groupOf(id)?.bytes ?? 0;
+    const jobs = (this.jobs = new Jobs({
+      ...options,
+      evaluator,
+      ask: options.moves.ask,
+      bytesOf,
+      groups: { add: (id) => shards.found(id), remove: (id) => shards.removeEmptied(id) },
+      isSettled: () => shards.isSettled,
+      notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
+    }));
+    const shards: ShardAdministration = new ShardAdministration({ ...options, directory, jobs });
+    options.receiver.services.set(MOVE_SERVICE, options.moves);
     const administered = {
       upgrades: new Upgrade({
+        offers: options.offers,
         self,
         level,
         peers: peerLevels,
@@ -105,7 +124,8 @@ export class Cluster implements PeerTransport, ClusterBus {
       administration: new GroupAdministration({ group: groupOf, directory: membership, scheduler, logger }),
       replicas: new ReplicaDigests({ group: groupOf, storage, scheduler }),
       listReplicas: () => listReplicas(self, replicas),
-      shards: new ShardAdministration({ ...options, directory }),
+      shards,
+      resharding: new JobAdministration(jobs, () => catalog.routes.catalog, bytesOf),
       distribution: {
         catalog,
         level,
@@ -140,6 +160,8 @@ export class Cluster implements PeerTransport, ClusterBus {
       catalog,
       scheduler,
       shards: options.shards,
+      ring: config,
+      logger,
       founders: [...founders.keys()],
     });
     const otherLogs = (): readonly { group: number; lastIndex: number }[] =>
@@ -163,6 +185,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       distribution,
       this.balance,
       this.reporter,
+      jobs,
       options.receiver.receipts,
     ];
     const { leaderWaits, processNumber } = options;

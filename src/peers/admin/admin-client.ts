@@ -13,6 +13,8 @@ import { RAFT_ADMIN, RAFT_ADMIN_SCHEMA } from "./raft-admin-messages";
 import type { RaftAdminMethods } from "./raft-admin-messages";
 import { REPLICAS, REPLICAS_SCHEMA } from "./replicas-service";
 import type { ReplicasMethods } from "./replicas-service";
+import { RESHARDING, RESHARDING_SCHEMA } from "./resharding-service";
+import type { ReshardingMethods } from "./resharding-service";
 import { readSchema } from "./schema-file";
 import { SHARDS } from "./shards-service";
 import type { ShardsMethods } from "./shards-service";
@@ -27,6 +29,7 @@ export interface AdminClientOptions {
 
 export type AdminMethods = RaftAdminMethods &
   ReplicasMethods &
+  ReshardingMethods &
   ShardsMethods &
   UpgradesMethods &
   DistributionMethods;
@@ -45,6 +48,7 @@ export class AdminClient {
       ...readSchema(RAFT_ADMIN_SCHEMA).methodsOf(RAFT_ADMIN),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(REPLICAS),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(SHARDS),
+      ...readSchema(RESHARDING_SCHEMA).methodsOf(RESHARDING),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(UPGRADES),
       ...readSchema(DISTRIBUTION_SCHEMA).methodsOf(DISTRIBUTION),
     ];

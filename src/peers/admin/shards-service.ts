@@ -9,7 +9,7 @@ export const SHARDS = "basalt.admin.v1.Shards";
 export interface ShardMessage {
   readonly groupId: number;
   readonly slots: number;
-  /** The slots that the group would own if keys could move. */
+  /** The slots that the ring gives to the group. */
   readonly fairSlots: number;
   readonly routes: number;
 }

@@ -244,7 +244,8 @@ export class TransactionAttempt {
       const wait = (): void => this.ended({ kind: "waiting" });
       return this.watching.size > 1 ? this.check(wait) : wait();
     }
-    if (this.rows.hidesExpired) return this.prepare(this.rows.clock, new Map());
+    // Only a prepare makes group 1 check that no group is missing. Keys may have moved to a new one.
+    if (this.rows.hidesExpired || this.hasAllKeys) return this.prepare(this.rows.clock, new Map());
     this.afterCommits(() => this.confirm());
   }
 

@@ -3,19 +3,34 @@
 import type { ByteString } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
 import { FIRST_MOMENT, notReady } from "../../kv/index";
-import type { GlanceRequest, TransactionAnswer } from "../protocol";
+import type { GlanceRequest, TransactionAnswer, TransactionKey } from "../protocol";
 import type { Answer, GroupWrites } from "./group-writes";
 
-export function serveGlance(writes: GroupWrites, request: GlanceRequest, done: Answer, tries = 0): void {
+type Owns = (key: TransactionKey) => boolean;
+
+export function serveGlance(
+  writes: GroupWrites,
+  owns: Owns,
+  request: GlanceRequest,
+  done: Answer,
+  tries = 0,
+): void {
   writes.whenCurrent(
-    () => glanceNow(writes, request, done, tries),
+    () => glanceNow(writes, owns, request, done, tries),
     () => done({ kind: "notLeader" }),
   );
 }
 
-function glanceNow(writes: GroupWrites, request: GlanceRequest, done: Answer, tries: number): void {
+function glanceNow(
+  writes: GroupWrites,
+  owns: Owns,
+  request: GlanceRequest,
+  done: Answer,
+  tries: number,
+): void {
   const { evaluator } = writes;
   const { keys, since } = request;
+  if (!keys.every(owns)) return done({ kind: "refused", floor: FIRST_MOMENT });
   let changedIn = 0;
   for (const { userKey } of keys)
     changedIn = Math.max(changedIn, evaluator.recentChanges.lastChangeOf(userKey));
@@ -33,7 +48,7 @@ function glanceNow(writes: GroupWrites, request: GlanceRequest, done: Answer, tr
     evaluator.abandon();
     done({ kind: "refused", floor: FIRST_MOMENT });
   } else if (headers.length < keys.length) {
-    evaluator.loadThen(() => serveGlance(writes, request, done, tries + 1));
+    evaluator.loadThen(() => serveGlance(writes, owns, request, done, tries + 1));
   } else {
     evaluator.finish();
     done(glanced(evaluator, headers));

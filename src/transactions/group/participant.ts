@@ -79,6 +79,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
       clock,
       scheduler,
       queue: this.queue,
+      owns: this.owns,
       refusal: () => this.refusal(),
     });
     this.recovery = new Recovery(this.writes, this.records, this.reads, options);
@@ -105,7 +106,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   serve(request: TransactionRequest, done: Answer): void {
     const { writes } = this;
     const notLeader = (): void => done({ kind: "notLeader" });
-    if (request.kind === "glance") return serveGlance(writes, request, done);
+    if (request.kind === "glance") return serveGlance(writes, this.owns, request, done);
     const { attempt } = request;
     switch (request.kind) {
       case "read":
@@ -178,7 +179,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // The group may have released slots while the request waited.
     if (!changes.keys.every(this.owns)) return refuse();
     // A new group would miss the change for good. The coordinator tries again until it has heard of the group.
-    if (changes.locksAll && !this.namesAllGroups(participants)) return refuse();
+    if (changes.locksAll && (!this.namesAllGroups(participants) || evaluator.ownership.isHandingOver))
+      return refuse();
     const seen = this.keysSeen(request);
     if (seen === undefined || !isLater(attempt.started, records.floor)) return refuse();
     const changed = new Set(seen.keys.length === 0 ? [] : changes.keys.map(keyName));

@@ -58,6 +58,7 @@ export interface ReadScope {
   readonly scheduler: Scheduler;
   refusal(): TransactionAnswer;
   readonly queue: LockQueue;
+  readonly owns: (key: TransactionKey) => boolean;
 }
 
 export class TransactionReads {
@@ -87,6 +88,9 @@ export class TransactionReads {
       this.end(attempt);
       done(scope.refusal());
     };
+    // The coordinator's routes may be old. Keys that leave later count as changed.
+    if (!request.keys.every(scope.owns) || (request.locksAll && evaluator.ownership.isHandingOver))
+      return refuse();
     if (hasRead && this.watcherOf(attempt, evaluator.hlc.nowMs()) === undefined) return refuse();
     if (hasRead && !request.isWatch && !this.beginCommand(attempt, () => this.read(request, done, tries)))
       return;

@@ -9,3 +9,4 @@ export type { OrderedStoreOptions } from "./ordered-store";
 export type { KeyRange, OrderedRoutes } from "./ranges";
 export type { KeyError } from "./refusals";
 export type { ScanRequest } from "./scan";
+export { adoptHorizon, horizonOf } from "./moved-horizon";

@@ -31,7 +31,8 @@ export function redirectionOf(client: ClientContext, command: Command, args: Arg
   const isPubSub = command.spec.flags.includes("pubsub");
   if (slot === SEVERAL_SLOTS) return allowsCrossSlot && !isPubSub ? undefined : ERR_CROSS_SLOT;
   const site = server.placement.siteOf(slot);
-  if (site.evaluator?.available === true || isPubSub) return undefined;
+  // While the slot changes hands, the command waits here, and is forwarded then.
+  if (site.evaluator?.available === true || isPubSub || site.group === 0) return undefined;
   if (client.acceptsStaleReads && command.isRead && !transaction.isOpen) return undefined;
 
   const { topology, slotMap } = server;

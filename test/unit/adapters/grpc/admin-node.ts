@@ -38,6 +38,7 @@ const NO_SHARDS: Shards = {
   remove: async () => ({ value: undefined }),
   list: () => ({ catalogVersion: 1, shards: [{ groupId: 1, slots: 16384, fairSlots: 16384, routes: 1 }] }),
 };
+const NO_JOBS = { refusal: { status: "NOT_FOUND", reason: "This node has no jobs." } } as const;
 const LEVELS = { level: 2, nodes: [{ node: 1, highestLevel: 2 }] };
 const UPGRADED = { status: () => LEVELS, finish: async () => ({ value: LEVELS }) };
 const ONLY_REPLICA = {
@@ -127,6 +128,7 @@ export async function startAdminNode(
     listReplicas,
     distribution,
     shards: NO_SHARDS,
+    resharding: { submit: async () => NO_JOBS, list: () => [], steer: async () => NO_JOBS },
     upgrades: UPGRADED,
   };
   const services = adminServices(node, secret);

@@ -1,11 +1,18 @@
 // The group of each slot, before and after the first leader has distributed them.
 import { RoutePlacement } from "../../../../src/cluster/index";
 import { FIRST_CATALOG, FIRST_ORDERED_ROUTE, RouteEngine, distribute } from "../../../../src/routing/index";
+import { ManualTime } from "../manual-time";
 
 test("no group owns a slot until the slots are distributed", () => {
   const sites = [1, 2, 3].map((group) => ({ group, leader: group, term: 1, evaluator: undefined }));
   const routes = new RouteEngine();
-  const placement = new RoutePlacement(routes, sites, { get: () => null }, { isCurrent: true });
+  const placement = new RoutePlacement(
+    routes,
+    sites,
+    { get: () => null },
+    { isCurrent: true },
+    new ManualTime(),
+  );
   expect(placement.siteOf(7)).toMatchObject({ group: 0, leader: 0 });
   const groups = sites.map(({ group }) => ({ id: group, founders: [1, 2, 3], isRemoved: false }));
   routes.change(distribute(FIRST_CATALOG, groups, FIRST_CATALOG.ring));
@@ -15,7 +22,13 @@ test("no group owns a slot until the slots are distributed", () => {
 test("an ordered key belongs to the group of its route, once the catalog is known", () => {
   const sites = [1, 2].map((group) => ({ group, leader: group, term: 1, evaluator: undefined }));
   const routes = new RouteEngine();
-  const placement = new RoutePlacement(routes, sites, { get: () => null }, { isCurrent: true });
+  const placement = new RoutePlacement(
+    routes,
+    sites,
+    { get: () => null },
+    { isCurrent: true },
+    new ManualTime(),
+  );
   expect(placement.groupOfOrderedKey("z")).toBe(0);
   const groups = sites.map(({ group }) => ({ id: group, founders: [1], isRemoved: false }));
   routes.change({

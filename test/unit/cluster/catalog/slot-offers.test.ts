@@ -41,11 +41,12 @@ class GrowingNode {
     this.catalog = new ShardCatalog({ storage: first, scheduler, evaluator, group: 1 });
     void this.catalog.start();
     const { routes, writer } = this.catalog;
-    this.placement = new RoutePlacement(routes, this.sites, storage, this.catalog);
+    this.placement = new RoutePlacement(routes, this.sites, storage, this.catalog, scheduler);
     const refresh = (): void => this.placement.refresh();
     routes.watch({ changed: refresh, replaced: refresh });
     this.offers = new SlotOffers({
       sites: this.sites,
+      level: { promised: 1 },
       routes,
       writer,
       storage,

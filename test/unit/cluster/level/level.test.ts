@@ -38,7 +38,7 @@ function newCluster() {
   for (const node of [2, 3]) first!.peers.greeted(node, NEW);
   const { group, scheduler } = leader.host;
   const parts = { ...first!, group, scheduler, evaluator: leader.evaluator, membership };
-  const upgrade = new Upgrade({ ...parts, isConnected: () => true });
+  const upgrade = new Upgrade({ ...parts, offers: { areSettled: true }, isConnected: () => true });
   const finish = async () => {
     let answer: Awaited<ReturnType<Upgrade["finish"]>> | undefined;
     void upgrade.finish().then((value) => (answer = value));

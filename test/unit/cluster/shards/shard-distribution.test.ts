@@ -25,7 +25,14 @@ function newNode() {
 test("a node that hears of further groups while it waits does not distribute the slots again", async () => {
   const { catalog, pass } = newNode();
   const late = newNode();
-  new ShardDistribution({ catalog, scheduler: late.scheduler, shards: 3, founders: [1] }).start();
+  new ShardDistribution({
+    catalog,
+    scheduler: late.scheduler,
+    shards: 3,
+    founders: [1],
+    ring: {},
+    logger: createLogger("silent"),
+  }).start();
   void catalog.writer.change(1, (present) => addGroup(present, [1]));
   await pass(1000);
   await late.pass(100);
@@ -37,6 +44,12 @@ test("no group is added before the first groups have their slots", async () => {
   const { storage, scheduler, catalog, pass } = newNode();
   const answer = new ShardAdministration({
     replicas: [],
+    level: { promised: 1 },
+    jobs: {
+      submit: () => Promise.reject(new Error("no job below their level")),
+      list: () => [],
+      uses: () => false,
+    },
     directory: { nodes: new Map(), reaches: () => true },
     offers: { areSettled: true },
     logger: createLogger("silent"),

@@ -16,5 +16,5 @@ test("--shards is refused for a directory that has only a transaction of a gRPC 
     storage,
     createLogger("silent"),
   );
-  await expect(founding).rejects.toThrow("keys cannot move");
+  await expect(founding).rejects.toThrow("has data in 1 shards");
 }, 2000);

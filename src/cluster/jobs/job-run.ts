@@ -1,0 +1,190 @@
+// Runs one job on the leader of group 1, one move after another. Every step follows from the job's row and can be repeated. So the next leader
+// goes on where this one has stopped.
+//
+//   add the group ──▶ plan a move ──▶ its source drives it ──▶ switch the routes ──▶ tell the source ──▶ remove an empty group
+//                          ▲──────────────────────────────────────────────────────────────┘
+import type { Clock } from "../../base/index";
+import type { Logger } from "../../observability/index";
+import { KeySet, moveRoutes } from "../../routing/index";
+import type { Catalog } from "../../routing/index";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { Ask, MoveStatus } from "../moves/move-messages";
+import type { Job, Leg } from "./job";
+import { presentGroups, withLeg } from "./job-plans";
+import type { JobTable } from "./job-table";
+
+/** Both may do nothing at the moment. They are called again until the catalog shows their effect. */
+export interface JobGroups {
+  /** Adds the group if `id` is the catalog's next one. */
+  add(id: number): Promise<unknown>;
+  remove(id: number): Promise<unknown>;
+}
+
+export interface JobRunScope {
+  readonly catalog: ShardCatalog;
+  readonly groups: JobGroups;
+  readonly ask: Ask;
+  /** An estimate of a group's size on disk. */
+  readonly bytesOf: (group: number) => number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** About this much goes in one move. */
+  readonly moveBytes?: number | undefined;
+}
+
+const POLL_MS = 25;
+const MOVE_BYTES = 256 * 1024 * 1024;
+/** Each move reads all global indexes and streams of its source. So a large group takes larger moves, and not ever more of them. */
+const MAX_MOVES_PER_GROUP = 32;
+
+export class JobRun {
+  /** The source's last word about the current move. */
+  status: MoveStatus | undefined;
+
+  constructor(
+    private readonly scope: JobRunScope,
+    private readonly table: JobTable,
+    private readonly id: number,
+  ) {}
+
+  private get job(): Job {
+    return this.table.jobs.get(this.id)!;
+  }
+
+  private get catalog(): Catalog {
+    return this.scope.catalog.routes.catalog;
+  }
+
+  async run(): Promise<void> {
+    const { table, id, scope } = this;
+    const { adds } = this.job;
+    if (adds !== undefined)
+      await this.until(
+        () => this.catalog.nextGroup > adds,
+        () => scope.groups.add(adds),
+      );
+    for (let { job } = this; job.current !== undefined || this.goesOn; { job } = this) {
+      if (job.current !== undefined) await this.finishMove(job.current);
+      else if (job.wish === "pause") await table.tenure.sleep(4 * POLL_MS);
+      else await this.planMove(job.legs[0]!);
+    }
+    const isComplete = this.job.legs.length === 0;
+    // A group that was added in vain goes, too.
+    const removes = isComplete ? this.job.removes : adds;
+    if (removes !== undefined && KeySet.ofGroup(this.catalog, removes).isEmpty)
+      await this.until(
+        () => !presentGroups(this.catalog).includes(removes),
+        () => scope.groups.remove(removes),
+      );
+    const { state, failure, movedBytes } = await table.update(id, (job, { balancerGroups }) => ({
+      state: isComplete ? "done" : job.failure === undefined ? "cancelled" : "failed",
+      endedMs: scope.clock.wallMs(),
+      head: { balancerGroups: balancerGroups.filter((group) => presentGroups(this.catalog).includes(group)) },
+    }));
+    scope.logger[state === "failed" ? "error" : "info"](
+      { job: id, state, failure, movedBytes },
+      "a resharding job has ended",
+    );
+  }
+
+  private get goesOn(): boolean {
+    const { legs, wish, failure } = this.job;
+    return legs.length > 0 && wish !== "cancel" && failure === undefined;
+  }
+
+  /** Calls `attempt` until the current catalog shows its effect. */
+  private async until(isDone: () => boolean, attempt: () => Promise<unknown>): Promise<void> {
+    const { tenure } = this.table;
+    for (let tries = 0; !(this.scope.catalog.isCurrent && isDone()); tries++) {
+      if (tries > 0) await tenure.sleep(POLL_MS);
+      if (this.scope.catalog.isCurrent && !isDone()) await attempt();
+      tenure.check();
+    }
+  }
+
+  private async planMove(leg: Leg): Promise<void> {
+    const { table, scope, job } = this;
+    const groups = presentGroups(this.catalog);
+    if (!groups.includes(leg.target)) {
+      return void (await table.update(job.id, () => ({ failure: `shard ${leg.target} was removed` })));
+    }
+    const onlyEmpty = job.request.kind === "add" && job.request.onlyEmpty === true;
+    const keys = onlyEmpty ? await scope.ask(leg.source, "findEmpty", leg) : this.pieceOf(leg);
+    if (keys === null) return table.tenure.sleep(POLL_MS);
+    const rest = onlyEmpty ? keys : leg.keys;
+    await table.update(job.id, ({ legs }, { nextMove }) =>
+      keys.isEmpty
+        ? { legs: legs.slice(1) }
+        : {
+            legs: [{ ...leg, keys: rest }, ...legs.slice(1)],
+            current: { ...leg, keys, move: nextMove },
+            head: { nextMove: nextMove + 1 },
+          },
+    );
+  }
+
+  /** The keys of the next move. All slots of a group count as equally large. */
+  private pieceOf({ source, keys }: Leg): KeySet {
+    const { bytesOf, moveBytes = MOVE_BYTES } = this.scope;
+    const share = Math.max(moveBytes / Math.max(1, bytesOf(source)), 1 / MAX_MOVES_PER_GROUP);
+    const moved = this.job.moved.find((leg) => leg.source === source)?.keys.slotCount ?? 0;
+    const slots = Math.ceil(share * (KeySet.ofGroup(this.catalog, source).slotCount + moved));
+    return slots >= keys.slotCount ? keys : keys.firstSlots(slots);
+  }
+
+  private async finishMove(current: NonNullable<Job["current"]>): Promise<void> {
+    const { table, scope, id } = this;
+    const { move, source, target, keys } = current;
+    if (current.outcome === undefined) {
+      const status = await this.outcomeOf(current);
+      if (status.kind === "moved") await this.switchRoutes(current);
+      await table.update(id, ({ legs: [first, ...others], moved, movedBytes }) => {
+        const ended = { current: { ...current, outcome: status.kind } };
+        if (status.kind === "aborted") return { ...ended, failure: status.failure };
+        const rest = first!.keys.without(keys);
+        const legs = rest.isEmpty ? others : [{ source, target, keys: rest }, ...others];
+        return { ...ended, legs, moved: withLeg(moved, current), movedBytes: movedBytes + status.bytes };
+      });
+      this.status = undefined;
+    }
+    // Neither group takes part in another move before the source has heard of this end.
+    while ((await scope.ask(source, "end", { move })) === null) await table.tenure.sleep(POLL_MS);
+    await table.update(id, () => ({ current: undefined }));
+  }
+
+  private async outcomeOf({
+    move,
+    source,
+    target,
+    keys,
+  }: Leg & { readonly move: number }): Promise<Exclude<MoveStatus, { kind: "running" }>> {
+    const { table, scope, catalog } = this;
+    const plan = {
+      move,
+      keys,
+      target,
+      sourceKeys: KeySet.ofGroup(catalog, source),
+      targetKeys: KeySet.ofGroup(catalog, target),
+    };
+    // A wish must be committed before a source acts on it.
+    for (let job: Job | undefined; ; await table.tenure.sleep(POLL_MS)) {
+      if (job !== this.job) job = await table.tenure.evaluate(() => this.job);
+      const status = await scope.ask(source, "drive", {
+        ...plan,
+        wish: job.wish,
+        bytesPerSecond: job.bytesPerSecond,
+      });
+      if (status !== null && status.kind !== "running") return status;
+      this.status = status ?? this.status;
+    }
+  }
+
+  private switchRoutes({ keys, target }: Leg): Promise<void> {
+    const { writer } = this.scope.catalog;
+    return this.until(
+      () => KeySet.ofGroup(this.catalog, target).covers(keys),
+      () =>
+        writer.change<never>(this.catalog.version, (catalog, now) => moveRoutes(catalog, keys, target, now)),
+    );
+  }
+}

@@ -1,0 +1,106 @@
+// A job changes which groups own which keys. It consists of moves, and lives in a row of group 1. README.md has the formats.
+import { BasaltError, prefixEnd } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { parseWithKeySets } from "../../kv/index";
+import { FIRST_GROUP } from "../../routing/index";
+import type { KeySet } from "../../routing/index";
+import { MetaField, metaKey, notInMemory, u32String } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import type { MoveStatus, Wish } from "../moves/move-messages";
+
+export type JobRequest =
+  /** A new group takes its share of the slots by the ring; with `onlyEmpty`, those of them that have no keys. */
+  | { readonly kind: "add"; readonly onlyEmpty?: boolean | undefined }
+  /** A new group takes half of a group's keys. */
+  | { readonly kind: "split"; readonly shard: number }
+  /** All keys of `shard` go to `into`, and `shard` is removed. */
+  | { readonly kind: "merge"; readonly shard: number; readonly into: number }
+  | { readonly kind: "move"; readonly keys: KeySet; readonly shard: number }
+  /** The keys that a job has moved go back. */
+  | { readonly kind: "rollback"; readonly job: number };
+
+export type JobOrigin = "operator" | "balancer";
+export type JobState = "pending" | "running" | "done" | "cancelled" | "failed";
+
+/** Keys that go from one group to another. */
+export interface Leg {
+  readonly source: number;
+  readonly target: number;
+  readonly keys: KeySet;
+}
+
+export interface JobPlan {
+  /** The legs that are still to do. */
+  readonly legs: readonly Leg[];
+  /** The group that is added first. */
+  readonly adds?: number | undefined;
+  /** The group that is removed at the end, if it is empty then. */
+  readonly removes?: number | undefined;
+}
+
+export interface Job extends JobPlan {
+  readonly id: number;
+  readonly request: JobRequest;
+  readonly origin: JobOrigin;
+  /** 0 stands for no limit. */
+  readonly bytesPerSecond: number;
+  readonly wish: Wish;
+  /** A job gets its plan when it begins to run. */
+  readonly state: JobState;
+  readonly failure?: string | undefined;
+  readonly createdMs: number;
+  readonly endedMs?: number | undefined;
+  /** The move that is under way. With an outcome, only its source is still to be told of the end. */
+  readonly current?:
+    (Leg & { readonly move: number; readonly outcome?: MoveStatus["kind"] | undefined }) | undefined;
+  /** The keys that have moved, and the bytes that were sent for them. */
+  readonly moved: readonly Leg[];
+  readonly movedBytes: number;
+}
+
+export interface JobsHead {
+  readonly nextJob: number;
+  readonly nextMove: number;
+  /** The groups that jobs of the balancer have added. */
+  readonly balancerGroups: readonly number[];
+}
+
+const FORMAT = "\x01";
+export const HEAD_KEY = metaKey(MetaField.job);
+const FIRST_HEAD: JobsHead = { nextJob: 1, nextMove: 1, balancerGroups: [] };
+/** Far more than all jobs that are kept. A scan must have limits. */
+const LIMITS = { maxRows: 100_000, maxBytes: 256 * 1024 * 1024 } as const;
+
+export function jobKey(id: number): ByteString {
+  return HEAD_KEY + u32String(id);
+}
+
+export function encodeJobRow(value: Job | JobsHead): ByteString {
+  return FORMAT + JSON.stringify(value);
+}
+
+export function isFinished({ state }: Job): boolean {
+  return state !== "pending" && state !== "running";
+}
+
+/** The jobs that this node has applied, oldest first. Throws BasaltError CORRUPT_ROW. */
+export function readJobs(storage: Pick<Storage, "scan">): {
+  readonly head: JobsHead;
+  readonly jobs: readonly Job[];
+} {
+  const page = storage.scan(
+    FIRST_GROUP,
+    { lower: HEAD_KEY, upper: prefixEnd(HEAD_KEY)!, ...LIMITS },
+    "anywhere",
+  );
+  if (page === notInMemory || !page.values.every((value) => value.startsWith(FORMAT))) {
+    throw new BasaltError(
+      "CORRUPT_ROW",
+      "The stored jobs cannot be decoded. Restore this node from another copy.",
+    );
+  }
+  const [head = FIRST_HEAD, ...jobs] = page.values.map((value) =>
+    parseWithKeySets(value.slice(FORMAT.length)),
+  );
+  return { head: head as JobsHead, jobs: jobs as Job[] };
+}

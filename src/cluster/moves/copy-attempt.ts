@@ -1,0 +1,252 @@
+// One attempt of the source's leader to hand keys over: from an empty target up to Release. README.md has the steps and their reasons.
+import { assert } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { notReady } from "../../kv/index";
+import type { Outgoing, PinnedView, Session } from "../../kv/index";
+import type { ScanPage } from "../../storage/index";
+import { ChangeFeed } from "./change-feed";
+import { putsOf } from "./chunk";
+import { ChunkSender } from "./chunk-sender";
+import { Freeze } from "./freeze";
+import { pagesOf } from "./key-rows";
+import type { RowSource } from "./key-rows";
+import { PENDING } from "./move-messages";
+import type { MovePhase, Wish } from "./move-messages";
+import { digestOf, pageLimits } from "./move-scope";
+import type { MoveScope } from "./move-scope";
+import { Interrupted, unlessInterrupted } from "./tenure";
+
+const POLL_MS = 10;
+/** The freeze begins only when fewer changes than this are waiting. */
+const SMALL_BACKLOG_BYTES = 256 * 1024;
+/** A freeze that takes longer is given up. The next one may take twice as long, so that a move also ends on slow disks. */
+const FIRST_FREEZE_MS = 80;
+const LONGEST_FREEZE_MS = 2560;
+/** Writes get this many times as long as a failed freeze has taken. */
+const REST_AFTER_THAW = 4;
+
+/** The job's latest word. */
+export interface Steering {
+  wish: Wish;
+  bytesPerSecond: number;
+}
+
+export class CopyAttempt {
+  phase: MovePhase = "precopy";
+  /** What the target has to know of the group, from Release on. A long write could delay a later look. */
+  facts: ByteString | undefined;
+  private readonly feed: ChangeFeed;
+  private readonly sender: ChunkSender;
+  private readonly name: { readonly move: number; readonly attempt: number };
+  private isClosed = false;
+
+  /** Create it in the evaluation that logs the attempt, so that it sees every later change. */
+  constructor(
+    private readonly scope: MoveScope,
+    move: number,
+    private readonly outgoing: Outgoing,
+    private readonly steering: Steering,
+  ) {
+    const { evaluator } = scope.tenure;
+    const name = (this.name = { move, attempt: outgoing.attempt });
+    this.feed = new ChangeFeed(outgoing.keys, evaluator.databases.all());
+    evaluator.onEntries = this.feed.add;
+    this.sender = new ChunkSender({
+      chunkBytes: scope.chunkBytes,
+      transmit: (number, { operations, count, checksum }) => {
+        scope.statistics.sentBytesTotal += operations.length;
+        return scope.ask(outgoing.target, "chunk", { ...name, number, count, checksum }, operations);
+      },
+      sleep: (ms) => this.sleep(ms),
+      check: this.check,
+    });
+  }
+
+  get bytes(): number {
+    return this.sender.bytes;
+  }
+
+  /** Call it when the attempt is committed. Resolves with true when Release is committed, or with false if the rows differ. */
+  async run(): Promise<boolean> {
+    const { target, keys, targetKeys } = this.outgoing;
+    while ((await this.scope.ask(target, "begin", { ...this.name, keys, targetKeys })) === null)
+      await this.sleep(POLL_MS);
+    await this.copy();
+    this.phase = "deltasync";
+    await this.catchUp();
+    this.phase = "validation";
+    if (!(await this.validate())) return false;
+    this.phase = "cutover";
+    for (
+      let freezeMs = FIRST_FREEZE_MS;
+      !(await this.cutOver(freezeMs));
+      freezeMs = Math.min(2 * freezeMs, LONGEST_FREEZE_MS)
+    ) {
+      this.scope.statistics.thawsTotal++;
+      await this.idle(REST_AFTER_THAW * freezeMs);
+    }
+    return true;
+  }
+
+  close(): void {
+    const { evaluator } = this.scope.tenure;
+    this.isClosed = true;
+    if (evaluator.onEntries === this.feed.add) evaluator.onEntries = undefined;
+  }
+
+  /** The attempt ends with a cancellation, with a missed change, and when FLUSHDB or SWAPDB give the rows another meaning. */
+  private get isValid(): boolean {
+    const { feed, scope } = this;
+    const { ownership, databases } = scope.tenure.evaluator;
+    const isCurrent = !this.isClosed && !scope.tenure.isOver && ownership.row?.move === this.outgoing;
+    return isCurrent && !feed.isBroken && databases.all() === feed.databases;
+  }
+
+  private readonly check = (): void => {
+    if (!this.isValid) throw new Interrupted();
+  };
+
+  private async sleep(ms: number): Promise<void> {
+    await this.scope.tenure.sleep(ms);
+    this.check();
+  }
+
+  /** Waits, but keeps the changes flowing. */
+  private async idle(ms: number): Promise<void> {
+    for (let leftMs = ms; leftMs > 0; leftMs -= 10 * POLL_MS) {
+      await this.sleep(Math.min(leftMs, 10 * POLL_MS));
+      await this.addChanges();
+    }
+  }
+
+  private async whilePaused(): Promise<void> {
+    while (this.steering.wish === "pause") await this.idle(10 * POLL_MS);
+  }
+
+  private async addChanges(lastIndex = this.scope.tenure.evaluator.committedIndex): Promise<void> {
+    for (let changes = this.feed.take(lastIndex); changes !== undefined; changes = this.feed.take(lastIndex))
+      await this.sender.add(changes);
+  }
+
+  /** Storage then shows every change that has been added. An older page would undo such a change. */
+  private async applied(index = this.feed.takenIndex): Promise<void> {
+    const { tenure } = this.scope;
+    await tenure.wait((resume) => void tenure.evaluator.views.whenApplied(index, resume));
+    this.check();
+  }
+
+  private async copy(): Promise<void> {
+    const { scope, sender } = this;
+    const { tenure, storage, group, throttle } = scope;
+    // The feed lacks the entries that were committed before the attempt.
+    await this.applied(tenure.evaluator.committedIndex);
+    let readBytes = 0;
+    const source: RowSource = {
+      databases: this.feed.databases,
+      scan: async (lower, upper, limits) => {
+        const slowdown = tenure.evaluator.congested ? 2 : 1;
+        await this.idle(throttle.waitMs(readBytes * slowdown, this.steering.bytesPerSecond));
+        await this.whilePaused();
+        await this.addChanges();
+        await this.applied();
+        const page = await tenure.wait<ScanPage>((resume) =>
+          storage.loadScan(group, { lower, upper, ...limits }, resume),
+        );
+        readBytes = page.keys.reduce((sum, key, at) => sum + key.length + page.values[at]!.length, 0);
+        return page;
+      },
+    };
+    for await (const page of pagesOf(this.outgoing.keys, source, pageLimits(scope)))
+      await sender.add(putsOf(page));
+  }
+
+  /** Resolves when the target answers, and is only a little behind. */
+  private async catchUp(): Promise<void> {
+    do {
+      await this.whilePaused();
+      await this.addChanges();
+      await this.sender.probe();
+    } while (this.feed.backlogBytes > SMALL_BACKLOG_BYTES);
+  }
+
+  /** Both sides hash their rows as of one entry of the source's log. */
+  private async validate(): Promise<boolean> {
+    for (;;) {
+      await this.applied();
+      const view = this.scope.tenure.evaluator.views.pinApplied();
+      try {
+        const areEqual = await this.compare(view);
+        if (areEqual !== undefined) return areEqual;
+      } finally {
+        view.release();
+      }
+      await this.idle(POLL_MS);
+    }
+  }
+
+  /** undefined if the target has lost its view, or could not pin one. */
+  private async compare(view: PinnedView): Promise<boolean | undefined> {
+    const { scope, sender, outgoing } = this;
+    const { bytesPerSecond } = this.steering;
+    await this.addChanges(view.index);
+    await sender.flush();
+    const request = { ...this.name, chunks: sender.chunks, bytesPerSecond };
+    // No later chunk leaves before the target has pinned its view.
+    let theirs = await scope.ask(outgoing.target, "validate", request);
+    this.check();
+    if (theirs === null) return undefined;
+    const ours: { digest?: string | undefined; isWanted: boolean } = { isWanted: true };
+    const check = (): void => {
+      if (!ours.isWanted) throw new Interrupted();
+    };
+    const hashing = unlessInterrupted(digestOf(scope, view, outgoing.keys, { bytesPerSecond, check }));
+    void hashing.then((digest) => (ours.digest = digest));
+    try {
+      while (theirs === PENDING || ours.digest === undefined) {
+        await this.idle(POLL_MS);
+        if (theirs === PENDING) theirs = await scope.ask(outgoing.target, "validate", request);
+        if (theirs === null) return undefined;
+      }
+      return theirs === ours.digest;
+    } finally {
+      ours.isWanted = false;
+      // The view must outlive its last read.
+      await hashing;
+    }
+  }
+
+  /** Resolves with false if the freeze has ended too early. */
+  private async cutOver(freezeMs: number): Promise<boolean> {
+    const { tenure, state } = this.scope;
+    while (!(await tenure.evaluate((session) => state.mayRelease(session)))) await this.idle(10 * POLL_MS);
+    await this.catchUp();
+    const freeze = await Freeze.begin(tenure, freezeMs);
+    try {
+      // Writes that were evaluated before the freeze may not be committed yet.
+      if (!(await tenure.evaluate((session) => state.mayRelease(session)))) return false;
+      await this.addChanges();
+      await this.sender.flush();
+      return await tenure.evaluate((session) => this.release(session, freeze));
+    } finally {
+      freeze.thaw();
+    }
+  }
+
+  private release(session: Session, freeze: Freeze): boolean {
+    const { evaluator, scheduler } = this.scope.tenure;
+    const { ownership, keyWaits } = evaluator;
+    if (!freeze.holds || !this.isValid || this.steering.wish !== "run") return false;
+    assert(this.feed.backlogBytes === 0, "frozen keys do not change");
+    const facts = this.scope.state.factsOf(session, this.scope.group, this.outgoing.keys);
+    assert(facts !== notReady, "nothing else is locked during a freeze");
+    this.facts = facts;
+    const row = ownership.row!;
+    const move = { ...this.outgoing, phase: "released" } as const;
+    ownership.write(session, { ...row, owned: row.owned.without(move.keys), move });
+    this.scope.statistics.releasesTotal++;
+    // The writes that have waited find that these keys are gone. All others need not wait for the commit.
+    freeze.thaw();
+    scheduler.atTurnEnd("evaluate", () => keyWaits.serve());
+    return true;
+  }
+}

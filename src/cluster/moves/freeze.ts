@@ -1,0 +1,44 @@
+// Stops the writes of a group for the last step of a move. It is a lock of all keys for reading, as `KEYS` in a transaction takes, and lives
+// only in the leader's memory. So reads go on, and every write already knows how to wait for it.
+import { KeyLock } from "../../kv/index";
+import type { Attempt } from "../../kv/index";
+import type { Tenure } from "./tenure";
+
+const END_OF_TIME = { ms: Number.MAX_SAFE_INTEGER, counter: 0 };
+/** It is younger than every transaction, so they wait for it and are not refused. */
+const HOLDER: Attempt = { started: END_OF_TIME, age: END_OF_TIME, node: 0, process: 0, number: 0 };
+
+export class Freeze {
+  private readonly lock = new KeyLock({ attempt: HOLDER, keys: [], locksAll: "reading", expiresMs: 0 });
+  private readonly cancelTimer: () => void;
+
+  /** Waits until no transaction has a lock, and no long write is under way. The freeze ends by itself after `timeoutMs`. */
+  static async begin(tenure: Tenure, timeoutMs: number): Promise<Freeze> {
+    const { evaluator } = tenure;
+    return new Promise((resolve) => {
+      const attempt = (): void => {
+        if (!tenure.isOver && evaluator.busy) evaluator.whenIdle(attempt);
+        else if (!tenure.isOver && evaluator.locks.count !== 0) evaluator.locks.whenNone(attempt);
+        else resolve(new Freeze(tenure, timeoutMs));
+      };
+      attempt();
+    });
+  }
+
+  private constructor(
+    private readonly tenure: Tenure,
+    timeoutMs: number,
+  ) {
+    if (!tenure.isOver) tenure.evaluator.locks.add(this.lock);
+    this.cancelTimer = tenure.scheduler.after(timeoutMs, () => this.thaw());
+  }
+
+  get holds(): boolean {
+    return this.tenure.evaluator.locks.present.includes(this.lock);
+  }
+
+  thaw(): void {
+    this.cancelTimer();
+    if (this.holds) this.tenure.evaluator.locks.end(this.lock);
+  }
+}

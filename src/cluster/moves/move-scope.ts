@@ -1,0 +1,82 @@
+// What the parts of a move share on the leader of one group.
+import { createHash } from "node:crypto";
+import type { ByteString } from "../../base/index";
+import type { NotReady, PinnedView, Session } from "../../kv/index";
+import type { Logger } from "../../observability/index";
+import type { KeySet } from "../../routing/index";
+import { packString } from "../../storage/index";
+import type { RowStorage } from "../../storage/index";
+import { pagesOf } from "./key-rows";
+import type { RowSource } from "./key-rows";
+import type { Ask, MovedKeys } from "./move-messages";
+import type { Tenure } from "./tenure";
+import type { Throttle } from "./throttle";
+
+/** The state of a protocol that belongs to a group and not to a key. */
+export interface GroupState {
+  /** false while the rows of the group are not ready to leave. */
+  mayRelease(session: Session): boolean | NotReady;
+  /** What the new owner of these keys has to know. */
+  factsOf(session: Session, group: number, keys: KeySet): ByteString | NotReady;
+  /** Takes such facts, in the evaluation with which the group begins to own the keys. */
+  adopt(session: Session, group: number, facts: ByteString): void | NotReady;
+}
+
+export class MoveStatistics {
+  sentBytesTotal = 0;
+  attemptsTotal = 0;
+  releasesTotal = 0;
+  mismatchesTotal = 0;
+  /** Freezes that have taken too long, and were given up. */
+  thawsTotal = 0;
+}
+
+export interface MoveScope {
+  readonly group: number;
+  readonly tenure: Tenure;
+  readonly storage: RowStorage;
+  readonly logger: Logger;
+  readonly throttle: Throttle;
+  readonly statistics: MoveStatistics;
+  readonly state: GroupState;
+  /** The size of pages and chunks. */
+  readonly chunkBytes: number;
+  readonly ask: Ask;
+  readonly announce: (moved: MovedKeys) => void;
+}
+
+/** Hashing costs less than sending, so it may read this many times faster. */
+const DIGEST_SPEEDUP = 2;
+const MAX_PAGE_ROWS = 2000;
+
+export function pageLimits({ chunkBytes }: MoveScope): {
+  readonly maxRows: number;
+  readonly maxBytes: number;
+} {
+  return { maxRows: MAX_PAGE_ROWS, maxBytes: chunkBytes };
+}
+
+export function rowsOfView({ tenure }: MoveScope, view: PinnedView): RowSource {
+  return {
+    databases: view.databases,
+    scan: (lower, upper, limits) => tenure.wait((resume) => view.scan(lower, upper, limits, resume)),
+  };
+}
+
+/** SHA-256 of the keys and values of all rows, as packed strings. `check` throws if nobody needs it any more. */
+export async function digestOf(
+  scope: MoveScope,
+  view: PinnedView,
+  keys: KeySet,
+  { bytesPerSecond, check }: { readonly bytesPerSecond: number; readonly check: () => void },
+): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const page of pagesOf(keys, rowsOfView(scope, view), pageLimits(scope))) {
+    const packed = page.keys.map((key, at) => packString(key) + packString(page.values[at]!)).join("");
+    hash.update(packed, "latin1");
+    const waitMs = scope.throttle.waitMs(packed.length, bytesPerSecond * DIGEST_SPEEDUP);
+    if (waitMs > 0) await scope.tenure.sleep(waitMs);
+    check();
+  }
+  return hash.digest("hex");
+}

@@ -1,0 +1,171 @@
+// The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
+import type { Clock, Scheduler } from "../../base/index";
+import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../dispatch/index";
+import type { Evaluator } from "../../kv/index";
+import type { Logger } from "../../observability/index";
+import type { RowStorage } from "../../storage/index";
+import type { RoutePlacement } from "../catalog/route-placement";
+import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
+import type { AnswerOf, Ask, CallName, Envelope, MovedKeys } from "./move-messages";
+import { MoveStatistics } from "./move-scope";
+import type { GroupState, MoveScope } from "./move-scope";
+import { MoveSource } from "./move-source";
+import { MoveTarget } from "./move-target";
+import { findEmpty, findMiddle } from "./surveys";
+import { Tenure, unlessInterrupted } from "./tenure";
+import { Throttle } from "./throttle";
+import { Wiper } from "./wiper";
+import type { CacheState } from "./wiper";
+
+/** The name under which requests of moves are forwarded. */
+export const MOVE_SERVICE = "moves";
+
+export interface MoveNetwork {
+  request(node: number, message: Buffer, done: (answer: ForwardAnswer) => void): void;
+  broadcast(message: Buffer): void;
+}
+
+export interface NodeMovesOptions {
+  readonly node: number;
+  readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners">;
+  readonly network: MoveNetwork;
+  readonly state: GroupState;
+  readonly storage: RowStorage;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+  readonly chunkBytes?: number | undefined;
+}
+
+const CHUNK_BYTES = 256 * 1024;
+/** A node that is cut off answers nothing. So a request is given up when its group has another leader, or after the timeout. */
+const POLL_MS = 200;
+const TIMEOUT_MS = 10_000;
+/** These read all keys of a group. */
+const SLOW_CALLS: readonly CallName[] = ["findEmpty", "findMiddle"];
+const NOTHING = Buffer.alloc(0);
+
+interface LedGroup {
+  readonly scope: MoveScope;
+  readonly source: MoveSource;
+  readonly target: MoveTarget;
+  readonly wiper: Wiper;
+  readonly cache: CacheState;
+}
+
+export class NodeMoves implements RequestServer {
+  readonly statistics = new MoveStatistics();
+  private readonly led = new Map<number, LedGroup>();
+  private readonly throttle: Throttle;
+  private isStopped = false;
+
+  constructor(private readonly options: NodeMovesOptions) {
+    this.throttle = new Throttle(options.clock);
+  }
+
+  /** This node begins to lead a group, or goes on after a failed handover. */
+  leads(group: number, evaluator: Evaluator): void {
+    if (this.isStopped) return;
+    const { scheduler, storage, logger, state, placement, chunkBytes = CHUNK_BYTES } = this.options;
+    const { throttle, statistics, ask, announce } = this;
+    const before = this.led.get(group);
+    before?.scope.tenure.end();
+    for (const [other, { scope }] of this.led) if (!scope.tenure.evaluator.leads) this.led.delete(other);
+    const tenure = new Tenure(evaluator, scheduler);
+    const scope = { group, tenure, storage, logger, throttle, statistics, state, chunkBytes, ask, announce };
+    const cache = before?.cache ?? { hasWipedRows: false };
+    const wiper = new Wiper(scope, cache);
+    const source = new MoveSource(scope);
+    const target = new MoveTarget(scope, wiper, () => placement.hasSharedRows(group));
+    this.led.set(group, { scope, source, target, wiper, cache });
+    if (evaluator.ownership.row === undefined) return;
+    source.start();
+    scheduler.atTurnEnd("evaluate", () => wiper.start());
+  }
+
+  /** From now on, this object leaves the storage alone. */
+  stop(): void {
+    this.isStopped = true;
+    for (const { scope } of this.led.values()) scope.tenure.end();
+  }
+
+  readonly ask: Ask = async (group, name, request, body = NOTHING) => {
+    const { node, placement, network, scheduler } = this.options;
+    const site = placement.all.find((each) => each.group === group);
+    const leader = site?.leader ?? 0;
+    if (leader === 0 || this.isStopped) return null;
+    const envelope = { group, name, request };
+    const answer = await new Promise<unknown>((resolve) => {
+      let cancel: () => void;
+      const poll = (waitedMs: number): void => {
+        if (site?.leader !== leader || (waitedMs >= TIMEOUT_MS && !SLOW_CALLS.includes(name))) resolve(null);
+        else cancel = scheduler.after(POLL_MS, () => poll(waitedMs + POLL_MS));
+      };
+      const answered = (value: unknown): void => {
+        cancel();
+        resolve(value);
+      };
+      poll(0);
+      // The name decides the type of the request.
+      if (leader === node) return void this.answer(envelope as Envelope, body).then(answered);
+      network.request(leader, encodeMessage(CALL_FORMAT, envelope, body), (outcome) =>
+        answered(outcome.kind === "answered" ? decodeMessage(CALL_FORMAT, outcome.reply).head : null),
+      );
+    });
+    return answer as AnswerOf<typeof name>;
+  };
+
+  serve({ command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
+    const { head, body } = decodeMessage(CALL_FORMAT, command);
+    void this.answer(head as Envelope, body).then((answer) =>
+      done({ kind: "answered", reply: encodeMessage(CALL_FORMAT, answer), replies: 1, database: 0 }),
+    );
+  }
+
+  /** Takes a broadcast. Returns false if it is not about a move. */
+  receive(message: Buffer): boolean {
+    if (message[0] !== MOVED_FORMAT) return false;
+    this.options.placement.owners.hear(decodeMessage(MOVED_FORMAT, message).head as MovedKeys);
+    return true;
+  }
+
+  private readonly announce = (moved: MovedKeys): void => {
+    this.options.placement.owners.hear(moved);
+    this.options.network.broadcast(encodeMessage(MOVED_FORMAT, moved));
+  };
+
+  private async answer(envelope: Envelope, body: Buffer): Promise<unknown> {
+    const group = this.led.get(envelope.group);
+    if (group === undefined || group.scope.tenure.isOver) return null;
+    const answer = await unlessInterrupted(answerOf(group, envelope, body));
+    if (!group.scope.tenure.isOver) group.wiper.start();
+    return answer ?? null;
+  }
+}
+
+async function answerOf(
+  { scope, source, target }: LedGroup,
+  envelope: Envelope,
+  body: Buffer,
+): Promise<unknown> {
+  switch (envelope.name) {
+    case "drive":
+      return source.drive(envelope.request);
+    case "end":
+      return source.end(envelope.request);
+    case "findEmpty":
+      return findEmpty(scope, envelope.request.keys);
+    case "findMiddle":
+      return { key: await findMiddle(scope, envelope.request.keys) };
+    case "begin":
+      return target.begin(envelope.request);
+    case "chunk":
+      return target.chunk(envelope.request, body);
+    case "validate":
+      return target.validate(envelope.request);
+    case "own":
+      return target.own(envelope.request);
+    case "discard":
+      return target.discard(envelope.request);
+  }
+}
