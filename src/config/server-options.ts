@@ -130,8 +130,7 @@ export const serverOptions = {
     kind: wordKind("murmur3", "xxhash"),
     default: { value: undefined },
     shownDefault: "murmur3",
-    meaning:
-      "hash of the ring that gives slots to the shards of a new cluster; give all first members the same",
+    meaning: "hash of the ring that gives slots to the shards of a new cluster",
     owner: "raft",
   }),
   virtualNodes: option<number | undefined>({

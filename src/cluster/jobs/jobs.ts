@@ -8,7 +8,7 @@ import type { Storage } from "../../storage/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { MoveStatus, Wish } from "../moves/move-messages";
-import { Tenure, unlessInterrupted } from "../moves/tenure";
+import { Tenure } from "../moves/tenure";
 import { isFinished, readJobs } from "./job";
 import type { Job, JobOrigin, JobPlan, JobRequest } from "./job";
 import { groupsOf, planOf } from "./job-plans";
@@ -149,7 +149,7 @@ export class Jobs {
   private async asLeader<T>(act: (leading: Leading) => Promise<Answer<T>>): Promise<Answer<T>> {
     const { current } = this;
     if (current === undefined) return this.options.notLeading();
-    const answer = await unlessInterrupted(act(current));
+    const answer = await current.table.tenure.settle(act(current));
     return (
       answer ??
       refused(
@@ -185,7 +185,7 @@ export class Jobs {
   private startJobs(leading: Leading): void {
     if (leading.isStarting) return;
     leading.isStarting = true;
-    void unlessInterrupted(this.startAll(leading));
+    void leading.table.tenure.settle(this.startAll(leading));
   }
 
   private async startAll(leading: Leading): Promise<void> {
@@ -195,7 +195,7 @@ export class Jobs {
         if (state !== "running" || runs.has(id)) continue;
         const run = new JobRun(this.options, table, id);
         runs.set(id, run);
-        void unlessInterrupted(run.run()).then(() => runs.delete(id));
+        void table.tenure.settle(run.run()).then(() => runs.delete(id));
       }
       const pending = [...table.jobs.values()].filter(({ state }) => state === "pending");
       if (pending.length === 0) break;

@@ -14,7 +14,7 @@ import { PENDING } from "./move-messages";
 import type { MovePhase, Wish } from "./move-messages";
 import { digestOf, pageLimits } from "./move-scope";
 import type { MoveScope } from "./move-scope";
-import { Interrupted, unlessInterrupted } from "./tenure";
+import { Interrupted } from "./tenure";
 
 const POLL_MS = 10;
 /** The freeze begins only when fewer changes than this are waiting. */
@@ -199,7 +199,7 @@ export class CopyAttempt {
     const check = (): void => {
       if (!ours.isWanted) throw new Interrupted();
     };
-    const hashing = unlessInterrupted(digestOf(scope, view, outgoing.keys, { bytesPerSecond, check }));
+    const hashing = scope.tenure.settle(digestOf(scope, view, outgoing.keys, { bytesPerSecond, check }));
     void hashing.then((digest) => (ours.digest = digest));
     try {
       while (theirs === PENDING || ours.digest === undefined) {

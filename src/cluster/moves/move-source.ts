@@ -11,7 +11,6 @@ import { CopyAttempt } from "./copy-attempt";
 import type { Steering } from "./copy-attempt";
 import type { AnswerOf, MoveStatus, RequestOf } from "./move-messages";
 import type { MoveScope } from "./move-scope";
-import { unlessInterrupted } from "./tenure";
 
 const RETRY_MS = 10;
 const NEW_ATTEMPT_MS = 100;
@@ -76,7 +75,7 @@ export class MoveSource {
   private driverOf(move: number): Driver {
     const driver = (this.driver = new Driver(this.scope, move));
     // The caller may be within an evaluation.
-    this.scope.tenure.scheduler.atTurnEnd("evaluate", () => void unlessInterrupted(driver.run()));
+    this.scope.tenure.scheduler.atTurnEnd("evaluate", () => void this.scope.tenure.settle(driver.run()));
     return driver;
   }
 }
@@ -117,7 +116,7 @@ class Driver {
   async run(): Promise<void> {
     const { tenure, logger, group, statistics } = this.scope;
     for (let mismatches = 0; this.isSending;) {
-      if ((await unlessInterrupted(this.copy())) === false) {
+      if ((await tenure.settle(this.copy())) === false) {
         statistics.mismatchesTotal++;
         logger.warn({ group, move: this.move }, "the copy of moving keys differs from its source");
         if (++mismatches === MAX_MISMATCHES)

@@ -13,7 +13,7 @@ import type { AnswerOf, RequestOf } from "./move-messages";
 import { digestOf } from "./move-scope";
 import type { MoveScope } from "./move-scope";
 import { firstRow } from "./move-source";
-import { Interrupted, unlessInterrupted } from "./tenure";
+import { Interrupted } from "./tenure";
 import type { Wiper } from "./wiper";
 
 interface Validation {
@@ -76,7 +76,9 @@ export class MoveTarget {
     if (this.validation?.name !== name) {
       if (this.incoming(request)?.chunks !== request.chunks) return null;
       const pinned = new Promise<boolean>((resolve) => {
-        void unlessInterrupted(this.hash(name, request, () => resolve(true))).then(() => resolve(false));
+        void this.scope.tenure
+          .settle(this.hash(name, request, () => resolve(true)))
+          .then(() => resolve(false));
       });
       this.validation = { name, pinned, digest: PENDING };
     }

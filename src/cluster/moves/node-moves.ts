@@ -12,7 +12,7 @@ import type { GroupState, MoveScope } from "./move-scope";
 import { MoveSource } from "./move-source";
 import { MoveTarget } from "./move-target";
 import { findEmpty, findMiddle } from "./surveys";
-import { Tenure, unlessInterrupted } from "./tenure";
+import { Tenure } from "./tenure";
 import { Throttle } from "./throttle";
 import { Wiper } from "./wiper";
 import type { CacheState } from "./wiper";
@@ -137,7 +137,7 @@ export class NodeMoves implements RequestServer {
   private async answer(envelope: Envelope, body: Buffer): Promise<unknown> {
     const group = this.led.get(envelope.group);
     if (group === undefined || group.scope.tenure.isOver) return null;
-    const answer = await unlessInterrupted(answerOf(group, envelope, body));
+    const answer = await group.scope.tenure.settle(answerOf(group, envelope, body));
     if (!group.scope.tenure.isOver) group.wiper.start();
     return answer ?? null;
   }

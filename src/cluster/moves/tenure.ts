@@ -8,16 +8,6 @@ import type { Evaluator, NotReady, PinnedView, Session, Steps } from "../../kv/i
 /** The work has lost its purpose, and ends without a result. */
 export class Interrupted extends Error {}
 
-/** Resolves with undefined if the work is interrupted. */
-export async function unlessInterrupted<T>(work: Promise<T>): Promise<T | undefined> {
-  try {
-    return await work;
-  } catch (error) {
-    if (error instanceof Interrupted) return undefined;
-    throw error;
-  }
-}
-
 /** With this number of earlier attempts, an evaluation reads rows from the disk at once. */
 const MAY_BLOCK = Number.POSITIVE_INFINITY;
 
@@ -42,6 +32,20 @@ export class Tenure {
 
   check(): void {
     if (this.isOver) throw new Interrupted();
+  }
+
+  /** Resolves with undefined if the work is interrupted. Any other error is a bug, and stops the process as one in a timer does. */
+  async settle<T>(work: Promise<T>): Promise<T | undefined> {
+    try {
+      return await work;
+    } catch (error) {
+      if (error instanceof Interrupted) return undefined;
+      return new Promise(() =>
+        this.scheduler.after(0, () => {
+          throw error;
+        }),
+      );
+    }
   }
 
   async wait<T = void>(start: (resume: (value: T) => void) => void): Promise<T> {

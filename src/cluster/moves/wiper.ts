@@ -7,7 +7,6 @@ import { isScattered, pagesIn, rangesOf } from "./key-rows";
 import type { RowRange } from "./key-rows";
 import { rowsOfView } from "./move-scope";
 import type { MoveScope } from "./move-scope";
-import { unlessInterrupted } from "./tenure";
 
 /** Every read pays for each range deletion that is not applied. */
 const RANGES_PER_BATCH = 16;
@@ -32,7 +31,7 @@ export class Wiper {
   start(): void {
     if (this.isWiping || this.garbage === undefined) return;
     this.isWiping = true;
-    void unlessInterrupted(this.wipeAll()).then(() => (this.isWiping = false));
+    void this.scope.tenure.settle(this.wipeAll()).then(() => (this.isWiping = false));
   }
 
   /** Whether rows may arrive. If not, this works towards it. */
@@ -42,7 +41,7 @@ export class Wiper {
     if (!this.isForgetting) {
       this.isForgetting = true;
       const { tenure } = this.scope;
-      const forget = (): Promise<unknown> => unlessInterrupted(tenure.holding(() => this.forgetRows()));
+      const forget = (): Promise<unknown> => tenure.settle(tenure.holding(() => this.forgetRows()));
       // The caller may be within an evaluation.
       tenure.scheduler.atTurnEnd("evaluate", () => void forget().then(() => (this.isForgetting = false)));
     }

@@ -78,7 +78,9 @@ interface Row {
 }
 
 /** These rows describe the group itself. A transaction has none. */
-const OWN_ROWS: ReadonlySet<ByteString> = new Set([metaKey(MetaField.applied), metaKey(MetaField.databases)]);
+const OWN_ROWS: ReadonlySet<ByteString> = new Set(
+  [MetaField.applied, MetaField.databases, MetaField.ownedKeys].map(metaKey),
+);
 const ABSENT: Row = { value: null, expiryMs: 0 };
 const NO_ROWS: ScanPage = { keys: [], values: [], done: true };
 /** Of a whole database, only the last pages are kept. */

@@ -4,6 +4,7 @@
 //
 // Some production code uses promises. Everything that goes on after one belongs to the event that has resolved it, so the
 // run awaits `settled` before the next event.
+import { promiseHooks } from "node:v8";
 import { promisesSettled } from "../sim-time";
 
 interface Item {
@@ -16,14 +17,16 @@ function isBefore(one: Item, other: Item): boolean {
   return one.dueMs < other.dueMs || (one.dueMs === other.dueMs && one.order < other.order);
 }
 
+/** Production code may use promises anywhere. Their continuations must run before the next event, as they would in a real process. */
+let hasSettledPromise = false;
+promiseHooks.onSettled(() => void (hasSettledPromise = true));
+
 export class Agenda {
   /** True time since the run began. It never goes back. */
   nowMs = 0;
   /** The number of events that have happened. */
   step = 0;
   private orders = 0;
-  /** Whether promises may have been resolved since the last call of `settled`. */
-  hasPromises = false;
   private failure: { readonly error: unknown } | undefined;
   /** A binary heap. The next event is the first item. */
   private readonly heap: Item[] = [];
@@ -42,21 +45,21 @@ export class Agenda {
     heap[at] = item;
   }
 
-  /** Call this in each event that may resolve promises. */
-  expectPromises(): void {
-    this.hasPromises = true;
+  /** Whether promises have been resolved since the last call of `settled`. */
+  get hasPromises(): boolean {
+    return hasSettledPromise;
   }
 
   /** Starts work that uses promises. If it fails, so does the run. */
   begin(work: () => Promise<void>): void {
-    this.expectPromises();
+    hasSettledPromise = true;
     work().catch((error: unknown) => (this.failure ??= { error }));
   }
 
   /** Resolves when nothing goes on any more after promises that were resolved. */
   async settled(): Promise<void> {
-    this.hasPromises = false;
     await promisesSettled();
+    hasSettledPromise = false;
     if (this.failure !== undefined) throw this.failure.error;
   }
 

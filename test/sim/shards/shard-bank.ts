@@ -167,7 +167,6 @@ export class ShardBank {
   private later(delayMs: number, resolve: () => void): void {
     const { agenda } = this.world;
     agenda.after(delayMs, () => {
-      agenda.expectPromises();
       resolve();
     });
   }

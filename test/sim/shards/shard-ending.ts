@@ -41,9 +41,14 @@ const OTHER_ROWS = [
   ...SHARED_ROWS,
   ...FLOORS,
   ...PLAIN_SPACES.map((space) => String.fromCharCode(space)),
-  ...[MetaField.catalog, MetaField.ownership, MetaField.user, MetaField.settings].map((field) =>
-    metaKey(field),
-  ),
+  ...[
+    MetaField.catalog,
+    MetaField.ownership,
+    MetaField.ownedKeys,
+    MetaField.job,
+    MetaField.user,
+    MetaField.settings,
+  ].map((field) => metaKey(field)),
 ];
 /** The observed order is almost always valid. So a search that needs more attempts than this will find nothing. */
 const MAX_DETOURS = 1000;
@@ -84,6 +89,7 @@ export class ShardEnding {
       world.startLater(node, 10);
     }
     const isQuiet = (): boolean =>
+      world.operator.jobsHaveEnded &&
       world.exporter.haveEnded &&
       world.bank.hasEnded &&
       world.tables?.hasEnded !== false &&
@@ -101,8 +107,12 @@ export class ShardEnding {
     const { processes, nodes } = this.world;
     if (processes.length < nodes.length || processes.some(({ isIdle }) => !isIdle)) return false;
     const [first] = processes;
-    const isSettled = ({ replicas, shards, offers }: ClusterProcess): boolean =>
-      replicas.length === first!.replicas.length && shards.isCurrent && offers.areSettled;
+    const isSettled = ({ replicas, shards, offers, placement }: ClusterProcess): boolean =>
+      replicas.length === first!.replicas.length &&
+      shards.isCurrent &&
+      offers.areSettled &&
+      placement.owners.isSettled &&
+      replicas.every(({ evaluator }) => evaluator.ownership.row?.garbage.isEmpty !== false);
     if (!processes.every(isSettled)) return false;
     return first!.replicas.every(({ group }) => {
       const replicas = processes.map((process) =>

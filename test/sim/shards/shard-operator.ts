@@ -26,6 +26,11 @@ export class ShardOperator {
     return this.left > 0;
   }
 
+  get jobsHaveEnded(): boolean {
+    const leader = this.world.processes.find(({ evaluator }) => evaluator.available);
+    return leader?.cluster.jobs.list().every(({ endedMs }) => endedMs !== undefined) === true;
+  }
+
   start(mainMs: number): void {
     for (let count = this.left; count > 0; count--) this.addLater(this.random.fraction() * mainMs * 0.7);
   }
@@ -51,9 +56,7 @@ export class ShardOperator {
   private async add(process: ClusterProcess): Promise<void> {
     if (process.failure !== undefined) return;
     this.world.note(`n${process.node.nodeId}: is asked to add a group`);
-    process.awaitedCalls++;
     const answer = await process.peers.administered.shards.add();
-    process.awaitedCalls--;
     if ("refusal" in answer) return this.world.note(`adding a group: ${answer.refusal.reason}`);
     this.acknowledged = Math.max(this.acknowledged, answer.value.groupId);
     this.world.note(`group ${answer.value.groupId} was added`);

@@ -348,9 +348,6 @@ export class ShardWorld extends SimulatedCluster {
   /** Called after everything that a process does. */
   private ran(process: ClusterProcess): void {
     for (const replica of process.replicas) this.checksOf(replica).ran(replica, this.replicasOf);
-    const { offers, awaitedCalls } = process;
-    if (awaitedCalls > 0 || offers["isAssigning"] || offers["offering"].size > 0)
-      this.agenda.expectPromises();
     this.exitAfterFailure(process);
   }
 

@@ -80,7 +80,6 @@ export class TableClients {
   private later(delayMs: number, resolve: () => void): void {
     const { agenda } = this.world;
     agenda.after(delayMs, () => {
-      agenda.expectPromises();
       resolve();
     });
   }

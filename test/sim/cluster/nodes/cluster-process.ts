@@ -109,8 +109,6 @@ export class ClusterProcess implements Replica {
   second: SecondGroup | undefined;
   /** Of all groups that own keys. The first one is this object itself. */
   readonly replicas: (ClusterProcess | ShardReplica)[] = [this];
-  /** Calls of an operator that are under way. Any event may resolve their promises. */
-  awaitedCalls = 0;
   readonly pool = new OutputBlockPool();
   readonly links: ClusterLink[] = [];
   readonly longExecs: number;

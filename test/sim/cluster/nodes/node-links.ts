@@ -65,13 +65,12 @@ export function introduce(
   address: string,
   purpose: IntroductionPurpose,
   introduction: Introduction,
-  { agenda, network, linksOf }: LinksSurroundings,
+  { network, linksOf }: LinksSurroundings,
 ): Promise<Introduction> {
   const to = Number(endpointOf(address).host.slice(1));
   return new Promise((resolve, reject) => {
     const settle = (run: () => void): void => {
       from.life.post(0, () => {
-        agenda.expectPromises();
         run();
       });
     };
@@ -339,7 +338,6 @@ export class NodeLinks implements Links {
   /** Another process introduces itself. */
   hear(introduction: Introduction, purpose: IntroductionPurpose, caller: Caller): void {
     const hear = (): void => {
-      this.surroundings.agenda.expectPromises();
       this.options.introduced(introduction, purpose).then(caller.answer, (error: unknown) => {
         if (!(error instanceof BasaltError)) throw error;
         const code = TOLD_CODES.includes(error.code) ? error.code : "INTRODUCTION_REFUSED";

@@ -88,7 +88,6 @@ export class ProcessLife implements Scheduler {
       : this.random.fraction() * this.timersLateMs;
     this.post(this.clock.trueMs(delayMs) + lateMs, () => {
       if (isCancelled) return;
-      this.agenda.expectPromises();
       task();
     });
     return () => {
