@@ -19,6 +19,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     arguments: "[--nodes N]",
     meaning: "run a cluster on this machine, with one process per node",
   },
+  { name: "nodes", arguments: "COMMAND", meaning: "show the nodes and their health; drain a node" },
+  { name: "balancer", arguments: "COMMAND", meaning: "show what the balancer does; turn it on or off" },
   {
     name: "raft",
     arguments: "COMMAND",
@@ -44,6 +46,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
 
 const HAVE_HELP: readonly string[] = [
   "cluster",
+  "nodes",
+  "balancer",
   "raft",
   "shards",
   "reshard",
@@ -87,6 +91,10 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       return serveWith(rest, line);
     case "cluster":
       return runLocalCluster(rest, line);
+    case "nodes":
+      return (await import("./nodes.js")).runNodes(rest, line);
+    case "balancer":
+      return (await import("./balancer.js")).runBalancer(rest, line);
     case "raft": {
       // gRPC is loaded only when it is needed.
       const { runRaft } = await import("./raft.js");

@@ -147,6 +147,18 @@ export const serverOptions = {
       "nodes that may fail together, such as a machine or a rack; copies of a shard go to different zones",
     owner: "raft",
   }),
+  replaceAfter: option<number>({
+    kind: secondsKind(5, 365 * 86_400),
+    default: { value: 5 * 60 },
+    meaning: "rebuild the copies of a node elsewhere when it has been silent for this long",
+    owner: "raft",
+  }),
+  splitSize: option<number>({
+    kind: bytesKind(1 * MiB, 1024 * TiB),
+    default: { value: 16 * GiB },
+    meaning: "the balancer splits larger shards",
+    owner: "raft",
+  }),
   clusterSecret: option<string>({
     kind: secretKind,
     default: { value: "" },

@@ -16,6 +16,7 @@ import { LeaderWaits, NodeReceipts, Operations, Receiver, plainRequest } from ".
 import { assert } from "../base/index";
 import { orderedRangesOf } from "../routing/index";
 import { Cluster } from "./cluster/cluster";
+import { multiKeyCallsOf } from "./cluster/multi-key-calls";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
 import { Node } from "./node";
 import type { NodeOptions } from "./node-options";
@@ -141,7 +142,7 @@ function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk
 function newCluster(
   { host, groups, foundedCount, catalog, offers, moves, reports, transactions }: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
-  { config, logger, clock, scheduler, processNumber, busyMs, disk, network, tuning }: NodeOptions,
+  { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning }: NodeOptions,
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
@@ -157,7 +158,9 @@ function newCluster(
     moves,
     moveBytes: tuning?.moves?.moveBytes,
     reports,
-    busyMs: busyMs ?? (() => 0),
+    processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
+    calls: () => multiKeyCallsOf(above.redis!),
+    balancerTuning: tuning?.balancer,
     transactions: transactions.router,
     ...shared,
     maxStandIns: tuning?.maxStandIns,

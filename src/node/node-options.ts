@@ -1,7 +1,14 @@
 // Everything that a node gets from outside.
 import type { CommandSpec, RedisServerOptions } from "../adapters/redis/index";
 import type { Clock, Scheduler, SeededRandom } from "../base/index";
-import type { ClusterStart, NodeLevel, OpenGroup, ShardGroupsOptions } from "../cluster/index";
+import type {
+  BalancerTuning,
+  ClusterStart,
+  NodeLevel,
+  OpenGroup,
+  Processor,
+  ShardGroupsOptions,
+} from "../cluster/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
 import type { NodeHostOptions } from "../raft/host/index";
@@ -18,8 +25,8 @@ export interface NodeOptions {
   readonly random: SeededRandom;
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
-  /** The time for which the JavaScript thread has worked. Without it, the node counts as idle. */
-  readonly busyMs?: () => number;
+  /** Without it, the node counts as idle, and its machine as busy. */
+  readonly processor?: Processor;
   readonly disk: NodeDisk;
   /** Absent if the node is alone and listens for no others. */
   readonly network: NodeNetwork | undefined;
@@ -54,6 +61,7 @@ export interface NodeNetwork {
 export interface NodeTuning {
   readonly host?: Pick<NodeHostOptions, "compaction" | "snapshotLimits" | "snapshotEvent" | "maxLogBytes">;
   readonly evaluator?: ShardGroupsOptions["evaluatorOptions"];
+  readonly balancer?: BalancerTuning;
   readonly maxStandIns?: number;
   readonly moves?: { readonly chunkBytes: number; readonly moveBytes: number } | undefined;
   /** How long a client's transaction on ordered keys may live. All nodes need the same value. */

@@ -9,6 +9,15 @@ export type { RouteMessage, RoutesMessage } from "./admin/distribution-messages"
 export type { NodeReplicas, ReplicaDescription, ReplicaDigest, Replicas } from "./admin/replicas-service";
 export type { ShardList, ShardMessage, Shards } from "./admin/shards-service";
 export type { LevelStatus, Upgrades } from "./admin/upgrades-service";
+export { BALANCER_SCHEMA, balancerService } from "./admin/balancer-service";
+export type {
+  BalancerCalls,
+  BalancerMethods,
+  BalancerStatus,
+  HealthList,
+  NodeList,
+  NodeMessage,
+} from "./admin/balancer-service";
 export { AdminClient } from "./admin/admin-client";
 export type { AdminClientOptions, AdminMethods } from "./admin/admin-client";
 export { RaftState } from "./admin/raft-admin-messages";

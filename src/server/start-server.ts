@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { randomInt } from "node:crypto";
+import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
 import { loadAddon } from "../addon/index";
 import { SeededRandom, assert } from "../base/index";
@@ -116,7 +117,10 @@ async function openNode(
       ...surroundings,
       random: new SeededRandom(randomInt(2 ** 47)),
       processNumber: randomInt(2 ** 47),
-      busyMs: () => performance.eventLoopUtilization().active,
+      processor: {
+        busyMs: () => performance.eventLoopUtilization().active,
+        spareCores: () => Math.max(0, Math.floor(availableParallelism() - loadavg()[0]!)),
+      },
       disk,
       network: await loadNetwork(config, disk.start, clock, logger),
       hotRowsBytes,

@@ -64,6 +64,8 @@ export const MetaField = {
   job: 0x21,
   replicationFactor: 0x28,
   replicaEpoch: 0x29,
+  balancer: 0x30,
+  failovers: 0x31,
 } as const;
 
 export const MAX_KEY_BYTES = 64 * 1024;

@@ -18,21 +18,21 @@ def replica(node, voter, answering, lag):
     return varints(node, voter + 2 * answering, lag), {"node": node, "isVoter": voter, "isAnswering": answering, "lagMs": lag}
 
 
-def group(id, term, size, rows, *replicas):
-    value = {"group": id, "term": term, "bytes": size, "rowsPerSecond": rows, "replicas": [each[1] for each in replicas]}
-    return varints(id, term, size, rows, len(replicas)) + b"".join(each[0] for each in replicas), value
+def group(id, term, size, rows, leaderless, *replicas):
+    value = {"group": id, "term": term, "bytes": size, "rowsPerSecond": rows, "leaderlessMs": leaderless, "replicas": [each[1] for each in replicas]}
+    return varints(id, term, size, rows, leaderless, len(replicas)) + b"".join(each[0] for each in replicas), value
 
 
-def report(node, zone, short, stopping, disk, free, busy, *groups):
-    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping, disk, free, busy, len(groups))
+def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups):
+    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping, disk, free, busy, cores, multi, uptime, len(groups))
     value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "diskBytes": disk, "freeBytes": free}
-    value |= {"busyPercent": busy, "groups": [each[1] for each in groups]}
+    value |= {"busyPercent": busy, "spareCores": cores, "multiKeyPercent": multi, "uptimeSeconds": uptime, "groups": [each[1] for each in groups]}
     return {"message": (message + b"".join(each[0] for each in groups)).hex(), "report": value}
 
 
 print(json.dumps([
-    report(1, "", False, True, 0, 0, 0),
-    report(300, "eu-west-1a", True, False, 2**40, 2**29, 100,
-           group(1, 7, 0, 0, replica(300, True, True, 0)),
-           group(4000, 2**33, 17 * 2**30, 250000, replica(300, True, True, 0), replica(2, True, False, 61000), replica(9, False, True, 1000))),
+    report(1, "", False, True, 0, 0, 0, 0, 0, 0),
+    report(300, "eu-west-1a", True, False, 2**40, 2**29, 100, 14, 3, 86400,
+           group(1, 7, 0, 0, 0, replica(300, True, True, 0)),
+           group(4000, 2**33, 17 * 2**30, 250000, 730, replica(300, True, True, 0), replica(2, True, False, 61000), replica(9, False, True, 1000))),
 ], indent=2))

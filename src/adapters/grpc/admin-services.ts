@@ -1,9 +1,11 @@
 // The services of the gRPC port besides the streams between nodes.
 import {
+  BALANCER_SCHEMA,
   DISTRIBUTION_SCHEMA,
   RAFT_ADMIN_SCHEMA,
   REPLICAS_SCHEMA,
   RESHARDING_SCHEMA,
+  balancerService,
   raftAdminService,
   readSchema,
   replicasService,
@@ -14,6 +16,7 @@ import {
 import { distributionService } from "./distribution/distribution-service";
 import type { Distribution } from "./distribution/distribution-calls";
 import type {
+  BalancerCalls,
   NodeReplicas,
   PortService,
   RaftAdministration,
@@ -26,6 +29,7 @@ import { reflectionServices } from "./reflection-service";
 
 export interface AdministeredNode {
   readonly administration: RaftAdministration;
+  readonly balancer: BalancerCalls;
   readonly replicas: Replicas;
   /** All groups of the node. */
   readonly listReplicas: () => NodeReplicas;
@@ -38,15 +42,17 @@ export interface AdministeredNode {
 /** Pass the result to `NodeLinks`. Callers need the secret, unless it is empty. */
 export function adminServices(node: AdministeredNode, secret: string): readonly PortService[] {
   const raftAdmin = readSchema(RAFT_ADMIN_SCHEMA);
+  const balancer = readSchema(BALANCER_SCHEMA);
   const replicas = readSchema(REPLICAS_SCHEMA);
   const distribution = readSchema(DISTRIBUTION_SCHEMA);
   return [
     raftAdminService(raftAdmin, node.administration, secret),
+    balancerService(balancer, node.balancer, secret),
     replicasService(replicas, node.replicas, node.listReplicas, secret),
     shardsService(replicas, node.shards, secret),
     reshardingService(node.resharding, secret),
     upgradesService(replicas, node.upgrades, secret),
     distributionService(distribution, node.distribution, secret),
-    ...reflectionServices([raftAdmin, replicas, readSchema(RESHARDING_SCHEMA), distribution]),
+    ...reflectionServices([raftAdmin, balancer, replicas, readSchema(RESHARDING_SCHEMA), distribution]),
   ];
 }

@@ -26,7 +26,10 @@ export function planOf(request: JobRequest, facts: PlanFacts): JobPlan | Refused
   switch (request.kind) {
     case "add": {
       const adds = catalog.nextGroup;
-      const ring = slotsOnRing([...groups, adds], catalog.ring);
+      // Once its slots have left group 1, it has no share any more.
+      const hasShare = (id: number): boolean =>
+        id !== FIRST_GROUP || catalog.routes.some(({ group }) => group === id);
+      const ring = slotsOnRing([...groups.filter(hasShare), adds], catalog.ring);
       return {
         adds,
         legs: legsTo(
@@ -36,6 +39,11 @@ export function planOf(request: JobRequest, facts: PlanFacts): JobPlan | Refused
         ),
       };
     }
+    case "evacuate":
+      return {
+        adds: catalog.nextGroup,
+        legs: legsTo(catalog.nextGroup, KeySet.ofGroup(catalog, FIRST_GROUP), catalog),
+      };
     case "split":
       return splitPlan(request.shard, facts);
     case "merge":

@@ -11,6 +11,8 @@ import type { MoveStatus, Wish } from "../moves/move-messages";
 export type JobRequest =
   /** A new group takes its share of the slots by the ring; with `onlyEmpty`, those of them that have no keys. */
   | { readonly kind: "add"; readonly onlyEmpty?: boolean | undefined }
+  /** A new group takes all keys of group 1. */
+  | { readonly kind: "evacuate" }
   /** A new group takes half of a group's keys. */
   | { readonly kind: "split"; readonly shard: number }
   /** All keys of `shard` go to `into`, and `shard` is removed. */

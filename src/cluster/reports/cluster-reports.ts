@@ -18,7 +18,9 @@ export interface HeardReport extends NodeReport {
 export interface ReportedGroup extends LedGroup {
   /** The node that made that report. */
   readonly reporter: number;
-  /** The same node, or 0 if it has stopped leading or is silent. */
+  /** The node that reported an earlier term; 0 if none has. */
+  readonly predecessor: number;
+  /** The reporter, or 0 if it has stopped leading or is silent. */
   readonly leader: number;
 }
 
@@ -60,7 +62,20 @@ export class ClusterReports {
       const known = this.byGroup.get(led.group);
       if (known !== undefined && known.term > led.term) continue;
       if (known?.leader !== node || known.term !== led.term) changed.push(led.group);
-      this.byGroup.set(led.group, { ...led, reporter: node, leader: node });
+      const predecessor = known?.term === led.term ? known.predecessor : (known?.reporter ?? 0);
+      // A spread is much slower, and this runs for every group of the cluster, every second.
+      const { group, term, bytes, rowsPerSecond, leaderlessMs, replicas } = led;
+      this.byGroup.set(group, {
+        group,
+        term,
+        bytes,
+        rowsPerSecond,
+        leaderlessMs,
+        replicas,
+        reporter: node,
+        predecessor,
+        leader: node,
+      });
     }
     const stillLed = new Set(report.groups.map(({ group }) => group));
     const givenUp = (before?.groups ?? []).filter(({ group }) => !stillLed.has(group));

@@ -6,7 +6,7 @@ import { LogTimes } from "../log-times";
 import type { LedGroup } from "./report-format";
 
 export interface MeteredGroup {
-  readonly raft: Pick<RaftGroup, "id" | "status" | "progress">;
+  readonly raft: Pick<RaftGroup, "id" | "status" | "progress" | "elections" | "report">;
   readonly evaluator: Pick<Evaluator, "rowsTotal">;
 }
 
@@ -21,6 +21,8 @@ const BUSY_SIZE_MS = 5000;
 const IDLE_SIZE_MS = 60_000;
 
 export class GroupMeter {
+  readonly term: number;
+  private readonly leaderlessMs: number;
   private readonly commits = new LogTimes();
   private rowsPerSecond = 0;
   private rowsTotal: number;
@@ -35,8 +37,11 @@ export class GroupMeter {
     private bytes: number,
     private sampledMs: number,
   ) {
+    const { status, elections } = group.raft;
+    this.term = status.term;
+    this.leaderlessMs = elections.wasHandedOver ? 0 : Math.ceil(group.raft.report().lastContactMs ?? 0);
     this.rowsTotal = group.evaluator.rowsTotal;
-    this.commits.add(group.raft.status.commitIndex, sampledMs);
+    this.commits.add(status.commitIndex, sampledMs);
   }
 
   /** Call this every second. */
@@ -63,13 +68,14 @@ export class GroupMeter {
 
   report(): LedGroup {
     const { self, isConnected } = this.options;
-    const { id, status, progress } = this.group.raft;
+    const { id, progress } = this.group.raft;
     const replicas = [...progress].map(([node, { isLearner, isAnswering }]) => ({
       node,
       isVoter: !isLearner,
       isAnswering: node === self || (isAnswering && isConnected(node)),
       lagMs: node === self ? 0 : (this.lagsMs.get(node) ?? 0),
     }));
-    return { group: id, term: status.term, bytes: this.bytes, rowsPerSecond: this.rowsPerSecond, replicas };
+    const { term, bytes, rowsPerSecond, leaderlessMs } = this;
+    return { group: id, term, bytes, rowsPerSecond, leaderlessMs, replicas };
   }
 }

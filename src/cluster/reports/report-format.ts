@@ -30,6 +30,8 @@ export interface LedGroup {
   readonly bytes: number;
   /** The group's load: rows that its leader has read or written. */
   readonly rowsPerSecond: number;
+  /** For how long the group had no leader before this term. 0 after a handover, and in the first term. */
+  readonly leaderlessMs: number;
   /** The leader's own replica is among them. */
   readonly replicas: readonly ReplicaReport[];
 }
@@ -47,16 +49,32 @@ export interface NodeReport {
   readonly freeBytes: number;
   /** The share of the time in which the JavaScript thread has worked. */
   readonly busyPercent: number;
+  /** The idle cores of its machine. */
+  readonly spareCores: number;
+  /** The share of its Redis commands that may have keys in several shards. */
+  readonly multiKeyPercent: number;
+  readonly uptimeSeconds: number;
   readonly groups: readonly LedGroup[];
 }
 
 export function encodeReport(report: NodeReport): Buffer {
-  const { node, diskBytes, freeBytes, busyPercent, groups } = report;
+  const { node, diskBytes, freeBytes, busyPercent, spareCores, multiKeyPercent, uptimeSeconds, groups } =
+    report;
   const flags = (report.isShort ? NodeFlag.isShort : 0) | (report.isStopping ? NodeFlag.isStopping : 0);
   const zone = Buffer.from(report.zone);
-  const numbers = [node, flags, diskBytes, freeBytes, busyPercent, groups.length];
-  for (const { group, term, bytes, rowsPerSecond, replicas } of groups) {
-    numbers.push(group, term, bytes, rowsPerSecond, replicas.length);
+  const numbers = [
+    node,
+    flags,
+    diskBytes,
+    freeBytes,
+    busyPercent,
+    spareCores,
+    multiKeyPercent,
+    uptimeSeconds,
+    groups.length,
+  ];
+  for (const { group, term, bytes, rowsPerSecond, leaderlessMs, replicas } of groups) {
+    numbers.push(group, term, bytes, rowsPerSecond, leaderlessMs, replicas.length);
     for (const { node, isVoter, isAnswering, lagMs } of replicas) {
       numbers.push(
         node,
@@ -90,6 +108,9 @@ export function decodeReport(message: Buffer): NodeReport | undefined {
     diskBytes: reader.varint(),
     freeBytes: reader.varint(),
     busyPercent: reader.varint(),
+    spareCores: reader.varint(),
+    multiKeyPercent: reader.varint(),
+    uptimeSeconds: reader.varint(),
     groups: listOf(reader, readGroup),
   };
   return reader.failed ? undefined : report;
@@ -101,6 +122,7 @@ function readGroup(reader: ByteReader): LedGroup {
     term: reader.varint(),
     bytes: reader.varint(),
     rowsPerSecond: reader.varint(),
+    leaderlessMs: reader.varint(),
     replicas: listOf(reader, readReplica),
   };
 }

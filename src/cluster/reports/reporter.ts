@@ -12,12 +12,19 @@ export interface ReportedDisk {
   readonly totalBytes?: number | undefined;
 }
 
+export interface Processor {
+  /** The time for which the JavaScript thread has worked since it started. */
+  busyMs(): number;
+  spareCores(): number;
+}
+
 export interface ReporterOptions extends MeterOptions {
   readonly zone: string;
   readonly replicas: readonly MeteredGroup[];
   readonly disk: ReportedDisk;
-  /** The time for which the JavaScript thread has worked since it started. */
-  readonly busyMs: () => number;
+  readonly processor: Processor;
+  /** Counts of Redis commands, which only grow until a client resets them. */
+  readonly calls: () => { readonly all: number; readonly multiKey: number };
   readonly reports: ClusterReports;
   readonly level: Pick<ClusterLevel, "current">;
   /** Sends a message to the other nodes. */
@@ -34,14 +41,16 @@ export class Reporter {
   private meters = new Map<MeteredGroup, GroupMeter>();
   private cancelTick: (() => void) | undefined;
   private cancelExtra: (() => void) | undefined;
-  private busy = { percent: 0, totalMs: 0, atMs: 0 };
+  private startedMs = 0;
+  private totals = { atMs: 0, busyMs: 0, all: 0, multiKey: 0 };
+  private shares = { busyPercent: 0, multiKeyPercent: 0 };
   private isStopping = false;
 
   constructor(private readonly options: ReporterOptions) {}
 
   start(): void {
-    const { busyMs, clock } = this.options;
-    this.busy = { percent: 0, totalMs: busyMs(), atMs: clock.monotonicMs() };
+    this.measure();
+    this.startedMs = this.totals.atMs;
     this.schedule();
     this.soon();
   }
@@ -80,28 +89,37 @@ export class Reporter {
   }
 
   private tick(): void {
-    const { clock, busyMs, reports } = this.options;
-    const atMs = clock.monotonicMs();
-    const totalMs = busyMs();
-    const share = (totalMs - this.busy.totalMs) / Math.max(1, atMs - this.busy.atMs);
-    this.busy = { percent: Math.round(100 * Math.min(1, share)), totalMs, atMs };
+    const before = this.totals;
+    const now = this.measure();
+    this.shares = {
+      busyPercent: percent(now.busyMs - before.busyMs, now.atMs - before.atMs),
+      multiKeyPercent: percent(now.multiKey - before.multiKey, now.all - before.all),
+    };
     this.followLeadership();
-    for (const meter of this.meters.values()) meter.sample(atMs);
+    for (const meter of this.meters.values()) meter.sample(now.atMs);
     this.send();
-    reports.expire();
+    this.options.reports.expire();
+  }
+
+  private measure(): Reporter["totals"] {
+    const { clock, processor, calls } = this.options;
+    return (this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), ...calls() });
   }
 
   private followLeadership(): void {
     const { replicas, reports, clock } = this.options;
-    const meterOf = (group: MeteredGroup): GroupMeter =>
-      this.meters.get(group) ??
-      new GroupMeter(group, this.options, reports.groupOf(group.raft.id)?.bytes ?? 0, clock.monotonicMs());
+    const meterOf = (group: MeteredGroup): GroupMeter => {
+      const { id, status } = group.raft;
+      const meter = this.meters.get(group);
+      if (meter?.term === status.term) return meter;
+      return new GroupMeter(group, this.options, reports.groupOf(id)?.bytes ?? 0, clock.monotonicMs());
+    };
     const led = replicas.filter(({ raft }) => raft.status.leading);
     this.meters = new Map(led.map((group) => [group, meterOf(group)]));
   }
 
   private send(): void {
-    const { self, zone, disk, reports, tell } = this.options;
+    const { self, zone, disk, processor, reports, tell, clock } = this.options;
     const report = {
       node: self,
       zone,
@@ -109,10 +127,16 @@ export class Reporter {
       isStopping: this.isStopping,
       diskBytes: disk.totalBytes ?? 0,
       freeBytes: disk.freeBytes ?? 0,
-      busyPercent: this.busy.percent,
+      ...this.shares,
+      spareCores: processor.spareCores(),
+      uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
       groups: [...this.meters.values()].map((meter) => meter.report()),
     };
     reports.add(report);
     tell(encodeReport(report));
   }
+}
+
+function percent(part: number, whole: number): number {
+  return part > 0 && whole > 0 ? Math.round(100 * Math.min(1, part / whole)) : 0;
 }

@@ -11,6 +11,7 @@ import type { ClusterRecord } from "../../raft/host/index";
 import type { Storage } from "../../storage/index";
 import type { NodeLevel } from "../level/node-level";
 import { endpointOf } from "../addresses";
+import { noteFoundedLevel } from "./founded-level";
 import type { AskToJoin } from "./joining";
 import { joinCluster } from "./joining";
 
@@ -95,7 +96,10 @@ export async function clusterStart(
   if (isOthers) {
     return { kind: "founding", addresses: cluster ?? new Map(), stored: record };
   }
-  if (!isUsed && record === undefined) surroundings.level.begin(HIGHEST_LEVEL);
+  if (!isUsed && record === undefined) {
+    surroundings.level.begin(HIGHEST_LEVEL);
+    noteFoundedLevel(storage, HIGHEST_LEVEL);
+  }
   const isRestoring = record?.isFounded === true && !isAlone;
   const alone = new Founding({
     node: nodeId,

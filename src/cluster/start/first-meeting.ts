@@ -11,6 +11,7 @@ import type { NodeLevel } from "../level/node-level";
 import { toldLevels } from "../level/peer-levels";
 import { badOption, syncRecord } from "./cluster-start";
 import type { Addresses, ClusterStart } from "./cluster-start";
+import { noteFoundedLevel } from "./founded-level";
 import { eventually } from "../membership/membership-change";
 
 const MEET_AGAIN_MS = 100;
@@ -51,7 +52,10 @@ export class FirstMeeting {
       stored: start.kind === "founding" ? start.stored : start.record,
       sync: (record) => {
         const others = [...record.founders.keys()].flatMap((node) => this.levels.get(node) ?? []);
-        if (record.isFounded) level.begin(Math.min(HIGHEST_LEVEL, ...others));
+        if (record.isFounded) {
+          level.begin(Math.min(HIGHEST_LEVEL, ...others));
+          noteFoundedLevel(storage, level.current);
+        }
         syncRecord(storage, record);
       },
     });

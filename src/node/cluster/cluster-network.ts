@@ -8,6 +8,7 @@ import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } f
 import type {
   ClusterReports,
   ClusterStart,
+  Handovers,
   MemberLogs,
   Membership,
   NodeDirectory,
@@ -47,6 +48,7 @@ export interface ClusterNetworkOptions {
   readonly space: ClusterSpace;
   readonly reports: ClusterReports;
   readonly moves: NodeMoves;
+  readonly handovers: Handovers;
   readonly level: NodeLevel;
   readonly peerLevels: PeerLevels;
   readonly createLinks: CreateLinks;
@@ -104,6 +106,7 @@ export class ClusterNetwork {
       heard: (message) => {
         if (options.space.receive(message) || options.peerLevels.receive(message)) return;
         if (options.reports.receive(message) || options.moves.receive(message)) return;
+        if (options.handovers.receive(message)) return;
         this.redis?.receive(message);
       },
     };

@@ -1,11 +1,12 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
 import { BasaltError } from "../../base/index";
 import {
+  Balancing,
+  CatalogCluster,
   ClusterLog,
   GroupAdministration,
   JobAdministration,
   Jobs,
-  LeadershipBalance,
   LogTimes,
   MOVE_SERVICE,
   MemberLogs,
@@ -28,7 +29,15 @@ import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index"
 import type { ClusterBus, ClusterView, DiskSpace, RedisServer } from "../../adapters/redis/index";
 import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
-import type { RedisPorts, Replica, ReportedDisk, ShardCatalog, SlotOffers } from "../../cluster/index";
+import type {
+  BalancerTuning,
+  ReporterOptions,
+  RedisPorts,
+  Replica,
+  ReportedDisk,
+  ShardCatalog,
+  SlotOffers,
+} from "../../cluster/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
@@ -36,12 +45,20 @@ import type { Links } from "./links";
 import { ServerClusterView } from "./cluster-view";
 
 type Given =
-  "directory" | "group" | "memberLogs" | "otherLogs" | "membership" | "administered" | "space" | "peerLevels";
+  | "directory"
+  | "group"
+  | "memberLogs"
+  | "otherLogs"
+  | "membership"
+  | "administered"
+  | "space"
+  | "peerLevels"
+  | "handovers";
 
-export interface ClusterOptions extends Omit<ClusterNetworkOptions, Given> {
+export interface ClusterOptions
+  extends Omit<ClusterNetworkOptions, Given>, Pick<ReporterOptions, "processor" | "calls"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
-  /** The time for which the JavaScript thread has worked. */
-  readonly busyMs: () => number;
+  readonly balancerTuning?: BalancerTuning | undefined;
   readonly leaderWaits: LeaderWaits;
   /** The catalog of the groups and their slots. */
   readonly catalog: ShardCatalog;
@@ -65,13 +82,13 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly replicaControl: ReplicaControl;
   readonly reporter: Reporter;
   readonly jobs: Jobs;
+  readonly balancing: Balancing;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
   private readonly periodic: readonly { start(): void; stop(): void }[];
   private readonly log: ClusterLog;
   private readonly logTimes = new LogTimes();
   private readonly peerLevels: PeerLevels;
-  private readonly balance: LeadershipBalance;
   private cancelWatch: (() => void) | undefined;
   private isAsking = false;
 
@@ -109,7 +126,21 @@ export class Cluster implements PeerTransport, ClusterBus {
     }));
     const shards: ShardAdministration = new ShardAdministration({ ...options, directory, jobs });
     options.receiver.services.set(MOVE_SERVICE, options.moves);
+    const balancing = (this.balancing = new Balancing({
+      ...options,
+      cluster: new CatalogCluster({
+        first: group,
+        directory,
+        catalog,
+        jobs,
+        replicaControl: this.replicaControl,
+      }),
+      mayLead: (node) => isConnected(node) && this.space.takesSnapshot(node) && !membership.isLeaving(node),
+      addressOf: (node) => membership.addressOf(node),
+      tell: (node, message) => void this.tell(node, message),
+    }));
     const administered = {
+      balancer: balancing.administration,
       upgrades: new Upgrade({
         offers: options.offers,
         self,
@@ -145,15 +176,6 @@ export class Cluster implements PeerTransport, ClusterBus {
     }));
     const { zone } = config;
     this.reporter = new Reporter({ ...options, self, zone, disk: options.diskSpace, isConnected, tell });
-    this.balance = new LeadershipBalance({
-      self,
-      groups,
-      mayLead: (node) =>
-        this.network.links.isConnected(node) && space.takesSnapshot(node) && !membership.isLeaving(node),
-      clock,
-      scheduler,
-      logger,
-    });
     const founders =
       options.start.kind === "founding" ? options.start.addresses : options.start.record.founders;
     const distribution = new ShardDistribution({
@@ -175,6 +197,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       administered,
       space,
       peerLevels,
+      handovers: balancing.handovers,
       otherLogs,
     });
     this.network = network;
@@ -183,7 +206,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       upkeep,
       memberLogs,
       distribution,
-      this.balance,
+      balancing,
       this.reporter,
       jobs,
       options.receiver.receipts,
@@ -260,7 +283,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   async leave(redis: RedisServer): Promise<void> {
     const { replicas, scheduler, logger } = this.options;
     if (this.first.isAlone || this.first.failed) return;
-    this.balance.stop();
+    this.balancing.stop();
     this.reporter.announceStop();
     await leave({
       groups: () => replicas.map(({ raft }) => raft),

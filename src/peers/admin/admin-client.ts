@@ -4,6 +4,8 @@ import type { Metadata, ServiceError } from "@grpc/grpc-js";
 import { BasaltError } from "../../base/index";
 import type { ServiceMethod } from "../../proto/index";
 import { CLIENT_OPTIONS } from "../peer-service";
+import { BALANCER, BALANCER_SCHEMA } from "./balancer-service";
+import type { BalancerMethods } from "./balancer-service";
 import { DISTRIBUTION, DISTRIBUTION_SCHEMA } from "./distribution-messages";
 import type { DistributionMethods } from "./distribution-messages";
 import { channelCredentials } from "../tls";
@@ -28,6 +30,7 @@ export interface AdminClientOptions {
 }
 
 export type AdminMethods = RaftAdminMethods &
+  BalancerMethods &
   ReplicasMethods &
   ReshardingMethods &
   ShardsMethods &
@@ -46,6 +49,7 @@ export class AdminClient {
     this.metadata = secretMetadata(options.secret);
     const methods = [
       ...readSchema(RAFT_ADMIN_SCHEMA).methodsOf(RAFT_ADMIN),
+      ...readSchema(BALANCER_SCHEMA).methodsOf(BALANCER),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(REPLICAS),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(SHARDS),
       ...readSchema(RESHARDING_SCHEMA).methodsOf(RESHARDING),

@@ -7,6 +7,8 @@ import { groupFigures } from "../../adapters/redis/index";
 import type { GroupFigures, RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import type { Operations } from "../../dispatch/index";
+import { addBalancerMetrics } from "./balancer-metrics";
+import type { MeasuredBalancing } from "./balancer-metrics";
 import { addClusterMetrics, addElectionMetrics } from "./cluster-metrics";
 import type { MeasuredCluster } from "./cluster-metrics";
 import { addRedisMetrics } from "./redis-metrics";
@@ -24,7 +26,7 @@ export interface MeasuredNode {
   readonly redis: RedisServer;
   readonly operations: Operations;
   /** undefined if the node is alone and listens for no others. */
-  readonly cluster: MeasuredCluster | undefined;
+  readonly cluster: (MeasuredCluster & { readonly balancing: MeasuredBalancing }) | undefined;
 }
 
 export function nodeMetrics(node: MeasuredNode): Metrics {
@@ -160,6 +162,7 @@ export function nodeMetrics(node: MeasuredNode): Metrics {
   addShardMetrics(metrics, node.shards);
   addSnapshotMetrics(metrics, host);
   if (cluster !== undefined) addClusterMetrics(metrics, group, cluster, redis.broadcasts.statistics);
+  if (cluster !== undefined) addBalancerMetrics(metrics, cluster.balancing);
   metrics.figures("basalt_storage_", "Storage", () => ({ ...storage.statistics() }));
   return metrics;
 }

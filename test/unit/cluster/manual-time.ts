@@ -23,6 +23,10 @@ export class ManualTime implements Clock, Scheduler {
     return () => void this.timers.delete(timer);
   }
 
+  get hasTimers(): boolean {
+    return this.timers.size > 0;
+  }
+
   pass(ms: number): void {
     const endMs = this.nowMs + ms;
     for (;;) {

@@ -37,6 +37,8 @@ describe("defaults", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
       zone: "",
+      replaceAfter: 300,
+      splitSize: 16 * 2 ** 30,
       dataDir: "./data",
       nodeId: 1,
       host: "127.0.0.1",

@@ -175,6 +175,8 @@ export class ClusterProcess implements Replica {
     const { surroundings, node } = this;
     const { limits, replication, counters, maxStandIns, transactionLifeMs } = surroundings;
     return {
+      // The simulators move slots and replicas themselves, and far more often.
+      balancer: { isOnAtFirst: false },
       host: {
         compaction: replication.compaction,
         snapshotLimits: replication.snapshots,

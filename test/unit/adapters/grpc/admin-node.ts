@@ -39,6 +39,14 @@ const NO_SHARDS: Shards = {
   list: () => ({ catalogVersion: 1, shards: [{ groupId: 1, slots: 16384, fairSlots: 16384, routes: 1 }] }),
 };
 const NO_JOBS = { refusal: { status: "NOT_FOUND", reason: "This node has no jobs." } } as const;
+const refuse = (): Answer<never> => ({ refusal: { status: "FAILED_PRECONDITION", reason: "no balancer" } });
+const NO_BALANCER = {
+  listNodes: refuse,
+  getHealth: refuse,
+  drainNode: refuse,
+  getBalancer: refuse,
+  setBalancer: refuse,
+};
 const LEVELS = { level: 2, nodes: [{ node: 1, highestLevel: 2 }] };
 const UPGRADED = { status: () => LEVELS, finish: async () => ({ value: LEVELS }) };
 const ONLY_REPLICA = {
@@ -124,6 +132,7 @@ export async function startAdminNode(
 ): Promise<LinkedNode> {
   const node = {
     administration,
+    balancer: NO_BALANCER,
     replicas,
     listReplicas,
     distribution,

@@ -28,7 +28,14 @@ test("the highest term leads, until its node gives the group up or falls silent"
   const leaders: number[] = [];
   reports.watch(() => leaders.push(reports.groupOf(7)!.leader));
   const tell = (node: number, ...terms: number[]): void => {
-    const groups = terms.map((term) => ({ group: 7, term, bytes: 0, rowsPerSecond: 0, replicas: [] }));
+    const groups = terms.map((term) => ({
+      group: 7,
+      term,
+      bytes: 0,
+      rowsPerSecond: 0,
+      leaderlessMs: 0,
+      replicas: [],
+    }));
     expect(reports.receive(encodeReport({ ...VECTORS[0]!.report, node, groups }))).toBe(true);
   };
   tell(2, 4);
@@ -57,10 +64,16 @@ function leader(level: number) {
   const reporter = new Reporter({
     self: 1,
     zone: "a",
-    replicas: [{ raft: { id: 7, status, progress }, evaluator } as unknown as MeteredGroup],
+    replicas: [
+      {
+        raft: { id: 7, status, progress, elections: {}, report: () => ({ lastContactMs: 640 }) },
+        evaluator,
+      } as unknown as MeteredGroup,
+    ],
     disk: { isShort: false, freeBytes: 30, totalBytes: 100 },
     storage: { measureGroup: (_, done) => done(5000) },
-    busyMs: () => time.monotonicMs() / 4,
+    processor: { busyMs: () => time.monotonicMs() / 4, spareCores: () => 2 },
+    calls: () => ({ all: time.monotonicMs(), multiKey: time.monotonicMs() / 10 }),
     isConnected: () => true,
     reports: new ClusterReports(time),
     level: { current: level },
@@ -78,7 +91,7 @@ test("a leader reports right after its election, and then with size, load and la
   status.leading = true;
   reporter.soon();
   time.pass(2);
-  expect(sent.at(-1)!.groups).toMatchObject([{ group: 7, term: 3 }]);
+  expect(sent.at(-1)!.groups).toMatchObject([{ group: 7, term: 3, leaderlessMs: 640 }]);
   time.pass(998);
   for (let second = 0; second < 5; second++) {
     evaluator.rowsTotal += 700;
@@ -87,7 +100,14 @@ test("a leader reports right after its election, and then with size, load and la
   }
   const replicas = [{ lagMs: 0 }, { lagMs: 0 }, { node: 3, lagMs: 5000 }];
   const groups = [{ bytes: 5000, rowsPerSecond: 700, replicas }];
-  expect(sent.at(-1)).toMatchObject({ zone: "a", diskBytes: 100, freeBytes: 30, busyPercent: 25, groups });
+  expect(sent.at(-1)).toMatchObject({
+    zone: "a",
+    diskBytes: 100,
+    freeBytes: 30,
+    busyPercent: 25,
+    multiKeyPercent: 10,
+    groups,
+  });
 });
 
 test("below level 4, no report is sent", () => {

@@ -1,4 +1,5 @@
 // Tests how the leadership of several groups spreads over three nodes. The groups only record who leads them.
+import { Handovers } from "../../../../src/cluster/balancer/handovers";
 import { LeadershipBalance } from "../../../../src/cluster/shards/leadership-balance";
 import type { LeadershipBalanceOptions } from "../../../../src/cluster/shards/leadership-balance";
 import { TestScheduler } from "../../kv/kv-node";
@@ -34,13 +35,15 @@ function scene(leaders: number[], down: readonly number[] = [], lag = 0) {
         return true;
       },
     }));
+    const own = () => groups as unknown as ReturnType<LeadershipBalanceOptions["groups"]>;
+    const clock = { wallMs: () => nowMs, monotonicMs: () => nowMs };
     new LeadershipBalance({
       self,
-      groups: () => groups as unknown as ReturnType<LeadershipBalanceOptions["groups"]>,
+      groups: own,
       mayLead: (node) => !down.includes(node),
-      clock: { wallMs: () => nowMs, monotonicMs: () => nowMs },
+      isWanted: () => true,
       scheduler,
-      logger: { info: () => undefined },
+      handovers: new Handovers({ groups: own, clock, logger: { info: () => undefined } }),
     }).start();
   }
   return (rounds: number): readonly number[] => {

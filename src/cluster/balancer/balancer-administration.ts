@@ -1,0 +1,155 @@
+// `basalt nodes` and `basalt balancer`. Any node shows nodes and health. Everything else needs the leader of group 1.
+import { Level } from "../../base/index";
+import type { ClusterLevel } from "../../base/index";
+import type {
+  Answer,
+  BalancerCalls,
+  BalancerStatus,
+  HealthList,
+  NodeList,
+  NodeMessage,
+} from "../../peers/index";
+import { refused } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
+import type { FailoverHistory } from "../health/failover-history";
+import type { Balancer } from "./balancer";
+import { isEmptied } from "./balancer-log";
+import type { BalancerSettings, Settings } from "./balancer-settings";
+import type { Survey, Surveyed, SurveyedNode } from "./survey";
+
+export interface BalancerAdministrationOptions {
+  readonly self: number;
+  readonly survey: Survey;
+  readonly balancer: Balancer;
+  readonly settings: BalancerSettings;
+  readonly history: FailoverHistory;
+  readonly level: ClusterLevel;
+  /** undefined if this node leads group 1. */
+  readonly whyNotLeading: () => Refused | undefined;
+}
+
+const TOO_OLD = refused(
+  "FAILED_PRECONDITION",
+  "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",
+);
+
+export class BalancerAdministration implements BalancerCalls {
+  constructor(private readonly options: BalancerAdministrationOptions) {}
+
+  listNodes(): Answer<NodeList> {
+    if (this.isTooOld) return TOO_OLD;
+    const picture = this.options.survey.picture();
+    return {
+      value: { copies: picture.copies ?? 0, nodes: picture.nodes.map((node) => messageOf(node, picture)) },
+    };
+  }
+
+  getHealth(): Answer<HealthList> {
+    if (this.isTooOld) return TOO_OLD;
+    const { survey, history } = this.options;
+    const shards = survey
+      .picture()
+      .shards.map(({ shard, health, whyNotHealthy, leader, replicas, bytes, rowsPerSecond }) => {
+        return { shard, health, reason: whyNotHealthy, leader, replicas, bytes, rowsPerSecond };
+      });
+    return { value: { shards, failovers: history.list() } };
+  }
+
+  async drainNode({
+    node,
+    undo,
+  }: {
+    readonly node: number;
+    readonly undo: boolean;
+  }): Promise<Answer<NodeList>> {
+    const refusal = this.whyNotDeciding();
+    if (refusal !== undefined) return refusal;
+    const picture = this.options.survey.picture();
+    const member = picture.nodes.find((each) => each.node === node);
+    if (member === undefined) return refused("NOT_FOUND", `There is no node ${node}.`);
+    const obstacle = undo ? undefined : whyNotDraining(node, picture);
+    if (obstacle !== undefined) return refused("FAILED_PRECONDITION", obstacle);
+    const isOther = (drained: Settings["draining"][number]): boolean =>
+      drained.node !== node && picture.nodes.some((each) => each.incarnation === drained.incarnation);
+    const added = undo ? [] : [{ node, incarnation: member.incarnation }];
+    const failure = await this.change((settings) => ({
+      ...settings,
+      draining: [...settings.draining.filter(isOther), ...added],
+    }));
+    return failure ?? this.listNodes();
+  }
+
+  getBalancer(): Answer<BalancerStatus> {
+    const refusal = this.whyNotDeciding();
+    if (refusal !== undefined) return refusal;
+    const { self, survey, balancer } = this.options;
+    const { isOn, hasJob, shards } = survey.picture();
+    return {
+      value: {
+        isOn,
+        node: self,
+        hasJob,
+        changingShards: shards.filter(({ isChanging }) => isChanging).map(({ shard }) => shard),
+        obstacles: balancer.obstacles ?? [{ reason: "it waits for the reports of all nodes", shards: [] }],
+        latestSteps: balancer.log.latest,
+      },
+    };
+  }
+
+  async setBalancer({ isOn }: { readonly isOn: boolean }): Promise<Answer<BalancerStatus>> {
+    const refusal =
+      this.whyNotDeciding() ??
+      (await this.change((settings) => ({ ...settings, mode: isOn ? "on" : "off" })));
+    return refusal ?? this.getBalancer();
+  }
+
+  /** A node that is alone raises its level for this. */
+  private get isTooOld(): boolean {
+    return !this.options.level.use(Level.reports);
+  }
+
+  private whyNotDeciding(): Refused | undefined {
+    return this.isTooOld ? TOO_OLD : this.options.whyNotLeading();
+  }
+
+  private async change(make: (settings: Settings) => Settings): Promise<Refused | undefined> {
+    if (await this.options.settings.change(make)) return undefined;
+    return refused(
+      "UNKNOWN",
+      "The leader could not confirm the change. Are enough nodes up? Run the command again.",
+    );
+  }
+}
+
+function whyNotDraining(node: number, { copies, nodes }: Surveyed): string | undefined {
+  if (copies === undefined) {
+    return "Every node of this cluster holds every shard, so no node can be drained. Set the number of copies first, or remove the node (basalt raft remove).";
+  }
+  const others = nodes.filter(
+    (other) => other.node !== node && other.mayVote && !other.isDraining && other.state !== "lost",
+  ).length;
+  if (others >= copies) return undefined;
+  return `Each shard has ${copies} copies, but only ${others} other ${others === 1 ? "node" : "nodes"} could hold them. Add a node, or lower the number of copies.`;
+}
+
+function messageOf(surveyed: SurveyedNode, picture: Surveyed): NodeMessage {
+  const {
+    node,
+    address,
+    zone,
+    state,
+    silentMs,
+    diskBytes,
+    freeBytes,
+    isShort,
+    latestBusyPercent: busyPercent,
+  } = surveyed;
+  const held = picture.shards.filter(({ shard, replicas }) => shard === 1 || replicas.includes(node));
+  return {
+    ...{ node, address, zone, state, silentMs, diskBytes, freeBytes, isShort, busyPercent },
+    drain: !surveyed.isDraining ? "" : isEmptied(node, picture) ? "drained" : "draining",
+    replicas: held.length,
+    leaders: picture.shards.filter(({ leader }) => leader === node).length,
+    dataBytes: held.reduce((sum, { bytes }) => sum + bytes, 0),
+  };
+}

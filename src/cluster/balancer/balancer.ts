@@ -1,0 +1,110 @@
+// Runs the planner on the leader of group 1, and starts its steps. The catalog and the jobs carry them to their end.
+import type { Clock, Scheduler } from "../../base/index";
+import type { Logger } from "../../observability/index";
+import { SILENT_MS } from "../reports/cluster-reports";
+import type { ClusterReports } from "../reports/cluster-reports";
+import type { BalancedCluster } from "./balanced-cluster";
+import { BalancerLog } from "./balancer-log";
+import { encodeOrders } from "./handovers";
+import type { Obstacle, Step } from "./planner/picture";
+import { plan } from "./planner/planner";
+import type { RecentSteps } from "./recent-steps";
+import type { Survey, Surveyed } from "./survey";
+
+export interface BalancerOptions {
+  readonly cluster: BalancedCluster;
+  readonly survey: Survey;
+  readonly reports: ClusterReports;
+  readonly recent: RecentSteps;
+  /** Whether this node leads group 1, and the cluster has the level of reports. */
+  readonly isInCharge: () => boolean;
+  /** Sends a message to one node, which may be this one. */
+  readonly tell: (node: number, message: Buffer) => void;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Pick<Logger, "info" | "warn">;
+}
+
+/** A round takes a few microseconds for each shard. With more than 1,000 shards, rounds are a millisecond apart for each. */
+const MIN_ROUND_MS = 1000;
+const MAX_ROUND_MS = 5000;
+
+export class Balancer {
+  readonly log: BalancerLog;
+  /** The reasons of the latest round for not doing something. undefined until this node has planned. */
+  obstacles: readonly Obstacle[] | undefined;
+  private inChargeSinceMs: number | undefined;
+  private roundMs = MIN_ROUND_MS;
+  private cancel: (() => void) | undefined;
+  private isStopped = false;
+
+  constructor(private readonly options: BalancerOptions) {
+    this.log = new BalancerLog(options);
+  }
+
+  start(): void {
+    if (this.isStopped) return;
+    this.cancel = this.options.scheduler.after(
+      this.roundMs,
+      () => void this.round().then(() => this.start()),
+    );
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.cancel?.();
+  }
+
+  private async round(): Promise<void> {
+    const { survey, isInCharge, clock } = this.options;
+    const { shards } = survey.sample();
+    this.roundMs = Math.min(MAX_ROUND_MS, Math.max(MIN_ROUND_MS, shards.length));
+    if (!isInCharge()) return (this.inChargeSinceMs = this.obstacles = undefined);
+    this.inChargeSinceMs ??= clock.monotonicMs();
+    const picture = survey.picture();
+    // This node may have been cut off until now. A silence that it sees means nothing before the others have had time to report.
+    const isWarm = clock.monotonicMs() - this.inChargeSinceMs >= SILENT_MS;
+    if (!isWarm && !isComplete(picture)) return;
+    this.log.observe(picture);
+    const { steps, obstacles } = plan(picture);
+    this.orderHandovers(steps);
+    this.obstacles = [...obstacles, ...(await this.startChanges(steps))];
+  }
+
+  private orderHandovers(steps: readonly Step[]): void {
+    const { reports, recent, tell } = this.options;
+    const handovers = steps.filter((step) => step.kind === "moveLeader");
+    for (const from of new Set(handovers.map((step) => step.from))) {
+      const own = handovers.filter((step) => step.from === from);
+      const orders = own.map(({ shard, to }) => ({
+        group: shard,
+        term: reports.groupOf(shard)?.term ?? 0,
+        to,
+      }));
+      for (const { group, term, to } of orders) recent.movedLeader(group, term, to);
+      for (const step of own) this.log.started(step);
+      tell(from, encodeOrders(orders));
+    }
+  }
+
+  /** Returns the refusals. The next round plans these steps again, if they are still needed. */
+  private async startChanges(steps: readonly Step[]): Promise<readonly Obstacle[]> {
+    const { cluster, recent, isInCharge } = this.options;
+    const refusals: Obstacle[] = [];
+    for (const step of steps) {
+      if (step.kind === "moveLeader" || this.isStopped || !isInCharge()) continue;
+      const reason = await cluster.start(step);
+      if (reason !== undefined) {
+        refusals.push({ reason, shards: "shard" in step ? [step.shard] : [] });
+        continue;
+      }
+      if (step.kind === "moveReplica") recent.movedReplica(step.shard, step.from, step.to);
+      this.log.started(step);
+    }
+    return refusals;
+  }
+}
+
+function isComplete({ nodes, shards }: Surveyed): boolean {
+  return nodes.every(({ state }) => state === "up") && shards.every(({ leader }) => leader !== 0);
+}

@@ -1,0 +1,146 @@
+// Builds the balancer and the health checks of one node, and runs them.
+import { Level } from "../../base/index";
+import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import type { Logger } from "../../observability/index";
+import type { Storage } from "../../storage/index";
+import { notLeading } from "../administration/refusals";
+import { FailoverHistory } from "../health/failover-history";
+import type { ClusterReports } from "../reports/cluster-reports";
+import { LeadershipBalance } from "../shards/leadership-balance";
+import type { Replica } from "../shards/shard-groups";
+import { foundedLevelOf } from "../start/founded-level";
+import type { BalancedCluster } from "./balanced-cluster";
+import { Balancer } from "./balancer";
+import { BalancerAdministration } from "./balancer-administration";
+import { BalancerSettings } from "./balancer-settings";
+import { Handovers } from "./handovers";
+import { RecentSteps } from "./recent-steps";
+import { Survey } from "./survey";
+import type { Surveyed } from "./survey";
+
+/** For simulators. */
+export interface BalancerTuning {
+  /** False leaves a new cluster as an upgraded one. */
+  readonly isOnAtFirst?: boolean;
+  readonly restMs?: number;
+}
+
+export interface BalancingOptions {
+  readonly config: Pick<ServerConfig, "nodeId" | "replaceAfter" | "splitSize">;
+  readonly cluster: BalancedCluster;
+  /** All groups of this node. Group 1 comes first. */
+  readonly replicas: readonly Replica[];
+  readonly reports: ClusterReports;
+  readonly level: ClusterLevel;
+  readonly storage: Pick<Storage, "get" | "readMetadata">;
+  /** Whether another node is connected, has disk space, and stays. */
+  readonly mayLead: (node: number) => boolean;
+  readonly addressOf: (node: number) => string;
+  /** Sends a message to another node. */
+  readonly tell: (node: number, message: Buffer) => void;
+  readonly balancerTuning?: BalancerTuning | undefined;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Pick<Logger, "info" | "warn">;
+}
+
+export interface BalancingStatistics {
+  readonly isOn: boolean;
+  /** This node's replicas, and their size. */
+  readonly replicas: number;
+  readonly dataBytes: number;
+  readonly failoversTotal: number;
+  /** By their cause. */
+  readonly stepsTotal: Readonly<Record<string, number>>;
+}
+
+const UPKEEP_MS = 1000;
+
+export class Balancing {
+  readonly administration: BalancerAdministration;
+  readonly handovers: Handovers;
+  private readonly survey: Survey;
+  private readonly balancer: Balancer;
+  private readonly history: FailoverHistory;
+  private readonly settings: BalancerSettings;
+  private readonly leadershipBalance: LeadershipBalance;
+  private isToBeTurnedOn: boolean;
+  private cancel: (() => void) | undefined;
+
+  constructor(private readonly options: BalancingOptions) {
+    const { config, replicas, level, clock, balancerTuning } = options;
+    const self = config.nodeId;
+    const { raft, evaluator } = replicas[0]!;
+    const groups = (): readonly Replica["raft"][] => replicas.map((replica) => replica.raft);
+    const settings = (this.settings = new BalancerSettings({ ...options, evaluator }));
+    const recent = new RecentSteps(clock, balancerTuning?.restMs);
+    const limits = { replaceAfterMs: config.replaceAfter * 1000, splitBytes: config.splitSize };
+    const survey = (this.survey = new Survey({ ...options, ...limits, settings, recent }));
+    const handovers = (this.handovers = new Handovers({ ...options, groups }));
+    const history = (this.history = new FailoverHistory({ ...options, evaluator }));
+    const balancer = (this.balancer = new Balancer({
+      ...options,
+      survey,
+      recent,
+      isInCharge: () => evaluator.available && level.current >= Level.reports,
+      tell: (node, message) =>
+        node === self ? void handovers.receive(message) : options.tell(node, message),
+    }));
+    this.administration = new BalancerAdministration({
+      ...{ self, survey, balancer, settings, history, level },
+      whyNotLeading: () => (evaluator.available ? undefined : notLeading(raft.report(), options.addressOf)),
+    });
+    const isWanted = (): boolean => settings.read().mode === "unset";
+    this.leadershipBalance = new LeadershipBalance({ ...options, self, groups, handovers, isWanted });
+    this.isToBeTurnedOn = balancerTuning?.isOnAtFirst ?? true;
+  }
+
+  /** undefined while nodes send no reports, and after `stop`. */
+  picture(): Surveyed | undefined {
+    return this.cancel !== undefined && this.options.level.current >= Level.reports
+      ? this.survey.picture()
+      : undefined;
+  }
+
+  get statistics(): BalancingStatistics {
+    const { replicas, reports } = this.options;
+    return {
+      isOn: this.cancel !== undefined && this.settings.read().mode === "on",
+      replicas: replicas.length,
+      dataBytes: replicas.reduce((sum, { group }) => sum + (reports.groupOf(group)?.bytes ?? 0), 0),
+      failoversTotal: this.history.seenTotal,
+      stepsTotal: this.balancer.log.stepsTotal,
+    };
+  }
+
+  start(): void {
+    this.balancer.start();
+    this.leadershipBalance.start();
+    this.upkeep();
+  }
+
+  stop(): void {
+    this.cancel?.();
+    this.cancel = undefined;
+    this.settings.stop();
+    this.balancer.stop();
+    this.leadershipBalance.stop();
+  }
+
+  private upkeep(): void {
+    this.cancel = this.options.scheduler.after(UPKEEP_MS, () => this.upkeep());
+    this.history.store();
+    if (this.isToBeTurnedOn && this.options.replicas[0]!.evaluator.available) this.turnOnIfNew();
+  }
+
+  /** The founders of a new cluster turn the balancer on. An upgraded cluster waits for its operator. */
+  private turnOnIfNew(): void {
+    const isNew = foundedLevelOf(this.options.storage) >= Level.reports;
+    this.isToBeTurnedOn = isNew && this.settings.read().mode === "unset";
+    if (!this.isToBeTurnedOn) return;
+    void this.settings.change((settings) =>
+      settings.mode === "unset" ? { ...settings, mode: "on" } : settings,
+    );
+  }
+}

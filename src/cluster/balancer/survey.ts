@@ -1,0 +1,167 @@
+// Draws the planner's picture from the catalog, the reports, and what the balancer has done lately. Every node can do so.
+import type { Clock } from "../../base/index";
+import { FIRST_GROUP } from "../../routing/index";
+import { MAX_LAG_MS, healthOf } from "../health/shard-health";
+import { SILENT_MS } from "../reports/cluster-reports";
+import type { ClusterReports } from "../reports/cluster-reports";
+import type { BalancedCluster, Member, Roster, ShardLayout } from "./balanced-cluster";
+import type { BalancerSettings, Settings } from "./balancer-settings";
+import type { NodePicture, Picture, ShardPicture } from "./planner/picture";
+import type { RecentSteps } from "./recent-steps";
+
+export interface SurveyOptions {
+  readonly cluster: Pick<BalancedCluster, "roster" | "layout">;
+  readonly reports: ClusterReports;
+  readonly settings: Pick<BalancerSettings, "read">;
+  readonly recent: RecentSteps;
+  readonly replaceAfterMs: number;
+  readonly splitBytes: number;
+  readonly clock: Clock;
+}
+
+export interface SurveyedNode extends NodePicture, Member {
+  /** 0 while it is up. */
+  readonly silentMs: number;
+  readonly latestBusyPercent: number;
+}
+
+export interface SurveyedShard extends ShardPicture {
+  readonly whyNotHealthy: string;
+  /** The nodes that have a replica at the moment. */
+  readonly members: readonly number[];
+}
+
+export interface Surveyed extends Picture {
+  readonly nodes: readonly SurveyedNode[];
+  readonly shards: readonly SurveyedShard[];
+}
+
+/** A node that has just started does not campaign yet, so it could not take over. */
+const STEADY_SECONDS = 2;
+/** After these times, a change shows by two thirds in its average. Splits go by the longer one, so that no short burst causes one. */
+const SHARD_AVERAGE_MS = 30_000;
+const NODE_AVERAGE_MS = 120_000;
+
+interface Watched extends Pick<NodePicture, "busyPercent" | "multiKeyPercent"> {
+  /** When this node first knew of the member. The silence of one that has never reported counts from then. */
+  readonly sinceMs: number;
+}
+
+export class Survey {
+  private watched = new Map<number, Watched>();
+  private loads = new Map<number, number>();
+  private averagedMs: number;
+
+  constructor(private readonly options: SurveyOptions) {
+    this.averagedMs = options.clock.monotonicMs();
+  }
+
+  /** Follows the members and the load. Call it every few seconds, also on nodes that may become the leader of group 1 later. */
+  sample(): Roster {
+    const { cluster, reports, clock } = this.options;
+    const { nodes, shards } = cluster.roster();
+    const nowMs = clock.monotonicMs();
+    const average = (before: number, latest: number, periodMs: number): number =>
+      latest + (before - latest) * Math.exp((this.averagedMs - nowMs) / periodMs);
+    const loadOf = (shard: number): number => {
+      const latest = reports.groupOf(shard)?.rowsPerSecond ?? 0;
+      return average(this.loads.get(shard) ?? latest, latest, SHARD_AVERAGE_MS);
+    };
+    const watchedOf = (node: number): Watched => {
+      const before = this.watched.get(node) ?? { sinceMs: nowMs, busyPercent: 0, multiKeyPercent: 0 };
+      const latest = reports.nodes.get(node) ?? before;
+      return {
+        sinceMs: before.sinceMs,
+        busyPercent: average(before.busyPercent, latest.busyPercent, NODE_AVERAGE_MS),
+        multiKeyPercent: average(before.multiKeyPercent, latest.multiKeyPercent, NODE_AVERAGE_MS),
+      };
+    };
+    this.loads = new Map(shards.map((shard) => [shard, loadOf(shard)]));
+    this.watched = new Map(nodes.map((node) => [node, watchedOf(node)]));
+    this.averagedMs = nowMs;
+    return { nodes, shards };
+  }
+
+  picture(): Surveyed {
+    const { cluster, splitBytes } = this.options;
+    const layout = cluster.layout();
+    const settings = this.options.settings.read();
+    // A cluster with fewer nodes than copies is healthy with one copy on each.
+    const possible =
+      layout.copies && Math.min(layout.copies, layout.members.filter(({ mayVote }) => mayVote).length);
+    return {
+      isOn: settings.mode === "on",
+      copies: layout.copies,
+      splitBytes,
+      hasJob: layout.hasJob,
+      hasGivenUp: this.options.recent.isRestingSince(layout.givenUpMs),
+      nodes: layout.members.map((member) => this.nodeOf(member, settings)),
+      shards: layout.shards.map((shard) => this.shardOf(shard, possible)),
+    };
+  }
+
+  private nodeOf(member: Member, { draining }: Settings): SurveyedNode {
+    const { reports, replaceAfterMs, clock } = this.options;
+    const report = reports.nodes.get(member.node);
+    const watched = this.watched.get(member.node);
+    const nowMs = clock.monotonicMs();
+    const silentMs = nowMs - (report?.heardMs ?? watched?.sinceMs ?? nowMs);
+    const isUp = report !== undefined && silentMs <= SILENT_MS;
+    const isDrained = draining.some(
+      ({ node, incarnation }) => node === member.node && incarnation === member.incarnation,
+    );
+    return {
+      node: member.node,
+      incarnation: member.incarnation,
+      address: member.address,
+      isLeaving: member.isLeaving,
+      mayVote: member.mayVote,
+      zone: report?.zone ?? "",
+      state: isUp ? "up" : silentMs < replaceAfterMs ? "silent" : "lost",
+      silentMs: isUp ? 0 : Math.round(silentMs),
+      isDraining: member.isLeaving || isDrained,
+      isUnsteady: report === undefined || report.isStopping || report.uptimeSeconds < STEADY_SECONDS,
+      isShort: report?.isShort ?? false,
+      diskBytes: report?.diskBytes ?? 0,
+      freeBytes: report?.freeBytes ?? 0,
+      busyPercent: watched?.busyPercent ?? 0,
+      latestBusyPercent: report?.busyPercent ?? 0,
+      spareCores: report?.spareCores ?? 0,
+      multiKeyPercent: watched?.multiKeyPercent ?? 0,
+    };
+  }
+
+  private shardOf(layout: ShardLayout, copies: number | undefined): SurveyedShard {
+    const { reports, recent } = this.options;
+    const { shard, replicas } = layout;
+    const reported = reports.groupOf(shard);
+    const voters = reported?.replicas.filter(({ isVoter }) => isVoter) ?? [];
+    const arriving = replicas.filter(
+      (id) => reported !== undefined && !voters.some(({ node }) => node === id),
+    );
+    const health = healthOf(reported, shard === FIRST_GROUP ? replicas.length : (copies ?? replicas.length));
+    return {
+      shard,
+      replicas,
+      arriving,
+      isChanging: layout.isChanging || arriving.length > 0 || voters.length > replicas.length,
+      leader: recent.comingLeader(shard, reported?.term ?? 0) ?? reported?.leader ?? 0,
+      health: health.state,
+      whyNotHealthy: health.reason,
+      members: reported?.replicas.map(({ node }) => node) ?? replicas,
+      current: voters
+        .filter(({ isAnswering, lagMs }) => isAnswering && lagMs <= MAX_LAG_MS)
+        .map(({ node }) => node),
+      bytes: reported?.bytes ?? 0,
+      rowsPerSecond: Math.round(this.loads.get(shard) ?? 0),
+      isDivisible: layout.isDivisible,
+      hasKeys: layout.hasKeys,
+      isBalancerMade: layout.isBalancerMade,
+      sibling: layout.sibling,
+      isInJob: layout.isInJob,
+      restingNodes: recent.restingNodes(shard),
+      isLeaderResting: recent.isLeaderResting(shard, reported?.term ?? 0),
+      areKeysResting: layout.isInJob || recent.isRestingSince(layout.jobEndedMs),
+    };
+  }
+}

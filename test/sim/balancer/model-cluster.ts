@@ -1,0 +1,300 @@
+// A cluster without data: shards are sizes and loads, and a copy takes the time that its size needs. The reports, their format, the
+// survey, the planner and the balancer are the production code.
+import { SeededRandom, assert } from "../../../src/base/index";
+import type { BalancedCluster, Layout, Roster } from "../../../src/cluster/balancer/balanced-cluster";
+import { Balancer } from "../../../src/cluster/balancer/balancer";
+import type { Settings } from "../../../src/cluster/balancer/balancer-settings";
+import { decodeOrders } from "../../../src/cluster/balancer/handovers";
+import type { Action } from "../../../src/cluster/balancer/planner/picture";
+import { RecentSteps } from "../../../src/cluster/balancer/recent-steps";
+import { Survey } from "../../../src/cluster/balancer/survey";
+import { ClusterReports } from "../../../src/cluster/reports/cluster-reports";
+import { encodeReport } from "../../../src/cluster/reports/report-format";
+import type { LedGroup } from "../../../src/cluster/reports/report-format";
+import { ManualTime } from "../../unit/cluster/manual-time";
+
+export const GiB = 2 ** 30;
+const COPY_BYTES_PER_SECOND = 100 * 2 ** 20;
+/** This load keeps a leader busy all the time. */
+export const FULL_LOAD = 200_000;
+
+export interface ModelNode {
+  readonly node: number;
+  zone: string;
+  isUp: boolean;
+  diskBytes: number;
+  spareCores: number;
+  multiKeyPercent: number;
+}
+
+export interface ModelShard {
+  readonly shard: number;
+  voters: number[];
+  wanted: number[];
+  /** Seconds until the new copy has arrived. */
+  copying: number;
+  leader: number;
+  term: number;
+  bytes: number;
+  load: number;
+  slots: number;
+  /** A split leaves the whole load in this half. */
+  hasHotKey: boolean;
+  isBalancerMade: boolean;
+  sibling: number;
+  jobEndedMs: number;
+}
+
+type Job = Exclude<Action, { kind: "moveLeader" | "moveReplica" }>;
+
+export class ModelCluster implements BalancedCluster {
+  readonly nodes = new Map<number, ModelNode>();
+  readonly shards = new Map<number, ModelShard>();
+  settings: Settings = { mode: "on", draining: [] };
+  copies: number | undefined = 3;
+  /** Sizes and loads in reports differ from the true ones by up to this share. */
+  noise = 0;
+  private givenUpMs = 0;
+  readonly actions: (Action & { readonly second: number })[] = [];
+  readonly traffic = { reports: 0, reportBytes: 0, orders: 0 };
+  readonly warnings: string[] = [];
+  seconds = 0;
+  readonly balancer: Balancer;
+  readonly survey: Survey;
+  private readonly time = new ManualTime();
+  private readonly reports = new ClusterReports(this.time);
+  private readonly random = new SeededRandom(1);
+  private job: { readonly action: Job; readonly target: ModelShard; left: number } | undefined;
+  private nextShard = 1;
+
+  /** Shard 1 begins with the first three nodes as its voters, and without keys. */
+  constructor(nodes: number, zoneOf: (node: number) => string = () => "") {
+    for (let node = 1; node <= nodes; node++) this.join(zoneOf(node));
+    this.addShard([...this.nodes.keys()].slice(0, 3), { slots: 0 });
+    const { time, reports } = this;
+    const shared = { cluster: this, reports, recent: new RecentSteps(time), clock: time };
+    const settings = { read: () => this.settings };
+    this.survey = new Survey({ ...shared, settings, replaceAfterMs: 300_000, splitBytes: 16 * GiB });
+    this.balancer = new Balancer({
+      ...shared,
+      survey: this.survey,
+      isInCharge: () => true,
+      tell: (node, message) => this.obey(node, message),
+      scheduler: time,
+      logger: { info: () => undefined, warn: (_: unknown, text?: string) => void this.warnings.push(text!) },
+    });
+    this.balancer.start();
+  }
+
+  join(zone = ""): ModelNode {
+    const node = {
+      node: this.nodes.size + 1,
+      zone,
+      isUp: true,
+      diskBytes: 4096 * GiB,
+      spareCores: 4,
+      multiKeyPercent: 0,
+    };
+    this.nodes.set(node.node, node);
+    return node;
+  }
+
+  addShard(voters: number[], given: Partial<ModelShard> = {}): ModelShard {
+    const shard = {
+      ...{ shard: this.nextShard++, voters, wanted: voters, copying: 0, leader: voters[0]!, term: 1 },
+      ...{
+        bytes: 0,
+        load: 0,
+        slots: 1024,
+        hasHotKey: false,
+        isBalancerMade: false,
+        sibling: 0,
+        jobEndedMs: 0,
+        ...given,
+      },
+    };
+    this.shards.set(shard.shard, shard);
+    return shard;
+  }
+
+  /** The shards with keys. */
+  get data(): ModelShard[] {
+    return [...this.shards.values()].filter(({ slots }) => slots > 0);
+  }
+
+  bytesOn(node: number): number {
+    return this.data.reduce((sum, { voters, bytes }) => sum + (voters.includes(node) ? bytes : 0), 0);
+  }
+
+  get reasons(): string[] {
+    return (this.balancer.obstacles ?? []).map(({ reason }) => reason);
+  }
+
+  async pass(seconds: number): Promise<void> {
+    for (let left = seconds; left > 0; left--) {
+      this.seconds++;
+      for (const shard of this.shards.values()) this.advance(shard);
+      if (this.job !== undefined && --this.job.left <= 0) this.finish(this.job.action, this.job.target);
+      this.report();
+      this.time.pass(1000);
+      // A round sets its next timer when it has started all its steps.
+      while (!this.time.hasTimers) await Promise.resolve();
+    }
+  }
+
+  cancelJob(): void {
+    this.shards.delete(this.job!.target.shard);
+    this.job = undefined;
+    this.givenUpMs = this.time.wallMs();
+  }
+
+  roster(): Roster {
+    return { nodes: [...this.nodes.keys()], shards: [...this.shards.keys()] };
+  }
+
+  layout(): Layout {
+    const action = this.job?.action;
+    const members = [...this.nodes.keys()].map((node) => ({
+      node,
+      incarnation: node,
+      address: "",
+      isLeaving: false,
+      mayVote: true,
+    }));
+    const shards = [...this.shards.values()].map(
+      ({ shard, wanted, voters, slots, isBalancerMade, sibling, jobEndedMs }) => ({
+        ...{
+          shard,
+          replicas: wanted,
+          isChanging: wanted !== voters,
+          isDivisible: slots > 1,
+          jobEndedMs,
+          hasKeys: slots > 0,
+          isBalancerMade,
+          sibling,
+        },
+        isInJob:
+          shard === this.job?.target.shard ||
+          (action !== undefined && (!("shard" in action) || action.shard === shard)),
+      }),
+    );
+    return { copies: this.copies, hasJob: action !== undefined, givenUpMs: this.givenUpMs, members, shards };
+  }
+
+  start(action: Exclude<Action, { kind: "moveLeader" }>): Promise<undefined> {
+    this.actions.push({ ...action, second: this.seconds });
+    if (action.kind === "moveReplica") {
+      const shard = this.shards.get(action.shard)!;
+      assert(!shard.wanted.includes(action.to), "a node gets one copy of a shard");
+      shard.wanted = [...shard.wanted, action.to].filter((node) => node !== action.from && node !== 0);
+      shard.copying = 1 + shard.bytes / COPY_BYTES_PER_SECOND;
+    } else {
+      assert(this.job === undefined, "one job runs at a time");
+      const target = action.kind === "merge" ? this.shards.get(action.into)! : this.newShard();
+      this.job = { action, target, left: 20 };
+    }
+    return Promise.resolve(undefined);
+  }
+
+  private isUp(node: number): boolean {
+    return this.nodes.get(node)?.isUp === true;
+  }
+
+  private hasMajority(voters: readonly number[]): boolean {
+    return 2 * voters.filter((node) => this.isUp(node)).length > voters.length;
+  }
+
+  private advance(shard: ModelShard): void {
+    if (!this.hasMajority(shard.voters)) return void (shard.leader = 0);
+    const { wanted, voters } = shard;
+    if (
+      wanted !== voters &&
+      wanted.every((node) => voters.includes(node) || this.isUp(node)) &&
+      --shard.copying <= 0
+    ) {
+      assert(this.hasMajority(wanted), "no change takes a shard's majority away");
+      shard.voters = wanted;
+    }
+    if (this.isUp(shard.leader) && shard.voters.includes(shard.leader)) return;
+    shard.leader = shard.voters.find((node) => this.isUp(node))!;
+    shard.term++;
+  }
+
+  private obey(from: number, message: Buffer): void {
+    this.traffic.orders++;
+    for (const { group, term, to } of decodeOrders(message)) {
+      const shard = this.shards.get(group)!;
+      this.actions.push({ kind: "moveLeader", shard: group, from, to, second: this.seconds });
+      if (shard.leader !== from || shard.term !== term || !this.isUp(to)) continue;
+      shard.leader = to;
+      shard.term++;
+    }
+  }
+
+  private newShard(): ModelShard {
+    const nodes = [...this.nodes.keys()].filter((node) => this.isUp(node));
+    nodes.sort((one, other) => this.bytesOn(one) - this.bytesOn(other));
+    return this.addShard(nodes.slice(0, this.copies), { slots: 0, isBalancerMade: true });
+  }
+
+  private finish(action: Job, target: ModelShard): void {
+    this.job = undefined;
+    const { data } = this;
+    const source = this.shards.get("shard" in action ? action.shard : 1)!;
+    if (action.kind === "addShard")
+      for (const shard of data) this.transfer(shard, target, 1 / (data.length + 1));
+    else this.transfer(source, target, action.kind === "split" ? 0.5 : 1);
+    if (action.kind === "merge") this.shards.delete(source.shard);
+    if (action.kind === "split") [source.sibling, target.sibling] = [target.shard, source.shard];
+  }
+
+  private transfer(source: ModelShard, target: ModelShard, share: number): void {
+    source.jobEndedMs = target.jobEndedMs = this.time.wallMs();
+    for (const field of source.hasHotKey
+      ? (["bytes", "slots"] as const)
+      : (["bytes", "slots", "load"] as const)) {
+      const part = Math.round(source[field] * share);
+      source[field] -= part;
+      target[field] += part;
+    }
+  }
+
+  private report(): void {
+    const led = new Map<number, LedGroup[]>([...this.nodes.keys()].map((node) => [node, []]));
+    const used = new Map<number, number>();
+    const waver = (value: number): number =>
+      Math.round(value * (1 + (this.noise * (this.random.below(201) - 100)) / 100));
+    for (const { shard, leader, term, bytes, load, voters, wanted } of this.shards.values()) {
+      const replicas = (wanted === voters ? voters : [...new Set([...voters, ...wanted])]).map((node) => {
+        return { node, isVoter: voters.includes(node), isAnswering: this.isUp(node), lagMs: 0 };
+      });
+      for (const node of voters) used.set(node, (used.get(node) ?? 0) + bytes);
+      led.get(leader)?.push({
+        group: shard,
+        term,
+        bytes: waver(bytes),
+        rowsPerSecond: waver(load),
+        leaderlessMs: 0,
+        replicas,
+      });
+    }
+    for (const node of this.nodes.values()) {
+      if (!node.isUp) continue;
+      const groups = led.get(node.node)!;
+      const load = groups.reduce((sum, { rowsPerSecond }) => sum + rowsPerSecond, 0);
+      const message = encodeReport({
+        groups,
+        isShort: false,
+        isStopping: false,
+        uptimeSeconds: this.seconds,
+        freeBytes: Math.max(0, node.diskBytes - (used.get(node.node) ?? 0)),
+        busyPercent: Math.min(100, Math.round((100 * load) / FULL_LOAD)),
+        ...node,
+      });
+      this.reports.receive(message);
+      this.traffic.reports++;
+      this.traffic.reportBytes += message.length;
+    }
+    this.reports.expire();
+  }
+}
