@@ -224,12 +224,18 @@ export class CopyAttempt {
     try {
       // Writes that were evaluated before the freeze may not be committed yet.
       if (!(await tenure.evaluate((session) => state.mayRelease(session)))) return false;
-      await this.addChanges();
-      await this.sender.flush();
+      await this.sendAllCommitted();
       return await tenure.evaluate((session) => this.release(session, freeze));
     } finally {
       freeze.thaw();
     }
+  }
+
+  /** The other members can commit an entry before this node has synced it. The feed gets it only after that. */
+  private async sendAllCommitted(): Promise<void> {
+    await this.applied(this.scope.tenure.evaluator.committedIndex);
+    await this.addChanges();
+    await this.sender.flush();
   }
 
   private release(session: Session, freeze: Freeze): boolean {

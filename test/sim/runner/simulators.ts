@@ -2,6 +2,7 @@
 import { CANARIES } from "../canaries";
 import { CANARY_SEEDS, CLUSTER_CANARIES } from "../cluster/cluster-canaries";
 import { ClusterWorld, runCluster } from "../cluster/cluster-world";
+import { MOVE_CANARIES } from "../shards/move-canaries";
 import { SHARD_CANARIES } from "../shards/shard-canaries";
 import { ShardWorld } from "../shards/shard-world";
 import { runSimulation } from "../world";
@@ -99,4 +100,19 @@ export const TABLES: Simulator = {
   },
 };
 
-export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS, TABLES];
+/** The same cluster, while keys move between its groups. Every third run has a table. */
+export const MOVES: Simulator = {
+  name: "moves",
+  canaries: MOVE_CANARIES.map((canary) => ({ ...canary, withinSeeds: 300 })),
+  async run(seed, canary) {
+    const options = {
+      seed,
+      movesKeys: true,
+      hasTables: seed % 3 === 0,
+      ...sabotageOf(MOVE_CANARIES, canary),
+    };
+    return (await new ShardWorld(options).run()).figures;
+  },
+};
+
+export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS, TABLES, MOVES];

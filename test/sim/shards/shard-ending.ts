@@ -79,6 +79,7 @@ export class ShardEnding {
     world.faults.calm();
     world.clients.calm();
     world.operator.calm();
+    world.resharder?.calm();
     world.subscribers.calm();
     world.exporter.calm();
     world.bank.calm();

@@ -5,6 +5,8 @@ import { FIRST_CATALOG, slotsOnRing } from "../../../src/routing/index";
 
 export const FIRST_GROUPS: readonly number[] = [1, 2, 3];
 export const ADDED_GROUPS: readonly number[] = [4, 5];
+/** Runs that move keys add groups up to this one. */
+export const MOST_GROUPS = 8;
 
 const RINGS = [0, 1, 2].map((added) =>
   slotsOnRing([...FIRST_GROUPS, ...ADDED_GROUPS.slice(0, added)], FIRST_CATALOG.ring),

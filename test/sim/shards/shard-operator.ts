@@ -1,11 +1,20 @@
 // The operator of a sharded cluster. In half of the runs it adds one or two groups, as `basalt shards add` does, while clients and faults
 // go on.
+import { Level } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
+import type { ShardAdministration } from "../../../src/cluster/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { ADDED_GROUPS } from "./shard-keys";
 
 const RETRY_MS = 150;
+
+/** New groups get their slots as they do while the nodes of a cluster are being upgraded. */
+export function useOffers({ offers, peers }: ClusterProcess): void {
+  const level = { promised: Level.moves - 1 };
+  Object.assign(offers["options"], { level });
+  Object.assign((peers.administered.shards as ShardAdministration)["options"], { level });
+}
 
 export class ShardOperator {
   /** The number of requests that may still add a group. */

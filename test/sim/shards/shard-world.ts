@@ -26,10 +26,11 @@ import { SimulationFailure } from "../simulation-failure";
 import { AccessChecks } from "./access-checks";
 import { Exporter } from "./exporter";
 import { GlobalOrder } from "./global-order";
+import { Resharder } from "./resharder";
 import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
-import { ADDED_GROUPS, FIRST_GROUPS, SHARD_KEYS } from "./shard-keys";
-import { ShardOperator } from "./shard-operator";
+import { ADDED_GROUPS, FIRST_GROUPS, MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
+import { ShardOperator, useOffers } from "./shard-operator";
 import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
 import { Subscribers } from "./subscribers";
@@ -41,6 +42,8 @@ export interface ShardOptions {
   readonly mainMs?: number;
   /** Further clients use a DynamoDB table. */
   readonly hasTables?: boolean;
+  /** Keys move between groups all the time. Otherwise new groups only get empty slots, as below the cluster level of moves. */
+  readonly movesKeys?: boolean;
   readonly sabotage?: ClusterSabotage | undefined;
 }
 
@@ -52,7 +55,7 @@ export interface ShardResult {
 type NotedReplica = Replica & NotedGroup;
 
 const NODES = [1, 2, 3];
-const GROUPS = [...FIRST_GROUPS, ...ADDED_GROUPS];
+const GROUPS = Array.from({ length: MOST_GROUPS }, (_, at) => at + 1);
 const MAIN_MS = 10_000;
 const COMPARE_MS = 500;
 /** Ten seconds, on a clock that may run fast. */
@@ -69,6 +72,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly clients: ClusterClients;
   readonly faults: ClusterFaults;
   readonly operator: ShardOperator;
+  readonly resharder: Resharder | undefined;
   readonly workload = new ShardWorkload();
   readonly access: AccessChecks;
   readonly subscribers: Subscribers;
@@ -96,6 +100,7 @@ export class ShardWorld extends SimulatedCluster {
     this.history = new ClusterHistory(agenda, (order) => this.order.survived(order), limits);
     this.network = new Network(agenda, random.fork(), randomWeather(random), () => undefined);
     this.bank = new ShardBank(this, random.fork());
+    this.resharder = options.movesKeys === true ? new Resharder(this, random.fork()) : undefined;
     const surroundings = this.surroundings(limits);
     const cluster = new Map(NODES.map((id) => [id, addressOfNode(id)]));
     const node = { cluster, shards: FIRST_GROUPS.length, ...this.bank.config };
@@ -160,12 +165,15 @@ export class ShardWorld extends SimulatedCluster {
       },
       counters: undefined,
       transactionLifeMs: this.bank.transactionLifeMs,
+      moves: this.resharder?.limits,
       sharding: this.sharding(limits),
       sabotage: (process) => {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
         this.bank.watch(process);
         this.shortenMemory(process);
+        if (this.resharder === undefined) useOffers(process);
+        else this.resharder.watch(process);
         if (!this.isForgetful) this.forbidEarlyUnknown(process);
         this.options.sabotage?.(process);
       },
@@ -274,7 +282,8 @@ export class ShardWorld extends SimulatedCluster {
       for (const node of this.nodes) this.startLater(node, this.random.fraction() * 100);
       this.clients.start();
       this.faults.start();
-      this.operator.start(mainMs);
+      if (this.resharder === undefined) this.operator.start(mainMs);
+      else this.resharder.start();
       this.subscribers.start();
       this.exporter.start();
       this.bank.start();
@@ -308,7 +317,8 @@ export class ShardWorld extends SimulatedCluster {
       exports: this.exporter.dumps,
       ...this.bank.figures,
       ...this.tables?.figures,
-      "added groups": this.processes[0]!.replicas.length - FIRST_GROUPS.length,
+      ...this.resharder?.figures,
+      "added groups": this.processes[0]!.shards.routes.catalog.groups.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),
       faults: sum(Object.values(faults.counts)),

@@ -74,6 +74,7 @@ export interface ClusterSurroundings {
   /** Undefined if the nodes have only one group. */
   readonly counters: Counters | undefined;
   readonly transactionLifeMs?: number | undefined;
+  readonly moves?: NodeTuning["moves"];
   /** Undefined if group 1 owns all keys. */
   readonly sharding?: Sharding | undefined;
   /** A node cannot be a member of the cluster, and its process ends. */
@@ -189,6 +190,7 @@ export class ClusterProcess implements Replica {
       }),
       maxStandIns,
       transactionLifeMs,
+      moves: surroundings.moves,
       opened: (group) => this.watch(group, random.fork()),
       commands: (all) => [...all, STAGED_HASH].map((spec) => this.observed(spec)),
       keylessGroup: counters && SECOND_GROUP,
@@ -216,6 +218,11 @@ export class ClusterProcess implements Replica {
       assert(sharding !== undefined, "only a sharded cluster has further groups with keys");
       const replica = sharding.watch(this, opened, random);
       this.replicas.push(replica);
+      const close = opened.evaluator.close.bind(opened.evaluator);
+      opened.evaluator.close = (): void => {
+        close();
+        this.replicas.splice(this.replicas.indexOf(replica), 1);
+      };
       for (const listener of this.groupListeners) listener(replica);
     }
   }

@@ -1,0 +1,3 @@
+import type { ShardCanary } from "./shard-canaries";
+
+export const MOVE_CANARIES: readonly ShardCanary[] = [];

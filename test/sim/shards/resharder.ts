@@ -1,0 +1,131 @@
+// An operator who moves keys all the time, while clients and faults go on. It submits jobs of every kind, and pauses, cancels and rolls back some.
+import { assert, slotOfString } from "../../../src/base/index";
+import type { SeededRandom } from "../../../src/base/index";
+import type { Job, JobRequest, Jobs } from "../../../src/cluster/index";
+import { presentGroups } from "../../../src/cluster/jobs/job-plans";
+import { KeySet } from "../../../src/routing/index";
+import { accountKey, journalKey } from "../../cluster/bank/ledger";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import { MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
+
+const EVERY_MS = 120;
+const UNFINISHED_JOBS = 2;
+const BORDERS = [
+  "",
+  accountKey(3),
+  accountKey(5),
+  accountKey(8),
+  accountKey(12),
+  journalKey(2),
+  journalKey(5),
+].sort();
+
+export class Resharder {
+  /** Each stays below the number of groups that the checks know. */
+  private additions = 0;
+  private isCalm = false;
+  readonly limits: { readonly chunkBytes: number; readonly moveBytes: number };
+
+  constructor(
+    private readonly world: SimulatedCluster,
+    private readonly random: SeededRandom,
+  ) {
+    this.limits = { chunkBytes: random.pick([80, 1000, 1 << 18]), moveBytes: random.pick([5000, 1 << 28]) };
+  }
+
+  start(): void {
+    this.world.agenda.after(2 * EVERY_MS * this.random.fraction(), () => {
+      const leader = this.leader;
+      leader?.life.post(0, () => this.world.agenda.begin(() => this.act(leader)), "clients");
+      this.start();
+    });
+  }
+
+  /** Notes each step of a move in the history. */
+  watch(process: ClusterProcess): void {
+    process.eachReplica(({ group, evaluator: { ownership } }) => {
+      const write = ownership.write.bind(ownership);
+      ownership.write = (session, row): void => {
+        const [before, after] = [ownership.row?.move, row.move].map((move) => `${move?.phase ?? "idle"} ${move?.attempt ?? ""}`);
+        if (before !== after) this.world.note(`n${process.node.nodeId}: group ${group.id} in move ${row.lastMove}: ${after}`);
+        write(session, row);
+      };
+    });
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+
+  /** Call this at rest. */
+  get figures(): Readonly<Record<string, number>> {
+    const jobs = this.leader!.cluster.jobs.list();
+    const differing = jobs.find(({ failure }) => failure?.includes("differed") === true);
+    assert(differing === undefined, "a copy equals its source");
+    const count = (isSo: (job: Job) => boolean): number => jobs.filter(isSo).length;
+    return {
+      moves: this.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
+      "finished jobs": count(({ state }) => state === "done"),
+      "cancelled jobs": count(({ state }) => state === "cancelled"),
+      "merges and rollbacks": count(({ request }) => request.kind === "merge" || request.kind === "rollback"),
+    };
+  }
+
+  private get leader(): ClusterProcess | undefined {
+    return this.world.processes.find(({ evaluator, life }) => evaluator.available && !life.isStopped);
+  }
+
+  private async act(process: ClusterProcess): Promise<void> {
+    const { random } = this;
+    const { jobs } = process.cluster;
+    if (process.failure !== undefined) return;
+    const unfinished = jobs.list().filter(({ endedMs }) => endedMs === undefined);
+    const paused = unfinished.find(({ wish }) => wish === "pause");
+    if (paused !== undefined && (this.isCalm || random.chance(0.5)))
+      return this.steer(jobs, paused.id, "run");
+    if (this.isCalm) return;
+    if (unfinished.length > 0 && random.chance(0.08))
+      return this.steer(jobs, random.pick(unfinished).id, random.pick(["pause", "cancel"]));
+    if (unfinished.length >= UNFINISHED_JOBS) return;
+    const request = this.request(process);
+    const answer = await jobs.submit(request, "operator", random.pick([0, 0, 20_000]));
+    this.world.note(
+      `job ${"value" in answer ? answer.value.id : "refused"}: ${JSON.stringify(request).slice(0, 150)}`,
+    );
+  }
+
+  private async steer(jobs: Jobs, id: number, wish: Job["wish"]): Promise<void> {
+    this.world.note(`job ${id}: ${wish}`);
+    await jobs.steer(id, wish);
+  }
+
+  private request({ shards, cluster }: ClusterProcess): JobRequest {
+    const { random } = this;
+    const groups = presentGroups(shards.routes.catalog);
+    const shard = random.pick(groups);
+    const earlier = cluster.jobs.list().slice(-2);
+    // Any of these may add a group.
+    if (this.additions < MOST_GROUPS - 3 && random.chance(0.25)) {
+      this.additions++;
+      if (earlier.length > 0 && random.chance(0.4)) return { kind: "rollback", job: random.pick(earlier).id };
+      return random.chance(0.6) ? { kind: "split", shard } : { kind: "add", onlyEmpty: random.chance(0.3) };
+    }
+    if (groups.length > 2 && random.chance(0.1)) return { kind: "merge", shard, into: random.pick(groups) };
+    return { kind: "move", shard, keys: this.someKeys() };
+  }
+
+  private someKeys(): KeySet {
+    const { random } = this;
+    const at = random.between(0, BORDERS.length - 1);
+    const ordered = random.chance(0.4) ? KeySet.ofOrdered(BORDERS[at]!, BORDERS[at + 1] ?? "") : KeySet.EMPTY;
+    // Items and the states of clients' transactions lie in any slot.
+    const start = random.between(0, 12_000);
+    const range = random.chance(0.5) ? KeySet.ofSlots(start, start + 4000) : KeySet.EMPTY;
+    const slots = random
+      .shuffle([...SHARD_KEYS])
+      .slice(0, random.between(1, 8))
+      .map(slotOfString);
+    return slots.reduce((all, slot) => all.union(KeySet.ofSlots(slot, slot + 1)), ordered.union(range));
+  }
+}
