@@ -23,7 +23,9 @@ export class RoutePlacement implements Placement {
    * Stands for the group of a slot that nobody serves at the moment: until the first leader has distributed the slots, and while one changes
    * hands. Commands wait meanwhile, as during an election.
    */
-  private readonly undecided: Site;
+  private readonly undecided: Site = { group: NO_GROUP, leader: 0, term: 0, evaluator: undefined };
+  /** Connections stay at their last site while there is only one. So that state never comes back. */
+  private mayHaveOnly = true;
 
   /** `all` has every open group. Group 1 comes first. Call `refresh` when groups were opened or removed. */
   constructor(
@@ -34,20 +36,6 @@ export class RoutePlacement implements Placement {
     scheduler: Scheduler,
   ) {
     this.owners = new KnownOwners(routes, scheduler, () => this.refresh());
-    const [first] = all;
-    const isDecided = (): boolean => this.isDistributed && this.held === undefined;
-    this.undecided = {
-      group: NO_GROUP,
-      get leader() {
-        return isDecided() ? first!.leader : 0;
-      },
-      get term() {
-        return first!.term;
-      },
-      get evaluator() {
-        return isDecided() ? first!.evaluator : undefined;
-      },
-    };
     for (const site of all) if (site.evaluator?.available === true) this.leads(site);
     this.refresh();
   }
@@ -56,9 +44,9 @@ export class RoutePlacement implements Placement {
   refresh(): void {
     this.sites = new Map(this.all.map((site) => [site.group, site]));
     this.owners.refresh();
-    const isOnly =
+    this.mayHaveOnly &&=
       this.all.length === 1 && !this.isDistributed && this.released.size === 0 && this.owners.isSettled;
-    this.only = isOnly ? this.all[0] : undefined;
+    this.only = this.mayHaveOnly ? this.all[0] : undefined;
     this.refreshHeld();
   }
 
