@@ -19,7 +19,7 @@ export interface DeniedCall {
 }
 
 export interface ApiAccess {
-  readonly users: Pick<Users, "get" | "areOptional">;
+  readonly users: Pick<Users, "get" | "areOptional" | "version">;
   denied(call: DeniedCall, remoteAddress: string): void;
 }
 
@@ -107,6 +107,11 @@ export class ApiLogin {
   admit(name: ByteString): User | undefined {
     const user = this.access.users.get(name);
     return user?.rules.isEnabled === true ? this.welcome(user) : undefined;
+  }
+
+  /** Changes with every change of a user. */
+  get usersVersion(): ByteString {
+    return this.access.users.version;
   }
 
   hasUser(name: ByteString): boolean {

@@ -15,3 +15,11 @@ export type { UsersListener } from "./users";
 export { ApiLogin } from "./api-login";
 export type { ApiAccess, DeniedCall, LoginFailure } from "./api-login";
 export { denialOfKey, denialOfRange } from "./api-rights";
+export {
+  ACCESS_KEY_PAGE,
+  ACCESS_KEY_PREFIX,
+  accessKeyRow,
+  decodeAccessKey,
+  encodeAccessKey,
+} from "./access-key-rows";
+export type { AccessKey } from "./access-key-rows";

@@ -11,6 +11,7 @@ import { eachPage, loaded } from "../kv/index";
 import type { Session, Steps } from "../kv/index";
 import { MetaField, metaKey, notInMemory, versionBytes } from "../storage/index";
 import type { Storage } from "../storage/index";
+import { accessKeyRowsOf } from "./access-key-rows";
 import type { CommandCatalog } from "./command-catalog";
 import { RULE_UNKNOWN } from "./rule-errors";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
@@ -106,13 +107,36 @@ export function* storedNames(session: Session, unstored: UnstoredUsers): Steps<r
   return names;
 }
 
-/** Stores changed users. A user without a row is deleted. */
+/**
+ * The users whose access keys must go: deleted ones, and new ones. A key can outlive its user if it was created during the deletion,
+ * or if the user was only in a file.
+ */
+function* deletedOrNew(
+  session: Session,
+  changed: UserChanges["rows"],
+  unstored: UnstoredUsers,
+): Steps<ReadonlySet<ByteString>> {
+  const names = new Set<ByteString>();
+  const known = changed.size > 1 ? new Set(yield* storedNames(session, unstored)) : undefined;
+  for (const [name, row] of changed) {
+    if (
+      row === undefined ||
+      !(known?.has(name) ?? (yield* storedUser(session, name, unstored)) !== undefined)
+    )
+      names.add(name);
+  }
+  return names;
+}
+
+/** Stores changed users. A user without a row is deleted, with its access keys. */
 export function* storeUsers(
   session: Session,
   changed: UserChanges["rows"],
   unstored: UnstoredUsers,
 ): Steps<UserChanges> {
   const previous = (yield* loaded(() => session.get(USERS_VERSION))) ?? "";
+  const keyRows = yield* accessKeyRowsOf(session, yield* deletedOrNew(session, changed, unstored));
+  for (const row of keyRows) session.delete(row);
   const rows = previous === "" ? new Map([...unstored(), ...changed]) : changed;
   for (const [name, row] of rows) {
     if (row === undefined) session.delete(USER_PREFIX + name);

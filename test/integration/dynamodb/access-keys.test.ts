@@ -1,14 +1,10 @@
 // Signatures, access keys and rights on a server with a password. AWS's SDK signs the requests.
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import type { DynamoDB, DynamoDBClientConfig } from "@aws-sdk/client-dynamodb";
-import {
-  accessKeyRow,
-  decodeAccessKey,
-  encodeAccessKey,
-} from "../../../src/adapters/dynamodb/store/operations/access-keys";
-import type { AccessKey } from "../../../src/adapters/dynamodb/store/operations/access-keys";
+import { accessKeyRow, decodeAccessKey, encodeAccessKey } from "../../../src/access/index";
+import type { AccessKey } from "../../../src/access/index";
 import { bytesOf } from "../../../src/base/index";
 import { runAccessKeys } from "../../../src/cli/access-keys";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
@@ -16,7 +12,8 @@ import { dynamoDbAt } from "../support/dynamodb-client";
 import { RawConnection } from "../support/raw-connection";
 
 const directory = temporaryDirectory("access-keys");
-const flags = ["--dynamodb-port", "0", "--requirepass", "sesame"];
+const userFile = join(directory.path, "users.acl");
+const flags = ["--dynamodb-port", "0", "--requirepass", "sesame", "--aclfile", userFile];
 const Key = { pk: { S: "zoë" } };
 const clients: DynamoDB[] = [];
 let server: BasaltProcess;
@@ -66,7 +63,8 @@ async function outcomeOf(call: Promise<unknown>): Promise<string> {
 }
 
 beforeAll(async () => {
-  server = await BasaltProcess.start({ directory: directory.path, flags });
+  writeFileSync(userFile, "");
+  server = await BasaltProcess.start({ directory: join(directory.path, "node"), flags });
   admin = await newKey("default");
   for (const TableName of ["orders", "prices", "wages"]) {
     await clientOf(admin).createTable({
@@ -160,7 +158,47 @@ test("a key has the current rights of its user, table by table", async () => {
   expect((await tries("orders"))[0]).toBe("UnrecognizedClientException");
   await redis("ACL DELUSER shop");
   expect((await tries("orders"))[0]).toBe("UnrecognizedClientException");
-  expect((await accessKeys("list")).text).toContain("shop (deleted)");
+  expect((await accessKeys("list")).text).not.toContain("shop");
+});
+
+test.each([
+  ["ACL DELUSER", "ACL DELUSER zoë\r\nCREATE"],
+  ["ACL DELUSER in a transaction", "MULTI\r\nACL DELUSER zoë\r\nCREATE\r\nEXEC"],
+  ["ACL LOAD", "ACL LOAD\r\nCREATE"],
+])("after %s, a new user of the same name does not inherit the keys", async (_, commands) => {
+  const create = "ACL SETUSER zoë on >pw +@all ~*";
+  const send = (text: string) => redis(Buffer.from(text).toString("latin1"));
+  await send(create);
+  const key = await newKey("zoë");
+  const client = clientOf(key);
+  await send("ACL SETUSER zoë -flushall");
+  expect(await outcomeOf(client.listTables({}))).toBe("OK");
+  expect(await send(commands.replace("CREATE", create))).not.toContain("-ERR");
+  expect(await outcomeOf(client.listTables({}))).toBe("UnrecognizedClientException");
+  expect((await accessKeys("list")).text).not.toContain(key.accessKeyId);
+  expect(await outcomeOf(clientOf(admin).listTables({}))).toBe("OK");
+});
+
+test("a new user does not inherit a key that has outlived its user", async () => {
+  const other = temporaryDirectory("orphaned-key");
+  const main = server;
+  const startWith = async (users: string): Promise<void> => {
+    writeFileSync(userFile, users);
+    server = await BasaltProcess.start({ directory: other.path, flags });
+  };
+  try {
+    await startWith("user gone on >pw +@all ~*\n");
+    const key = await newKey("gone");
+    await server.kill();
+    await startWith("");
+    expect(await redis("ACL USERS")).not.toContain("gone");
+    await redis("ACL SETUSER gone on >pw +@all ~*");
+    expect(await outcomeOf(clientOf(key).listTables({}))).toBe("UnrecognizedClientException");
+  } finally {
+    await server.kill();
+    server = main;
+    other.remove();
+  }
 });
 
 test("the command explains its failures", async () => {
@@ -208,7 +246,7 @@ test("a deleted key fails at once, and the list shows no secret", async () => {
 
 test("keys survive a kill", async () => {
   await server.kill();
-  server = await BasaltProcess.start({ directory: directory.path, flags });
+  server = await BasaltProcess.start({ directory: join(directory.path, "node"), flags });
   expect((await clientOf(admin, { maxAttempts: 5 }).listTables({})).TableNames).toHaveLength(3);
 });
 

@@ -31,6 +31,7 @@ function identify(
   const users = usersWith(password);
   const known = {
     areOptional: users.areOptional,
+    version: users.version,
     get: (name: string) => (name === "app" ? app : users.get(name)),
   };
   const login = new ApiLogin({ users: known, denied: () => undefined }, address, () => undefined);

@@ -47,7 +47,7 @@ function* signerOf(
   keys: KnownKeys,
   login: ApiLogin,
 ): Flow<User> {
-  const signer = yield* keys.verify(task, signature, body);
+  const signer = yield* keys.verify(task, signature, body, login.usersVersion);
   const user = signer?.isAuthentic === true ? login.admit(signer.user) : undefined;
   if (user !== undefined) return user;
   login.denied({ reason: "auth", object: "AUTH", user: signer?.user ?? signature.keyId });

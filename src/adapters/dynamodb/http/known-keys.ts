@@ -1,10 +1,12 @@
 // Checks signatures with the access keys that this node has read lately. A key is read again after `KEY_LEASE_MS`, and its deletion
 // is acknowledged only after that time. So a deleted key works on no node, and a busy key costs about one read per second.
+// A key is also read again when the users have changed, because it may have been deleted with its user, whose name a new user has taken.
+import type { AccessKey } from "../../../access/index";
 import { Level } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { KEY_LEASE_MS } from "../actions/access-keys";
 import { belowLevel, unavailable, utf8Bytes } from "../store/index";
-import type { AccessKey, Flow, Task } from "../store/index";
+import type { Flow, Task } from "../store/index";
 import { isAuthentic, signingKeyOf } from "./signatures";
 import type { Signature } from "./signatures";
 
@@ -12,6 +14,8 @@ interface KnownKey {
   readonly key: AccessKey;
   /** Monotonic. */
   readonly expiresMs: number;
+  /** As this node knew it before it read the key. */
+  readonly usersVersion: ByteString;
   /** For the scope of the last request. */
   signing?: { readonly scope: string; readonly key: Buffer };
 }
@@ -26,26 +30,27 @@ export class KnownKeys {
     task: Task,
     signature: Signature,
     body: Buffer,
+    usersVersion: ByteString,
   ): Flow<{ readonly user: ByteString; readonly isAuthentic: boolean } | undefined> {
-    const known = yield* this.find(task, signature.keyId);
+    const known = yield* this.find(task, signature.keyId, usersVersion);
     if (known === undefined) return undefined;
     const { scope } = signature;
     if (known.signing?.scope !== scope) known.signing = { scope, key: signingKeyOf(known.key.secret, scope) };
     return { user: utf8Bytes(known.key.user), isAuthentic: isAuthentic(signature, known.signing.key, body) };
   }
 
-  private *find(task: Task, id: string): Flow<KnownKey | undefined> {
+  private *find(task: Task, id: string, usersVersion: ByteString): Flow<KnownKey | undefined> {
     const { clock, level } = task.scope;
     const nowMs = clock.monotonicMs();
     const known = this.keys.get(id);
-    if (known !== undefined && nowMs < known.expiresMs) return known;
+    if (known?.usersVersion === usersVersion && nowMs < known.expiresMs) return known;
     if (!level.understands(Level.tables))
       throw level.isKnown ? belowLevel() : unavailable("The cluster is starting.");
     const key = yield* task.run(task.operations.readAccessKey, id);
     this.keys.delete(id);
     if (key === null) return undefined;
     if (this.keys.size >= MAX_KEYS) this.keys.clear();
-    const fresh = { key, expiresMs: nowMs + KEY_LEASE_MS };
+    const fresh = { key, usersVersion, expiresMs: nowMs + KEY_LEASE_MS };
     this.keys.set(id, fresh);
     return fresh;
   }

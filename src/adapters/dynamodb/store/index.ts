@@ -25,7 +25,6 @@ export type {
   Update,
   UpdateAction,
 } from "./expressions/tree";
-export type { AccessKey } from "./operations/access-keys";
 export { STALE } from "./operations/definitions";
 export { MAX_TRANSACTION_BYTES, TOO_LARGE, TRANSACTION_TOO_LARGE } from "./operations/read-items";
 export type { ItemRead } from "./operations/read-items";

@@ -1,38 +1,19 @@
-// The access keys with which clients sign their requests. A signature can only be checked with the secret itself, and users store only
-// digests of their passwords. So keys are rows of their own, in group 1, and each one names a user.
+// The operations on access keys. access/ has their rows, and deletes them with their user.
+import {
+  ACCESS_KEY_PAGE,
+  ACCESS_KEY_PREFIX,
+  accessKeyRow,
+  decodeAccessKey,
+  encodeAccessKey,
+} from "../../../../access/index";
+import type { AccessKey } from "../../../../access/index";
 import { prefixEnd } from "../../../../base/index";
-import type { ByteString } from "../../../../base/index";
 import type { Operation } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
 import { FIRST_GROUP } from "../../../../routing/index";
-import { groupRowKey } from "../../../../storage/index";
-import { FORMAT, checkFormat } from "../rows/table-rows";
-import { utf8Bytes, utf8Text } from "../values/attribute-values";
 import { jsonCodec } from "./json-codec";
 
-export interface AccessKey {
-  readonly id: string;
-  readonly secret: string;
-  readonly user: string;
-  readonly createdMs: number;
-}
-
-const PREFIX = groupRowKey(FIRST_GROUP, "accessKey");
-const PAGE = { maxRows: 500, maxBytes: 1024 * 1024 } as const;
 const targets = () => [{ group: FIRST_GROUP }];
-
-export function accessKeyRow(id: string): ByteString {
-  return PREFIX + id;
-}
-
-export function encodeAccessKey({ id, secret, user, createdMs }: AccessKey): ByteString {
-  return FORMAT + utf8Bytes(JSON.stringify({ id, secret, user, createdMs }));
-}
-
-export function decodeAccessKey(value: ByteString): AccessKey {
-  checkFormat(value);
-  return JSON.parse(utf8Text(value.slice(1))) as AccessKey;
-}
 
 export const readAccessKey: Operation<string, AccessKey | null> = {
   name: "dynamodb.readAccessKey",
@@ -55,9 +36,11 @@ export const listAccessKeys: Operation<
   codec: jsonCodec(),
   targets,
   *run(rows, from) {
-    const { values, next } = yield* loaded(() => rows.scan(accessKeyRow(from), prefixEnd(PREFIX)!, PAGE));
+    const { values, next } = yield* loaded(() =>
+      rows.scan(accessKeyRow(from), prefixEnd(ACCESS_KEY_PREFIX)!, ACCESS_KEY_PAGE),
+    );
     const keys = values.map(decodeAccessKey).map(({ id, user, createdMs }) => ({ id, user, createdMs }));
-    return { keys, next: next?.slice(PREFIX.length) ?? null };
+    return { keys, next: next?.slice(ACCESS_KEY_PREFIX.length) ?? null };
   },
 };
 
