@@ -19,7 +19,12 @@ export interface TableTarget {
 const BATCH = { items: 25, bytes: 4 * 1024 * 1024 } as const;
 const KEY = /^[^,]+:[SNB](?:,[^,]+:[SNB])?$/;
 /** Putting an item twice does no harm, so even a write with an unknown outcome is sent again. */
-const PASSING = ["ServiceUnavailable", "ThrottlingException", "OutcomeUnknownException"];
+const PASSING = [
+  "ServiceUnavailable",
+  "ThrottlingException",
+  "OutcomeUnknownException",
+  "InternalServerError",
+];
 const ABOUT_ITEMS = ["ValidationException", "SerializationException", "RequestEntityTooLarge"];
 const RETRY_MS = 200;
 const MAX_TRIES = 50;
@@ -78,7 +83,8 @@ async function checkedCount(found: Export, progress: ProgressLine): Promise<numb
 
 async function hasTable(target: TableTarget): Promise<boolean> {
   try {
-    await call(target, "DescribeTimeToLive", { TableName: target.table });
+    // If nobody answers the first call, the endpoint is probably wrong.
+    await call(target, "DescribeTimeToLive", { TableName: target.table }, isPassingRefusal);
     return true;
   } catch (error) {
     if (!(error instanceof Refusal) || error.type !== "ResourceNotFoundException") throw error;
@@ -89,11 +95,12 @@ async function hasTable(target: TableTarget): Promise<boolean> {
   }
 }
 
-async function createTable({ client, table, key = "" }: TableTarget): Promise<void> {
+async function createTable(target: TableTarget): Promise<void> {
+  const { table, key = "" } = target;
   const attributes = key
     .split(",")
     .map((part) => ({ AttributeName: part.slice(0, -2), AttributeType: part.at(-1) }));
-  await client.call("DynamoDB_20120810.CreateTable", {
+  await call(target, "CreateTable", {
     TableName: table,
     BillingMode: "PAY_PER_REQUEST",
     AttributeDefinitions: attributes,
@@ -101,6 +108,9 @@ async function createTable({ client, table, key = "" }: TableTarget): Promise<vo
       AttributeName,
       KeyType: at === 0 ? "HASH" : "RANGE",
     })),
+  }).catch((error: unknown) => {
+    // An earlier try has created it, or another import.
+    if (!(error instanceof Refusal) || error.type !== "ResourceInUseException") throw error;
   });
 }
 
@@ -116,12 +126,26 @@ async function* batchesOf(found: Export): AsyncGenerator<readonly ExportLine[]> 
   if (batch.length > 0) yield batch;
 }
 
-async function call<Reply>({ client }: TableTarget, action: string, request: object): Promise<Reply> {
+function isPassingRefusal(error: unknown): boolean {
+  return error instanceof Refusal && PASSING.includes(error.type);
+}
+
+/** A node that restarts refuses connections for a moment. */
+function isPassing(error: unknown): boolean {
+  return isPassingRefusal(error) || (error instanceof BasaltError && error.code === "UNREACHABLE");
+}
+
+async function call<Reply>(
+  { client }: TableTarget,
+  action: string,
+  request: object,
+  mayPass = isPassing,
+): Promise<Reply> {
   for (let tries = 1; ; tries++) {
     try {
       return await client.call<Reply>(`DynamoDB_20120810.${action}`, request);
     } catch (error) {
-      if (!(error instanceof Refusal) || !PASSING.includes(error.type) || tries >= MAX_TRIES) throw error;
+      if (!mayPass(error) || tries >= MAX_TRIES) throw error;
       await sleep(RETRY_MS);
     }
   }
