@@ -260,3 +260,50 @@ test("a leader with an old catalog delays its backfill", () => {
   cluster.redis.pass(2000);
   expect(cluster.all("Scan", { TableName, IndexName: "byX" })).toEqual([Item]);
 });
+
+test("the search for expired items in a large table does not delay a small table", () => {
+  // Each page of 200 items that stay costs two seconds.
+  const cluster = new TableCluster({ rowsPerSecond: 1000 });
+  for (const name of ["large", "small"]) {
+    cluster.ok("CreateTable", tableRequest(name));
+    if (name === "large")
+      cluster.putAll(
+        name,
+        Array.from({ length: 3600 }, (_, at) => ({ pk: S(`key${at}`) })),
+      );
+  }
+  for (const name of ["large", "small"])
+    cluster.ok("UpdateTimeToLive", {
+      TableName: name,
+      TimeToLiveSpecification: { Enabled: true, AttributeName: "until" },
+    });
+  const Key = cluster.keyIn(2, "small");
+  const until = N(Math.floor(cluster.redis.node(1).host.clock.wallMs() / 1000) - 1);
+  for (let round = 0; round < 3; round++) {
+    cluster.ok("PutItem", { TableName: "small", Item: { ...Key, until } });
+    cluster.redis.pass(5000);
+    expect(cluster.ok("GetItem", { TableName: "small", Key })).toEqual({});
+  }
+});
+
+test("a table gets a time to live while the search in a large table is under way", () => {
+  const cluster = new TableCluster({ rowsPerSecond: 1000 });
+  const enable = (name: string) =>
+    cluster.ok("UpdateTimeToLive", {
+      TableName: name,
+      TimeToLiveSpecification: { Enabled: true, AttributeName: "until" },
+    });
+  for (const name of ["large", "small"]) cluster.ok("CreateTable", tableRequest(name));
+  cluster.putAll(
+    "large",
+    Array.from({ length: 3600 }, (_, at) => ({ pk: S(`key${at}`) })),
+  );
+  enable("large");
+  cluster.redis.pass(1000);
+  const Key = cluster.keyIn(2, "small");
+  const until = N(Math.floor(cluster.redis.node(1).host.clock.wallMs() / 1000) - 1);
+  cluster.ok("PutItem", { TableName: "small", Item: { ...Key, until } });
+  enable("small");
+  cluster.redis.pass(5000);
+  expect(cluster.ok("GetItem", { TableName: "small", Key })).toEqual({});
+});

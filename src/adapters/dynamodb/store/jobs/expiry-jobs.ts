@@ -11,22 +11,31 @@ import type { Job } from "./jobs";
 const SEARCH_SLOWDOWN = 10;
 const INTERVAL_MS = 2000;
 
+interface Search {
+  from: ByteString | null;
+  /** 0 until the table was searched once. */
+  dueMs: number;
+}
+
 export const expiryJob: Job = {
   intervalMs: INTERVAL_MS,
   *run(run) {
     const { task, group } = run;
     const { clock } = task.scope;
-    const searches = run.tables
-      .filter(({ ttlAttribute }) => ttlAttribute !== undefined)
-      .map(({ name, id }) => ({ table: { name, id }, from: null as ByteString | null, dueMs: 0 }));
-    // The job ends when every table was searched once. Until then, a small table does not wait for a large one.
-    while (searches.some(({ dueMs }) => dueMs === 0)) {
-      for (const search of searches) {
+    const searches = new Map<number, Search>();
+    // The job ends when every table was searched once. Until then, a small table does not wait for a large one, even if it is new.
+    for (let isDone = false; !isDone;) {
+      isDone = true;
+      for (const { name, id, ttlAttribute } of run.currentTables()) {
+        if (ttlAttribute === undefined) continue;
+        const search = searches.get(id) ?? { from: null, dueMs: 0 };
+        searches.set(id, search);
         if (search.dueMs > clock.monotonicMs()) continue;
-        const { table, from } = search;
-        const page: ExpiryPage = yield* task.run(task.operations.expireItems, { group, table, from });
+        const request = { group, table: { name, id }, from: search.from };
+        const page: ExpiryPage = yield* task.run(task.operations.expireItems, request);
         search.from = page.next;
         if (page.next === null) search.dueMs = clock.monotonicMs() + INTERVAL_MS;
+        if (search.dueMs === 0) isDone = false;
         // Deleted items do not count. Otherwise clients could write them faster than they go.
         yield* run.throttle((1 + page.keptRows) * SEARCH_SLOWDOWN);
       }

@@ -15,6 +15,8 @@ export interface JobRun {
   readonly group: number;
   /** As this node's replica of the group had them when the run began. Operations check them again. */
   readonly tables: readonly Table[];
+  /** The same at this moment, for a run that may take hours. */
+  currentTables(): readonly Table[];
   /** Call this after each step. It pauses for as long as this many rows may take, and renews the task's deadline. */
   throttle(rows: number): Flow<void>;
 }
@@ -105,7 +107,13 @@ export class Jobs {
       state.dueMs = scope.clock.monotonicMs() + restMs;
     };
     task.start(
-      job.run({ task, group, tables: this.tablesIn(group, revision), throttle }),
+      job.run({
+        task,
+        group,
+        tables: this.tablesIn(group, revision),
+        currentTables: () => this.tablesIn(group, this.revisionIn(group)),
+        throttle,
+      }),
       () => end(job.intervalMs),
       (error) => {
         if (!(error instanceof DynamoError)) throw error;
