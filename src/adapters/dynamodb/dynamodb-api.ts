@@ -22,19 +22,22 @@ export class DynamoDbApi {
   /** Calls `done` once, possibly within this call, unless the returned call is cancelled. The request may be changed. */
   call(action: NamedAction, request: Json, caller: Caller, done: (reply: Json | DynamoError) => void): Call {
     const call = new Call(this.scope, action.name, caller);
-    call.start(perform(call, action, request), done, (error) => {
-      if (error instanceof DynamoError) return done(error);
-      if (error instanceof AssertionFailure) throw error;
-      this.failed(error, action.name);
-      const internal = new DynamoError(
-        "InternalServerError",
-        "Internal server error. The server's log says more.",
-        {},
-        500,
-      );
-      done(call.mayHaveWritten ? outcomeUnknown() : internal);
-    });
+    call.start(perform(call, action, request), done, (error) => done(this.replyTo(error, call)));
     return call;
+  }
+
+  /** The reply to a call that has thrown, or whose reply cannot be encoded. */
+  replyTo(error: unknown, call: Pick<Call, "action" | "mayHaveWritten">): DynamoError {
+    if (error instanceof DynamoError) return error;
+    if (error instanceof AssertionFailure) throw error;
+    this.failed(error, call.action);
+    if (call.mayHaveWritten) return outcomeUnknown();
+    return new DynamoError(
+      "InternalServerError",
+      "Internal server error. The server's log says more.",
+      {},
+      500,
+    );
   }
 
   stop(): void {

@@ -108,13 +108,25 @@ export class Exchange {
   answer(reply: Json | DynamoError): void {
     const { scope } = this;
     const isError = reply instanceof DynamoError;
+    let body: ByteString;
+    try {
+      body = isError ? encodeError(reply) : encodeReply(reply);
+    } catch (error) {
+      // A call that ends within its start has written nothing, because a write waits for its commit.
+      return this.answer(
+        scope.api.replyTo(
+          error,
+          this.running ?? { action: this.action?.name ?? "other", mayHaveWritten: false },
+        ),
+      );
+    }
     const nowMs = scope.clock.monotonicMs();
     scope.statistics.record(this.action?.name ?? "other", isError ? reply.type : "OK", nowMs - this.startMs);
     if (this.phase === "closed") return;
     this.phase = "replying";
     this.phaseMs = nowMs;
     this.chunks = [];
-    this.send(isError ? reply.status : 200, isError ? encodeError(reply) : encodeReply(reply));
+    this.send(isError ? reply.status : 200, body);
   }
 
   checkStall(nowMs: number): void {
@@ -191,10 +203,14 @@ export class Exchange {
   private send(status: number, body: ByteString): void {
     const { scope, response } = this;
     this.hold(body.length);
+    const [length, id] = [String(body.length), scope.nextRequestId()];
     const headers = [
-      ...["Content-Type", "application/x-amz-json-1.0"],
-      ...["Content-Length", String(body.length)],
-      ...["x-amzn-RequestId", scope.nextRequestId()],
+      "Content-Type",
+      "application/x-amz-json-1.0",
+      "Content-Length",
+      length,
+      "x-amzn-RequestId",
+      id,
     ];
     if (scope.isStopping) headers.push("Connection", "close");
     const write = (): void => void response.writeHead(status, headers).end(body, "latin1");

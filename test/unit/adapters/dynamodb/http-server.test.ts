@@ -16,11 +16,12 @@ const sockets: Socket[] = [];
 let server: DynamoDbServer;
 let port: number;
 let nowMs = 0;
+let login: object;
+let logged: object[];
 
 const listener = createServer((socket) => {
   sockets.push(socket);
-  const login = { identify: () => ({ allowsAll: true }), isKnown: true };
-  server.serve(socket, login as unknown as ApiLogin);
+  server.serve(socket, login as ApiLogin);
 });
 
 beforeAll(async () => {
@@ -28,21 +29,29 @@ beforeAll(async () => {
   port = (listener.address() as AddressInfo).port;
 });
 
-beforeEach(() => {
+function start(limits = LIMITS): void {
   const { scope } = cluster.stores.get(1)!;
   const clock = { wallMs: () => scope.clock.wallMs(), monotonicMs: () => scope.clock.monotonicMs() + nowMs };
-  const logger = { error: (fields: object) => expect(fields).toBeUndefined() } as unknown as Logger;
+  const logger = { error: (fields: object) => logged.push(fields) } as unknown as Logger;
   server = new DynamoDbServer({
     store: { ...scope, clock },
     statistics: new CallStatistics(),
     logger,
-    limits: LIMITS,
+    limits,
   });
+}
+
+beforeEach(() => {
+  login = { identify: () => ({ allowsAll: true }), isKnown: true };
+  logged = [];
+  start();
 });
 
 afterEach(async () => {
+  jest.restoreAllMocks();
   for (const socket of sockets.splice(0)) socket.destroy();
   await stop();
+  expect(logged).toEqual([]);
 });
 
 afterAll(() => void listener.close());
@@ -53,16 +62,22 @@ async function stop(): Promise<void> {
   await closed;
 }
 
-/** Sends a request whose last `missing` bytes never come. */
-function send(action: string, body: string, missing = 0): { socket: Socket; received: string } {
+/** A request whose last `missing` bytes never come. */
+function requestText(action: string, body: string, missing = 0, headers = ""): string {
+  return `POST / HTTP/1.1\r\nHost: localhost\r\nX-Amz-Target: DynamoDB_20120810.${action}\r\n${headers}Content-Length: ${body.length + missing}\r\n\r\n${body}`;
+}
+
+function sendText(text: string): { socket: Socket; received: string } {
   const socket = connect(port, "127.0.0.1");
   const client = { socket, received: "" };
   sockets.push(socket);
   socket.on("data", (bytes) => (client.received += bytes.toString()));
-  socket.write(
-    `POST / HTTP/1.1\r\nHost: localhost\r\nX-Amz-Target: DynamoDB_20120810.${action}\r\nContent-Length: ${body.length + missing}\r\n\r\n${body}`,
-  );
+  socket.write(text);
   return client;
+}
+
+function send(action: string, body: string, missing = 0): ReturnType<typeof sendText> {
+  return sendText(requestText(action, body, missing));
 }
 
 function replyTo(client: { received: string }): Promise<string> {
@@ -130,4 +145,93 @@ test("a server that stops tells a running write that its outcome is unknown, and
   await stop();
   expect(await replyTo(writing)).toMatch(/^HTTP\/1.1 400.*Connection: close.*OutcomeUnknownException/s);
   expect(await replyTo(waiting)).toMatch(/^HTTP\/1.1 503/);
+});
+
+test.each([
+  ["a read", "ListTables", {}, /^HTTP\/1.1 500.*InternalServerError/s],
+  ["a write", "CreateTable", tableRequest("encoded"), /^HTTP\/1.1 400.*OutcomeUnknownException/s],
+])("if the reply to %s cannot be encoded, the client gets an error", async (_, action, request, expected) => {
+  const stringify = JSON.stringify;
+  jest.spyOn(JSON, "stringify").mockImplementation((value: unknown) => {
+    if (new Error().stack!.includes("encodeReply") && typeof value === "object")
+      throw new RangeError("Invalid string length");
+    return stringify(value);
+  });
+  const client = send(action, stringify(request));
+  const reply = await eventually(5000, "there is no reply", () => {
+    cluster.redis.pass(50);
+    return client.received.endsWith("}") ? client.received : undefined;
+  });
+  expect(reply).toMatch(expected);
+  expect(logged.splice(0)).toEqual([{ action, err: expect.any(RangeError) as unknown }]);
+  await whenOpen(0);
+});
+
+describe("before the caller is known", () => {
+  const KiB = 1024;
+
+  /** Its form is right, so only the access key can refute it. */
+  function signed(body: string, missing = 0): string {
+    const time = new Date(server["scope"].clock.wallMs()).toISOString().replace(/[-:]|\.\d+/g, "");
+    const credential = `NONE/${time.slice(0, 8)}/local/dynamodb/aws4_request`;
+    const authorization = `AWS4-HMAC-SHA256 Credential=${credential}, SignedHeaders=host;x-amz-target, Signature=${"0".repeat(64)}`;
+    return requestText(
+      "DescribeLimits",
+      body,
+      missing,
+      `X-Amz-Date: ${time}\r\nAuthorization: ${authorization}\r\n`,
+    );
+  }
+
+  function whenClosed(socket: Socket): Promise<unknown> {
+    return new Promise((resolve) => socket.on("error", () => socket.destroy()).on("close", resolve));
+  }
+
+  beforeEach(async () => {
+    await stop();
+    start({ ...LIMITS, openRequests: 1000, heldBytes: 1024 * KiB });
+    login = { needsCredentials: true, isKnown: false, usersVersion: "", denied: () => undefined };
+  });
+
+  test("large bodies get a quarter of the memory, and small ones still pass", async () => {
+    const first = sendText(signed(" ".repeat(250 * KiB), 1));
+    await eventually(
+      5000,
+      "the bytes have not arrived",
+      () => server["scope"].strangerBytes === 250 * KiB || undefined,
+    );
+    expect(await replyTo(sendText(signed(" ".repeat(100 * KiB))))).toContain("ThrottlingException");
+    expect(await replyTo(sendText(signed(" ".repeat(60 * KiB))))).toContain("UnrecognizedClientException");
+    login = { identify: () => ({ allowsAll: true }), isKnown: true };
+    expect(await replyTo(send("DescribeLimits", `${" ".repeat(500 * KiB)}{}`))).toMatch(/^HTTP\/1.1 200/);
+    first.socket.destroy();
+    await whenOpen(0);
+    expect(server["scope"]).toMatchObject({ heldBytes: 0, strangerBytes: 0 });
+  });
+
+  test("a connection may have eight open requests, and is closed at the ninth", async () => {
+    const within = sendText(signed("{}").repeat(8));
+    await eventually(
+      5000,
+      "replies are missing",
+      () => within.received.split("UnrecognizedClient").length === 9 || undefined,
+    );
+    await whenClosed(sendText(signed("{}").repeat(9)).socket);
+    await whenOpen(0);
+    expect(within.socket.destroyed).toBe(false);
+  });
+
+  test("a connection is closed after 256 requests without a signature, and holds nothing afterwards", async () => {
+    const client = sendText(requestText("DescribeLimits", "{}").repeat(255));
+    await eventually(
+      5000,
+      "replies are missing",
+      () => client.received.split("MissingAuth").length === 256 || undefined,
+    );
+    client.socket.write(requestText("DescribeLimits", "{}").repeat(10));
+    await whenClosed(client.socket);
+    expect(client.received.split("MissingAuth")).toHaveLength(256);
+    await whenOpen(0);
+    expect(server["scope"]).toMatchObject({ heldBytes: 0, strangerBytes: 0 });
+  });
 });
