@@ -1,5 +1,7 @@
 // `npm run bench`: runs the benchmark with progress on standard output and writes the report. The exit status is 0 on
 // success, 1 after a failure and 2 for a wrong command line.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -82,7 +84,7 @@ async function bench(words: readonly string[]): Promise<void> {
     process.stdout.write(benchHelp());
     return;
   }
-  const { reportDir, dataDir, ...load } = options;
+  const { reportDir, dataDir, hasDynamoDb, ...load } = options;
   const { kinds, servers, missing } = availableServers(options);
   for (const name of missing) say(`${name} is skipped: redis-server is not installed`);
   const places = dataDir === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [dataDir];
@@ -119,13 +121,40 @@ async function bench(words: readonly string[]): Promise<void> {
     runs,
     disk: runner.diskRuns,
   };
-  if (reportDir === undefined) {
-    say(`\n${renderMarkdown(report)}`);
-    return;
+  if (reportDir === undefined) say(`\n${renderMarkdown(report)}`);
+  else {
+    const files = writeReport(report, reportDir);
+    say(`\n${files.page}`);
+    say(`report: ${files.markdown} and ${files.json}`);
   }
-  const files = writeReport(report, reportDir);
-  say(`\n${files.page}`);
-  say(`report: ${files.markdown} and ${files.json}`);
+  if (hasDynamoDb) await benchDynamoDb(options, data.path);
+}
+
+/** Runs `npm run bench:dynamodb`, which has its own servers, load generator and report. */
+async function benchDynamoDb(
+  { seconds, repetitions, reportDir }: BenchOptions,
+  dataPath: string,
+): Promise<void> {
+  const words = [
+    ...[
+      "--seconds",
+      String(Math.min(600, Math.max(0.1, seconds))),
+      "--repeat",
+      String(repetitions),
+      "--dir",
+      dataPath,
+    ],
+    ...(reportDir === undefined ? ["--no-report"] : ["--out", reportDir]),
+  ];
+  say("\nThe DynamoDB API");
+  const child = spawn(process.execPath, [join(__dirname, "dynamodb/main.js"), ...words], {
+    stdio: "inherit",
+  });
+  // It stops its servers when it gets a signal.
+  process.once("exit", () => child.kill());
+  await once(child, "close");
+  if (child.exitCode !== 0)
+    throw new BasaltError("WRONG_REPLY", "The benchmark of the DynamoDB API has failed.");
 }
 
 bench(process.argv.slice(2)).catch((error: unknown) => {

@@ -22,6 +22,8 @@ import type { ServerName } from "./servers/index";
 
 export interface BenchOptions extends PlanOptions {
   readonly tiny: boolean;
+  /** The DynamoDB API is measured afterwards. That is a part of the standard plan and of the full one. */
+  readonly hasDynamoDb: boolean;
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly repetitions: number;
@@ -136,7 +138,8 @@ export function benchHelp(): string {
   return `Usage: npm run bench -- [OPTIONS]
 
 Compares Basalt with redis-server, if installed, under the same load and writes a report. By default it measures a standard
-plan, which takes half an hour. If you give any list (--workload, --pipeline, --clients, --value-bytes, --distribution, --data,
+plan and then the DynamoDB API, which takes 35 minutes.
+If you give any list (--workload, --pipeline, --clients, --value-bytes, --distribution, --data,
 --rate), it measures every combination of the lists instead. Lists that you do not give have these values:
   --workload ${USUAL_LISTS.workloads.join(",")} --pipeline ${USUAL_LISTS.pipelines.join(",")}
   --clients ${USUAL_LISTS.clients.join(",")} --value-bytes ${USUAL_LISTS.valueBytes.join(",")} --distribution uniform --data memory --rate 0
@@ -165,6 +168,11 @@ export function parseBenchOptions(words: readonly string[], root: string): Bench
   const dataDir = valueOf("dir");
   const options: BenchOptions = {
     tiny,
+    hasDynamoDb:
+      lists === undefined &&
+      !values.has("only") &&
+      (plan === undefined || plan === "full") &&
+      serversOf(valueOf("server")).servers.includes("basalt"),
     seconds: numberOf("seconds", valueOf("seconds"), 0.05, 3600),
     warmUpSeconds: numberOf("warm-up-seconds", valueOf("warm-up-seconds"), 0, 600),
     repetitions: integerOf("repetitions", valueOf("repetitions"), 1, 1000),

@@ -35,6 +35,7 @@ const help = {
       meaning: `only ${CI_LOADS.join(",")}; fails if a figure is twice below ${CI_SHARE_OF_FLOOR} × its floor`,
     },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
+    out: { placeholder: "DIR", meaning: "directory of the report, instead of perf-reports" },
     "no-report": { meaning: "write no report" },
   },
 } as const satisfies ProgramHelp<string>;
@@ -68,7 +69,9 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const text = renderReport(await look(), environment, seconds, largeItems);
     say(`\n${text}`);
     if (!options.has("no-report"))
-      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "dynamodb", text)}`);
+      say(
+        `report: ${replaceReport(options.text("out") ?? join(ROOT, "perf-reports"), environment, "dynamodb", text)}`,
+      );
     return 0;
   } finally {
     await children.stop();

@@ -19,6 +19,7 @@ function parsed(...words: string[]): BenchOptions {
 test("without options, the standard plan is measured", () => {
   expect(parsed()).toEqual({
     tiny: false,
+    hasDynamoDb: true,
     seconds: 2,
     warmUpSeconds: 0.5,
     repetitions: 3,
@@ -35,6 +36,12 @@ test("without options, the standard plan is measured", () => {
     dataDir: undefined,
     quietMs: 400,
   });
+});
+
+test("the DynamoDB API is measured with a whole plan, and not with a selection", () => {
+  expect(parsed("--full").hasDynamoDb).toBe(true);
+  for (const word of ["--tiny", "--collections", "--only=hot", "--workload=get", "--server=redis"])
+    expect(parsed(word).hasDynamoDb).toBe(false);
 });
 
 test("options take lists, and both spellings of a value are accepted", () => {
