@@ -67,6 +67,8 @@ const LEGACY = [
   "KeyConditions",
 ] as const;
 
+const ALL_FIELDS: ReadonlySet<string> = new Set([...EXPRESSIONS, ...LEGACY, ...Object.keys(placeholders)]);
+
 export interface Compiled {
   readonly projection?: readonly Path[] | undefined;
   readonly update?: Update | undefined;
@@ -82,6 +84,7 @@ export function compile(
   request: ExpressionFields,
   ...takingValues: readonly (typeof EXPRESSIONS)[number][]
 ): Compiled {
+  if (!Object.keys(request).some((field) => ALL_FIELDS.has(field))) return {};
   const isGiven = (field: keyof ExpressionFields): boolean => request[field] !== undefined;
   const [expressions, legacy] = [EXPRESSIONS.filter(isGiven), LEGACY.filter(isGiven)];
   if (expressions.length > 0 && legacy.length > 0) {

@@ -23,8 +23,9 @@ export function checkedItem(item: Json, level = 1): Item {
     if (name === "") throw invalidParameter("Empty attribute name");
     if (name.length > MAX_NAME_BYTES / 3 && Buffer.byteLength(name) > MAX_NAME_BYTES)
       throw invalidParameter(`Attribute name is too large, must be less than ${MAX_NAME_BYTES + 1} bytes`);
-    const value = checkedValue(item[name], level);
-    if (value !== item[name]) setAttribute(item as Item, name, value);
+    const given = item[name];
+    const value = checkedValue(given, level);
+    if (value !== given) setAttribute(item as Item, name, value);
   }
   return item as Item;
 }
@@ -34,12 +35,19 @@ export function checkedValue(value: unknown, level = 1): AttributeValue {
   if (level > MAX_LEVELS) throw invalid(TOO_DEEP);
   const fields = value ?? {};
   const names = Object.keys(fields);
-  const [type, other] = names.filter((name) => TYPES.has(name) && fields[name] !== null);
+  let type: string | undefined;
+  let given: unknown;
+  for (const name of names) {
+    const field = fields[name];
+    if (field === null || !TYPES.has(name)) continue;
+    if (type !== undefined)
+      throw invalid(`Supplied AttributeValue has more than one datatypes set, ${ONE_TYPE}`);
+    type = name;
+    given = field;
+  }
   if (type === undefined) throw invalid(`Supplied AttributeValue is empty, ${ONE_TYPE}`);
-  if (other !== undefined)
-    throw invalid(`Supplied AttributeValue has more than one datatypes set, ${ONE_TYPE}`);
-  const content = checkedContent(type, fields[type], level);
-  return names.length === 1 && content === fields[type] ? fields : { [type]: content };
+  const content = checkedContent(type, given, level);
+  return names.length === 1 && content === given ? fields : { [type]: content };
 }
 
 function checkedContent(type: string, content: unknown, level: number): unknown {
@@ -94,9 +102,10 @@ function listOf(content: unknown): readonly unknown[] {
 }
 
 function setOf(content: unknown, memberOf: (member: unknown) => string, ifEmpty: string): readonly string[] {
-  const members = listOf(content).map(memberOf);
+  const given = listOf(content);
+  const members = given.map(memberOf);
   if (members.length === 0) throw invalidParameter(ifEmpty);
   if (new Set(members).size < members.length)
     throw invalidParameter(`Input collection [${members.join(", ").slice(0, 2000)}] contains duplicates.`);
-  return members;
+  return members.every((member, at) => member === given[at]) ? (given as readonly string[]) : members;
 }

@@ -47,8 +47,9 @@ export function wantedWrite(
   const key = checkedItem(source);
   if (kind === "update") return { key, condition, edit: { kind, key, update } };
   if (kind !== "put") return { key, condition, edit: { kind } };
-  if (Image.of(key).isTooLarge) throw invalid("Item size has exceeded the maximum allowed size");
-  return { key, condition, edit: { kind, item: key } };
+  const image = Image.of(key);
+  if (image.isTooLarge) throw invalid("Item size has exceeded the maximum allowed size");
+  return { key, condition, edit: { kind, item: key, image } };
 }
 
 /** Throws a DynamoError if the write does not fit the table. */

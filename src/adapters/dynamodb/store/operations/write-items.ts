@@ -23,7 +23,8 @@ import { writeUnits } from "./write-units";
 import type { Units } from "./write-units";
 
 export type Edit =
-  | { readonly kind: "put"; readonly item: Item }
+  /** `image` saves work on the node that has checked the item. It does not travel. */
+  | { readonly kind: "put"; readonly item: Item; readonly image?: Image }
   | { readonly kind: "update"; readonly key: Item; readonly update: Update }
   | { readonly kind: "delete" }
   /** Only tests the condition. */
@@ -138,7 +139,7 @@ function edited(edit: Edit, table: Table, before: Image | null): Image | null {
   if (edit.kind === "put") {
     // The client's node may not know the newest index.
     checkIndexKeys(table, edit.item);
-    return Image.of(edit.item);
+    return edit.image ?? Image.of(edit.item);
   }
   const { key, update } = edit;
   const item = updated(before?.item ?? key, update);

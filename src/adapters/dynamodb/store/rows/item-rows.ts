@@ -2,15 +2,9 @@
 import { keyHashOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { Space, getU32String, u16String, u32String } from "../../../../storage/index";
-import {
-  MAX_ITEM_BYTES,
-  attributeOf,
-  itemSize,
-  sortableBytes,
-  utf8Bytes,
-  utf8Text,
-} from "../values/attribute-values";
+import { MAX_ITEM_BYTES, attributeOf, itemSize, sortableBytes, utf8Text } from "../values/attribute-values";
 import type { AttributeValue, Item } from "../values/attribute-values";
+import { itemJson } from "../values/item-json";
 import { keyFault } from "./key-checks";
 import type { Index, KeyAttribute, Table } from "./table";
 import { FORMAT, checkFormat } from "./table-rows";
@@ -35,7 +29,8 @@ export const TOKENS_ID = 0;
 
 /** The bytes of a value in a key, without their end. All keys whose value begins with this one begin with them. */
 export function openKeyPart(value: AttributeValue): ByteString {
-  return sortableBytes(value)!.replaceAll("\0", "\0\xff");
+  const bytes = sortableBytes(value)!;
+  return bytes.includes("\0") ? bytes.replaceAll("\0", "\0\xff") : bytes;
 }
 
 export function keyPart(value: AttributeValue): ByteString {
@@ -138,8 +133,13 @@ export class Image {
     return (this.parsed ??= JSON.parse(utf8Text(this.json)) as Item);
   }
 
+  /** Within a request to another node, an image takes no room. That node builds it again from the item beside it. */
+  toJSON(): undefined {
+    return undefined;
+  }
+
   get value(): ByteString {
-    return (this.stored ??= FORMAT + u32String(this.size) + utf8Bytes(JSON.stringify(this.parsed)));
+    return (this.stored ??= FORMAT + u32String(this.size) + itemJson(this.parsed!));
   }
 
   get isTooLarge(): boolean {

@@ -48,7 +48,7 @@ export function membersOf(value: AttributeValue): readonly string[] | undefined 
 }
 
 export function utf8Bytes(text: string): ByteString {
-  return Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString("latin1");
+  return stringSize(text) === text.length ? text : Buffer.from(text).toString("latin1");
 }
 
 export function utf8Text(bytes: ByteString): string {
@@ -103,7 +103,15 @@ export function areEqualItems(left: Item, right: Item): boolean {
   );
 }
 
-const stringSize = (text: string): number => Buffer.byteLength(text);
+/** A call of `Buffer.byteLength` costs as much as a look at this many characters. */
+const SHORT_CHARACTERS = 32;
+
+function stringSize(text: string): number {
+  if (text.length > SHORT_CHARACTERS) return Buffer.byteLength(text);
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0x7f) return Buffer.byteLength(text);
+  return text.length;
+}
+
 export const binarySize = (base64: string): number => Buffer.byteLength(base64, "base64");
 
 function sumOf<Each>(all: readonly Each[], sizeOf: (each: Each) => number): number {
@@ -126,7 +134,9 @@ export function valueSize(value: AttributeValue): number {
 }
 
 export function itemSize(item: Item): number {
-  return sumOf(Object.keys(item), (name) => stringSize(name) + valueSize(item[name]!));
+  let size = 0;
+  for (const name of Object.keys(item)) size += stringSize(name) + valueSize(item[name]!);
+  return size;
 }
 
 /** 1 for a value that contains no other. */

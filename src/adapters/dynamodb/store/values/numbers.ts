@@ -17,9 +17,11 @@ interface Decimal {
 }
 
 const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/;
-const SHORT_INTEGER = /^-?[1-9]\d{0,37}$/;
+/** Canonical, and too short to exceed a limit. */
+const SHORT_CANONICAL = /^(?:0|-?[1-9]\d{0,37}|-?(?:0|[1-9]\d{0,18})\.\d{0,18}[1-9])$/;
 /** Positive, and without a zero at either end. */
 const PLAIN_INTEGER = /^[1-9]\d*(?<!0)$/;
+const PLAIN_FRACTION = /^[1-9]\d*\.\d*[1-9]$/;
 
 function parse(text: string): Decimal {
   const [, sign, whole = "", fraction = "", power = "0"] = NUMBER.exec(text) ?? [];
@@ -54,7 +56,7 @@ function format({ isNegative, digits, exponent }: Decimal): string {
 
 /** Throws a DynamoError if the text is no number, or beyond the limits. */
 export function canonicalNumber(text: string): string {
-  return SHORT_INTEGER.test(text) ? text : format(parse(text));
+  return SHORT_CANONICAL.test(text) ? text : format(parse(text));
 }
 
 /** Throws a DynamoError if the result is beyond the limits. It is never rounded. */
@@ -68,6 +70,7 @@ export function addNumbers(left: string, right: string, sign: 1n | -1n = 1n): st
 
 /** Bytes that sort like the numbers. ../README.md has the format. */
 export function sortableNumber(text: string): ByteString {
+  if (PLAIN_INTEGER.test(text)) return `\x03${String.fromCharCode(text.length - MIN_EXPONENT)}${text}`;
   const { isNegative, digits, exponent } = parse(text);
   if (digits === "") return "\x02";
   if (!isNegative) return `\x03${String.fromCharCode(exponent - MIN_EXPONENT)}${digits}`;
@@ -78,6 +81,7 @@ export function sortableNumber(text: string): ByteString {
 /** DynamoDB counts one byte, one for each pair of digits on either side of the point, and one for a minus sign. */
 export function numberSize(text: string): number {
   if (PLAIN_INTEGER.test(text)) return 1 + Math.ceil(text.length / 2);
+  if (PLAIN_FRACTION.test(text)) return 1 + Math.ceil((text.length - 1 + (text.indexOf(".") & 1)) / 2);
   const { isNegative, digits, exponent } = parse(text);
   if (digits === "") return 1;
   return 1 + Math.ceil((digits.length + (exponent & 1)) / 2) + (isNegative ? 1 : 0);
