@@ -140,6 +140,13 @@ export const serverOptions = {
     meaning: "points of each shard on that ring; more make the shares more even",
     owner: "raft",
   }),
+  replicas: option<number | undefined>({
+    kind: integerKind(1, 1000),
+    default: { value: undefined },
+    shownDefault: "the number of first members, at least 3",
+    meaning: "copies of each shard in a new cluster; `basalt replicas set` changes it later",
+    owner: "raft",
+  }),
   zone: option<string>({
     kind: zoneKind,
     default: { value: "" },

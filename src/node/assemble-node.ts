@@ -71,9 +71,7 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
     beforeWaiting: () => above.redis?.flushSockets(),
     snapshotEvent: snapshotLog(logger),
     diskRoom: {
-      get takesEntries() {
-        return above.cluster?.space.takesEntries ?? true;
-      },
+      takesEntries: (group) => above.cluster?.space.takesEntries(group) ?? true,
       takesSnapshot: (node) => above.cluster?.space.takesSnapshot(node) ?? true,
     },
     failed: (error) => above.node?.storageFailed(error),
@@ -152,6 +150,7 @@ function newCluster(
     ...network,
     host,
     replicas: groups.all,
+    otherLogs: () => groups.otherLogs,
     shards: foundedCount,
     catalog,
     offers,

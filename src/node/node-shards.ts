@@ -1,8 +1,11 @@
 // The data side of a node: its Raft groups with their evaluators, their part in transactions, and the catalog that says which keys they own.
 //
-//   catalog ──changes──▶ groups (opens and removes them) ──▶ placement (the group of a key) ◀──released slots── offers
+//   catalog ──changes──▶ groups (opens and deletes replicas) ──▶ sites ──▶ placement (the group of a key) ◀──released slots── offers
+import { Level } from "../base/index";
 import {
   ClusterReports,
+  GroupSites,
+  JoinPoint,
   NodeMoves,
   RoutePlacement,
   ShardCatalog,
@@ -44,6 +47,11 @@ export class NodeShards {
   readonly reports: ClusterReports;
   /** The number of groups with which the cluster has begun. */
   readonly foundedCount: number;
+  private readonly sites: GroupSites;
+  /** undefined if this node may open replicas from its start. */
+  private readonly joinPoint: JoinPoint | undefined;
+  private readonly keylessGroup: number | undefined;
+  private isStopped = false;
 
   constructor(
     readonly host: NodeHost,
@@ -71,6 +79,8 @@ export class NodeShards {
       evaluatorOptions: tuning.evaluator,
       isHeld,
       opened,
+      retired: (group) => logger.info({ group }, "a shard has moved away: this node deletes its replica"),
+      deleted: () => this.follow(),
       leading: (group, term) => {
         if (group === this.first && !group.raft.isAlone) logger.info({ term }, "this node leads");
         this.placement.leads(group);
@@ -84,15 +94,19 @@ export class NodeShards {
     const founded = Array.from({ length: this.foundedCount }, (_, at) => FIRST_GROUP + at);
     const keyless = tuning.keylessGroup === undefined ? [] : [tuning.keylessGroup];
     const founders = [...(start.kind === "founding" ? start.addresses : start.record.founders).keys()];
-    groups.add(
-      [...founded, ...keyless, ...storage.groups()].map((id) => ({ id, founders })),
-      start.kind === "member" && start.isRestoring === true,
-    );
+    const hasJoined =
+      start.kind === "member" && start.record.founders.get(config.nodeId) !== storage.incarnation;
+    const awaitsCatalog = hasJoined && options.disk.level.current >= Level.placement;
+    const isRestoring = start.kind === "member" && start.isRestoring === true;
+    groups.start([...(awaitsCatalog ? [FIRST_GROUP] : founded), ...keyless], founders, isRestoring);
     const { evaluator } = (this.first = groups.all[0]!);
-    const sites = keyless.length === 0 ? groups.all : [this.first];
+    this.keylessGroup = tuning.keylessGroup;
+    this.sites = new GroupSites(this.first, config.nodeId, this.reports);
+    const sites = this.sites.all;
 
     const catalog = (this.catalog = new ShardCatalog({ storage, scheduler, group: FIRST_GROUP, evaluator }));
     const { routes, writer } = catalog;
+    this.updateSites();
     const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog, scheduler));
     this.moves = new NodeMoves({
       ...shared,
@@ -112,21 +126,48 @@ export class NodeShards {
       level: options.disk.level,
       released: ({ group }, slots) => placement.release(group, slots),
     });
-    const follow = (): void => {
-      groups.follow(routes.catalog.groups);
-      placement.refresh();
-    };
+    const follow = (): void => this.follow();
     routes.watch({ changed: follow, replaced: follow });
+    if (awaitsCatalog) this.joinPoint = new JoinPoint({ storage, catalog, scheduler, reached: follow });
+  }
+
+  private follow(): void {
+    if (this.isStopped) return;
+    this.groups.follow(this.catalog.routes.catalog.groups, this.joinPoint?.isReached ?? true);
+    this.updateSites();
+    this.placement.refresh();
+  }
+
+  /** The copy of the catalog may lack groups: the first ones before they have their slots, and stored ones after a start. */
+  private updateSites(): void {
+    const { groups, catalog, transactions, foundedCount, keylessGroup } = this;
+    const isPlaced = new Map<number, boolean>();
+    for (let id = FIRST_GROUP; id <= foundedCount; id++) isPlaced.set(id, false);
+    for (const { group } of groups.all) isPlaced.set(group, false);
+    for (const id of [FIRST_GROUP, keylessGroup ?? FIRST_GROUP, ...transactions.removed]) isPlaced.delete(id);
+    for (const { id, isRemoved, replicas } of catalog.routes.catalog.groups) {
+      // After a crash, the catalog may still route slots to a group that this node knows as removed.
+      if (id !== FIRST_GROUP && !isRemoved) isPlaced.set(id, replicas !== undefined);
+    }
+    this.sites.update(isPlaced, (id) => groups.of(id));
   }
 
   /** Begins the periodic work: sweeping, and giving slots to new groups. */
   startUpkeep(): void {
     this.groups.startSweepers();
     this.offers.start();
+    this.joinPoint?.start();
+  }
+
+  /** The storage has failed. */
+  halt(): void {
+    this.isStopped = true;
+    this.joinPoint?.stop();
   }
 
   /** From now on, no part uses the storage. */
   stop(): void {
+    this.halt();
     this.groups.stop();
     this.offers.stop();
     this.moves.stop();

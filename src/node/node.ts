@@ -2,14 +2,14 @@
 import type { TableStore } from "../adapters/dynamodb/store/index";
 import type { OrderedStore } from "../adapters/grpc/ordered/index";
 import type { RedisServer } from "../adapters/redis/index";
-import { completeRestoring, foundShards } from "../cluster/index";
+import { completeRestoring, foundShards, refuseIncompleteCheckpoint } from "../cluster/index";
 import type { RedisPorts } from "../cluster/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
 import type { DiskSpaceMonitor } from "./disk-space-monitor";
 import type { NodeOptions } from "./node-options";
 import type { NodeShards } from "./node-shards";
-import { whyNotReady } from "./readiness";
+import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readiness";
 import { loadRedisTable, tellOfStoredSettings } from "./redis-config";
 
 export interface NodeParts {
@@ -84,7 +84,9 @@ export class Node {
     await first.leading;
     const { term, appliedIndex, persistedIndex } = first.raft.status;
     logger.info({ term, appliedIndex, replayedFrom: persistedIndex }, "leading");
+    await catalog.start();
     if (start.kind === "member" && start.isRestoring === true) {
+      refuseIncompleteCheckpoint(catalog.routes.catalog, config);
       const { evaluator, group } = first;
       await completeRestoring({ storage, evaluator, group }, config.nodeId, start.record);
       logger.info(
@@ -92,7 +94,6 @@ export class Node {
         "this node has begun a new cluster with the data of a checkpoint",
       );
     }
-    await catalog.start();
     await foundShards(config, catalog, storage, logger);
     await groups.leading();
     // The log may have changed users and passwords.
@@ -115,10 +116,12 @@ export class Node {
       .catch(this.fail);
   }
 
-  /** Why clients of this node cannot reach all keys; undefined if they can. */
+  /** Why clients should use another node; undefined if this one is ready. */
   whyNotReady(): string | undefined {
-    const { first, groups } = this.shards;
-    return whyNotReady(first.evaluator, this.cluster?.view) ?? groups.whyNotReady();
+    const { first, placement, catalog } = this.shards;
+    const isPlaced = catalog.routes.catalog.groups.some(({ replicas }) => replicas !== undefined);
+    if (isPlaced) return whyMostAreLeaderless(placement.all);
+    return whyNotReady(first.evaluator, this.cluster?.view) ?? whyOneIsLeaderless(placement.all);
   }
 
   /** The Raft host calls this. All groups have stopped by then. */
@@ -127,6 +130,7 @@ export class Node {
     this.cluster?.halt();
     this.ordered.stop();
     this.tables.stop();
+    this.shards.halt();
     this.shards.catalog.stop();
     this.shards.offers.stop();
     this.shards.moves.stop();

@@ -1,5 +1,5 @@
 // Decides whether a node can serve clients. Load balancers ask for this under /ready.
-import type { Evaluator } from "../kv/index";
+import type { Evaluator, Site } from "../kv/index";
 import type { ClusterView } from "../adapters/redis/index";
 
 type Cluster = Pick<ClusterView, "clusterId" | "self" | "leader" | "members">;
@@ -20,4 +20,18 @@ export function whyNotReady(
   if (leader === self) return "this node was elected, but does not serve commands yet";
   const isConnected = members.some((member) => member.id === leader && member.isConnected);
   return isConnected ? undefined : `this node is not connected to the leader, node ${leader}`;
+}
+
+/** While every node has every group, a group without a leader is most likely a problem of this node. */
+export function whyOneIsLeaderless(sites: readonly Site[]): string | undefined {
+  const site = sites.find(({ leader }) => leader === 0);
+  return site === undefined ? undefined : `this node knows no leader of group ${site.group}`;
+}
+
+/** Otherwise a group can lose its majority while all others work. If that made every node unready, no client could reach them. */
+export function whyMostAreLeaderless(sites: readonly Site[]): string | undefined {
+  const count = sites.filter(({ leader }) => leader === 0).length;
+  return 2 * count > sites.length
+    ? `this node knows no leader of ${count} of ${sites.length} groups`
+    : undefined;
 }

@@ -32,6 +32,8 @@ export interface Hello {
 export interface GroupLog {
   readonly group: number;
   readonly lastIndex: number;
+  /** Of the sender's replica. If it has retired that, the next one. */
+  readonly generation: number;
 }
 
 /** In the order of their numbers. */
@@ -49,7 +51,7 @@ const INTEGERS = {
 } as const;
 const TEXTS = { clusterId: bytes(2), secret: bytes(6), address: bytes(8), redisAddress: bytes(9) } as const;
 const OTHER_LOGS = bytes(11);
-const GROUP_LOG = { group: varint(1), lastIndex: varint(2) } as const;
+const GROUP_LOG = { group: varint(1), lastIndex: varint(2), generation: varint(3) } as const;
 
 export function writeHello(writer: Writer, hello: Hello): void {
   putFields(writer, INTEGERS, TEXTS, { ...hello, lane: LANES.indexOf(hello.lane) });

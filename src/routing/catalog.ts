@@ -114,6 +114,17 @@ export function checked(catalog: Catalog): Catalog {
   return { ...catalog, routes, orderedRoutes, groups };
 }
 
+/** Also finds a group that was removed. */
+export function groupOf({ groups }: Catalog, id: number): ShardGroup | undefined {
+  // Ids are given out without gaps.
+  const likely = groups[id - FIRST_GROUP];
+  return likely?.id === id ? likely : groups.find((group) => group.id === id);
+}
+
+export function ownsKeys({ routes, orderedRoutes }: Catalog, id: number): boolean {
+  return routes.some(({ group }) => group === id) || orderedRoutes.some(({ group }) => group === id);
+}
+
 /** The route of a slot. */
 export function routeOf({ routes }: Catalog, slot: number): Route {
   return routeAt(routes, slot);

@@ -1,5 +1,14 @@
 // The door of routing/: the catalog as a value, and a node's copy of it.
-export { FIRST_CATALOG, changed, checked, orderedRangesOf, orderedRouteOf, routeOf } from "./catalog";
+export {
+  FIRST_CATALOG,
+  changed,
+  checked,
+  groupOf,
+  orderedRangesOf,
+  orderedRouteOf,
+  ownsKeys,
+  routeOf,
+} from "./catalog";
 export type { Catalog, CatalogChange, ShardGroup } from "./catalog";
 export { FIRST_GROUP, NEVER, RouteState } from "./route";
 export type { Route, RouteOf, Timestamp } from "./route";

@@ -27,7 +27,7 @@ export class RoutePlacement implements Placement {
   /** Connections stay at their last site while there is only one. So that state never comes back. */
   private mayHaveOnly = true;
 
-  /** `all` has every open group. Group 1 comes first. Call `refresh` when groups were opened or removed. */
+  /** `all` has every group. Group 1 comes first. Call `refresh` when groups were added or removed. */
   constructor(
     private readonly routes: RouteEngine,
     readonly all: readonly Site[],

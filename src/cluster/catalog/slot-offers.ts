@@ -20,7 +20,7 @@ import { copySharedRows, hasSharedRows } from "./shared-rows";
 import type { SharedRowsSource } from "./shared-rows";
 
 export interface SlotOffersOptions {
-  /** All groups of this node. Group 1 comes first. */
+  /** All groups of the cluster. Group 1 comes first. */
   readonly sites: readonly Site[];
   readonly routes: RouteEngine;
   readonly writer: Pick<CatalogWriter, "change">;
@@ -75,8 +75,7 @@ export class SlotOffers {
   private look(): void {
     const { sites, storage, level } = this.options;
     const plan = this.presentPlan();
-    if (plan.settled.size >= sites.length) return;
-    if (!this.haveSharedRows(plan)) return;
+    if (!this.haveSharedRows(plan) || plan.settled.size >= sites.length) return;
     const owners = new Map<number, number>();
     for (const site of sites) {
       if (plan.settled.has(site.group)) continue;
@@ -95,7 +94,8 @@ export class SlotOffers {
   /** Whether all groups have the shared rows. Those that this node leads copy them. */
   private haveSharedRows(plan: Plan): boolean {
     const { sites, storage } = this.options;
-    const lacking = sites.filter(({ group }) => {
+    const lacking = sites.filter(({ group, evaluator }) => {
+      if (evaluator === undefined) return false;
       return plan.groups.includes(group) && !hasSharedRows(storage, group, plan.routesOf(group).length > 0);
     });
     for (const { group, evaluator } of lacking) {

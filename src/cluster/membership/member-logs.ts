@@ -1,5 +1,6 @@
 // Makes sure that no member takes part with an old copy of its directory. cluster/nodes/log-ends.ts explains it for one group; this file does it for
 // all groups of the node.
+import { generationOfReplica, nodeOfReplica } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { LogEnds } from "../nodes/log-ends";
 import type { LogEnd } from "../nodes/log-ends";
@@ -23,6 +24,12 @@ export interface ForgottenEntries {
   readonly acknowledgedIndex: number;
 }
 
+/** What a node tells of its replica of a group. */
+export interface ToldLog {
+  readonly lastIndex: number;
+  readonly generation?: number;
+}
+
 const WRITE_EVERY_MS = 1000;
 
 export class MemberLogs {
@@ -44,17 +51,23 @@ export class MemberLogs {
     this.cancel?.();
   }
 
-  /** `lastIndexes` has the ends of the member's logs by group. Returns undefined if it has everything that it has acknowledged. */
+  /**
+   * `logs` has the ends of the node's logs by group. Returns undefined if it has everything that it has acknowledged. A retired replica
+   * needs no log: the node then names a higher generation.
+   */
   forgotten(
     node: number,
     incarnation: number,
-    lastIndexes: ReadonlyMap<number, number>,
+    logs: ReadonlyMap<number, ToldLog>,
   ): ForgottenEntries | undefined {
     for (const replica of this.options.replicas) {
       const { group } = replica;
-      const acknowledgedIndex = this.endsOf(replica).acknowledgedBy(node, incarnation);
-      const lastIndex = lastIndexes.get(group) ?? 0;
-      if (lastIndex < acknowledgedIndex) return { group, lastIndex, acknowledgedIndex };
+      const end = this.endsOf(replica).endOn(node, incarnation);
+      if (end === undefined) continue;
+      const told = logs.get(group);
+      const laterBy = (told?.generation ?? 0) - generationOfReplica(end.node);
+      const lastIndex = laterBy === 0 ? (told?.lastIndex ?? 0) : 0;
+      if (laterBy <= 0 && lastIndex < end.index) return { group, lastIndex, acknowledgedIndex: end.index };
     }
     return undefined;
   }
@@ -75,10 +88,14 @@ export class MemberLogs {
 /** How far each member has synced committed entries. Empty unless this node leads. */
 function logEndsOf(group: RaftGroup, directory: Pick<NodeDirectory, "nodes">): LogEnd[] {
   const { commitIndex } = group.status;
-  return [...group.progress].flatMap(([node, { match }]) => {
-    const row = directory.nodes.get(node);
-    return row === undefined
-      ? []
-      : [{ node, incarnation: row.incarnation, index: Math.min(match, commitIndex) }];
-  });
+  const { progress, replicaConfiguration: members } = group;
+  const ids = new Set([...members.voters, ...members.votersOutgoing, ...members.learners]);
+  return [...ids]
+    .sort((one, other) => one - other)
+    .flatMap((id) => {
+      const node = nodeOfReplica(id);
+      const [row, match] = [directory.nodes.get(node), progress.get(node)?.match];
+      if (row === undefined || match === undefined) return [];
+      return [{ node: id, incarnation: row.incarnation, index: Math.min(match, commitIndex) }];
+    });
 }

@@ -12,7 +12,7 @@ const POLL_MS = 10;
 /** A change needs one round trip to a majority, so a longer wait means that the majority is not reachable. */
 const COMMIT_TIMEOUT_MS = 10_000;
 
-export type ChangeKind = "addLearner" | "promote" | "remove";
+export type ChangeKind = "addLearner" | "promote" | "demote" | "remove";
 
 interface Change {
   readonly type: ConfChangeType;
@@ -32,6 +32,11 @@ const CHANGES: Readonly<Record<ChangeKind, Change>> = {
     type: ConfChangeType.addNode,
     isIn: ({ voters }, node) => voters.includes(node),
     message: "learner promoted to a voter",
+  },
+  demote: {
+    type: ConfChangeType.addLearnerNode,
+    isIn: ({ learners }, node) => learners.includes(node),
+    message: "voter demoted to a learner",
   },
   remove: {
     type: ConfChangeType.removeNode,

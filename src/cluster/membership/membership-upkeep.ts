@@ -6,6 +6,9 @@
 //
 // Each step follows from what is committed already. So if a leader fails, the next one goes on from there. A node that leaves stays in
 // group 1 until the end. Otherwise it would not hear that it has to hand over the groups that it leads.
+//
+// A group that is on some nodes only follows its replica set instead (`../replicas/`). It is polled here, too, so that the two ways
+// never change one group at the same time.
 import type { Scheduler } from "../../base/index";
 import { NOT_STARTED } from "../nodes/node-row";
 import { departedIncarnation, noteDeparture } from "../nodes/departures";
@@ -20,6 +23,7 @@ import type { Replica } from "../shards/shard-groups";
 import { nextLeader } from "./leader-choice";
 import { changeMembers } from "./membership-change";
 import type { ChangeKind } from "./membership-change";
+import type { PlacedGroups } from "./placed-groups";
 
 export interface UpkeepOptions {
   readonly self: number;
@@ -27,6 +31,7 @@ export interface UpkeepOptions {
   readonly replicas: readonly Replica[];
   readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "reaches" | "shownIndex">;
   readonly catalog: Pick<ShardCatalog, "reaches">;
+  readonly placed: PlacedGroups;
   readonly storage: Pick<Storage, "get">;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
@@ -67,8 +72,9 @@ export class MembershipUpkeep {
 
   /** Whether all groups except group 1 have removed the node, so that none of them will let it in again. */
   hasLeftOthers(row: NodeRow): boolean {
-    const [, ...others] = this.options.replicas;
-    return this.knowsAllGroups && others.every((replica) => this.hasLeft(replica.raft, row));
+    const { replicas, placed } = this.options;
+    if (!this.knowsAllGroups || placed.groupsHolding(row.node)?.length !== 0) return false;
+    return replicas.slice(1).every(({ raft }) => placed.isPlaced(raft.id) || this.hasLeft(raft, row));
   }
 
   private get first(): RaftGroup {
@@ -76,19 +82,44 @@ export class MembershipUpkeep {
   }
 
   private look(): void {
-    for (const replica of this.options.replicas) {
+    const { replicas, placed } = this.options;
+    const { isPlacing } = placed;
+    for (const replica of replicas) {
       const { raft } = replica;
       if (!raft.status.leading || this.busy.has(raft.id)) continue;
-      const step = this.nextStep(raft);
-      if (step === undefined) continue;
+      const work = placed.governs(raft.id, isPlacing)
+        ? placed.advance(replica)
+        : this.follow(replica, isPlacing);
+      if (work === undefined) continue;
       this.busy.add(raft.id);
-      void this.make(replica, step).then(() => this.busy.delete(raft.id));
+      void work.then(() => this.busy.delete(raft.id));
     }
     if (this.first.status.leading) this.noteRemovals();
   }
 
+  private follow(replica: Replica, isPlacing: boolean): Promise<void> | undefined {
+    const { raft } = replica;
+    const limitsVoters = isPlacing && raft === this.first;
+    const step = (limitsVoters ? this.nextVoterStep(raft) : undefined) ?? this.nextStep(raft, !limitsVoters);
+    return step === undefined ? undefined : this.make(replica, step);
+  }
+
+  private nextVoterStep(first: RaftGroup): Step | undefined {
+    const { directory, placed } = this.options;
+    const rows = first.configuration.learners.flatMap((node) => directory.nodes.get(node) ?? []);
+    const step = placed.nextVoterStep(
+      rows.filter((row) => this.getsVote(first, row)).map(({ node }) => node),
+    );
+    if (step === undefined) return undefined;
+    const row = directory.nodes.get(step.node)!;
+    if (step.kind === "promote" || row.becomesVoter) return { kind: step.kind, row };
+    // Without this mark, the node would count as one that an administrator has added as a learner.
+    directory.tell({ ...row, becomesVoter: true });
+    return undefined;
+  }
+
   /** The next change that the group needs. This node leads it. */
-  private nextStep(raft: RaftGroup): Step | undefined {
+  private nextStep(raft: RaftGroup, promotes: boolean): Step | undefined {
     const { self, directory } = this.options;
     const { configuration } = raft;
     for (const row of directory.nodes.values()) {
@@ -99,7 +130,7 @@ export class MembershipUpkeep {
         if (isIn && (raft !== this.first || this.hasLeftOthers(row))) return { kind: "remove", row };
       } else if (!isIn) {
         if (raft !== this.first && this.mayEnter(raft, row)) return { kind: "addLearner", row };
-      } else if (configuration.learners.includes(node) && this.getsVote(raft, row)) {
+      } else if (promotes && configuration.learners.includes(node) && this.getsVote(raft, row)) {
         return { kind: "promote", row };
       }
     }

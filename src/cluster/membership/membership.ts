@@ -11,6 +11,7 @@ import type { Replica } from "../shards/shard-groups";
 import { changeMembers, eventually } from "./membership-change";
 import { isMember } from "./membership-upkeep";
 import type { MembershipUpkeep } from "./membership-upkeep";
+import type { PlacedGroups } from "./placed-groups";
 import type { MemberDirectory } from "../administration/raft-administration";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
@@ -20,6 +21,7 @@ export interface MembershipOptions {
   readonly replicas: readonly Replica[];
   readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "has" | "reaches">;
   readonly upkeep: Pick<MembershipUpkeep, "hasLeftOthers">;
+  readonly placed: PlacedGroups;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
 }
@@ -80,6 +82,9 @@ export class Membership implements MemberDirectory {
     if (known?.isRemoved === true && isSame) {
       throw refusal(`Node ${node} was removed from the cluster. It can join again with an empty directory.`);
     }
+    if (known?.isRemoved === true && this.options.placed.groupsHolding(node)?.length !== 0) {
+      throw notNow(`Some shards still count the earlier node ${node} among their members.`);
+    }
     if (known?.isRemoved === false && !isSame && known.incarnation !== NOT_STARTED) {
       throw refusal(
         `Node ${node} is a member already. Choose another --node-id, or remove the old node first (basalt raft remove ${node}).`,
@@ -121,8 +126,13 @@ export class Membership implements MemberDirectory {
   async followed(node: number, isVoter: boolean): Promise<Refused | undefined> {
     const lacksNode = ({ voters, learners }: RaftGroup["configuration"]): boolean =>
       !voters.includes(node) && (isVoter || !learners.includes(node));
-    const lacking = (): readonly Replica[] =>
-      this.options.replicas.filter(({ raft }) => lacksNode(raft.configuration));
+    const { replicas, placed } = this.options;
+    const lacking = (): readonly number[] => {
+      const { isPlacing } = placed;
+      const following = replicas.filter(({ group }) => !placed.governs(group, isPlacing));
+      const own = following.filter(({ raft }) => lacksNode(raft.configuration)).map(({ group }) => group);
+      return [...own, ...placed.groupsAwaiting(node)];
+    };
     if (await this.soon(() => lacking().length === 0)) return undefined;
     const part = isVoter ? "voter" : "learner";
     return refused(
@@ -132,7 +142,7 @@ export class Membership implements MemberDirectory {
   }
 
   async leave(node: number): Promise<Refused | undefined> {
-    const { directory, replicas, upkeep } = this.options;
+    const { directory, replicas, upkeep, placed } = this.options;
     const known = directory.nodes.get(node);
     if (known === undefined || known.isRemoved) return undefined;
     const row = { ...known, isLeaving: true };
@@ -143,10 +153,11 @@ export class Membership implements MemberDirectory {
       );
     }
     if (await this.soon(() => upkeep.hasLeftOthers(row))) return undefined;
-    const holding = replicas.slice(1).filter(({ raft }) => isMember(raft.configuration, node));
+    const own = replicas.slice(1).filter(({ raft }) => isMember(raft.configuration, node));
+    const holding = [...new Set([...own.map(({ group }) => group), ...(placed.groupsHolding(node) ?? [])])];
     return refused(
       "FAILED_PRECONDITION",
-      `Node ${node} is leaving, but is still a member of ${groupsText(holding)}. These groups remove it as soon as most of their voters answer.`,
+      `Node ${node} is leaving, but is still a member of ${groupsText(holding)}. These groups remove it as soon as most of their voters answer${placed.isPlacing ? ", and other nodes have copied its replicas" : ""}.`,
     );
   }
 
@@ -166,8 +177,7 @@ export class Membership implements MemberDirectory {
   }
 }
 
-function groupsText(replicas: readonly Replica[]): string {
-  const ids = replicas.map(({ raft }) => raft.id);
+function groupsText(ids: readonly number[]): string {
   const more = ids.length - SHOWN_GROUPS;
   const list = ids.slice(0, SHOWN_GROUPS).join(", ");
   return `group${ids.length === 1 ? "" : "s"} ${list}${more > 0 ? ` and ${more} more` : ""}`;

@@ -8,7 +8,15 @@
 //   an old copy of node 3 starts      its hello says that its log ends at 50, so every member refuses it
 //
 // A copy that lacks only the entries of the last second is not found.
-import { BasaltError, ByteReader, byteString, bytesOf, putU16, putU64 } from "../../base/index";
+import {
+  BasaltError,
+  ByteReader,
+  byteString,
+  bytesOf,
+  nodeOfReplica,
+  putU16,
+  putU64,
+} from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
@@ -16,6 +24,7 @@ import type { Evaluator } from "../../kv/index";
 
 /** A member has synced all entries up to `index`, and they are committed. */
 export interface LogEnd {
+  /** The replica id. */
   readonly node: number;
   readonly incarnation: number;
   readonly index: number;
@@ -44,10 +53,18 @@ export class LogEnds {
 
   /** The last entry that this member is known to have acknowledged. */
   acknowledgedBy(node: number, incarnation: number): number {
+    const end = this.endOn(nodeOfReplica(node), incarnation);
+    return end?.node === node ? end.index : 0;
+  }
+
+  /** The same for the member on a node, whatever its generation. */
+  endOn(node: number, incarnation: number): LogEnd | undefined {
     const { storage, group } = this.options;
     const row = storage.get(group, KEY, "anywhere");
-    if (typeof row !== "string") return 0;
-    return decodeLogEnds(row).find((end) => end.node === node && end.incarnation === incarnation)?.index ?? 0;
+    if (typeof row !== "string") return undefined;
+    return decodeLogEnds(row).find(
+      (end) => nodeOfReplica(end.node) === node && end.incarnation === incarnation,
+    );
   }
 
   /** A new leader knows nothing of a member that has not answered yet. Then the position from earlier terms counts. */

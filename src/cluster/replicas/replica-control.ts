@@ -2,7 +2,7 @@
 // leader then changes the members (member-changes.ts).
 import { Level, MAX_PLACED_NODE } from "../../base/index";
 import type { ClusterLevel, Scheduler } from "../../base/index";
-import { FIRST_GROUP, changedSet, wantedNodesOf, withReplicas } from "../../routing/index";
+import { changedSet, groupOf, wantedNodesOf, withReplicas } from "../../routing/index";
 import type { Catalog, ReplicaSet, WantedNodes } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import type { CatalogOutcome } from "../catalog/catalog-writer";
@@ -68,7 +68,8 @@ export class ReplicaControl {
     const { voters, learners } = this.options.first.raft.configuration;
     const stays = (node: number): boolean => {
       const row = this.options.directory.nodes.get(node);
-      return row !== undefined && !row.isLeaving && !row.isRemoved && row.incarnation !== NOT_STARTED;
+      if (row === undefined || node > MAX_PLACED_NODE) return false;
+      return !row.isLeaving && !row.isRemoved && row.incarnation !== NOT_STARTED;
     };
     return [...voters, ...learners].filter(stays).sort((one, other) => one - other);
   }
@@ -79,7 +80,7 @@ export class ReplicaControl {
     if (factor === undefined) return false;
     if (this.options.catalog.routes.catalog.groups.some(({ replicas }) => replicas !== undefined))
       return true;
-    return votingNodes.length > factor && this.stayingNodes.every((node) => node <= MAX_PLACED_NODE);
+    return votingNodes.length > factor;
   }
 
   /** `belowLevel`: the cluster has to be upgraded first. `unknown`: this node does not lead group 1, or has stopped to. */
@@ -124,8 +125,8 @@ export class ReplicaControl {
   }
 }
 
-function setOf({ groups }: Catalog, group: number): ReplicaSet | "unknownGroup" | "everywhere" {
-  const found = groups.find(({ id, isRemoved }) => id === group && !isRemoved);
-  if (found === undefined) return "unknownGroup";
-  return group === FIRST_GROUP ? "everywhere" : (found.replicas ?? "everywhere");
+function setOf(catalog: Catalog, group: number): ReplicaSet | "unknownGroup" | "everywhere" {
+  const found = groupOf(catalog, group);
+  if (found?.isRemoved !== false) return "unknownGroup";
+  return found.replicas ?? "everywhere";
 }

@@ -10,7 +10,8 @@ import type { NodeDirectory } from "../nodes/node-directory";
 import type { Logger } from "../../observability/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { SlotOffers } from "../catalog/slot-offers";
-import { addGroup, removeGroup, slotsOnRing } from "../../routing/index";
+import type { PlacementUpkeep } from "../replicas/placement-upkeep";
+import { addGroup, addPlacedGroup, removeGroup, slotsOnRing } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import type { Replica } from "./shard-groups";
@@ -26,6 +27,7 @@ export interface ShardAdministrationOptions {
   readonly shards: number;
   readonly offers: Pick<SlotOffers, "areSettled">;
   readonly jobs: Pick<Jobs, "submit" | "list" | "uses">;
+  readonly placement: Pick<PlacementUpkeep, "choice">;
   readonly level: { readonly promised: number };
   readonly storage: Pick<Storage, "scan">;
   readonly scheduler: Scheduler;
@@ -114,6 +116,8 @@ export class ShardAdministration implements Shards {
     const outcome = await catalog.writer.change(version, (present) => {
       id = present.nextGroup;
       if (id !== (wanted ?? id)) return "stale";
+      const nodes = this.options.placement.choice(present)?.forNewGroup();
+      if (nodes !== undefined) return addPlacedGroup(present, nodes);
       const isLeaving = (node: number): boolean => directory.nodes.get(node)?.isLeaving === true;
       return addGroup(
         present,

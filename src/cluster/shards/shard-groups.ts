@@ -1,4 +1,5 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
+import { generationOfReplica, replicaIdOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { Evaluator, Sweeper, idlePause } from "../../kv/index";
 import type {
@@ -10,9 +11,12 @@ import type {
   SweeperStatistics,
 } from "../../kv/index";
 import type { NodeHost, RaftGroup } from "../../raft/host/index";
+import { isRetired, replicaOn } from "../../routing/index";
 import type { ShardGroup } from "../../routing/index";
 import { packStrings, unpackStrings } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { HeldReplicas } from "../replicas/held-replicas";
+import type { HeldReplica } from "../replicas/held-replicas";
 import type { TransactionGroups } from "./transaction-groups";
 
 /** This node's copy of a group. */
@@ -38,6 +42,10 @@ export interface ShardGroupsOptions {
   readonly evaluatorOptions?: (() => Partial<EvaluatorLimits & { readonly clock: Clock }>) | undefined;
   /** Hears of each group, before any client can use it. */
   readonly opened: (group: OpenGroup) => void;
+  /** This node has given up its replica of a group that still exists. */
+  readonly retired: (group: number) => void;
+  /** The data of a replica are gone. Call `follow` again: the group's next replica may have waited for that. */
+  readonly deleted: () => void;
   /** This node begins to lead one of them. No command has run yet. */
   readonly leading: (group: OpenGroup, term: number) => void;
 }
@@ -57,6 +65,9 @@ export class ShardGroups {
   private readonly open = new Map<number, OpenGroup>();
   private readonly replicas: OpenGroup[] = [];
   private readonly removed: Set<number>;
+  private readonly held: HeldReplicas;
+  /** Groups whose data are being deleted. */
+  private readonly deleting = new Set<number>();
   private readonly idle: SharedPause;
   private isSweeping = false;
   private isExpiring = true;
@@ -66,48 +77,117 @@ export class ShardGroups {
     const removed = options.storage.readMetadata(REMOVED);
     this.removed = options.transactions.removed;
     for (const id of unpackStrings(removed ?? "")) this.removed.add(Number(id));
+    this.held = new HeldReplicas(options.storage);
   }
 
-  /** All groups. Group 1 comes first. This is always the same array. */
+  /** This node's replicas. Group 1 comes first. This is always the same array. */
   get all(): readonly OpenGroup[] {
     return this.replicas;
   }
 
-  /** Opens groups that are not open yet. Group 1 must be the first one. `isRestoring` is explained at `NodeHost.openGroup`. */
-  add(groups: readonly Founded[], isRestoring = false): void {
-    const { opened } = this.options;
-    for (const group of groups) {
-      if (this.open.has(group.id) || this.removed.has(group.id)) continue;
-      const replica = this.openOne(group, isRestoring);
-      this.open.set(group.id, replica);
-      this.replicas.push(replica);
-      opened(replica);
+  of(group: number): OpenGroup | undefined {
+    return this.open.get(group);
+  }
+
+  /** The ends of this node's logs besides that of group 1, for its hello. */
+  get otherLogs(): readonly { group: number; lastIndex: number; generation: number }[] {
+    const { held, open, removed } = this;
+    const groups = new Set([...open.keys(), ...held.all.keys()]);
+    return [...groups]
+      .slice(1)
+      .filter((group) => !removed.has(group))
+      .map((group) => {
+        const lastIndex = open.get(group)?.raft.status.lastIndex ?? 0;
+        return { group, lastIndex, generation: held.lowestGeneration(group) };
+      });
+  }
+
+  /**
+   * Opens the groups with which the node starts: the stored ones, and those of `first` that it has never had. Group 1 must be the first one.
+   * `isRestoring` is explained at `NodeHost.openGroup`.
+   */
+  start(first: readonly number[], founders: readonly number[], isRestoring: boolean): void {
+    const { held, options } = this;
+    for (const id of new Set([
+      ...first.filter((group) => !held.all.has(group)),
+      ...options.storage.groups(),
+    ])) {
+      if (!this.removed.has(id) && !held.of(id).isRetired) this.add({ id, founders }, isRestoring);
+      // The process has ended between the record and the deletion.
+      else if (options.storage.groups().includes(id)) this.delete(id);
     }
   }
 
-  /** The catalog has changed: opens new groups, and deletes the data of removed ones. */
-  follow(groups: readonly ShardGroup[]): void {
-    this.add(groups.filter(({ isRemoved }) => !isRemoved));
+  /** The catalog has changed: deletes removed groups and retired replicas, and opens new replicas if `mayOpen`. */
+  follow(groups: readonly ShardGroup[], mayOpen: boolean): void {
     for (const { id, isRemoved } of groups) if (isRemoved && !this.removed.has(id)) this.remove(id);
+    const existing = groups.filter(({ id }) => !this.removed.has(id));
+    this.retire(existing);
+    if (mayOpen) this.openWanted(existing);
+  }
+
+  private retire(groups: readonly ShardGroup[]): void {
+    const retired = new Map<number, HeldReplica>();
+    for (const { id, replicas } of groups) {
+      const own = this.open.get(id)?.raft.replicaId;
+      if (own === undefined || replicas === undefined || !isRetired(replicas, own)) continue;
+      retired.set(id, { generation: generationOfReplica(own), isRetired: true });
+    }
+    this.held.write(retired);
+    for (const id of retired.keys()) {
+      this.delete(id);
+      this.options.retired(id);
+    }
+  }
+
+  private openWanted(groups: readonly ShardGroup[]): void {
+    const { held } = this;
+    const self = this.options.storage.nodeId;
+    const wanted = groups.flatMap((group) => {
+      if (this.open.has(group.id) || this.deleting.has(group.id)) return [];
+      const own = group.replicas === undefined ? self : replicaOn(group.replicas, self);
+      const generation = own === undefined ? -1 : generationOfReplica(own);
+      return generation < held.lowestGeneration(group.id) ? [] : [{ ...group, generation }];
+    });
+    const later = wanted.filter(({ generation }) => generation > 0);
+    held.write(new Map(later.map(({ id, generation }) => [id, { generation, isRetired: false }])));
+    for (const group of wanted) this.add(group, false);
+  }
+
+  private add(group: Founded, isRestoring: boolean): void {
+    const replica = this.openOne(group, isRestoring);
+    this.open.set(group.id, replica);
+    this.replicas.push(replica);
+    this.options.opened(replica);
   }
 
   private remove(id: number): void {
-    const { storage, host } = this.options;
     this.removed.add(id);
     // A node whose catalog is old after a crash must not open the group again.
-    storage.writeMetadata(REMOVED, packStrings([...this.removed].map(String)));
-    const group = this.open.get(id);
-    if (group === undefined) return;
-    group.sweeper.stop();
-    this.open.delete(id);
-    this.replicas.splice(this.replicas.indexOf(group), 1);
-    host.removeGroup(id, () => undefined);
-    group.evaluator.close();
+    this.options.storage.writeMetadata(REMOVED, packStrings([...this.removed].map(String)));
+    if (this.open.has(id)) this.delete(id);
   }
 
-  /** Resolves when this node leads all groups. Only a node alone can wait for that. */
+  private delete(id: number): void {
+    const { host, transactions, deleted } = this.options;
+    const group = this.open.get(id);
+    if (group !== undefined) {
+      group.sweeper.stop();
+      this.open.delete(id);
+      this.replicas.splice(this.replicas.indexOf(group), 1);
+    }
+    this.deleting.add(id);
+    host.removeGroup(id, () => {
+      this.deleting.delete(id);
+      deleted();
+    });
+    group?.evaluator.close();
+    transactions.drop(id);
+  }
+
+  /** Resolves when this node leads all groups in which it is the only voter. */
   async leading(): Promise<void> {
-    await Promise.all([...this.open.values()].map(({ leading }) => leading));
+    await Promise.all(this.replicas.filter(({ raft }) => raft.isAlone).map(({ leading }) => leading));
   }
 
   startSweepers(): void {
@@ -115,15 +195,11 @@ export class ShardGroups {
     for (const { sweeper } of this.open.values()) sweeper.start();
   }
 
-  /** Why clients of this node cannot reach all keys; undefined if they can. */
-  whyNotReady(): string | undefined {
-    const group = this.replicas.find(({ leader }) => leader === 0);
-    return group === undefined ? undefined : `this node knows no leader of group ${group.group}`;
-  }
-
   private openOne({ id, founders }: Founded, isRestoring: boolean): OpenGroup {
     const { host, storage, clock, scheduler, memory, statistics, sweeperStatistics, isHeld } = this.options;
-    const raft = host.openGroup(id, founders, isRestoring);
+    const { generation } = this.held.of(id);
+    const voters = isRestoring ? [replicaIdOf(storage.nodeId, generation)] : founders;
+    const raft = host.openGroup(id, voters, isRestoring, generation);
     const { open, options } = this;
     const shared = { storage, clock, scheduler, memory, statistics };
     const evaluator = new Evaluator(raft, { ...shared, ...options.evaluatorOptions?.() });

@@ -17,15 +17,15 @@ export interface TransactionGroupsOptions {
   /** Leads to the other nodes. */
   readonly network: TransactionTransport;
   /** Undefined while the node starts. */
-  readonly placement: () => Pick<RoutePlacement, "serves" | "areAllGroups" | "hasSharedRows"> | undefined;
+  readonly placement: () =>
+    Pick<RoutePlacement, "all" | "serves" | "areAllGroups" | "hasSharedRows"> | undefined;
 }
 
 export class TransactionGroups {
   readonly router: TransactionRouter;
-  private readonly groups = new Map<number, RaftGroup>();
-  /** The groups that the catalog has removed. */
+  /** The groups that the catalog has removed. A group of which only this node has dropped its replica is not among them. */
   readonly removed = new Set<number>();
-  private readonly participants: Participant[] = [];
+  private readonly participants = new Map<number, Participant>();
 
   constructor(private readonly options: TransactionGroupsOptions) {
     this.router = new TransactionRouter(options);
@@ -34,7 +34,6 @@ export class TransactionGroups {
   /** Call this before the group can lead. */
   add(raft: RaftGroup, evaluator: Evaluator): void {
     const { storage, clock, scheduler, placement } = this.options;
-    this.groups.set(raft.id, raft);
     const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
     const hasSharedRows = (): boolean => placement()?.hasSharedRows(raft.id) === true;
     const participant = new Participant(evaluator, {
@@ -43,17 +42,24 @@ export class TransactionGroups {
       clock,
       scheduler,
       transport: this.router,
-      leaderOf: (group) => this.groups.get(group)?.leader ?? 0,
+      leaderOf: (group) => placement()?.all.find((site) => site.group === group)?.leader ?? 0,
       owns,
       namesAllGroups: (groups) => raft.id !== FIRST_GROUP || placement()?.areAllGroups(groups) === true,
       isRemoved: (group) => this.removed.has(group),
     });
-    this.participants.push(participant);
+    this.participants.set(raft.id, participant);
     this.router.add(raft.id, new SlotGuard(participant, evaluator, hasSharedRows));
+  }
+
+  /** This node has no replica of the group any more. */
+  drop(group: number): void {
+    this.participants.get(group)?.stop();
+    this.participants.delete(group);
+    this.router.remove(group);
   }
 
   /** Call this before the storage is closed. */
   stop(): void {
-    for (const participant of this.participants) participant.stop();
+    for (const participant of this.participants.values()) participant.stop();
   }
 }

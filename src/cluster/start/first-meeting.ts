@@ -9,6 +9,7 @@ import type { ClusterRecord, Introduction } from "../../raft/host/index";
 import type { Storage } from "../../storage/index";
 import type { NodeLevel } from "../level/node-level";
 import { toldLevels } from "../level/peer-levels";
+import { noteFirstFactor } from "../replicas/first-factor";
 import { badOption, syncRecord } from "./cluster-start";
 import type { Addresses, ClusterStart } from "./cluster-start";
 import { noteFoundedLevel } from "./founded-level";
@@ -55,6 +56,7 @@ export class FirstMeeting {
         if (record.isFounded) {
           level.begin(Math.min(HIGHEST_LEVEL, ...others));
           noteFoundedLevel(storage, level.current);
+          noteFirstFactor(config, storage, { founders: record.founders.size, level: level.current });
         }
         syncRecord(storage, record);
       },

@@ -8,10 +8,14 @@
 //   3. syncRecord            the directory belongs to the new cluster
 //
 // Until the last step, the directory counts as a checkpoint. So after a crash, the next start begins again.
+import { generationOfReplica } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import { replicaOn } from "../../routing/index";
+import type { Catalog } from "../../routing/index";
 import { dismissOthers } from "../nodes/node-directory";
 import type { NodeDirectoryOptions } from "../nodes/node-directory";
 import type { ClusterRecord } from "../../raft/host/index";
-import { syncRecord } from "./cluster-start";
+import { badOption, syncRecord } from "./cluster-start";
 
 type Replicated = Pick<NodeDirectoryOptions, "storage" | "evaluator" | "group">;
 
@@ -23,4 +27,21 @@ export async function completeRestoring(
 ): Promise<void> {
   await dismissOthers(replicated, nodeId);
   syncRecord(replicated.storage, record);
+}
+
+/** Throws a BasaltError if the node had no complete replica of some group. The new cluster would silently lack its keys. */
+export function refuseIncompleteCheckpoint(
+  { groups }: Catalog,
+  { nodeId, dataDir }: Pick<ServerConfig, "nodeId" | "dataDir">,
+): void {
+  const lacking = groups.filter(({ isRemoved, replicas: set }) => {
+    if (isRemoved || set === undefined) return false;
+    const own = replicaOn(set, nodeId);
+    return own === undefined || set.leaving.includes(own) || generationOfReplica(own) > set.settledEpoch;
+  });
+  if (lacking.length === 0) return;
+  throw badOption(
+    `${dataDir} is a checkpoint of one node, and lacks these shards of its cluster: ${lacking.map(({ id }) => id).join(", ")}. ` +
+      "A cluster whose shards are on different nodes needs `basalt backup` and `basalt restore`.",
+  );
 }

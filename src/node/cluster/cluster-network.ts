@@ -46,6 +46,7 @@ export interface ClusterNetworkOptions {
   readonly otherLogs: LinksOptions["otherLogs"];
   readonly administered: AdministeredNode;
   readonly space: ClusterSpace;
+  readonly replication: { receive(message: Buffer): boolean };
   readonly reports: ClusterReports;
   readonly moves: NodeMoves;
   readonly handovers: Handovers;
@@ -107,6 +108,7 @@ export class ClusterNetwork {
         if (options.space.receive(message) || options.peerLevels.receive(message)) return;
         if (options.reports.receive(message) || options.moves.receive(message)) return;
         if (options.handovers.receive(message)) return;
+        if (options.replication.receive(message)) return;
         this.redis?.receive(message);
       },
     };
@@ -286,8 +288,12 @@ export class ClusterNetwork {
       );
     }
     if (row?.isRemoved === true) return removalOf(from);
-    const lastIndexes = new Map(otherLogs.map((log) => [log.group, log.lastIndex]));
-    const forgotten = memberLogs.forgotten(from, incarnation, lastIndexes.set(group.id, lastIndex));
+    const logs = new Map(otherLogs.map((log) => [log.group, log]));
+    const forgotten = memberLogs.forgotten(
+      from,
+      incarnation,
+      logs.set(group.id, { group: group.id, lastIndex, generation: 0 }),
+    );
     if (forgotten !== undefined) {
       const place = forgotten.group === group.id ? "The log" : `In group ${forgotten.group}, the log`;
       return (

@@ -14,6 +14,7 @@
 import type { Clock } from "../../base/index";
 import { jointCommitted } from "../../raft/core/index";
 import type { DiskRoom, RaftGroup } from "../../raft/host/index";
+import { FIRST_GROUP } from "../../routing/index";
 import type { DiskSpace } from "../../adapters/redis/index";
 import type { DiskSpaceLog } from "../disk-space-monitor";
 import { decodeDiskReport, encodeDiskReport } from "../../cluster/index";
@@ -24,13 +25,18 @@ const HANDOVER_MS = 3000;
 /** A handover that has failed is tried again after this time. */
 const YIELD_AGAIN_MS = 10_000;
 
-type SpaceGroup = Pick<RaftGroup, "leader" | "status" | "configuration" | "progress" | "transferLeadership">;
+type SpaceGroup = Pick<
+  RaftGroup,
+  "id" | "leader" | "status" | "configuration" | "progress" | "transferLeadership"
+>;
 
 export interface ClusterSpaceOptions {
   readonly self: number;
   /** This node's disk. */
   readonly disk: Pick<DiskSpace, "isShort" | "freeBytes">;
   readonly groups: () => readonly SpaceGroup[];
+  /** Without keys, group 1 is tiny. It then needs no space, and a node must follow it to hear that its replicas move away. */
+  readonly firstOwnsKeys: () => boolean;
   readonly isConnected: (node: number) => boolean;
   /** Sends a message to the other nodes. */
   readonly tell: (message: Buffer) => void;
@@ -41,7 +47,8 @@ export interface ClusterSpaceOptions {
 export class ClusterSpace implements DiskSpace, DiskRoom {
   refusesData = false;
   isRefusedSomewhere = false;
-  takesEntries = true;
+  /** The groups whose entries this node does not take. */
+  private starved: ReadonlySet<number> = new Set();
   private readonly reports = new Map<number, DiskReport>();
   /** When this leader first tried to hand over because of its disk, and when it last did. */
   private firstYieldMs: number | undefined;
@@ -55,6 +62,10 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
 
   get freeBytes(): number | undefined {
     return this.options.disk.freeBytes;
+  }
+
+  takesEntries(group: number): boolean {
+    return !this.starved.has(group);
   }
 
   takesSnapshot(node: number): boolean {
@@ -84,9 +95,15 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     return leader === this.options.self ? this.refusesData : this.reports.get(leader)?.refusesData === true;
   }
 
-  /** The groups that this node leads. */
+  /** This node's groups that need space. */
+  private get growing(): readonly SpaceGroup[] {
+    const { groups, firstOwnsKeys } = this.options;
+    return groups().filter(({ id }) => id !== FIRST_GROUP || firstOwnsKeys());
+  }
+
+  /** Those of them that this node leads. */
   private get led(): readonly SpaceGroup[] {
-    return this.options.groups().filter(({ status }) => status.leading);
+    return this.growing.filter(({ status }) => status.leading);
   }
 
   /** On the leader of a group: may clients add data? */
@@ -117,13 +134,16 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
 
   /** On any other node: may the leaders' entries come? */
   private judgeSelf(): void {
-    const { groups, logger } = this.options;
+    const { logger } = this.options;
     const { freeBytes } = this;
-    const tookBefore = this.takesEntries;
-    const leaderAddsData = groups().some(({ leader }) => this.reports.get(leader)?.addsData === true);
-    this.takesEntries = !this.isShort || !leaderAddsData;
-    if (this.takesEntries === tookBefore) return;
-    if (this.takesEntries) {
+    const tookAll = this.starved.size === 0;
+    const filling = this.isShort
+      ? this.growing.filter(({ leader }) => this.reports.get(leader)?.addsData === true)
+      : [];
+    this.starved = new Set(filling.map(({ id }) => id));
+    const takesAll = this.starved.size === 0;
+    if (takesAll === tookAll) return;
+    if (takesAll) {
       logger.info({ freeBytes }, "this node takes data from the leader again");
     } else {
       logger.warn(

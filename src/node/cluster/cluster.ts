@@ -14,8 +14,8 @@ import {
   MembershipUpkeep,
   NodeDirectory,
   PeerLevels,
-  ReplicaControl,
   ReplicaDigests,
+  Replication,
   Reporter,
   ShardAdministration,
   ShardDistribution,
@@ -34,10 +34,12 @@ import type {
   ReporterOptions,
   RedisPorts,
   Replica,
+  ReplicaControl,
   ReportedDisk,
   ShardCatalog,
   SlotOffers,
 } from "../../cluster/index";
+import { ownsKeys } from "../../routing/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
@@ -48,12 +50,12 @@ type Given =
   | "directory"
   | "group"
   | "memberLogs"
-  | "otherLogs"
   | "membership"
   | "administered"
   | "space"
   | "peerLevels"
-  | "handovers";
+  | "handovers"
+  | "replication";
 
 export interface ClusterOptions
   extends Omit<ClusterNetworkOptions, Given>, Pick<ReporterOptions, "processor" | "calls"> {
@@ -79,6 +81,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly view: ClusterView;
   readonly forwarder: Forwarder;
   readonly space: ClusterSpace;
+  readonly replication: Replication;
   readonly replicaControl: ReplicaControl;
   readonly reporter: Reporter;
   readonly jobs: Jobs;
@@ -103,13 +106,19 @@ export class Cluster implements PeerTransport, ClusterBus {
       group: group.id,
       changed: (row) => this.network.connect(row),
     });
-    this.replicaControl = new ReplicaControl({ ...options, first: replicas[0]!, directory });
-    const upkeep = new MembershipUpkeep({ ...options, self, directory });
-    const membership = new Membership({ replicas, directory, upkeep, scheduler, logger });
+    const isConnected = (node: number): boolean => this.network.links.isConnected(node);
+    const placed = (this.replication = new Replication({
+      ...options,
+      directory,
+      isConnected,
+      tell: (node, message) => void this.tell(node, message),
+    }));
+    this.replicaControl = placed.control;
+    const upkeep = new MembershipUpkeep({ ...options, self, directory, placed });
+    const membership = new Membership({ replicas, directory, upkeep, placed, scheduler, logger });
     const groupOf = (id: number): RaftGroup | undefined =>
       replicas.find((replica) => replica.group === id)?.raft;
     const { level } = options;
-    const isConnected = (node: number): boolean => this.network.links.isConnected(node);
     const tell = (message: Buffer): void => void this.network.links.broadcast(message);
     const peerLevels = (this.peerLevels = new PeerLevels({ self, level, storage, tell }));
     level.isAlone = (): boolean => group.isAlone && membership.isSettled && membership.nodes.length === 1;
@@ -124,7 +133,12 @@ export class Cluster implements PeerTransport, ClusterBus {
       isSettled: () => shards.isSettled,
       notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     }));
-    const shards: ShardAdministration = new ShardAdministration({ ...options, directory, jobs });
+    const shards: ShardAdministration = new ShardAdministration({
+      ...options,
+      directory,
+      jobs,
+      placement: placed.upkeep,
+    });
     options.receiver.services.set(MOVE_SERVICE, options.moves);
     const balancing = (this.balancing = new Balancing({
       ...options,
@@ -169,6 +183,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       self,
       disk: options.diskSpace,
       groups,
+      firstOwnsKeys: () => ownsKeys(catalog.routes.catalog, group.id),
       isConnected,
       tell,
       clock,
@@ -186,8 +201,6 @@ export class Cluster implements PeerTransport, ClusterBus {
       logger,
       founders: [...founders.keys()],
     });
-    const otherLogs = (): readonly { group: number; lastIndex: number }[] =>
-      replicas.slice(1).map(({ raft }) => ({ group: raft.id, lastIndex: raft.status.lastIndex }));
     const network = new ClusterNetwork({
       ...options,
       group,
@@ -198,12 +211,13 @@ export class Cluster implements PeerTransport, ClusterBus {
       space,
       peerLevels,
       handovers: balancing.handovers,
-      otherLogs,
+      replication: placed,
     });
     this.network = network;
     this.periodic = [
       directory,
       upkeep,
+      placed,
       memberLogs,
       distribution,
       balancing,

@@ -9,12 +9,10 @@ const MAX_INFLIGHT_MESSAGES = 256;
 const MAX_INFLIGHT_BYTES = 8 * 1024 * 1024;
 
 export function coreSettings({
-  nodeId,
   random,
   timing: { electionTicks, heartbeatTicks },
-}: GroupSurroundings): Omit<RaftConfig, "storage" | "applied"> {
+}: GroupSurroundings): Omit<RaftConfig, "id" | "storage" | "applied"> {
   return {
-    id: nodeId,
     random,
     electionTicks,
     heartbeatTicks,

@@ -100,8 +100,8 @@ export interface GroupTiming {
 
 /** Tells for which data the disks have room. A node drops all other messages with data, as if they were lost. */
 export interface DiskRoom {
-  /** Whether this node takes entries from a leader. */
-  readonly takesEntries: boolean;
+  /** Whether this node takes entries from the leader of this group. */
+  takesEntries(group: number): boolean;
   /** Also asked about other nodes, so that the leader writes no snapshot in vain. */
   takesSnapshot(node: NodeId): boolean;
 }
@@ -153,7 +153,7 @@ export interface SnapshotSurroundings {
   readonly limits: SnapshotLimits;
   readonly budget: SendBudget;
   readonly observer: SnapshotObserver;
-  takesSnapshot(member: NodeId): boolean;
+  takesSnapshot(node: NodeId): boolean;
   send(to: NodeId, message: SnapshotMessage): void;
   /** Replaces the group by the snapshot that its core has accepted. `done` is never called from inside this call. */
   restore(

@@ -4,7 +4,7 @@
 // Nothing here blocks, reads timers or does I/O: log writes go into the host's log
 // batch, committed entries go to the apply thread, and both report back through `synced` and `applied`. The core's
 // responses are delivered then.
-import { assert } from "../../base/index";
+import { assert, nodeOfReplica } from "../../base/index";
 import type { LogBatch } from "../../storage/index";
 import { APPEND_THREAD, APPLY_THREAD, MessageType, RawNode } from "../core/index";
 import type { ConfChange, ConfState, Message, NodeId, ProgressStatus, Snapshot } from "../core/index";
@@ -25,6 +25,7 @@ import type { ReceivingGroup } from "./snapshots/incoming-snapshots";
 import { OutgoingSnapshots } from "./snapshots/outgoing-snapshots";
 import { RestoreWork } from "./snapshots/restore-work";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
+import { memberOn } from "./member-nodes";
 import { isExpected } from "./messages/transport";
 
 export class GroupWork implements ReceivingGroup, WorkingGroup {
@@ -32,7 +33,6 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   readonly log: LogStore;
   readonly elections = new ElectionCounter();
   readonly surroundings: GroupSurroundings;
-  private readonly nodeId: NodeId;
   readonly node: RawNode;
   private readonly logWork: LogWork;
   readonly applyWork: ApplyWork;
@@ -47,12 +47,12 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
 
   constructor(
     id: number,
+    readonly replicaId: NodeId,
     surroundings: GroupSurroundings,
     initialConfiguration: StoredConfiguration | undefined,
   ) {
-    const { nodeId, storage } = surroundings;
+    const { storage } = surroundings;
     this.id = id;
-    this.nodeId = nodeId;
     this.surroundings = surroundings;
     this.log = new LogStore(storage, id, initialConfiguration, {
       snapshot: () => this.outgoing.exports.newest(),
@@ -65,6 +65,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     this.outgoing = this.newOutgoing();
     this.node = new RawNode({
       ...coreSettings(surroundings),
+      id: replicaId,
       storage: this.log,
       applied: this.applyWork.appliedIndex,
     });
@@ -74,7 +75,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
       node: this.node,
       applyWork: this.applyWork,
       wake: () => this.wake(),
-      answeredPulseMs: (member) => surroundings.pulses.answeredMs(this.rest, member),
+      answeredPulseMs: (member) => surroundings.pulses.answeredMs(this.rest, nodeOfReplica(member)),
       ended: () => {
         this.outgoing.end();
         this.rest.end();
@@ -131,7 +132,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
 
   /** True if this node is the only voter. */
   get isAlone(): boolean {
-    return isAlone(this.configuration, this.nodeId);
+    return isAlone(this.configuration, this.replicaId);
   }
 
   /** The state of the members, as the core knows it. Empty if this node does not lead. */
@@ -172,6 +173,8 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
 
   /** Handles a message from another member. */
   step(message: Message): void {
+    // It may be meant for an earlier replica on this node.
+    if (message.to !== this.replicaId) return;
     if (this.isClosed || !isExpected(message) || this.candidacy.forbids(message)) return;
     const { type, from, term, stamp } = message;
     this.node.step(message);
@@ -195,9 +198,10 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     }
   }
 
-  /** The last messages to this member were lost. */
-  reportUnreachable(id: NodeId): void {
+  /** The last messages to this node were lost. */
+  reportUnreachable(node: NodeId): void {
     if (this.isClosed) return;
+    const id = memberOn(this.configuration, node);
     this.node.reportUnreachable(id);
     this.outgoing.interrupted(id);
   }
@@ -224,7 +228,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
 
   /** A member answers an offer or a chunk. */
   snapshotAnswered(from: NodeId, message: SnapshotMessage): void {
-    if (!this.isClosed) this.outgoing.answered(from, message);
+    if (!this.isClosed) this.outgoing.answered(memberOn(this.configuration, from), message);
   }
 
   /** Bytes of snapshots that this leader still has to send. */
@@ -334,7 +338,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   private readonly deliver = (response: Message): void => {
-    if (response.to === this.nodeId) this.node.step(response);
+    if (response.to === this.replicaId) this.node.step(response);
     else this.send(response);
   };
 

@@ -1,4 +1,7 @@
 // One Raft group of this node, for its users: the evaluator, and administration. `group-work.ts` does the group's work.
+//
+// It names members by their nodes, unless a comment says otherwise (`member-nodes.ts`).
+import { nodeOfReplica } from "../../base/index";
 import { NO_NODE } from "../core/index";
 import type { ConfChange, ConfState, LogIndex, NodeId, ProgressStatus, RawNode } from "../core/index";
 import { removesLeader } from "./configuration-change";
@@ -9,6 +12,7 @@ import type { GroupWork } from "./group-work";
 import type { Leadership } from "./leadership/leadership";
 import type { Lease } from "./leadership/lease";
 import type { LogStore } from "./log/log-store";
+import { configurationByNode, memberOn, progressByNode, statusByNode } from "./member-nodes";
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -44,7 +48,7 @@ export class RaftGroup implements GroupHandle {
   }
 
   get leader(): NodeId {
-    return this.failed ? NO_NODE : this.node.leader;
+    return this.failed ? NO_NODE : nodeOfReplica(this.node.leader);
   }
 
   get hasLease(): boolean {
@@ -65,7 +69,17 @@ export class RaftGroup implements GroupHandle {
   }
 
   get configuration(): ConfState {
-    return this.work.applyWork.configuration.state;
+    return configurationByNode(this.replicaConfiguration);
+  }
+
+  /** The id of this node's replica. */
+  get replicaId(): NodeId {
+    return this.work.replicaId;
+  }
+
+  /** The members by their replica ids. */
+  get replicaConfiguration(): ConfState {
+    return this.work.configuration;
   }
 
   get status(): {
@@ -91,7 +105,7 @@ export class RaftGroup implements GroupHandle {
 
   /** How far the members have confirmed the log. Only the leader knows this; elsewhere the map is empty. */
   get progress(): ReadonlyMap<NodeId, ProgressStatus> {
-    return this.work.progress;
+    return progressByNode(this.work.progress);
   }
 
   report(): GroupReport {
@@ -99,7 +113,7 @@ export class RaftGroup implements GroupHandle {
     const heartbeatMs = rest.heardMs ?? candidacy.heartbeatMs;
     const nowMs = surroundings.clock.monotonicMs();
     return {
-      ...node.status(),
+      ...statusByNode(node.status()),
       applied: applyWork.appliedIndex,
       configurationIndex: applyWork.configuration.index,
       pendingChangeIndex: node.pendingConfIndex,
@@ -133,11 +147,11 @@ export class RaftGroup implements GroupHandle {
     while (this.node.lastIndex < index && this.propose(NO_BYTES, this.leadership.term) !== 0);
   }
 
-  /** Proposes a membership change. It has taken effect once `configuration` shows it. */
+  /** Proposes a membership change, which names replica ids. It has taken effect once `configuration` shows it. */
   proposeConfChange(change: ConfChange): ConfChangeOutcome {
     const { isAnnounced, isHandingOver } = this.leadership;
     if (this.failed || !isAnnounced || isHandingOver) return "notLeading";
-    if (removesLeader(change, this.work.surroundings.nodeId)) return "removesLeader";
+    if (removesLeader(change, this.replicaId)) return "removesLeader";
     if (this.node.proposeConfChange(change) !== "ok") return "notLeading";
     this.work.wake();
     return this.node.pendingConfIndex === this.node.lastIndex ? "proposed" : "notNow";
@@ -148,6 +162,6 @@ export class RaftGroup implements GroupHandle {
    * `to` is not another voter.
    */
   transferLeadership(to: NodeId): boolean {
-    return !this.failed && this.leadership.transfer(to);
+    return !this.failed && this.leadership.transfer(memberOn(this.replicaConfiguration, to));
   }
 }

@@ -4,7 +4,7 @@
 // The work of all groups in one turn becomes one log batch, which is synced once. Only groups with work are visited. Time,
 // turns and randomness are passed in, so simulations run this code unchanged. It runs on the JavaScript thread and blocks
 // only to sync a small log batch that nearly all clients are waiting for.
-import { assert } from "../../base/index";
+import { assert, nodeOfReplica, replicaIdOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { Storage, StorageListener } from "../../storage/index";
 import type { Message, NodeId, RandomSource } from "../core/index";
@@ -53,7 +53,7 @@ export interface NodeHostOptions {
   readonly failed: (error: Error) => void;
 }
 
-const UNLIMITED_ROOM: DiskRoom = { takesEntries: true, takesSnapshot: () => true };
+const UNLIMITED_ROOM: DiskRoom = { takesEntries: () => true, takesSnapshot: () => true };
 const DEFAULT_TICK_MS = 50;
 /**
  * In ticks: the election timeout, the time between heartbeats, and how much shorter the leader's lease is than the
@@ -109,7 +109,6 @@ export class NodeHost implements StorageListener {
     const sendSnapshot = (to: NodeId, message: SnapshotMessage): void =>
       this.outbox.sendSnapshot(to, message);
     this.incoming = new IncomingSnapshots({
-      nodeId,
       storage,
       clock,
       observer,
@@ -166,8 +165,10 @@ export class NodeHost implements StorageListener {
    * joins later: it learns of all changes since then from the log. They are ignored if the group is already stored.
    *
    * `isRestoring`: they take the place of the stored members. The others must never see this group.
+   *
+   * `generation` is that of this node's replica. It must be the same for as long as the group is stored.
    */
-  openGroup(id: number, initialVoters: readonly number[], isRestoring = false): RaftGroup {
+  openGroup(id: number, initialVoters: readonly number[], isRestoring = false, generation = 0): RaftGroup {
     const { storage } = this;
     assert(!this.groups.has(id) && !this.leaving.has(id), "a group is opened only once");
     let initial: StoredConfiguration | undefined;
@@ -182,7 +183,7 @@ export class NodeHost implements StorageListener {
       // The first log batch holds the configuration, so it is durable no later than the group's first vote or entry.
       this.log.batch.configuration(id, encodeConfiguration(initial));
     }
-    const work = new GroupWork(id, this.surroundings, initial);
+    const work = new GroupWork(id, replicaIdOf(this.options.nodeId, generation), this.surroundings, initial);
     this.groups.set(id, work);
     this.isAlone = undefined;
     this.incoming.opened(id);
@@ -256,8 +257,9 @@ export class NodeHost implements StorageListener {
       this.wake();
     }
     for (const { group, message } of batch.messages) {
-      if (message.to !== nodeId || message.from !== batch.from) continue;
-      if (message.entries.length === 0 || this.room.takesEntries) this.groups.get(group)?.step(message);
+      if (nodeOfReplica(message.from) !== batch.from) continue;
+      if (message.entries.length === 0 || this.room.takesEntries(group))
+        this.groups.get(group)?.step(message);
     }
     if (batch.pulseAnswer !== undefined) this.pulses.answered(batch.from, batch.pulseAnswer);
     if (batch.pulse !== undefined) {

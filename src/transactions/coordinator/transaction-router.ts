@@ -25,6 +25,10 @@ export class TransactionRouter implements TransactionTransport {
     this.participants.set(group, participant);
   }
 
+  remove(group: number): void {
+    this.participants.delete(group);
+  }
+
   request(
     node: number,
     group: number,

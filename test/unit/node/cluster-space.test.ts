@@ -23,6 +23,7 @@ class Scene {
         self,
         disk,
         groups: () => [group],
+        firstOwnsKeys: () => true,
         isConnected: (node) => !this.down.has(node),
         tell: (message) => {
           for (const [node, other] of this.spaces) if (node !== self) other.receive(message);
@@ -50,7 +51,7 @@ class Scene {
 
   /** Whether node 3 takes entries. */
   get takes(): boolean {
-    return this.spaces.get(3)!.takesEntries;
+    return this.spaces.get(3)!.takesEntries(1);
   }
 }
 

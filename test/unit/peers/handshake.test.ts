@@ -35,7 +35,7 @@ const HELLO = {
   address: "two:7379",
   redisAddress: "two:6379",
   lastIndex: 8,
-  otherLogs: [{ group: 2, lastIndex: 300 }],
+  otherLogs: [{ group: 2, lastIndex: 300, generation: 7 }],
   highestLevel: 2,
   clusterLevel: 1,
 } as const;

@@ -110,7 +110,11 @@ describe("golden bytes", () => {
   });
 
   test("a hello of a node with several groups", () => {
-    const hello = { ...HELLO, lane: "bulk", otherLogs: [{ group: 2, lastIndex: 300 }] } as const;
+    const hello = {
+      ...HELLO,
+      lane: "bulk",
+      otherLogs: [{ group: 2, lastIndex: 300, generation: 7 }],
+    } as const;
     const bytes = hex(
       "0a 23  08 01  12 02 6331  18 02  20 01  28 02  32 01 73  38 ac02  42 02 613a  4a 02 723a  50 09  5a 05 0802 10ac02",
     );
@@ -320,7 +324,7 @@ test("the schema describes what is written", () => {
     highestLevel: 2,
     clusterLevel: 1,
     lane: "commands",
-    otherLogs: [{ group: 2, lastIndex: 300 }],
+    otherLogs: [{ group: 2, lastIndex: 300, generation: 7 }],
   } as const;
   expect(bySchema(encodeRaftBatch(PULSE))).toEqual({
     sentMs: 1.5,

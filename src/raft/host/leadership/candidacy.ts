@@ -2,6 +2,7 @@
 //
 // - the promise to the present leader, on which that leader's lease rests (`promise.ts`);
 // - a wrong wall clock. The leader's clock decides when keys expire (`peer-clocks.ts`).
+import { nodeOfReplica } from "../../../base/index";
 import type { ConfState, Message, RawNode } from "../../core/index";
 import { NO_NODE, StateType } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
@@ -84,7 +85,7 @@ export class Candidacy {
     if (this.node.leader !== NO_NODE) return;
     const { voters, votersOutgoing } = this.configuration;
     for (const id of [...voters, ...votersOutgoing]) {
-      if (id !== this.surroundings.nodeId) this.surroundings.probeClock(id);
+      if (id !== this.node.id) this.surroundings.probeClock(nodeOfReplica(id));
     }
   }
 }

@@ -41,21 +41,21 @@ export class Leadership {
   private triedToYield = false;
   private readonly confirmation = new Confirmation();
   private readonly handover = new Handover();
-  private readonly nodeId: NodeId;
+  private readonly replicaId: NodeId;
 
   constructor(private readonly scope: LeadershipScope) {
-    const { nodeId, clock, timing, tickMs } = scope.surroundings;
+    const { clock, timing, tickMs } = scope.surroundings;
     const { electionTicks, leaseMarginTicks } = timing;
     assert(
       electionTicks > leaseMarginTicks && leaseMarginTicks >= 1,
       "the lease is shorter than the election timeout",
     );
-    this.nodeId = nodeId;
+    this.replicaId = scope.node.id;
     this.lease = new Lease(clock, (electionTicks - leaseMarginTicks) * tickMs, () => this.hearPulses());
   }
 
   private hearPulses(): void {
-    for (const member of otherMembers(this.configuration, this.nodeId)) {
+    for (const member of otherMembers(this.configuration, this.replicaId)) {
       this.lease.heard(member, this.scope.answeredPulseMs(member), this.configuration);
     }
   }
@@ -77,7 +77,7 @@ export class Leadership {
     if (state === StateType.leader) {
       this.term = node.term;
       this.firstIndex = node.lastIndex;
-      this.lease.begin(this.nodeId, this.configuration);
+      this.lease.begin(this.replicaId, this.configuration);
       return;
     }
     const wasAnnounced = this.isAnnounced;
@@ -108,7 +108,7 @@ export class Leadership {
   reconfigured(state: ConfState): void {
     this.lease.renew(state);
     // The core does not answer reads whose heartbeat round is no longer needed.
-    if (this.isAnnounced && isAlone(state, this.nodeId)) this.confirmation.end(true);
+    if (this.isAnnounced && isAlone(state, this.replicaId)) this.confirmation.end(true);
   }
 
   // ── Reads without a lease ──────────────────────────────────────────────────────────────────────────────────────────
@@ -125,7 +125,7 @@ export class Leadership {
 
   beginRound(): void {
     // A single voter has nobody to ask.
-    if (isAlone(this.configuration, this.nodeId)) this.confirmation.end(true);
+    if (isAlone(this.configuration, this.replicaId)) this.confirmation.end(true);
     else this.scope.node.readIndex(this.confirmation.begin());
   }
 
@@ -147,7 +147,7 @@ export class Leadership {
 
   /** `RaftGroup.transferLeadership` explains the result. */
   transfer(to: NodeId): boolean {
-    if (!this.isAnnounced || this.isHandingOver || to === this.nodeId) return false;
+    if (!this.isAnnounced || this.isHandingOver || to === this.replicaId) return false;
     if (!this.configuration.voters.includes(to)) return false;
     // The evaluator seals its open batch during this call and proposes nothing afterwards.
     this.listener?.yielding();
@@ -195,8 +195,8 @@ export class Leadership {
   private renewTerm(): void {
     const { node } = this.scope;
     node.stepDown();
-    const request = new Message(MessageType.timeoutNow, this.nodeId);
-    request.from = this.nodeId;
+    const request = new Message(MessageType.timeoutNow, this.replicaId);
+    request.from = this.replicaId;
     node.step(request);
   }
 
@@ -213,7 +213,7 @@ export class Leadership {
     let best = NO_NODE;
     let bestMatch = -1;
     for (const [id, { match, recentActive }] of this.scope.node.status().progress) {
-      if (id === this.nodeId || !recentActive || !this.configuration.voters.includes(id)) continue;
+      if (id === this.replicaId || !recentActive || !this.configuration.voters.includes(id)) continue;
       if (match > bestMatch) [best, bestMatch] = [id, match];
     }
     return best;

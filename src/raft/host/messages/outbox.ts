@@ -1,5 +1,6 @@
 // Collects messages to other nodes during a turn. Each node gets one message batch per lane, with the messages of all
 // groups.
+import { nodeOfReplica } from "../../../base/index";
 import type { Clock, Scheduler } from "../../../base/index";
 import type { Message, NodeId } from "../../core/index";
 import { CommitNotices } from "./commit-notices";
@@ -45,7 +46,7 @@ export class Outbox {
   }
 
   private collect(group: number, message: Message): void {
-    const { to } = message;
+    const to = nodeOfReplica(message.to);
     const lane = laneOf(message);
     // There are at most two message batches per peer, which is too few for a map.
     for (const batch of this.pending) {

@@ -6,6 +6,7 @@
 //
 // Example: we send at 1,000 ms and receive the echo at 1,040 ms. The wall clock in the message batch is 700 ms ahead of
 // ours. It was read up to 40 ms ago, so the true difference is between 700 and 740 ms, and certainly above 500 ms.
+import { nodeOfReplica } from "../../../base/index";
 import type { Clock } from "../../../base/index";
 import { VoteResult, jointVote } from "../../core/index";
 import type { ConfState, NodeId } from "../../core/index";
@@ -57,7 +58,7 @@ export class PeerClocks {
   isOff({ voters, votersOutgoing }: ConfState): boolean {
     if (this.measured.size === 0) return false;
     const near = new Map<NodeId, boolean>();
-    for (const id of [...voters, ...votersOutgoing]) near.set(id, !this.isFar(id));
+    for (const id of [...voters, ...votersOutgoing]) near.set(id, !this.isFar(nodeOfReplica(id)));
     return jointVote(voters, votersOutgoing, near) !== VoteResult.won;
   }
 

@@ -3,6 +3,7 @@
 //   leads alone   always rests: there is nobody to talk to
 //   leads others  rests when all members know everything, and pulses stand for its heartbeats. Any work wakes it up
 //   follows       rests while pulses stand for the heartbeats of its leader, whatever else happens
+import { nodeOfReplica } from "../../../base/index";
 import type { ConfState, NodeId, RawNode, Term } from "../../core/index";
 import type { Candidacy } from "../leadership/candidacy";
 import { otherMembers } from "../configuration-change";
@@ -56,7 +57,7 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
 
   follows(leader: NodeId, term: Term): boolean {
     const { node } = this.scope;
-    return node.leader === leader && node.term === term;
+    return nodeOfReplica(node.leader) === leader && node.term === term;
   }
 
   rest(pulses: IncomingPulses, term: Term): void {
@@ -102,7 +103,7 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
   heartbeatAnswered(member: NodeId, sentMs: number): void {
     const { surroundings, node } = this.scope;
     if (sentMs > (this.answeredMs.get(member) ?? 0)) this.answeredMs.set(member, sentMs);
-    surroundings.pulses.add(this, node.term, member);
+    surroundings.pulses.add(this, node.term, nodeOfReplica(member));
   }
 
   notFollowed(): void {
@@ -120,9 +121,9 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
   /** Called at every tick while this node leads. Returns true if the group may rest from now on. */
   begin(): boolean {
     const { node, configuration, surroundings } = this.scope;
-    const { pulses, nodeId, clock } = surroundings;
-    const members = otherMembers(configuration, nodeId);
-    const answering = members.filter((member) => !pulses.isSilent(member));
+    const { pulses, clock } = surroundings;
+    const members = otherMembers(configuration, node.id);
+    const answering = members.filter((member) => !pulses.isSilent(nodeOfReplica(member)));
     const { lastIndex } = node;
     const isComplete =
       lastIndex === this.lastIndex &&
@@ -136,6 +137,6 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
     const completeMs = (this.completeMs ??= clock.monotonicMs());
     // A heartbeat that was sent since then has told the member that everything is committed.
     const isInformed = (member: NodeId): boolean => (this.answeredMs.get(member) ?? 0) > completeMs;
-    return answering.every(isInformed) && pulses.replaceHeartbeats(this, members);
+    return answering.every(isInformed) && pulses.replaceHeartbeats(this, members.map(nodeOfReplica));
   }
 }

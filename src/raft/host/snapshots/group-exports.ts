@@ -4,8 +4,9 @@
 // log is therefore not compacted beyond a snapshot that is in use (`heldIndex`).
 import { BasaltError } from "../../../base/index";
 import type { AppliedRecord, SnapshotDescription, Storage } from "../../../storage/index";
-import type { ConfState, LogIndex, Snapshot } from "../../core/index";
+import type { LogIndex, Snapshot } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
+import { membersOf } from "../member-nodes";
 import type { SnapshotObserver } from "./snapshot-events";
 import type { SnapshotLimits } from "./snapshot-limits";
 import { FileLayout } from "./snapshot-message";
@@ -132,8 +133,4 @@ function exportOf(description: SnapshotDescription, configuration: StoredConfigu
   const snapshot = { index, term, confState: configuration.state, data: null };
   const layout = new FileLayout(description.files);
   return { description, snapshot, configuration, layout, users: 0, unusedTicks: 0 };
-}
-
-function membersOf({ voters, votersOutgoing, learners }: ConfState): number[] {
-  return [...voters, ...votersOutgoing, ...learners];
 }

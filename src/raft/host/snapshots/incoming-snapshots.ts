@@ -10,6 +10,7 @@ import { Message, MessageType } from "../../core/index";
 import type { LogIndex, NodeId, Snapshot, Term } from "../../core/index";
 import { decodeConfiguration, encodeConfiguration } from "../configuration-record";
 import type { StoredConfiguration } from "../configuration-record";
+import { memberOn } from "../member-nodes";
 import { IncomingTransfer } from "./incoming-transfer";
 import type { IncomingScope, Offer } from "./incoming-transfer";
 import type { SnapshotEvent, SnapshotObserver } from "./snapshot-events";
@@ -26,6 +27,7 @@ const NOT_NEEDED = "the log has passed it, or another node leads by now";
 
 /** A group of this node, as far as it can receive a snapshot. */
 export interface ReceivingGroup {
+  readonly replicaId: NodeId;
   readonly term: Term;
   /** False if the log already has the snapshot's last entry. The core then needs no files to answer the leader. */
   needsSnapshot(index: LogIndex, term: Term): boolean;
@@ -36,7 +38,6 @@ export interface ReceivingGroup {
 }
 
 export interface IncomingSnapshotsOptions {
-  readonly nodeId: NodeId;
   readonly storage: Storage;
   readonly clock: Clock;
   readonly observer: SnapshotObserver;
@@ -125,13 +126,14 @@ export class IncomingSnapshots {
   }
 
   private passToCore({ from, term, description, configuration }: Offer): void {
-    const { nodeId } = this.options;
-    const message = new Message(MessageType.snap, nodeId);
+    const group = this.options.groupOf(description.group);
+    if (group === undefined) return;
+    const message = new Message(MessageType.snap, group.replicaId);
     const { index, term: lastTerm } = description.applied;
-    message.from = from;
+    message.from = memberOn(configuration.state, from);
     message.term = term;
     message.snapshot = { index, term: lastTerm, confState: configuration.state, data: null };
-    this.options.groupOf(description.group)?.stepSnapshot(message);
+    group.stepSnapshot(message);
   }
 
   /** Called after the work of each turn. Deletes a snapshot that the core has ignored. */

@@ -1,5 +1,6 @@
 // The snapshots that the leader of a group sends. The Raft core decides which member needs one. It then sends that
 // member nothing else until the member answers or the transfer fails.
+import { nodeOfReplica } from "../../../base/index";
 import type { Clock } from "../../../base/index";
 import type { LogIndex, Message, NodeId, ProgressStatus } from "../../core/index";
 import { GroupExports } from "./group-exports";
@@ -17,7 +18,7 @@ export interface OutgoingScope extends ExportScope {
   readonly clock: Clock;
   readonly budget: SendBudget;
   readonly lastIndex: LogIndex;
-  takesSnapshot(member: NodeId): boolean;
+  takesSnapshot(node: NodeId): boolean;
   send(to: NodeId, message: SnapshotMessage): void;
   /** Tells the Raft core that the member has not received its snapshot. */
   reportFailure(member: NodeId): void;
@@ -50,7 +51,7 @@ export class OutgoingSnapshots {
       budget,
       send: (to, message) => {
         observer.statistics.sentBytesTotal += message.kind === "chunk" ? message.bytes.length : 0;
-        scope.send(to, message);
+        scope.send(nodeOfReplica(to), message);
       },
       failed: (transfer, reason) => {
         this.exports.release(transfer.source);
@@ -67,7 +68,7 @@ export class OutgoingSnapshots {
     this.transfers.get(to)?.end(false);
     this.catchingUp.delete(to);
     this.transfers.delete(to);
-    if (!this.scope.takesSnapshot(to)) return void this.full.add(to);
+    if (!this.scope.takesSnapshot(nodeOfReplica(to))) return void this.full.add(to);
     const { clock } = this.scope;
     const transfer = new OutgoingTransfer(to, source, term, clock.monotonicMs(), this.transferScope);
     this.transfers.set(to, transfer);
@@ -109,7 +110,7 @@ export class OutgoingSnapshots {
   tick(progress: ReadonlyMap<NodeId, ProgressStatus>): void {
     for (const transfer of [...this.transfers.values()]) this.check(transfer, progress.get(transfer.to));
     for (const member of [...this.full]) {
-      if (progress.has(member) && !this.scope.takesSnapshot(member)) continue;
+      if (progress.has(member) && !this.scope.takesSnapshot(nodeOfReplica(member))) continue;
       this.full.delete(member);
       this.scope.reportFailure(member);
     }
@@ -165,7 +166,8 @@ export class OutgoingSnapshots {
     reason?: string,
   ): void {
     const { group, clock, observer } = this.scope;
-    const { to: node, source, startedMs } = transfer;
+    const { to, source, startedMs } = transfer;
+    const node = nodeOfReplica(to);
     const { index } = source.snapshot;
     const ms = clock.monotonicMs() - startedMs;
     observer.tell({ kind, group, node, index, bytes, ms, ...(reason !== undefined && { reason }) });

@@ -55,6 +55,8 @@ export class ClusterNode {
     const { nodeId } = this;
     this.config = serverConfigWith({
       ...configuredLimits(this.surroundings.limits),
+      // Unless a world says otherwise, every node keeps every group.
+      replicas: 1000,
       ...options,
       nodeId,
       advertiseHost: hostOfNode(nodeId),

@@ -7,6 +7,7 @@ import type { ConfChange } from "../../../../src/raft/core/index";
 import { MembershipUpkeep } from "../../../../src/cluster/membership/membership-upkeep";
 import type { Replica } from "../../../../src/cluster/shards/shard-groups";
 import { GROUP, KvNode } from "../../kv/kv-node";
+import { NO_PLACED_GROUPS } from "./no-placed-groups";
 
 const SELF = 1;
 
@@ -117,6 +118,7 @@ class Cluster {
         reaches: () => true,
         shownIndex: 1,
       },
+      placed: NO_PLACED_GROUPS,
       catalog: { reaches: () => true },
       // Both groups write into the one that the test has.
       storage: { get: (_, key, tier) => storage.get(GROUP, key, tier) },

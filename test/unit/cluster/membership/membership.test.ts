@@ -6,6 +6,7 @@ import type { RaftGroup } from "../../../../src/raft/host/index";
 import type { Replica } from "../../../../src/cluster/shards/shard-groups";
 import { KvNode } from "../../kv/kv-node";
 import { HostCluster, TICK_MS } from "../../raft/host/host-cluster";
+import { NO_PLACED_GROUPS } from "./no-placed-groups";
 
 /** Nobody runs commands in these groups. */
 function replicaOf(raft: RaftGroup): Replica {
@@ -53,6 +54,7 @@ class JoinedCluster extends HostCluster {
       replicas: [replicaOf(group)],
       scheduler,
       directory: this.directory,
+      placed: NO_PLACED_GROUPS,
       upkeep: { hasLeftOthers: () => true },
       logger: createLogger("silent"),
     });

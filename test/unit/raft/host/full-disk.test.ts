@@ -11,9 +11,7 @@ function start(): { cluster: HostCluster; leader: HostNode; full: Set<number> } 
   const cluster = new HostCluster([1, 2, 3], {
     compaction: COMPACT_ALWAYS,
     roomOf: (node) => ({
-      get takesEntries() {
-        return !full.has(node);
-      },
+      takesEntries: () => !full.has(node),
       takesSnapshot: (other) => !full.has(other),
     }),
   });

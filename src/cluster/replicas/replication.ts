@@ -1,0 +1,185 @@
+// The parts of a node that decide about replicas, as one object.
+import { ByteReader, putU32 } from "../../base/index";
+import type { ClusterLevel, Scheduler } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import type { Logger } from "../../observability/index";
+import { FIRST_GROUP, groupOf, isChanging, replicaOn } from "../../routing/index";
+import type { ReplicaSet } from "../../routing/index";
+import type { Storage } from "../../storage/index";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { PlacedGroups } from "../membership/placed-groups";
+import type { NodeDirectory } from "../nodes/node-directory";
+import type { ClusterReports } from "../reports/cluster-reports";
+import type { Replica } from "../shards/shard-groups";
+import { firstFactorOf } from "./first-factor";
+import { nextVoterStep } from "./first-voters";
+import type { VoterStep } from "./first-voters";
+import { MemberChanges } from "./member-changes";
+import { PlacementUpkeep } from "./placement-upkeep";
+import { ReplicaControl } from "./replica-control";
+import { storedEpoch } from "./replica-rows";
+
+export interface ReplicationOptions {
+  readonly config: Pick<ServerConfig, "nodeId" | "replicas">;
+  /** This node's replicas. Group 1 comes first. */
+  readonly replicas: readonly Replica[];
+  readonly catalog: ShardCatalog;
+  readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
+  readonly reports: Pick<ClusterReports, "nodes">;
+  readonly isConnected: (node: number) => boolean;
+  readonly tell: (node: number, message: Buffer) => void;
+  readonly level: ClusterLevel;
+  readonly storage: Storage;
+  readonly clock: { monotonicMs(): number };
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
+
+const CONFIRMATION = 0x14;
+const CONFIRMATION_BYTES = 9;
+/** After this time, a voter of group 1 that does not answer is replaced by a learner. That copies no data, so it need not wait long. */
+const SILENT_MS = 30_000;
+
+export class Replication implements PlacedGroups {
+  readonly control: ReplicaControl;
+  readonly upkeep: PlacementUpkeep;
+  private readonly changes: MemberChanges;
+  /** On the leader of group 1: when each voter last answered, in this term. */
+  private heard = { term: 0, atMs: new Map<number, number>() };
+
+  constructor(private readonly options: ReplicationOptions) {
+    const { config, replicas, reports, isConnected, storage } = options;
+    const control = (this.control = new ReplicaControl({ ...options, first: replicas[0]! }));
+    this.upkeep = new PlacementUpkeep({
+      ...options,
+      control,
+      firstFactor: () => firstFactorOf(config, storage),
+      isUsable: (node) =>
+        (node === config.nodeId || isConnected(node)) && reports.nodes.get(node)?.isShort !== true,
+      zoneOf: (node) => this.zoneOf(node),
+    });
+    this.changes = new MemberChanges({
+      ...options,
+      setOf: (group) => this.setOf(group),
+      confirm: (group, epoch) => this.confirm(group, epoch),
+    });
+  }
+
+  start(): void {
+    const { config, logger } = this.options;
+    const { factor } = this.control;
+    const isIgnored =
+      config.replicas !== undefined &&
+      config.replicas !== (factor ?? firstFactorOf(config, this.options.storage));
+    if (isIgnored && this.options.level.isKnown) {
+      logger.info(
+        { replicas: factor },
+        `--replicas ${config.replicas} is ignored, because it only matters to a new cluster; \`basalt replicas set\` changes the number`,
+      );
+    }
+    this.upkeep.start();
+  }
+
+  stop(): void {
+    this.upkeep.stop();
+  }
+
+  /** Returns false if the message is no confirmation of a group's members. */
+  receive(message: Buffer): boolean {
+    if (message[0] !== CONFIRMATION) return false;
+    const reader = new ByteReader(message.subarray(1));
+    const [group, epoch] = [reader.u32(), reader.u32()];
+    if (!reader.failed) this.upkeep.confirm(group, epoch);
+    return true;
+  }
+
+  private confirm(group: number, epoch: number): void {
+    const { config, replicas, tell } = this.options;
+    const { leader } = replicas[0]!;
+    if (leader === config.nodeId) this.upkeep.confirm(group, epoch);
+    else if (leader !== 0) tell(leader, encodeConfirmation(group, epoch));
+  }
+
+  private setOf(group: number): ReplicaSet | undefined {
+    return groupOf(this.options.catalog.routes.catalog, group)?.replicas;
+  }
+
+  private zoneOf(node: number): string {
+    return this.options.reports.nodes.get(node)?.zone ?? "";
+  }
+
+  // ── For the membership of the cluster ─────────────────────────────────────────────────────────────────────────────
+
+  get isPlacing(): boolean {
+    return this.control.isPlacing;
+  }
+
+  governs(group: number, isPlacing: boolean): boolean {
+    const { catalog, storage } = this.options;
+    if (group === FIRST_GROUP) return false;
+    return (
+      (isPlacing && groupOf(catalog.routes.catalog, group) !== undefined) || storedEpoch(storage, group) > 0
+    );
+  }
+
+  advance(replica: Replica): Promise<void> {
+    return this.changes.advance(replica);
+  }
+
+  nextVoterStep(caughtUp: readonly number[]): VoterStep | undefined {
+    const { config, replicas, clock, isConnected } = this.options;
+    const { configuration, progress, term } = replicas[0]!.raft;
+    const { factor = 0, votingNodes } = this.control;
+    const leader = config.nodeId;
+    if (term !== this.heard.term) this.heard = { term, atMs: new Map() };
+    const { atMs } = this.heard;
+    const nowMs = clock.monotonicMs();
+    const answers = (node: number): boolean =>
+      node === leader || (isConnected(node) && progress.get(node)?.isAnswering === true);
+    for (const node of votingNodes) if (answers(node) || !atMs.has(node)) atMs.set(node, nowMs);
+    const voters = votingNodes.filter((node) => configuration.voters.includes(node));
+    const silent = voters.filter((node) => nowMs - atMs.get(node)! > SILENT_MS);
+    const sharersOf = (node: number): number =>
+      voters.filter((voter) => this.zoneOf(voter) === this.zoneOf(node)).length;
+    const candidates = caughtUp
+      .filter((node) => votingNodes.includes(node) && answers(node))
+      .sort((one, other) => sharersOf(one) - sharersOf(other));
+    return nextVoterStep({ leader, factor, voters, silent, candidates });
+  }
+
+  groupsHolding(node: number): readonly number[] | undefined {
+    const { catalog, replicas } = this.options;
+    if (!catalog.isCurrent) return undefined;
+    const local = new Set(replicas.map(({ group }) => group));
+    const holding = catalog.routes.catalog.groups.filter(({ id, isRemoved, replicas: set }) => {
+      if (isRemoved) return false;
+      return set === undefined
+        ? !local.has(id)
+        : set.settledEpoch === 0 || replicaOn(set, node) !== undefined;
+    });
+    return holding.map(({ id }) => id);
+  }
+
+  groupsAwaiting(node: number): readonly number[] {
+    const { catalog } = this.options.catalog.routes;
+    const planned = this.upkeep.plan(catalog);
+    const awaiting = catalog.groups.filter(({ id, isRemoved, replicas }) => {
+      const set = planned.get(id) ?? replicas;
+      if (isRemoved || set === undefined) return false;
+      return set.settledEpoch === 0 || (isChanging(set) && replicaOn(set, node) !== undefined);
+    });
+    return awaiting.map(({ id }) => id);
+  }
+
+  isPlaced(group: number): boolean {
+    return this.setOf(group) !== undefined;
+  }
+}
+
+export function encodeConfirmation(group: number, epoch: number): Buffer {
+  const message = Buffer.alloc(CONFIRMATION_BYTES);
+  message[0] = CONFIRMATION;
+  putU32(message, 1, group);
+  putU32(message, 5, epoch);
+  return message;
+}

@@ -1,0 +1,12 @@
+import type { PlacedGroups } from "../../../../src/cluster/membership/placed-groups";
+
+/** Every node has every group. */
+export const NO_PLACED_GROUPS: PlacedGroups = {
+  isPlacing: false,
+  isPlaced: () => false,
+  governs: () => false,
+  advance: () => Promise.resolve(),
+  nextVoterStep: () => undefined,
+  groupsHolding: () => [],
+  groupsAwaiting: () => [],
+};
