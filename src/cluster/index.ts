@@ -43,6 +43,7 @@ export { Replication } from "./replicas/replication";
 export type { ReplicaControl } from "./replicas/replica-control";
 export type { ReplicaChange, ReplicaRefusal } from "./replicas/replica-control";
 export type { Processor, ReportedDisk, ReporterOptions } from "./reports/reporter";
+export { REMOVAL_SERVICE, RemovalChecks } from "./shards/removal-checks";
 export { routesPage } from "./shards/routes-page";
 export { ShardAdministration } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";

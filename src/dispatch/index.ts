@@ -15,6 +15,7 @@ export type { ForwardOutcome, Replies } from "./forwarder";
 export { LeaderWaits } from "./leader-waits";
 export type { Wait } from "./leader-waits";
 export { NodeReceipts } from "./receipts/node-receipts";
+export { hasReceipts } from "./receipts/receipt-rows";
 export type { Receipt } from "./receipts/receipt-rows";
 export { MAX_RECEIPT_BYTES } from "./receipts/receipts";
 export type { Receipts } from "./receipts/receipts";

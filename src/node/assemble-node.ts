@@ -138,7 +138,7 @@ function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk
 }
 
 function newCluster(
-  { host, groups, foundedCount, catalog, offers, moves, reports, transactions }: NodeShards,
+  { host, groups, placement, foundedCount, catalog, offers, moves, reports, transactions }: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
   { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning }: NodeOptions,
   above: Above,
@@ -150,6 +150,7 @@ function newCluster(
     ...network,
     host,
     replicas: groups.all,
+    sites: placement.all,
     otherLogs: () => groups.otherLogs,
     shards: foundedCount,
     catalog,

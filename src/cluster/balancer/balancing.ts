@@ -103,6 +103,12 @@ export class Balancing {
       : undefined;
   }
 
+  get drainingNodes(): readonly number[] {
+    const { draining } = this.settings.read();
+    if (draining.length === 0) return [];
+    return this.picture()?.nodes.flatMap(({ node, isDraining }) => (isDraining ? [node] : [])) ?? [];
+  }
+
   get statistics(): BalancingStatistics {
     const { replicas, reports } = this.options;
     return {

@@ -29,6 +29,7 @@ export interface PlacementUpkeepOptions extends Pick<ChoiceFacts, "isUsable" | "
   readonly level: ClusterLevel;
   /** The factor of a new cluster. undefined unless this node has founded it. */
   readonly firstFactor: () => number | undefined;
+  readonly drainingNodes: () => readonly number[];
   readonly scheduler: Scheduler;
   readonly logger: Logger;
 }
@@ -66,9 +67,11 @@ export class PlacementUpkeep {
 
   /** undefined while every node keeps every group. */
   choice(catalog: Catalog): ReplicaChoice | undefined {
-    const { control, isUsable, zoneOf } = this.options;
+    const { control, zoneOf, drainingNodes } = this.options;
     const { factor, votingNodes, learningNodes } = control;
     if (factor === undefined || !control.isPlacing) return undefined;
+    const draining = drainingNodes();
+    const isUsable = (node: number): boolean => this.options.isUsable(node) && !draining.includes(node);
     return new ReplicaChoice(catalog, { factor, votingNodes, learningNodes, isUsable, zoneOf });
   }
 
@@ -111,7 +114,7 @@ export class PlacementUpkeep {
   }
 
   private async poll(): Promise<void> {
-    const { control, catalog, level, firstFactor, isUsable } = this.options;
+    const { control, catalog, level, firstFactor, isUsable, drainingNodes } = this.options;
     if (level.current < Level.placement || !this.knowsAllNodes) return;
     const { factor, votingNodes, learningNodes } = control;
     if (factor === undefined) {
@@ -125,6 +128,7 @@ export class PlacementUpkeep {
       votingNodes,
       learningNodes,
       votingNodes.map(isUsable),
+      drainingNodes(),
       this.options.replicas.length,
     ].join(";");
     if (facts === this.restingFacts) return;

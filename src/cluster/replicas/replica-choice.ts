@@ -7,7 +7,7 @@ export interface ChoiceFacts {
   readonly factor: number;
   readonly votingNodes: readonly number[];
   readonly learningNodes: readonly number[];
-  /** The node is connected, and its disk has space. */
+  /** The node is connected, is not being emptied, and its disk has space. */
   readonly isUsable: (node: number) => boolean;
   /** Empty if the node has none. */
   readonly zoneOf: (node: number) => string;

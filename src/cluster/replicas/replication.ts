@@ -27,6 +27,8 @@ export interface ReplicationOptions {
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
   readonly reports: Pick<ClusterReports, "nodes">;
   readonly isConnected: (node: number) => boolean;
+  /** The balancer is emptying these nodes. */
+  readonly drainingNodes: () => readonly number[];
   readonly tell: (node: number, message: Buffer) => void;
   readonly level: ClusterLevel;
   readonly storage: Storage;

@@ -1,6 +1,6 @@
 // Adds and removes groups for administrators, on the leader of group 1.
 import { Level } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import type { Clock, Scheduler } from "../../base/index";
 import { isFinished } from "../jobs/job";
 import type { Job } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
@@ -14,6 +14,7 @@ import type { PlacementUpkeep } from "../replicas/placement-upkeep";
 import { addGroup, addPlacedGroup, removeGroup, slotsOnRing } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import type { Storage } from "../../storage/index";
+import type { Need, RemovalChecks } from "./removal-checks";
 import type { Replica } from "./shard-groups";
 import { eventually } from "../membership/membership-change";
 import { notLeading, refused } from "../administration/refusals";
@@ -28,8 +29,10 @@ export interface ShardAdministrationOptions {
   readonly offers: Pick<SlotOffers, "areSettled">;
   readonly jobs: Pick<Jobs, "submit" | "list" | "uses">;
   readonly placement: Pick<PlacementUpkeep, "choice">;
-  readonly level: { readonly promised: number };
+  readonly removal: Pick<RemovalChecks, "needOf">;
+  readonly level: { readonly promised: number; readonly current: number };
   readonly storage: Pick<Storage, "scan">;
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
 }
@@ -40,6 +43,12 @@ const READ_TIMEOUT_MS = 5000;
 const SETTLE_TIMEOUT_MS = 20_000;
 /** Groups ask one another about silent transactions once a second. */
 const FINISH_TIMEOUT_MS = 5000;
+const ASK_AGAIN_MS = 100;
+const NEED_TEXTS: Readonly<Record<Exclude<Need, "none">, string>> = {
+  transaction: "takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.",
+  receipts: "still keeps the replies to its last writes, in case a node asks for them. Try again in a minute.",
+  noAnswer: "may take part in a transaction: not all groups have answered. Has every group a leader? Try again later.",
+};
 
 export class ShardAdministration implements Shards {
   constructor(private readonly options: ShardAdministrationOptions) {}
@@ -136,14 +145,10 @@ export class ShardAdministration implements Shards {
 
   /** `isNeeded` is asked at the moment of the change. */
   async removeEmptied(id: number, isNeeded = (): boolean => false): Promise<Answer<undefined>> {
-    const { catalog, scheduler, logger } = this.options;
+    const { catalog, logger } = this.options;
     const isPossible = typeof removeGroup(catalog.routes.catalog, id) !== "string";
-    if (isPossible && !(await eventually(scheduler, FINISH_TIMEOUT_MS, () => !this.takesPart(id)))) {
-      return refused(
-        "FAILED_PRECONDITION",
-        `Group ${id} takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.`,
-      );
-    }
+    const need = isPossible ? await this.lastingNeedOf(id) : "none";
+    if (need !== "none") return refused("FAILED_PRECONDITION", `Group ${id} ${NEED_TEXTS[need]}`);
     const { version } = catalog.routes.catalog;
     const outcome = await catalog.writer.change(version, (present) =>
       isNeeded() ? "needed" : removeGroup(present, id),
@@ -177,10 +182,23 @@ export class ShardAdministration implements Shards {
     }
   }
 
-  private takesPart(id: number): boolean {
-    const { storage, replicas } = this.options;
+  /** Transactions end within moments, so this waits for them. */
+  private async lastingNeedOf(id: number): Promise<Need> {
+    const { scheduler, clock } = this.options;
+    const endMs = clock.monotonicMs() + FINISH_TIMEOUT_MS;
+    for (;;) {
+      const need = await this.needOf(id);
+      if (need === "none" || need === "receipts" || clock.monotonicMs() >= endMs) return need;
+      await new Promise<void>((resolve) => void scheduler.after(ASK_AGAIN_MS, resolve));
+    }
+  }
+
+  private async needOf(id: number): Promise<Need> {
+    const { storage, replicas, level, removal } = this.options;
+    if (level.current >= Level.placement) return removal.needOf(id);
+    // Nodes of earlier releases answer no such question. But with them, this node has every group.
     const groups = replicas.map(({ group }) => group);
-    return takesPart(storage, groups, id);
+    return takesPart(storage, groups, id) ? "transaction" : "none";
   }
 
   private get first(): Replica["raft"] {

@@ -1,5 +1,5 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
-import { generationOfReplica, replicaIdOf } from "../../base/index";
+import { MAX_GENERATION, generationOfReplica, replicaIdOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { Evaluator, Sweeper, idlePause } from "../../kv/index";
 import type {
@@ -60,6 +60,8 @@ type Founded = Pick<ShardGroup, "id" | "founders">;
 
 /** The metadata with the ids of groups that were removed from this node. They are never used again. */
 const REMOVED = "removed groups";
+/** Keeps the hello short. */
+const TOLD_REMOVALS = 1000;
 
 export class ShardGroups {
   private readonly open = new Map<number, OpenGroup>();
@@ -93,13 +95,16 @@ export class ShardGroups {
   get otherLogs(): readonly { group: number; lastIndex: number; generation: number }[] {
     const { held, open, removed } = this;
     const groups = new Set([...open.keys(), ...held.all.keys()]);
-    return [...groups]
+    const logs = [...groups]
       .slice(1)
       .filter((group) => !removed.has(group))
       .map((group) => {
         const lastIndex = open.get(group)?.raft.status.lastIndex ?? 0;
         return { group, lastIndex, generation: held.lowestGeneration(group) };
       });
+    // A node that was down may still have a removed group, and must not miss its log here. Earlier releases know no generations.
+    const gone = { lastIndex: Number.MAX_SAFE_INTEGER, generation: MAX_GENERATION + 1 };
+    return [...logs, ...[...removed].slice(-TOLD_REMOVALS).map((group) => ({ group, ...gone }))];
   }
 
   /**

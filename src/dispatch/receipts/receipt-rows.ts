@@ -1,7 +1,8 @@
 // The rows of receipts and floors. ../README.md, "Formats", describes them.
 import { BasaltError, ByteReader, bytesOf, putU64, putVarint, textOf, writeText } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { Space, u32String } from "../../storage/index";
+import { Space, notInMemory, u32String } from "../../storage/index";
+import type { RowStorage } from "../../storage/index";
 
 /** The reply to one command of a forwarded request. */
 export interface Receipt {
@@ -37,6 +38,13 @@ function keyOf(kind: number, ...numbers: readonly number[]): ByteString {
   const bytes = Buffer.alloc(8 * numbers.length);
   numbers.forEach((number, at) => putU64(bytes, 8 * at, number));
   return String.fromCharCode(Space.receipt, kind) + textOf(bytes, 0, bytes.length);
+}
+
+/** Whether this node's replica of the group has any. Floors do not count. */
+export function hasReceipts(storage: Pick<RowStorage, "scan">, group: number): boolean {
+  const range = { lower: keyOf(RowKind.receipts), upper: keyOf(RowKind.floors), maxRows: 1, maxBytes: 1 };
+  const page = storage.scan(group, range, "anywhere");
+  return page === notInMemory || page.keys.length > 0;
 }
 
 export function receiptsKey(node: number, processNumber: number, number: number): ByteString {

@@ -14,6 +14,8 @@ import {
   MembershipUpkeep,
   NodeDirectory,
   PeerLevels,
+  REMOVAL_SERVICE,
+  RemovalChecks,
   ReplicaDigests,
   Replication,
   Reporter,
@@ -39,6 +41,7 @@ import type {
   ShardCatalog,
   SlotOffers,
 } from "../../cluster/index";
+import type { Site } from "../../kv/index";
 import { ownsKeys } from "../../routing/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
@@ -69,6 +72,8 @@ export interface ClusterOptions
   readonly moveBytes: number | undefined;
   /** All groups of this node. Group 1 comes first. Groups come and go while the node runs. */
   readonly replicas: readonly Replica[];
+  /** All groups of the cluster. */
+  readonly sites: readonly Site[];
   /** This node cannot stay in the cluster. */
   readonly failed: (error: BasaltError) => void;
 }
@@ -111,6 +116,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       ...options,
       directory,
       isConnected,
+      drainingNodes: () => this.balancing.drainingNodes,
       tell: (node, message) => void this.tell(node, message),
     }));
     this.replicaControl = placed.control;
@@ -133,10 +139,13 @@ export class Cluster implements PeerTransport, ClusterBus {
       isSettled: () => shards.isSettled,
       notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     }));
+    const removal = new RemovalChecks({ ...options, forwarder: () => this.forwarder });
+    options.receiver.services.set(REMOVAL_SERVICE, removal);
     const shards: ShardAdministration = new ShardAdministration({
       ...options,
       directory,
       jobs,
+      removal,
       placement: placed.upkeep,
     });
     options.receiver.services.set(MOVE_SERVICE, options.moves);

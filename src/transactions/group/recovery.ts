@@ -182,9 +182,14 @@ export class Recovery {
     done: (outcome: TransactionOutcome) => void,
   ): void {
     const { options } = this;
-    if (request.kind === "finish" && options.isRemoved?.(group) === true)
-      return done({ kind: "done", clock: FIRST_MOMENT });
+    if (options.isRemoved?.(group) === true) return done(answerOfRemoved(request));
     const node = options.leaderOf(group);
     if (node !== 0) options.transport.request(node, group, request, done);
   }
+}
+
+/** A group is removed only when it remembers no transaction, and prepares no keys any more. So it has either finished, or never prepared. */
+function answerOfRemoved({ kind }: TransactionRequest): TransactionOutcome {
+  if (kind === "finish") return { kind: "done", clock: FIRST_MOMENT };
+  return kind === "outcome" ? { kind, outcome: "aborted" } : { kind: "refused", floor: FIRST_MOMENT };
 }

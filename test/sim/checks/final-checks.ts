@@ -79,6 +79,8 @@ export function stateOfRows(rows: ReadonlyMap<ByteString, ByteString>, nowMs: nu
   left.delete(metaKey(MetaField.applied));
   left.delete(metaKey(MetaField.databases));
   left.delete(metaKey(MetaField.logEnds));
+  left.delete(metaKey(MetaField.replicationFactor));
+  left.delete(metaKey(MetaField.replicaEpoch));
   left.delete(metaKey(MetaField.failovers));
   for (const key of rows.keys()) {
     if (key.startsWith(metaKey(MetaField.node)) || key.charCodeAt(0) === Space.receipt) left.delete(key);

@@ -115,4 +115,13 @@ export const MOVES: Simulator = {
   },
 };
 
-export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS, TABLES, MOVES];
+/** Five nodes, among which the replicas of the groups move. */
+export const REPLICAS: Simulator = {
+  name: "replicas",
+  canaries: [],
+  async run(seed) {
+    return (await new ShardWorld({ seed, movesReplicas: true }).run()).figures;
+  },
+};
+
+export const SIMULATORS: readonly Simulator[] = [ONE_NODE, CLUSTER, SHARDS, TABLES, MOVES, REPLICAS];

@@ -80,6 +80,7 @@ export class ShardEnding {
     world.clients.calm();
     world.operator.calm();
     world.resharder?.calm();
+    world.replicaOperator?.calm();
     world.subscribers.calm();
     world.exporter.calm();
     world.bank.calm();
@@ -109,18 +110,17 @@ export class ShardEnding {
     if (processes.length < nodes.length || processes.some(({ isIdle }) => !isIdle)) return false;
     const [first] = processes;
     const isSettled = ({ replicas, shards, offers, placement }: ClusterProcess): boolean =>
-      replicas.length === first!.replicas.length &&
+      placement.all.length === first!.placement.all.length &&
+      placement.all.every(({ leader }) => leader !== 0) &&
       shards.isCurrent &&
       offers.areSettled &&
       placement.owners.isSettled &&
       replicas.every(({ evaluator }) => evaluator.ownership.row?.garbage.isEmpty !== false);
-    if (!processes.every(isSettled)) return false;
-    return first!.replicas.every(({ group }) => {
-      const replicas = processes.map((process) =>
-        process.replicas.find((each) => each.group.id === group.id)!,
-      );
+    if (!processes.every(isSettled) || this.world.replicaOperator?.isSettled === false) return false;
+    return first!.placement.all.every(({ group }) => {
+      const replicas = processes.flatMap((process) => process.replicas.filter((each) => each.group.id === group));
       const isEqual = replicas.every(({ core }) => core.lastIndex === replicas[0]!.core.lastIndex);
-      return isEqual && group.leader !== 0 && replicas.some(({ evaluator }) => evaluator.available);
+      return isEqual && replicas.some(({ evaluator }) => evaluator.available);
     });
   }
 
@@ -147,9 +147,9 @@ export class ShardEnding {
   }
 
   private compareSharedRows(): void {
-    const { storage, replicas } = this.world.processes[0]!;
+    const replicas = this.world.processes[0]!.placement.all.map(({ group }) => this.world.replicasOf(group)[0]!);
     assert(replicas.length >= this.world.operator.acknowledged, "a group that was added exists");
-    const [first, ...others] = replicas.map(({ group }) => {
+    const [first, ...others] = replicas.map(({ storage, group }) => {
       const rows = [...allRows(storage, group.id)];
       return new Map(rows.filter(([key]) => SHARED_ROWS.some((prefix) => key.startsWith(prefix))));
     });

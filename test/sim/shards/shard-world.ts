@@ -22,6 +22,7 @@ import { SimulatedCluster } from "../cluster/simulated-cluster";
 import { randomLimits } from "../node-limits";
 import type { NodeLimits } from "../node-limits";
 import { Proposals } from "../checks/proposals";
+import { FIRST_FACTOR, PLACED_NODES, ReplicaOperator } from "../replicas/replica-operator";
 import { SimulationFailure } from "../simulation-failure";
 import { AccessChecks } from "./access-checks";
 import { Exporter } from "./exporter";
@@ -44,6 +45,8 @@ export interface ShardOptions {
   readonly hasTables?: boolean;
   /** Keys move between groups all the time. Otherwise new groups only get empty slots, as below the cluster level of moves. */
   readonly movesKeys?: boolean;
+  /** Five nodes keep three copies of each group, and these move. */
+  readonly movesReplicas?: boolean;
   readonly sabotage?: ClusterSabotage | undefined;
 }
 
@@ -73,6 +76,7 @@ export class ShardWorld extends SimulatedCluster {
   readonly faults: ClusterFaults;
   readonly operator: ShardOperator;
   readonly resharder: Resharder | undefined;
+  readonly replicaOperator: ReplicaOperator | undefined;
   readonly workload = new ShardWorkload();
   readonly access: AccessChecks;
   readonly subscribers: Subscribers;
@@ -102,9 +106,11 @@ export class ShardWorld extends SimulatedCluster {
     this.bank = new ShardBank(this, random.fork());
     this.resharder = options.movesKeys === true ? new Resharder(this, random.fork()) : undefined;
     const surroundings = this.surroundings(limits);
-    const cluster = new Map(NODES.map((id) => [id, addressOfNode(id)]));
-    const node = { cluster, shards: FIRST_GROUPS.length, ...this.bank.config };
-    this.nodes = NODES.map((id) => new ClusterNode(id, node, random.fork(), agenda, surroundings));
+    const ids = options.movesReplicas === true ? PLACED_NODES : NODES;
+    const placing = options.movesReplicas === true && { replicas: FIRST_FACTOR };
+    const cluster = new Map(ids.map((id) => [id, addressOfNode(id)]));
+    const node = { cluster, shards: FIRST_GROUPS.length, ...placing, ...this.bank.config };
+    this.nodes = ids.map((id) => new ClusterNode(id, node, random.fork(), agenda, surroundings));
     // A node whose clock is wrong by seconds leads no group, but it still runs the transactions of its clients.
     const clockErrorMs = random.pick([0, 1_000, MAX_CLOCK_ERROR_MS]);
     random.pick(this.nodes).clock.offsetMs += random.between(-clockErrorMs, clockErrorMs);
@@ -136,6 +142,7 @@ export class ShardWorld extends SimulatedCluster {
       restartLater: (each, delayMs) => this.startLater(each, delayMs),
     });
     this.operator = new ShardOperator(this, random.fork(), () => this.workload.rushScripts());
+    this.replicaOperator = options.movesReplicas === true ? new ReplicaOperator(this, random.fork()) : undefined;
     this.access = new AccessChecks(this, this.network, this.history.operations);
     this.subscribers = new Subscribers(this, random.fork());
     this.exporter = new Exporter(this, this.history, random.fork());
@@ -284,6 +291,7 @@ export class ShardWorld extends SimulatedCluster {
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
       else this.resharder.start();
+      this.replicaOperator?.start();
       this.subscribers.start();
       this.exporter.start();
       this.bank.start();
@@ -316,6 +324,7 @@ export class ShardWorld extends SimulatedCluster {
       "checks of those on a node": this.access.witnessed,
       exports: this.exporter.dumps,
       ...this.bank.figures,
+      ...this.replicaOperator?.figures,
       ...this.tables?.figures,
       ...this.resharder?.figures,
       "added groups": this.processes[0]!.shards.routes.catalog.groups.length - FIRST_GROUPS.length,

@@ -23,16 +23,17 @@ interface Claims {
 }
 
 export class ClaimChecks {
+  /** By replica id. */
   private readonly claims = new Map<number, Claims>();
 
   constructor(private readonly group: number) {}
 
   /** Must be called when a process is made, before it does anything. */
-  watch({ host, node }: Replica): void {
+  watch({ host, group: { replicaId } }: Replica): void {
     const incoming = host["incoming"];
     const restore = incoming.restore.bind(incoming);
     incoming.restore = (group, snapshot, hardState, done): void => {
-      if (group === this.group) this.replaced(node.nodeId, snapshot.index + 1);
+      if (group === this.group) this.replaced(replicaId, snapshot.index + 1);
       restore(group, snapshot, hardState, done);
     };
   }
@@ -50,7 +51,7 @@ export class ClaimChecks {
 
   check(process: Replica, { messages }: PeerBatch, nowMs: number): void {
     for (const { group, message } of messages) {
-      if (group !== this.group) continue;
+      if (group !== this.group || message.from !== process.group.replicaId) continue;
       this.checkClaim(process, message);
       this.checkPromise(process, message, nowMs - process.startedMs);
     }
@@ -82,7 +83,7 @@ export class ClaimChecks {
     const isAcknowledgement =
       type === MessageType.appResp && !reject && index > 0 && process.core.term === term;
     if (!isVote && !isAcknowledgement) return;
-    const claims = this.claimsOf(nodeId);
+    const claims = this.claimsOf(process.group.replicaId);
     const lastIndex = log?.lastIndex ?? 0;
     if (isVote) {
       const state = log?.hardState;

@@ -76,7 +76,7 @@ export class RaftChecks {
   private appended(process: Replica, entries: readonly Entry[], before: number | string): void {
     assert(typeof before === "number", "the entry before an appended one is known");
     let previousTerm = before;
-    this.claims.replaced(process.node.nodeId, entries[0]!.index);
+    this.claims.replaced(process.group.replicaId, entries[0]!.index);
     for (const { index, term, type, data } of entries) {
       const name = `${index}.${term}`;
       const known = this.entries.get(name);

@@ -44,7 +44,10 @@ test("no group is added before the first groups have their slots", async () => {
   const { storage, scheduler, catalog, pass } = newNode();
   const answer = new ShardAdministration({
     replicas: [],
-    level: { promised: 1 },
+    removal: { needOf: () => Promise.resolve("none") },
+    clock: { monotonicMs: () => 0 },
+    placement: { choice: () => undefined },
+    level: { promised: 1, current: 1 },
     jobs: {
       submit: () => Promise.reject(new Error("no job below their level")),
       list: () => [],
