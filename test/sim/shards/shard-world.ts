@@ -179,8 +179,8 @@ export class ShardWorld extends SimulatedCluster {
         this.transactions.watch(process);
         this.bank.watch(process);
         this.shortenMemory(process);
-        if (this.resharder === undefined) useOffers(process);
-        else this.resharder.watch(process);
+        if (this.resharder !== undefined) this.resharder.watch(process);
+        else if (this.options.movesReplicas !== true) useOffers(process);
         if (!this.isForgetful) this.forbidEarlyUnknown(process);
         this.options.sabotage?.(process);
       },

@@ -116,7 +116,7 @@ describe("golden bytes", () => {
       otherLogs: [{ group: 2, lastIndex: 300, generation: 7 }],
     } as const;
     const bytes = hex(
-      "0a 23  08 01  12 02 6331  18 02  20 01  28 02  32 01 73  38 ac02  42 02 613a  4a 02 723a  50 09  5a 05 0802 10ac02",
+      "0a 25  08 01  12 02 6331  18 02  20 01  28 02  32 01 73  38 ac02  42 02 613a  4a 02 723a  50 09  5a 07 0802 10ac02 1807",
     );
     expect(encodeHello(hello)).toEqual(bytes);
     expect(decodeFrame(bytes, empty).hello).toEqual(hello);

@@ -168,7 +168,6 @@ export class ClusterProcess implements Replica {
     this.offers = shards.offers;
     surroundings.path.forwarded.watch(this);
     this.noteGivingUp();
-    this.forgetDeletedReplicas();
     surroundings.sabotage?.(this);
     agenda.begin(() => this.run());
   }
@@ -244,16 +243,6 @@ export class ClusterProcess implements Replica {
     noteSweeps(sweeper, evaluator, (database, userKey) => {
       this.expiredAhead(database, userKey, evaluator.session.nowMs, this.notes.openOrder);
     });
-  }
-
-  private forgetDeletedReplicas(): void {
-    const { host, replicas } = this;
-    const removeGroup = host.removeGroup.bind(host);
-    host.removeGroup = (id, done): void => {
-      const at = replicas.findIndex(({ group }) => group.id === id);
-      if (at !== -1) replicas.splice(at, 1);
-      removeGroup(id, done);
-    };
   }
 
   /** The same command, wrapped so that its evaluation is noted. */
