@@ -75,7 +75,7 @@ export class CopyAttempt {
     this.phase = "deltasync";
     await this.catchUp();
     this.phase = "validation";
-    if (!(await this.validate())) return false;
+    if (!(await this.validate())) return this.confirmMismatch();
     this.phase = "cutover";
     for (
       let freezeMs = FIRST_FREEZE_MS;
@@ -182,6 +182,13 @@ export class CopyAttempt {
       }
       await this.idle(POLL_MS);
     }
+  }
+
+  /** The target may have finished a FLUSHALL or SWAPDB that is still prepared here. That ends the attempt, and is no fault. */
+  private async confirmMismatch(): Promise<false> {
+    await this.scope.tenure.evaluateRows(() => undefined);
+    this.check();
+    return false;
   }
 
   /** undefined if the target has lost its view, or could not pin one. */

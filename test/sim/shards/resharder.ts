@@ -11,6 +11,7 @@ import { MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
 
 const EVERY_MS = 120;
 const UNFINISHED_JOBS = 2;
+const REPEATED = 0.2;
 const BORDERS = [
   "",
   accountKey(3),
@@ -42,13 +43,29 @@ export class Resharder {
     });
   }
 
-  /** Notes each step of a move in the history. */
+  /** Notes each step of a move in the history. Some requests are sent a second time, much later. */
   watch(process: ClusterProcess): void {
+    const { random } = this;
+    const { moves } = process.assembled.shards;
+    const { ask } = moves;
+    const askTwice: typeof ask = (...request) => {
+      if (!this.isCalm && random.chance(REPEATED))
+        process.life.post(random.pick([30, 300, 2000]) * random.fraction(), () => void ask(...request));
+      return ask(...request);
+    };
+    Object.assign(moves, { ask: askTwice });
+    Object.defineProperty(moves.statistics, "mismatchesTotal", {
+      get: () => 0,
+      set: () => assert(false, "a copy equals its source"),
+    });
     process.eachReplica(({ group, evaluator: { ownership } }) => {
       const write = ownership.write.bind(ownership);
       ownership.write = (session, row): void => {
-        const [before, after] = [ownership.row?.move, row.move].map((move) => `${move?.phase ?? "idle"} ${move?.attempt ?? ""}`);
-        if (before !== after) this.world.note(`n${process.node.nodeId}: group ${group.id} in move ${row.lastMove}: ${after}`);
+        const [before, after] = [ownership.row?.move, row.move].map(
+          (move) => `${move?.phase ?? "idle"} ${move?.attempt ?? ""}`,
+        );
+        if (before !== after)
+          this.world.note(`n${process.node.nodeId}: group ${group.id} in move ${row.lastMove}: ${after}`);
         write(session, row);
       };
     });
@@ -61,8 +78,6 @@ export class Resharder {
   /** Call this at rest. */
   get figures(): Readonly<Record<string, number>> {
     const jobs = this.leader!.cluster.jobs.list();
-    const differing = jobs.find(({ failure }) => failure?.includes("differed") === true);
-    assert(differing === undefined, "a copy equals its source");
     const count = (isSo: (job: Job) => boolean): number => jobs.filter(isSo).length;
     return {
       moves: this.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
