@@ -35,6 +35,21 @@ export async function basaltCluster(
   return { title: "three nodes", members, leads: basaltLeads };
 }
 
+/** A node that joins the cluster of the node at `address`. */
+export async function joiningNode(
+  { program, args }: ServerKind,
+  id: number,
+  address: string,
+): Promise<ServerProgram> {
+  const own = ["--node-id", String(id), "--join", address, "--grpc-port", String(await freePort())];
+  return {
+    name: `basalt-node${id}`,
+    title: `node ${id} of Basalt`,
+    program,
+    args: (port, dataDir) => [...withoutGrpcPort(args(port, dataDir)), ...own],
+  };
+}
+
 /** A node alone is started with `--grpc-port off`. */
 function withoutGrpcPort(args: readonly string[]): string[] {
   const at = args.indexOf("--grpc-port");

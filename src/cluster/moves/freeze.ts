@@ -16,12 +16,12 @@ export class Freeze {
   static async begin(tenure: Tenure, timeoutMs: number): Promise<Freeze> {
     const { evaluator } = tenure;
     return new Promise((resolve) => {
-      const attempt = (): void => {
-        if (!tenure.isOver && evaluator.busy) evaluator.whenIdle(attempt);
-        else if (!tenure.isOver && evaluator.locks.count !== 0) evaluator.locks.whenNone(attempt);
+      const freezeWhenFree = (): void => {
+        if (!tenure.isOver && evaluator.busy) evaluator.whenIdle(freezeWhenFree);
+        else if (!tenure.isOver && evaluator.locks.count !== 0) evaluator.locks.whenNone(freezeWhenFree);
         else resolve(new Freeze(tenure, timeoutMs));
       };
-      attempt();
+      freezeWhenFree();
     });
   }
 

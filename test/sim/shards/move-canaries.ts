@@ -67,11 +67,16 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
     }),
   },
   {
-    name: "a freeze ignores prepared transactions and later writes",
+    name: "a freeze ignores prepared transactions",
     sabotage: inEvaluators(({ locks }) => {
-      const wholeFor = locks.wholeFor.bind(locks);
-      locks.wholeFor = (...use) =>
-        locks["whole"]?.request.attempt.node === 0 ? undefined : wholeFor(...use);
+      const whenNone = locks.whenNone.bind(locks);
+      locks.whenNone = (resume): void => {
+        if (resume.name !== "freezeWhenFree") return whenNone(resume);
+        const others = locks.count;
+        locks.count = 0;
+        resume();
+        locks.count += others;
+      };
     }),
   },
   {

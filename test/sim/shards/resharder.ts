@@ -11,6 +11,7 @@ import { MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
 
 const EVERY_MS = 120;
 const UNFINISHED_JOBS = 2;
+const HURRY_MS = 120;
 const REPEATED = 0.2;
 const BORDERS = [
   "",
@@ -31,6 +32,8 @@ export class Resharder {
   constructor(
     private readonly world: SimulatedCluster,
     private readonly random: SeededRandom,
+    /** Makes the clients send more than usual. */
+    private readonly hurry: (ms: number) => void,
   ) {
     this.limits = { chunkBytes: random.pick([80, 1000, 1 << 18]), moveBytes: random.pick([5000, 1 << 28]) };
   }
@@ -49,6 +52,8 @@ export class Resharder {
     const { moves } = process.assembled.shards;
     const { ask } = moves;
     const askTwice: typeof ask = (...request) => {
+      // The cutover is near. It should meet many requests.
+      if (request[1] === "validate" || request[1] === "own") this.hurry(HURRY_MS);
       if (!this.isCalm && random.chance(REPEATED))
         process.life.post(random.pick([30, 300, 2000]) * random.fraction(), () => void ask(...request));
       return ask(...request);
@@ -139,7 +144,7 @@ export class Resharder {
     const range = random.chance(0.5) ? KeySet.ofSlots(start, start + 4000) : KeySet.EMPTY;
     const slots = random
       .shuffle([...SHARD_KEYS])
-      .slice(0, random.between(1, 8))
+      .slice(0, random.between(1, SHARD_KEYS.length))
       .map(slotOfString);
     return slots.reduce((all, slot) => all.union(KeySet.ofSlots(slot, slot + 1)), ordered.union(range));
   }

@@ -47,6 +47,8 @@ export interface ShardOptions {
   readonly movesKeys?: boolean;
   /** Five nodes keep three copies of each group, and these move. */
   readonly movesReplicas?: boolean;
+  /** A test drives the run. Its network loses nothing, its clocks are right, and its limits are wide. */
+  readonly isScripted?: boolean;
   readonly sabotage?: ClusterSabotage | undefined;
 }
 
@@ -60,6 +62,15 @@ type NotedReplica = Replica & NotedGroup;
 const NODES = [1, 2, 3];
 const GROUPS = Array.from({ length: MOST_GROUPS }, (_, at) => at + 1);
 const MAIN_MS = 10_000;
+const WIDE_LIMITS = {
+  hotRowsBytes: 1 << 20,
+  maxInFlightBytes: 1 << 20,
+  maxEntryBytes: 1 << 20,
+  maxLogBytes: 1 << 28,
+  keepEntries: 1000,
+  sweptRowsPerSecond: 20_000,
+};
+const FAIR_WEATHER = { minMs: 0.1, spreadMs: 0.2, late: 0, lateMs: 0, loss: 0, duplicate: 0 };
 const COMPARE_MS = 500;
 /** Ten seconds, on a clock that may run fast. */
 const LEADERLESS_MS = 9000;
@@ -91,6 +102,7 @@ export class ShardWorld extends SimulatedCluster {
   constructor(private readonly options: ShardOptions) {
     super(new SeededRandom(options.seed));
     const { agenda, random } = this;
+    const { isScripted = false } = options;
     const newRecords = (group: number): GroupRecords => ({
       checks: new GroupChecks(group),
       proposals: new Proposals(),
@@ -100,11 +112,19 @@ export class ShardWorld extends SimulatedCluster {
     this.order = new GlobalOrder(this.records, agenda);
     this.transactions = new TransactionNotes(this.order, () => this.processes);
     // The catalog needs a batch of some size.
-    const limits = { ...randomLimits(random), maxEffectsBytes: 1 << 30 };
+    const limits = { ...randomLimits(random), maxEffectsBytes: 1 << 30, ...(isScripted && WIDE_LIMITS) };
     this.history = new ClusterHistory(agenda, (order) => this.order.survived(order), limits);
-    this.network = new Network(agenda, random.fork(), randomWeather(random), () => undefined);
+    this.network = new Network(
+      agenda,
+      random.fork(),
+      isScripted ? FAIR_WEATHER : randomWeather(random),
+      () => undefined,
+    );
     this.bank = new ShardBank(this, random.fork());
-    this.resharder = options.movesKeys === true ? new Resharder(this, random.fork()) : undefined;
+    this.resharder =
+      options.movesKeys === true
+        ? new Resharder(this, random.fork(), (ms) => this.clients.hurry(ms))
+        : undefined;
     const surroundings = this.surroundings(limits);
     const ids = options.movesReplicas === true ? PLACED_NODES : NODES;
     const placing = options.movesReplicas === true && { replicas: FIRST_FACTOR };
@@ -112,7 +132,7 @@ export class ShardWorld extends SimulatedCluster {
     const node = { cluster, shards: FIRST_GROUPS.length, ...placing, ...this.bank.config };
     this.nodes = ids.map((id) => new ClusterNode(id, node, random.fork(), agenda, surroundings));
     // A node whose clock is wrong by seconds leads no group, but it still runs the transactions of its clients.
-    const clockErrorMs = random.pick([0, 1_000, MAX_CLOCK_ERROR_MS]);
+    const clockErrorMs = isScripted ? 0 : random.pick([0, 1_000, MAX_CLOCK_ERROR_MS]);
     random.pick(this.nodes).clock.offsetMs += random.between(-clockErrorMs, clockErrorMs);
     const note = (text: string): void => this.note(text);
     this.clients = new ClusterClients({

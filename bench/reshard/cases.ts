@@ -1,0 +1,165 @@
+// The measurements of `npm run bench:reshard`. Each starts a cluster of its own, and gives some rows of the report.
+import { setTimeout as sleep } from "node:timers/promises";
+import { SLOT_COUNT } from "../../src/base/index";
+import { GapWriter } from "../cluster/gap-writer";
+import type { LoadResult } from "../load/index";
+import { median } from "../statistics";
+import { Session, VALUE_BYTES } from "./session";
+import type { JobRun, Place } from "./session";
+
+export interface Row {
+  readonly title: string;
+  readonly value: number;
+  readonly unit: "ms" | "×" | "MiB";
+  /** If the aim is below the floor, less is better. */
+  readonly floor: number;
+  readonly aim?: number;
+  readonly detail: string;
+}
+
+export interface Sizes {
+  /** The data of the cases about speed. The largest move carries five times as much. */
+  readonly bytes: number;
+}
+
+const MIB = 1024 * 1024;
+const CUTOVERS = 10;
+const SAMPLE_SECONDS = 1;
+const ALL_SLOTS = { slots: [{ first: 0, last: SLOT_COUNT - 1 }], ordered: [] };
+
+const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6).toLocaleString("en-US")} MB`;
+const rateOf = (runs: readonly LoadResult[]): number =>
+  (1e6 * runs.reduce((sum, run) => sum + run.operations, 0)) /
+  runs.reduce((sum, run) => sum + run.elapsedUs, 0);
+
+async function inSession<T>(
+  place: Place,
+  shards: number,
+  bytes: number,
+  measure: (session: Session) => Promise<T>,
+): Promise<T> {
+  const session = await Session.start(place, shards, bytes);
+  try {
+    return await measure(session);
+  } finally {
+    await session.stop();
+  }
+}
+
+/** All slots go back and forth, so every cutover concerns every writer. */
+function cutover(place: Place): Promise<readonly Row[]> {
+  return inSession(place, 2, 10 * MIB, async (session) => {
+    const writers = session.ports.map((_, at) => new GapWriter(session.ports, at));
+    const longest = (): number => Math.max(...writers.map((writer) => writer.takeLongestGap()));
+    try {
+      await session.run({ kind: "move", keys: ALL_SLOTS, shard: 1 });
+      longest();
+      await sleep(2000);
+      const restingMs = longest();
+      const gaps: number[] = [];
+      for (let at = 0; at < CUTOVERS; at++) {
+        await session.run({ kind: "move", keys: ALL_SLOTS, shard: 2 - (at % 2) });
+        gaps.push(longest());
+      }
+      const detail = `longest of ${CUTOVERS} moves, with a writer on each node; median ${median(gaps).toFixed(0)} ms; ${restingMs.toFixed(0)} ms without a move`;
+      return [
+        {
+          title: "longest wait of a writer at a cutover",
+          value: Math.max(...gaps),
+          unit: "ms",
+          floor: 100,
+          aim: 20,
+          detail,
+        },
+      ];
+    } finally {
+      for (const writer of writers) writer.stop();
+    }
+  });
+}
+
+/** Both shards have keys before and after, so only the move makes a difference. */
+function throughput(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
+  return inSession(place, 2, bytes, (session) =>
+    session.withLoad("mixed", async (generator) => {
+      await generator.closedLoop(5 * SAMPLE_SECONDS);
+      const before = rateOf([await generator.closedLoop(8 * SAMPLE_SECONDS)]);
+      const moving = { hasEnded: false };
+      const keys = { slots: [{ first: 0, last: SLOT_COUNT / 2 - 1 }], ordered: [] };
+      const job = session.run({ kind: "move", keys, shard: 2 }).finally(() => (moving.hasEnded = true));
+      const samples: LoadResult[] = [];
+      while (!moving.hasEnded) samples.push(await generator.closedLoop(SAMPLE_SECONDS));
+      const { job: ended, seconds } = await job;
+      // The last sample lies partly behind the move.
+      const during = rateOf(samples.length > 1 ? samples.slice(0, -1) : samples);
+      const detail = `${Math.round(during)} against ${Math.round(before)} GETs and SETs per second; ${megabytes(ended.movedBytes)} in ${seconds.toFixed(1)} s`;
+      return [
+        {
+          title: "clients' throughput during a move at the default rate, against before",
+          value: during / before,
+          unit: "×",
+          floor: 0.7,
+          aim: 0.9,
+          detail,
+        },
+      ];
+    }),
+  );
+}
+
+/** All keys of the only shard go to a new one. */
+async function moveAll(session: Session): Promise<JobRun> {
+  await session.addEmptyShard();
+  return session.run({ kind: "move", keys: ALL_SLOTS, shard: 2, unlimited: true });
+}
+
+async function snapshot(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
+  const joinSeconds = await inSession(place, 1, bytes, (session) => session.join());
+  const { seconds } = await inSession(place, 1, bytes, moveAll);
+  const title = `a move of ${megabytes(bytes)} without throttle and clients, against a snapshot for a new member`;
+  const detail = `${seconds.toFixed(1)} s against ${joinSeconds.toFixed(1)} s`;
+  return [{ title, value: seconds / joinSeconds, unit: "×", floor: 3, aim: 1.5, detail }];
+}
+
+async function growth(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
+  const small = await inSession(place, 1, bytes / 2, moveAll);
+  const large = await inSession(place, 1, 5 * bytes, moveAll);
+  const memory = `${Math.round(small.growthBytes / MIB)} MiB while ${megabytes(bytes / 2)} move`;
+  return [
+    {
+      title: `growth of a node's memory while ${megabytes(5 * bytes)} move`,
+      value: large.growthBytes / MIB,
+      unit: "MiB",
+      floor: 256,
+      aim: 128,
+      detail: memory,
+    },
+    {
+      title: "time of a move of ten times the data",
+      value: large.seconds / small.seconds,
+      unit: "×",
+      floor: 12,
+      detail: `${large.seconds.toFixed(1)} s against ${small.seconds.toFixed(1)} s`,
+    },
+  ];
+}
+
+function share(place: Place): Promise<readonly Row[]> {
+  const keys = 100_000;
+  return inSession(place, 3, keys * VALUE_BYTES, async (session) => {
+    const moved = await session.keysIn((await session.run({ kind: "add", unlimited: true })).job);
+    const title = "data that moves when a fourth shard joins three, against its fair share";
+    return [
+      {
+        title,
+        value: moved / (keys / 4),
+        unit: "×",
+        floor: 1.15,
+        aim: 1,
+        detail: `${moved} of ${keys} keys`,
+      },
+    ];
+  });
+}
+
+export const CASES = { cutover, throughput, snapshot, growth, share } as const;

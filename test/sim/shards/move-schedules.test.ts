@@ -1,0 +1,213 @@
+// Schedules that break simpler versions of a move. Each must pass, and must fail with the canary that takes its rule away.
+import { Space } from "../../../src/storage/index";
+import { MOVE_CANARIES } from "./move-canaries";
+import { ScriptedCluster } from "./scripted-cluster";
+import { LISTS, STRINGS } from "./shard-keys";
+
+/** They lie in group 2. The tests move them to group 3. */
+const [KEY, LIST] = [STRINGS[1]!, LISTS[1]!];
+const COUNT = "return(redis.call('DBSIZE'))";
+
+function schedule(name: string, canary: RegExp, run: (cluster: ScriptedCluster) => Promise<void>): void {
+  test(name, async () => {
+    await run(await ScriptedCluster.start());
+    const { sabotage } = MOVE_CANARIES.find((each) => canary.test(each.name))!;
+    await expect(run(await ScriptedCluster.start(sabotage))).rejects.toThrow();
+  });
+}
+
+schedule(
+  "a source answers no read once its target can acknowledge a write",
+  /until Release is applied/,
+  async (cluster) => {
+    await cluster.send(2, `SET ${KEY} 1`);
+    await cluster.move(KEY, 3);
+    await cluster.stopAt("own");
+    cluster.held.clear();
+    await cluster.world.runFor(30);
+    expect(await cluster.send(3, `SET ${KEY} 2`)).toBe("OK");
+    expect(await cluster.send(2, `GET ${KEY}`)).toBe("2");
+  },
+);
+
+schedule("a Begin that arrives after Release wipes nothing", /late Begin/, async (cluster) => {
+  await cluster.send(2, `SET ${KEY} 1`);
+  const job = await cluster.move(KEY, 3);
+  await cluster.stopAt("own");
+  await cluster.repeat(cluster.sent.find(([{ name }]) => name === "begin")!);
+  cluster.held.clear();
+  await cluster.ended(job);
+  expect(await cluster.send(1, `EVAL ${COUNT} 0`)).toBe(":1");
+});
+
+schedule("a repeated chunk overwrites no later write", /any position/, async (cluster) => {
+  await cluster.send(2, `SET ${KEY} 1`);
+  const job = await cluster.move(KEY, 3);
+  await cluster.stopAt("validate");
+  await cluster.send(2, `SET ${KEY} 2`);
+  await cluster.stopAt("own");
+  await cluster.repeat(cluster.sent.find(([{ name }]) => name === "chunk")!);
+  cluster.held.clear();
+  await cluster.ended(job);
+  expect(await cluster.send(1, `GET ${KEY}`)).toBe("2");
+});
+
+schedule("no page is older than a deletion that was sent before it", /are applied/, async (cluster) => {
+  const { world } = cluster;
+  await cluster.send(2, `SET ${KEY} 1`);
+  const job = await cluster.move(KEY, 3);
+  await cluster.stopAt("begin");
+  // The source applies slowly.
+  const { storage } = cluster.process(2);
+  const submitApply = storage.submitApply.bind(storage);
+  const late: Parameters<typeof submitApply>[] = [];
+  storage.submitApply = (...range): void => void late.push(range);
+  await cluster.send(2, `DEL ${KEY}`);
+  cluster.held.clear();
+  await world.runFor(300);
+  storage.submitApply = submitApply;
+  for (const range of late) submitApply(...range);
+  await cluster.ended(job);
+  expect(await cluster.send(1, `GET ${KEY}`)).toBe("nil");
+});
+
+schedule("the target's sweeper leaves arriving elements alone", /sweeps keys/, async (cluster) => {
+  const value = "x".repeat(200_000);
+  const job = await cluster.move(KEY, 3);
+  await cluster.stopAt("validate");
+  // The chunks of a long string come before its header.
+  cluster.isHeld = (body): boolean => body[2] === Space.header;
+  await cluster.send(2, `SET ${KEY} ${value}`);
+  await cluster.world.runFor(2500);
+  cluster.isHeld = (): boolean => false;
+  cluster.held.clear();
+  await cluster.ended(job);
+  expect(await cluster.send(1, `GET ${KEY}`)).toBe(value);
+});
+
+schedule("a transaction that has its OK ends before Release", /ignores prepared/, async (cluster) => {
+  const { router } = cluster.process(1).transactions;
+  const serve = router.serve.bind(router);
+  // Only recovery ends it, after a second.
+  router.serve = (group, message, done): void =>
+    message.kind === "commit" ? undefined : serve(group, message, done);
+  expect(await cluster.send(1, `MSET ${STRINGS[0]} 1 ${KEY} 1`)).toBe("OK");
+  await cluster.ended(await cluster.move(KEY, 3));
+  expect(await cluster.send(1, `GET ${KEY}`)).toBe("1");
+});
+
+schedule(
+  "FLUSHALL reaches a group that its coordinator has not heard of",
+  /leave out a new group/,
+  async (cluster) => {
+    await cluster.send(2, ...STRINGS.map((key) => `SET ${key} 1`));
+    const { feed } = cluster.process(3).shards as unknown as {
+      feed: { take(changes: readonly string[]): void; readAtIndex: number };
+    };
+    const take = feed.take.bind(feed);
+    feed.take = (): void => undefined;
+    await cluster.ended(await cluster.submit({ kind: "split", shard: 1 }));
+    await cluster.ended(await cluster.move(KEY, 4));
+    const flush = cluster.begin(3, "FLUSHALL");
+    await cluster.world.runFor(300);
+    Object.assign(feed, { take, readAtIndex: -1 });
+    expect(await flush.reply()).toBe("OK");
+    expect(await cluster.send(1, `GET ${KEY}`)).toBe("nil");
+  },
+);
+
+schedule("a key that has expired by the source's clock stays expired", /raise its clock/, async (cluster) => {
+  cluster.process(2).assembled.shards.groups.expires = false;
+  await cluster.send(2, `SET ${KEY} 1 PX 20000`);
+  cluster.world.nodes[1]!.clock.offsetMs += 30_000;
+  // This logs the time, and deletes nothing.
+  await cluster.send(2, `SET ${LIST} 1`);
+  await cluster.ended(await cluster.move(KEY, 3));
+  expect(await cluster.send(1, `GET ${KEY}`)).toBe("nil");
+});
+
+schedule(
+  "a key that was deleted while its slot was away does not come back",
+  /cached rows/,
+  async (cluster) => {
+    expect(await cluster.send(2, `SET ${KEY} 1`, `GET ${KEY}`)).toBe("1");
+    await cluster.ended(await cluster.move(KEY, 3));
+    await cluster.send(2, `DEL ${KEY}`);
+    await cluster.ended(await cluster.move(KEY, 2));
+    expect(await cluster.send(2, `GET ${KEY}`)).toBe("nil");
+  },
+);
+
+schedule("a transaction counts each key once, in every phase", /see the rows/, async (cluster) => {
+  await cluster.send(2, `SET ${KEY} 1`);
+  const job = await cluster.move(KEY, 3);
+  await cluster.stopAt("validate");
+  expect(await cluster.send(1, `EVAL ${COUNT} 0`)).toBe(":1");
+  await cluster.stopAt("own");
+  const count = cluster.begin(1, `EVAL ${COUNT} 0`);
+  await cluster.world.runFor(200);
+  cluster.held.clear();
+  expect(await count.reply()).toBe(":1");
+  await cluster.ended(job);
+});
+
+schedule("waiting clients follow their key", /waiting clients/, async (cluster) => {
+  const waiting = [1, 2].map((node) => cluster.begin(node, `BLPOP ${LIST} 0`));
+  await cluster.ended(await cluster.move(LIST, 3));
+  await cluster.send(3, `RPUSH ${LIST} a a`);
+  await cluster.world.runFor(200);
+  expect(waiting.map(({ isAnswered }) => isAnswered)).toEqual([true, true]);
+});
+
+test("clients reach the new owner while the catalog cannot change", async () => {
+  const cluster = await ScriptedCluster.start();
+  await cluster.send(2, `SET ${KEY} 1`);
+  await cluster.move(KEY, 3);
+  await cluster.stopAt("validate");
+  cluster.held.clear();
+  cluster.held.add("drive");
+  await cluster.world.runFor(5000);
+  expect(cluster.world.groupOf(KEY)).toBe(2);
+  expect(cluster.sent.some(([{ name }]) => name === "own")).toBe(true);
+  for (const node of [1, 2, 3]) expect(await cluster.send(node, `INCR ${KEY}`)).toBe(`:${node + 1}`);
+});
+
+describe.each(["begin", "chunk", "validate", "own", "end"] as const)("at %s", (name) => {
+  test.each([1, 2, 3])("a job goes on after node %i has lost its power", async (node) => {
+    const cluster = await ScriptedCluster.start();
+    await cluster.send(2, `SET ${KEY} 1`);
+    const job = await cluster.move(KEY, 3);
+    await cluster.stopAt(name);
+    cluster.world.nodes[node - 1]!.crash("powerLoss");
+    cluster.held.clear();
+    expect((await cluster.ended(job)).state).toBe("done");
+    expect(await cluster.send((node % 3) + 1, `INCR ${KEY}`)).toBe(":2");
+  });
+});
+
+test("a paused job hands nothing over, a cancelled one leaves the keys, and a rollback brings them back", async () => {
+  const cluster = await ScriptedCluster.start();
+  const { jobs } = cluster.process(1).cluster;
+  await cluster.send(2, `SET ${KEY} 1`);
+  const paused = await cluster.move(KEY, 3);
+  await cluster.stopAt("chunk");
+  await cluster.until(jobs.steer(paused, "pause"));
+  await cluster.world.runFor(100);
+  cluster.held.clear();
+  await cluster.world.runFor(2000);
+  expect(cluster.sent.some(([{ name }]) => name === "own")).toBe(false);
+  await cluster.until(jobs.steer(paused, "cancel"));
+  expect(await cluster.ended(paused)).toMatchObject({ state: "cancelled", moved: [] });
+  expect(await cluster.until(jobs.steer(paused, "run"))).toMatchObject({
+    refusal: { reason: `Job ${paused} has ended.` },
+  });
+
+  const merge = await cluster.submit({ kind: "merge", shard: 2, into: 3 });
+  await cluster.ended(merge);
+  expect(cluster.world.groupOf(KEY)).toBe(3);
+  expect(await cluster.ended(await cluster.submit({ kind: "rollback", job: merge }))).toMatchObject({
+    state: "done",
+    adds: 4,
+  });
+  expect([cluster.world.groupOf(KEY), await cluster.send(1, `GET ${KEY}`)]).toEqual([4, "1"]);
+});
