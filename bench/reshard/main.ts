@@ -36,7 +36,8 @@ const help = {
 
 async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
   const bytes = options.integer("megabytes", 1, 1_000_000) * 1e6;
-  const chosen = options.list("cases", NAMES) ?? NAMES;
+  const wanted = options.list("cases", NAMES);
+  const chosen = NAMES.filter((name) => wanted?.includes(name) !== false);
   const { basalt } = serverKinds(ROOT);
   if (basalt.version() === undefined) throw new BasaltError("NOT_BUILT", "Basalt is not built.");
   const given = options.text("dir");

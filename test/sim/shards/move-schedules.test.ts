@@ -72,7 +72,7 @@ schedule("no page is older than a deletion that was sent before it", /are applie
 });
 
 schedule("the target's sweeper leaves arriving elements alone", /sweeps keys/, async (cluster) => {
-  const value = "x".repeat(200_000);
+  const value = "x".repeat(2_200_000);
   const job = await cluster.move(KEY, 3);
   await cluster.stopAt("validate");
   // The chunks of a long string come before its header.
@@ -119,7 +119,8 @@ schedule(
 schedule("a key that has expired by the source's clock stays expired", /raise its clock/, async (cluster) => {
   cluster.process(2).assembled.shards.groups.expires = false;
   await cluster.send(2, `SET ${KEY} 1 PX 20000`);
-  cluster.world.nodes[1]!.clock.offsetMs += 30_000;
+  const { hlc } = cluster.process(2).replicas[1]!.evaluator;
+  hlc.observe(hlc.nowMs() + 30_000, 0);
   // This logs the time, and deletes nothing.
   await cluster.send(2, `SET ${LIST} 1`);
   await cluster.ended(await cluster.move(KEY, 3));
@@ -142,7 +143,12 @@ schedule("a transaction counts each key once, in every phase", /see the rows/, a
   await cluster.send(2, `SET ${KEY} 1`);
   const job = await cluster.move(KEY, 3);
   await cluster.stopAt("validate");
-  expect(await cluster.send(1, `EVAL ${COUNT} 0`)).toBe(":1");
+  // The target still has the key.
+  cluster.isHeld = (operations): boolean => operations.length > 0;
+  expect(await cluster.send(2, `DEL ${KEY}`)).toBe(":1");
+  expect(await cluster.send(1, `EVAL ${COUNT} 0`)).toBe(":0");
+  cluster.isHeld = (): boolean => false;
+  await cluster.send(2, `SET ${KEY} 2`);
   await cluster.stopAt("own");
   const count = cluster.begin(1, `EVAL ${COUNT} 0`);
   await cluster.world.runFor(200);
