@@ -6,8 +6,8 @@
 //   hot rows        464 MiB      single rows that are used often; the fastest to read
 //   block cache     464 MiB      blocks of 4 KiB from RocksDB's tables, their indexes and filters
 //
-// Nothing is allocated before it is used. The process needs more than this budget: about 150 MiB for Node.js, and what
-// clients have in flight.
+// Nothing is allocated before it is used. The process needs more than this budget: about 150 MiB for Node.js, up to
+// 450 MiB under the heaviest writing, and what clients have in flight.
 import { totalmem } from "node:os";
 import type { ServerConfig } from "../config/index";
 

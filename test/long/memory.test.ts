@@ -1,19 +1,34 @@
-// Limits the server's memory. After five million SETs over a million keys of 64 bytes and a pause, at most 600 MB may
-// be resident. More rounds may not need much more. BASALT_MEMORY_SETS sets the number of SETs.
+// The server's memory stays within `--memory` and the overhead that the manual names, and stops growing when the caches are full.
+// A round has five million SETs over a million keys of 64 bytes. BASALT_MEMORY_SETS sets that number.
+//
+// Even such a load fills the block cache: compactions keep writing new tables, and the blocks of old ones stay until their room is needed.
+// So the budget is small, and the test checks that the cache is full before it compares rounds.
 import { appendFileSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
+import { memoryShares } from "../../src/server/memory-budget";
 import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
 
 const SETS = Number(process.env["BASALT_MEMORY_SETS"] ?? 5_000_000);
 const KEYS = 1_000_000;
 const BATCH = 4000;
-const MEGABYTE = 1_000_000;
+const MIB = 2 ** 20;
+const BUDGET_MIB = 64;
+/** As in docs/configuration.md. */
+const OVERHEAD_MIB = 450;
+const ROUNDS = 4;
 const REPLY_BYTES = "+OK\r\n".length;
 
-function residentBytes(pid: number): number {
-  return Number(/VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) * 1024;
+/** `VmRSS` is the resident memory, and `VmHWM` its highest value so far. */
+function statusBytes(pid: number, field: "VmRSS" | "VmHWM"): number {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1]) * 1024;
+}
+
+async function blockCacheBytes(server: BasaltProcess): Promise<number> {
+  const metrics = await (await fetch(`http://127.0.0.1:${server.ports["routerMetrics"]}/metrics`)).text();
+  return Number(/^basalt_memory_bytes\{owner="block_cache"\} (\d+)/m.exec(metrics)?.[1]);
 }
 
 async function load(port: number, random: SeededRandom): Promise<void> {
@@ -40,24 +55,37 @@ async function load(port: number, random: SeededRandom): Promise<void> {
   socket.destroy();
 }
 
-test("memory stays below 600 MB and hardly grows over millions of SETs", async () => {
+test("memory stays within its budget and the overhead, and hardly grows once the caches are full", async () => {
   const random = new SeededRandom(Number(process.env["BASALT_TEST_SEED"] ?? 1));
   const directory = temporaryDirectory("memory");
-  const server = await BasaltProcess.start({ directory: directory.path });
+  const flags = ["--memory", `${BUDGET_MIB}MiB`];
+  const server = await BasaltProcess.start({ directory: directory.path, flags, metricsPort: "0" });
+  const { cacheBytes } = memoryShares({
+    memory: BUDGET_MIB * MIB,
+    cacheBytes: undefined,
+    hotRowsBytes: undefined,
+    writeBufferBytes: undefined,
+  });
   try {
     const resident: number[] = [];
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < ROUNDS; round++) {
       await load(server.redisPort, random);
+      const cached = await blockCacheBytes(server);
+      expect(cached).toBeGreaterThan(0.8 * cacheBytes);
+      expect(cached).toBeLessThan(1.05 * cacheBytes);
+      // The allocator returns free pages within ten seconds.
       await sleep(10_000);
-      resident.push(residentBytes(server.pid));
+      resident.push(statusBytes(server.pid, "VmRSS"));
     }
-    const shown = resident.map((bytes) => `${Math.round(bytes / MEGABYTE)} MB`).join(", ");
-    const line = `memory: resident after ${SETS} SETs over ${KEYS} keys of 64 B, each time again: ${shown}`;
+    const peak = statusBytes(server.pid, "VmHWM");
+    const shown = (bytes: number): string => `${Math.round(bytes / MIB)} MiB`;
+    const line = `memory: with --memory ${BUDGET_MIB}MiB, resident after each ${SETS} SETs over ${KEYS} keys of 64 B: ${resident.map(shown).join(", ")}; at most ${shown(peak)}`;
     process.stdout.write(`${line}\n`);
     const report = process.env["BASALT_LONG_REPORT"];
     if (report !== undefined) appendFileSync(report, `- ${line}\n`);
-    for (const bytes of resident) expect(bytes).toBeLessThan(600 * MEGABYTE);
-    expect(resident[2]).toBeLessThan(resident[0]! * 1.25);
+    expect(peak).toBeLessThan((BUDGET_MIB + OVERHEAD_MIB) * MIB);
+    // Single figures vary with the garbage that waits for its collection.
+    expect(Math.min(...resident.slice(-2))).toBeLessThan(Math.max(...resident.slice(0, 2)) * 1.1);
     expect((await server.stop()).code).toBe(0);
   } finally {
     await server.kill();
