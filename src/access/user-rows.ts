@@ -7,7 +7,7 @@
 // README.md in src/storage describes the formats.
 import { BasaltError, assert, prefixEnd } from "../base/index";
 import type { ByteString } from "../base/index";
-import { eachPage, loaded } from "../kv/index";
+import { allReady, eachPage, loaded } from "../kv/index";
 import type { Session, Steps } from "../kv/index";
 import { MetaField, metaKey, notInMemory, versionBytes } from "../storage/index";
 import type { Storage } from "../storage/index";
@@ -136,6 +136,8 @@ export function* storeUsers(
 ): Steps<UserChanges> {
   const previous = (yield* loaded(() => session.get(USERS_VERSION))) ?? "";
   const keyRows = yield* accessKeyRowsOf(session, yield* deletedOrNew(session, changed, unstored));
+  // A transaction must have read a plain row before it changes it.
+  yield* loaded(() => allReady(keyRows.map((row) => session.get(row))));
   for (const row of keyRows) session.delete(row);
   const rows = previous === "" ? new Map([...unstored(), ...changed]) : changed;
   for (const [name, row] of rows) {

@@ -259,8 +259,8 @@ export class ReadSet implements RowStorage {
   private findPage(request: ScanRequest): ScanPage | undefined {
     const { lower } = request;
     assert(
-      !isPlainRow(lower),
-      "a transaction does not scan plain rows, because nobody would watch the range",
+      !isPlainRow(lower) || (lower.charCodeAt(0) === Space.groupRow && this.scope.hasAllKeys()),
+      "a transaction scans no plain rows but those of a locked group, because nobody would watch the range",
     );
     if (isNew(lower)) return NO_ROWS;
     if (isOneRow(request)) {

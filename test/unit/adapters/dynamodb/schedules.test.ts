@@ -1,4 +1,5 @@
 // Schedules that break simpler versions of tables, and what clients hear when nodes fail.
+import type { Operation, Outcome } from "../../../../src/dispatch/index";
 import { TOKEN_LIFE_MS } from "../../../../src/adapters/dynamodb/store/operations/tokens";
 import { SeededRandom, fixedLevel } from "../../../../src/base/index";
 import { Space } from "../../../../src/storage/index";
@@ -362,4 +363,30 @@ test("below cluster level 3, requests are refused with advice, and nothing is wr
   ] as const)
     expect(cluster.call(action, request).error).toMatch(/level 3.*basalt upgrade/);
   expect(cluster.definition(TableName)).toBeUndefined();
+});
+
+test("a transaction over several shards deletes a user's access keys, and no others", () => {
+  const cluster = new TableCluster();
+  const client = cluster.redis.connect(2);
+  const { operations } = cluster.stores.get(1)!.scope;
+  const run = <In, Out>(operation: Operation<In, Out>, input: In): Outcome<Out> | undefined => {
+    let ended: Outcome<Out> | undefined;
+    const options = { consistency: "strong", deadlineMs: Infinity } as const;
+    cluster.runners.get(1)!.run(operation, input, options, (outcome) => (ended = outcome));
+    cluster.redis.pass(10 * TICK_MS);
+    return ended;
+  };
+  for (const user of ["ada", "bob"]) {
+    client.call("ACL", "SETUSER", user);
+    run(operations.addAccessKey, { id: user, secret: "s", user, createdMs: 0 });
+  }
+  for (const words of [
+    ["MULTI"],
+    ["MSET", "a", 1, "b", 2, "c", 3],
+    ["ACL", "DELUSER", "ada"],
+    ["ACL", "SETUSER", "eve"],
+  ])
+    client.call(...words);
+  expect(client.call("EXEC")).toEqual(["OK", 1, "OK"]);
+  expect(run(operations.listAccessKeys, "")).toMatchObject({ value: { keys: [{ user: "bob" }] } });
 });
