@@ -6,7 +6,7 @@
 // A connection has at most one wait, so the number of clients limits the number of waiting requests.
 import { Level } from "../base/index";
 import type { Clock, ClusterLevel, Scheduler } from "../base/index";
-import type { Site } from "../kv/index";
+import type { Placement, Site } from "../kv/index";
 
 /** An election takes about a second, and several in a row are possible. */
 const TIMEOUT_MS = 10_000;
@@ -23,6 +23,8 @@ export interface LeaderWaitsOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly level: Pick<ClusterLevel, "current">;
+  /** A group that has left this placement never gets a leader, so nothing waits for it. */
+  readonly placement?: Pick<Placement, "all">;
 }
 
 export class LeaderWaits {
@@ -69,7 +71,7 @@ class LeaderWait {
 
   private get hasLeader(): boolean {
     // Only the request knows its keys, so it has to look for their owner itself.
-    if (this.site === undefined) return true;
+    if (this.site === undefined || this.options.placement?.all.includes(this.site) === false) return true;
     const { evaluator, leader } = this.site;
     return evaluator?.available === true || (leader !== 0 && leader !== this.options.nodeId);
   }

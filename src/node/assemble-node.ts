@@ -132,7 +132,7 @@ function newDiskMonitor(
 
 function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk }: NodeOptions): Dispatch {
   return {
-    leaderWaits: new LeaderWaits({ nodeId: config.nodeId, clock, scheduler, level: disk.level }),
+    leaderWaits: new LeaderWaits({ nodeId: config.nodeId, clock, scheduler, level: disk.level, placement }),
     receiver: new Receiver(new NodeReceipts({ placement, storage: disk.storage, scheduler })),
   };
 }

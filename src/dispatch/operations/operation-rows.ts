@@ -6,7 +6,7 @@ import type { ByteString } from "../../base/index";
 import { PLAIN_PHYSICAL, isLater, notReady } from "../../kv/index";
 import type { Evaluator, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
-import type { RowRoutes } from "../../routing/index";
+import type { KeySet, RowRoutes } from "../../routing/index";
 import { isPlainRow, isTableRow, needsKeyStamp, needsStamp, stamped, stampedKey } from "../../storage/index";
 import type { Rows } from "./operation";
 
@@ -46,6 +46,15 @@ export class OperationRows implements Rows {
 
   get clock(): Moment {
     return this.place.evaluator.hlc.read();
+  }
+
+  get ownedKeys(): KeySet | undefined {
+    return this.place.evaluator.ownership.row?.owned;
+  }
+
+  get mayDeleteGarbage(): boolean {
+    const { locks, ownership } = this.place.evaluator;
+    return ownership.row?.move?.phase !== "receiving" && locks.wholeFor(false, true) === undefined;
   }
 
   newVersion(): { versionMs: number; versionCounter: number } {
@@ -98,7 +107,7 @@ export class OperationRows implements Rows {
 
   deleteGarbage(lower: ByteString, upper: ByteString): void {
     assert(
-      isPlainRow(lower) && this.place.group !== undefined,
+      isPlainRow(lower) && this.place.group !== undefined && this.mayDeleteGarbage,
       "an operation deletes a range of plain rows in one group",
     );
     this.session.deleteGarbage(lower, upper);

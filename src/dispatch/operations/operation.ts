@@ -1,6 +1,7 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString } from "../../base/index";
 import type { Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
+import type { KeySet } from "../../routing/index";
 import type { Outcome } from "../outcome";
 
 export type Target = { readonly row: ByteString } | { readonly group: number } | "allGroups";
@@ -10,7 +11,7 @@ export type Target = { readonly row: ByteString } | { readonly group: number } |
  * rows that describe tables. To change those, it needs the target "allGroups".
  */
 export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "newVersion"> {
-  /** A page of this group's rows, whoever owns them. Only for an operation of one group. */
+  /** A page of this group's rows, without those that it is receiving or has released. Only for an operation of one group. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
   /** Whether a `scan` of this range would wait for a transaction. */
   isLocked(lower: ByteString, upper: ByteString): boolean;
@@ -23,6 +24,10 @@ export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" |
   passLaterLocks(): void;
   /** Deletes the rows in [lower, upper), which nothing will ever read or write again. Only for an operation of one group. */
   deleteGarbage(lower: ByteString, upper: ByteString): void;
+  /** false while a range may have rows of a move that must not change: the group receives keys, or all its keys are locked. */
+  readonly mayDeleteGarbage: boolean;
+  /** The keys of this group. undefined if it has never taken part in a move, and so owns what every version of the catalog says. */
+  readonly ownedKeys: KeySet | undefined;
   /** The group's clock. It is not below the time of any write that the group has acknowledged. */
   readonly clock: Moment;
   /** Whether a client's time is above the group's clock, and more than a second ahead of the wall clock. */

@@ -136,6 +136,12 @@ class RoutedRun<In, Out> {
       run.start();
     } else if (site !== undefined && forwarder?.targetOf(site.leader) !== undefined) {
       this.current = runRemotely(forwarder, site, this.request, tried);
+    } else if (
+      site === undefined &&
+      operation.targets(input).some((target) => typeof target === "object" && "group" in target)
+    ) {
+      // The caller has named a group that was removed since. It knows which others to ask.
+      this.end({ kind: "notRun", reason: "noLeader" });
     } else {
       this.routeAgain(site);
     }

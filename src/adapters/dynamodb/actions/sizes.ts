@@ -4,7 +4,7 @@
 // answer is the last count, or else the part that was seen. DynamoDB's figures are up to six hours old, too.
 import { prefixEnd } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
-import { DynamoError, STALE, Task } from "../store/index";
+import { DynamoError, NO_VERSION, STALE, Task } from "../store/index";
 import type { Flow, Index, MeasuredPage, PageRequest, Table, TaskScope } from "../store/index";
 
 export interface Size {
@@ -36,7 +36,8 @@ export class Sizes {
   ): Flow<Size> {
     const known = this.counts.get(prefix);
     if (known !== undefined && this.scope.clock.monotonicMs() - known.countedMs < MAX_AGE_MS) return known;
-    const requests = (isInOneGroup ? [null] : this.scope.owners().groups).map((group) => ({
+    const { groups, version } = this.scope.owners();
+    const requests = (isInOneGroup ? [null] : groups).map((group) => ({
       table: { name: table.name, id: table.id },
       indexId: index?.id ?? null,
       ...{ group, lower: prefix, upper: prefixEnd(prefix)!, isReversed: false, fetchesItems: false, ...PAGE },
@@ -47,7 +48,7 @@ export class Sizes {
       const page = outcome.kind === "done" && outcome.value !== STALE ? outcome.value : undefined;
       seen.items += page?.items ?? 0;
       seen.bytes += page?.bytes ?? 0;
-      if (page?.next !== null) isWhole = false;
+      if (page?.next !== null || (!isInOneGroup && page.routesVersion !== version)) isWhole = false;
     }
     if (isWhole) return seen;
     if (this.counting === undefined) this.startCount(prefix, requests);
@@ -76,14 +77,17 @@ export class Sizes {
   }
 }
 
+/** STALE also if keys have moved meanwhile, because they would count twice or not at all. */
 function* count(task: Task, requests: readonly PageRequest[]): Flow<Size | typeof STALE> {
   const size = { items: 0, bytes: 0 };
+  const { layout } = task.scope.owners();
   for (const first of requests) {
     for (let request: PageRequest | undefined = first; request !== undefined;) {
       yield* task.pause(PAUSE_MS);
       task.renewDeadline();
       const page: MeasuredPage | typeof STALE = yield* task.run(task.operations.measurePage, request);
-      if (page === STALE) return STALE;
+      if (page === STALE || page.routesVersion === NO_VERSION || task.scope.owners().layout !== layout)
+        return STALE;
       size.items += page.items;
       size.bytes += page.bytes;
       request = page.next === null ? undefined : { ...first, lower: page.next };

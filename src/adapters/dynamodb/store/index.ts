@@ -78,3 +78,4 @@ export {
 } from "./values/attribute-values";
 export type { AttributeValue, Item, ScalarType, ValueType } from "./values/attribute-values";
 export { canonicalNumber } from "./values/numbers";
+export { NO_VERSION } from "./operations/routes-version";

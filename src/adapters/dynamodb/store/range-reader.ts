@@ -65,7 +65,9 @@ function* readByCurrentRoutes(task: Task, request: RangeRequest): Flow<RangeItem
     const empty = cursors.filter(({ page }) => page === undefined);
     if (round > 0 && empty.length > 0) yield* task.pause(0);
     const requests = empty.map((cursor) => cursor.request);
-    for (const [at, page] of (yield* task.runAll(task.operations.readPage, requests)).entries()) {
+    const pages = yield* task.runInGroups(owners, task.operations.readPage, requests);
+    if (pages === undefined) return undefined;
+    for (const [at, page] of pages.entries()) {
       if (page === STALE) return STALE;
       if (owners !== undefined && page.routesVersion !== owners.version) return undefined;
       empty[at]!.page = page;

@@ -27,21 +27,22 @@ const MAX_BYTES = 1024 * 1024;
 /** The answers of all groups, by one version of the routes. A new group is asked before it gets slots, so its clock keeps up. */
 function* fromAllGroups<Answer extends { readonly routesVersion: number }>(
   task: Task,
-  ask: (owners: SlotOwners) => Flow<readonly Answer[]>,
+  ask: (owners: SlotOwners) => Flow<readonly Answer[] | undefined>,
 ): Flow<readonly Answer[]> {
   for (;;) {
     const owners = task.scope.owners();
     const answers = yield* ask(owners);
-    if (answers.every(({ routesVersion }) => routesVersion === owners.version)) return answers;
+    if (answers?.every(({ routesVersion }) => routesVersion === owners.version) === true) return answers;
     yield* task.pauseBeforeRetry("The nodes do not agree on the shards.");
   }
 }
 
 function endsOf(task: Task, shard: StreamShard): Flow<readonly ShardEnd[]> {
-  return fromAllGroups(task, ({ allGroups }) =>
-    task.runAll(
+  return fromAllGroups(task, (owners) =>
+    task.runInGroups(
+      owners,
       task.operations.readShardEnd,
-      allGroups.map((group) => ({ ...shard, group })),
+      owners.allGroups.map((group) => ({ ...shard, group })),
     ),
   );
 }
@@ -60,13 +61,14 @@ function* pagesOf(
   until: Moment,
   limit: number,
 ): Flow<readonly RecordPage[]> {
-  return yield* fromAllGroups(task, function* ({ groups, allGroups }) {
+  return yield* fromAllGroups(task, function* (owners) {
+    const { groups, allGroups } = owners;
     // Twice a group's share usually fills the reply.
     const share = Math.min(1, 2 / groups.length);
     const limits = { maxRows: Math.ceil(limit * share), maxBytes: Math.ceil(MAX_BYTES * share) };
     const requests = allGroups.map((group) => ({ ...shard, group, from, until, ...limits }));
-    const pages = yield* task.runAll(task.operations.readRecords, requests);
-    if (pages.some(({ isKnown }, at) => !isKnown && groups.includes(allGroups[at]!)))
+    const pages = yield* task.runInGroups(owners, task.operations.readRecords, requests);
+    if (pages?.some(({ isKnown }, at) => !isKnown && groups.includes(allGroups[at]!)) === true)
       throw notFound("Stream not found");
     return pages;
   });

@@ -7,6 +7,7 @@ import { expiryJob, trimJob } from "./jobs/expiry-jobs";
 import { Jobs } from "./jobs/jobs";
 import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
+import { routesVersionBy } from "./operations/routes-version";
 import type { SlotOwners, TaskScope } from "./task";
 
 export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler"> {
@@ -24,7 +25,7 @@ export class TableStore {
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
     const { runner, catalog, level, clock, scheduler } = options;
-    const operations = tableOperations(() => catalog().version);
+    const operations = tableOperations(routesVersionBy(catalog));
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {
@@ -34,7 +35,10 @@ export class TableStore {
       return (known = {
         version,
         groups,
-        allGroups: [...new Set([...groups, ...listed.map(({ id }) => id)])],
+        allGroups: [
+          ...new Set([...groups, ...listed.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id)]),
+        ],
+        layout: routes.map(({ start, group }) => `${start} ${group}`).join(),
       });
     };
     this.scope = { runner, operations, owners, level, clock, scheduler };

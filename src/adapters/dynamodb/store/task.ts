@@ -15,6 +15,8 @@ export interface SlotOwners {
   readonly groups: readonly number[];
   /** Also those that have no slots so far. */
   readonly allGroups: readonly number[];
+  /** Changes only when the slots are divided anew. */
+  readonly layout: string;
 }
 
 export interface TaskScope {
@@ -103,6 +105,17 @@ export class Task {
   /** Throws a DynamoError unless all runs are done. */
   *runAll<In, Out>(operation: Operation<In, Out>, inputs: readonly In[]): Flow<readonly Out[]> {
     return (yield* this.outcomes(operation, inputs)).map(outputOf);
+  }
+
+  /** `runAll` for the groups of `owners`. undefined if a run has failed and the catalog has changed, which may have removed its group. */
+  *runInGroups<In, Out>(
+    owners: SlotOwners | undefined,
+    operation: Operation<In, Out>,
+    inputs: readonly In[],
+  ): Flow<readonly Out[] | undefined> {
+    const outcomes = yield* this.outcomes(operation, inputs);
+    const isOutdated = owners !== undefined && owners.version !== this.scope.owners().version;
+    return isOutdated && outcomes.some(({ kind }) => kind !== "done") ? undefined : outcomes.map(outputOf);
   }
 
   /** With 0, this lets other clients run. */

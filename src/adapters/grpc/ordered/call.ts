@@ -73,8 +73,8 @@ export class Call<Value> implements Cancellable {
   }
 
   /** Lets other clients run before the next step. No operation of this call is running. */
-  pause(scheduler: Scheduler, then: () => void): void {
-    this.running = [{ cancel: scheduler.after(0, then) }];
+  pause(scheduler: Scheduler, then: () => void, delayMs = 0): void {
+    this.running = [{ cancel: scheduler.after(delayMs, then) }];
   }
 
   answer(value: Value, index = 0): void {

@@ -13,7 +13,6 @@ import { fitsTransaction } from "./operations/client-transactions";
 import type { Verdict } from "./operations/client-transactions";
 import type { Entry } from "./operations/scan-page";
 import type { Mutation } from "./operations/single-keys";
-import { ownersOf } from "./ranges";
 import type { OrderedRoutes } from "./ranges";
 import {
   BELOW_LEVEL,
@@ -107,7 +106,7 @@ export class OrderedKeys {
   latestCommit(key: ByteString, deadlineMs: number, done: Done<bigint | null>): Cancellable {
     const call = this.begin(deadlineMs, done, key === "" ? undefined : badKey(key), "reads");
     const answer = (time: ByteString): void => call.answer(time === ZERO_TIME ? null : numberOf(time));
-    if (key === "") latestClock(call, ownersOf(this.options.routes()), answer);
+    if (key === "") latestClock(call, this.options, answer);
     else call.run(this.options.operations.latestCommit, key, answer);
     return call;
   }
@@ -123,7 +122,7 @@ export class OrderedKeys {
   /** A time after all acknowledged writes and before all later ones. No two calls get the same. */
   timestamp(deadlineMs: number, done: Done<bigint>): Cancellable {
     const call = this.begin(deadlineMs, done, undefined, "writes");
-    uniqueTimestamp(call, ownersOf(this.options.routes()), (time) => call.answer(numberOf(time)));
+    uniqueTimestamp(call, this.options, (time) => call.answer(numberOf(time)));
     return call;
   }
 

@@ -1,5 +1,8 @@
 // Which group owns which ordered keys.
 import type { ByteString } from "../../../base/index";
+import { KeySet } from "../../../routing/index";
+
+const HIGH_BYTES = "\xff".repeat(16);
 
 /** The keys [start, end). An empty end is unbounded. */
 export interface KeyRange {
@@ -34,6 +37,26 @@ export function firstPart({ ranges }: OrderedRoutes, { start, end }: KeyRange, r
   return reverse
     ? { start: next.end, end, group: first.group }
     : { start, end: next.start, group: first.group };
+}
+
+/** The same by the keys that a group owns, which may be ahead of the catalog. undefined if that part belongs to another group. */
+export function ownedPart(
+  owned: KeySet,
+  { start, end, reverse }: KeyRange & { readonly reverse: boolean },
+): KeyRange | undefined {
+  const parts = owned
+    .intersect(KeySet.ofOrdered(start, end))
+    .orderedRanges.map(([start, end]) => ({ start, end }));
+  return parts.find((part) => (reverse ? part.end === end : part.start === start));
+}
+
+/** The key at which a scan of the range begins. Backwards, there is no exact one, so this is a key close to the end. */
+export function firstKeyOf({ start, end }: KeyRange, reverse: boolean): ByteString {
+  if (!reverse) return start;
+  const last = end.charCodeAt(end.length - 1);
+  const below =
+    end.slice(0, -1) + (last === 0 ? "" : (end === "" ? "" : String.fromCharCode(last - 1)) + HIGH_BYTES);
+  return below > start ? below : start;
 }
 
 /** The rest of a range after its first or last part. undefined if it is empty. */

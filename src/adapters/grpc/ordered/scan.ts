@@ -8,7 +8,7 @@ import { MAX_SCAN_BYTES } from "./limits";
 import type { OrderedOperations } from "./operations/all-operations";
 import { MAX_PAGE_HEADS } from "./operations/scan-page";
 import type { Entry, PageOutput } from "./operations/scan-page";
-import { firstPart, isEmpty, ownersOf, restAfter } from "./ranges";
+import { firstPart, isEmpty, restAfter } from "./ranges";
 import type { KeyRange, OrderedRoutes } from "./ranges";
 import { READ_REFUSALS, SCAN_TOO_LARGE } from "./refusals";
 import { latestClock } from "./snapshots";
@@ -85,7 +85,7 @@ export class Scan {
     if (status !== "read") return call.fail(READ_REFUSALS[status]);
     const next = rest === null || entries.length === limit ? undefined : this.wantedPart(rest);
     if (next !== undefined && this.at === ZERO_TIME) {
-      return latestClock(call, ownersOf(surroundings.routes()), (time) => {
+      return latestClock(call, surroundings, (time) => {
         this.at = time;
         this.begin();
       });

@@ -22,8 +22,9 @@ function* fill(run: JobRun, backfill: Backfill): Flow<void> {
     yield* run.throttle(page.items);
     isFinished = page.isFinished;
   }
-  // A group that this node does not know yet was added after the index, so all its items have their entries.
-  const all = task.scope.owners().groups.map((group) => ({ ...backfill, group }));
+  // No keys move while an index is filled. So a group without slots has no item that lacks its entry.
+  const { groups, version: routesVersion } = task.scope.owners();
+  const all = groups.map((group) => ({ ...backfill, group, routesVersion }));
   if ((yield* task.runAll(task.operations.isBackfilled, all)).includes(false)) return;
   yield* changeTable(task, backfill.table.name, (table) => {
     const index = table?.indexes.find(({ id }) => id === backfill.indexId);

@@ -6,6 +6,8 @@ import { TOKEN_LIFE_MS } from "../operations/tokens";
 import { TOKENS_ID } from "../rows/item-rows";
 import type { Job } from "./jobs";
 
+const MOVE_POLL_MS = 200;
+
 export const garbageJob: Job = {
   // Only a change of a table makes garbage, and that starts the job anyway.
   intervalMs: 60 * 60_000,
@@ -13,7 +15,13 @@ export const garbageJob: Job = {
     const { task, group } = run;
     for (const prefix of prefixesOfIds(group)) {
       for (let from: ByteString | null = prefix + u32String(TOKENS_ID + 1); from !== null;) {
-        from = yield* task.run(task.operations.deleteGarbage, { group, prefix, from });
+        const next: ByteString | null = yield* task.run(task.operations.deleteGarbage, {
+          group,
+          prefix,
+          from,
+        });
+        if (next === from) yield* task.pause(MOVE_POLL_MS);
+        from = next;
         yield* run.throttle(1);
       }
     }

@@ -6,12 +6,13 @@ import { expireItems } from "./expiry";
 import { deleteGarbage } from "./garbage";
 import { readItems } from "./read-items";
 import { measurePage, readPage } from "./read-page";
+import type { RoutesVersion } from "./routes-version";
 import { readRecords, readShardEnd, trimStream } from "./streams";
 import { deleteTable, listTables, readTable, writeTable } from "./tables";
 import { deleteExpiredTokens } from "./tokens";
 import { writeItems } from "./write-items";
 
-export function tableOperations(routesVersion: () => number) {
+export function tableOperations(routesVersion: RoutesVersion) {
   const definitions = new Definitions();
   const pages = readPage(definitions, routesVersion);
   return {
@@ -26,7 +27,7 @@ export function tableOperations(routesVersion: () => number) {
     /** The same for writes that only delete. */
     deleteItems: writeItems(definitions, "dynamodb.deleteItems", "remove"),
     backfillPage: backfillPage(definitions),
-    isBackfilled,
+    isBackfilled: isBackfilled(routesVersion),
     deleteGarbage,
     deleteExpiredTokens,
     expireItems: expireItems(definitions),

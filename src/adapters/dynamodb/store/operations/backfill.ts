@@ -10,6 +10,7 @@ import type { TableName } from "../rows/table";
 import { FORMAT } from "../rows/table-rows";
 import type { Definitions } from "./definitions";
 import { jsonCodec } from "./json-codec";
+import type { RoutesVersion } from "./routes-version";
 
 export interface Backfill {
   readonly group: number;
@@ -70,12 +71,18 @@ export function backfillPage(
   };
 }
 
-export const isBackfilled: Operation<Backfill, boolean> = {
-  name: "dynamodb.isBackfilled",
-  kind: "read",
-  codec: jsonCodec(),
-  targets: ({ group }) => [{ group }],
-  *run(rows, backfill) {
-    return (yield* loaded(() => rows.get(cursorRow(backfill)))) === FINISHED;
-  },
-};
+/** Also false if the group's slots are not those of the catalog with `routesVersion`. Then the asker may have left out a group. */
+export function isBackfilled(
+  routesVersion: RoutesVersion,
+): Operation<Backfill & { readonly routesVersion: number }, boolean> {
+  return {
+    name: "dynamodb.isBackfilled",
+    kind: "read",
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, backfill) {
+      const cursor = yield* loaded(() => rows.get(cursorRow(backfill)));
+      return cursor === FINISHED && routesVersion(rows, backfill.group) === backfill.routesVersion;
+    },
+  };
+}

@@ -17,7 +17,10 @@ export function prefixesOfIds(group: number): readonly ByteString[] {
   return [...spaces.map((space) => String.fromCharCode(space)), cursorPrefix(group)];
 }
 
-/** Finds the first id with rows at or after `from`, and deletes them if no table uses it. The output is the next `from`, or null at the end. */
+/**
+ * Finds the first id with rows at or after `from`, and deletes them if no table uses it. The output is the next `from`, or null at the end.
+ * It is the same `from` while a move keeps the group from deleting.
+ */
 export const deleteGarbage: Operation<
   { readonly group: number; readonly prefix: ByteString; readonly from: ByteString },
   ByteString | null
@@ -27,6 +30,7 @@ export const deleteGarbage: Operation<
   codec: jsonCodec(),
   targets: ({ group }) => [{ group }],
   *run(rows, { prefix, from }) {
+    if (!rows.mayDeleteGarbage) return from;
     rows.passLaterLocks();
     const { keys, next } = yield* loaded(() => rows.scan(from, prefixEnd(prefix)!, ONE_KEY));
     if (keys[0] === undefined) return next ?? null;

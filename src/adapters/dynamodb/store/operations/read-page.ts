@@ -10,6 +10,7 @@ import type { Index, Table, TableName } from "../rows/table";
 import { STALE } from "./definitions";
 import type { Definitions, Stale } from "./definitions";
 import { jsonCodec } from "./json-codec";
+import type { RoutesVersion } from "./routes-version";
 
 /** The rows [lower, upper) of a table, or of one of its indexes. */
 export interface Range {
@@ -36,7 +37,7 @@ export interface ItemPage {
   readonly values: readonly ByteString[];
   /** The next page's `lower`, or its `upper` if reversed. null at the end. */
   readonly next: ByteString | null;
-  /** Of the catalog by which the group has judged which rows it owns. */
+  /** See routes-version.ts. */
   readonly routesVersion: number;
 }
 
@@ -45,7 +46,7 @@ const ITEMS_PER_LOAD = 32;
 
 export function readPage(
   definitions: Definitions,
-  routesVersion: () => number,
+  routesVersion: RoutesVersion,
 ): Operation<PageRequest, ItemPage | Stale> {
   return {
     name: "dynamodb.readPage",
@@ -69,7 +70,7 @@ export function readPage(
         keys = keys.slice(0, values.length);
         next = isReversed ? keys.at(-1)! : `${keys.at(-1)!}\0`;
       }
-      return { keys, values, next, routesVersion: routesVersion() };
+      return { keys, values, next, routesVersion: routesVersion(rows, group) };
     },
   };
 }
@@ -99,7 +100,7 @@ function* itemsOf(
   return values;
 }
 
-export interface MeasuredPage extends Pick<ItemPage, "next"> {
+export interface MeasuredPage extends Pick<ItemPage, "next" | "routesVersion"> {
   readonly items: number;
   /** By DynamoDB's rules. */
   readonly bytes: number;
@@ -118,7 +119,7 @@ export function measurePage(
       const page = yield* read.run(rows, request);
       if (page === STALE) return STALE;
       const bytes = page.values.reduce((sum, value) => sum + Image.decode(value).size, 0);
-      return { items: page.values.length, bytes, next: page.next };
+      return { items: page.values.length, bytes, next: page.next, routesVersion: page.routesVersion };
     },
   };
 }

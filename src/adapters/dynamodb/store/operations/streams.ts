@@ -16,6 +16,7 @@ import {
 import type { TableName } from "../rows/table";
 import type { Definitions } from "./definitions";
 import { jsonCodec } from "./json-codec";
+import type { RoutesVersion } from "./routes-version";
 
 export interface ShardPart {
   readonly group: number;
@@ -56,14 +57,14 @@ const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 /** Logs nothing, so a consumer that waits for records costs only reads. */
 export function readShardEnd(
   definitions: Definitions,
-  routesVersion: () => number,
+  routesVersion: RoutesVersion,
 ): Operation<ShardPart, ShardEnd> {
   return {
     name: "dynamodb.readShardEnd",
     kind: "read",
     codec: jsonCodec(),
     targets: ({ group }) => [{ group }],
-    *run(rows, { table: name, streamId, shard }) {
+    *run(rows, { group, table: name, streamId, shard }) {
       const table = yield* loaded(() => definitions.of(rows, name));
       const stream = table?.streams?.find(({ id }) => id === streamId);
       const prefix = shardPrefix(streamId, shard);
@@ -72,14 +73,16 @@ export function readShardEnd(
       while (newest === undefined && upper !== undefined) {
         const below: ByteString = upper;
         const page = yield* loaded(() => rows.scan(prefix, below, { ...ONE_KEY, reverse: true }));
-        [newest] = page.keys;
+        // A record that is hidden here exists in another group. Taking it saves a walk over all such records.
+        const isHidden = page.next !== undefined && rows.groupOf(page.next) !== group;
+        newest = page.keys[0] ?? (isHidden ? page.next : undefined);
         upper = page.next;
       }
       return {
         newest: newest?.slice(prefix.length) ?? null,
         hasEnded: stream === undefined || stream.endedMs !== undefined,
         clock: rows.clock,
-        routesVersion: routesVersion(),
+        routesVersion: routesVersion(rows, group),
       };
     },
   };
@@ -87,7 +90,7 @@ export function readShardEnd(
 
 export function readRecords(
   definitions: Definitions,
-  routesVersion: () => number,
+  routesVersion: RoutesVersion,
 ): Operation<RecordsRequest, RecordPage> {
   return {
     name: "dynamodb.readRecords",
@@ -103,7 +106,7 @@ export function readRecords(
       const isKnown = table?.streams?.some(({ id }) => id === streamId) === true;
       const upper = positionAfter(until);
       if (!isKnown || from >= upper)
-        return { records: [], next: null, isKnown, routesVersion: routesVersion() };
+        return { records: [], next: null, isKnown, routesVersion: routesVersion(rows, group) };
       const { keys, values, next } = yield* loaded(() =>
         rows.scan(prefix + from, prefix + upper, { maxRows, maxBytes }),
       );
@@ -113,19 +116,20 @@ export function readRecords(
         ),
         next: next?.slice(prefix.length) ?? null,
         isKnown,
-        routesVersion: routesVersion(),
+        routesVersion: routesVersion(rows, group),
       };
     },
   };
 }
 
-/** Deletes the records that are too old, in all shards of a stream. */
+/** Deletes the records that are too old, in all shards of a stream. During a move, that may be left to the next run. */
 export const trimStream: Operation<Pick<ShardPart, "group" | "streamId">, null> = {
   name: "dynamodb.trimStream",
   kind: "remove",
   codec: jsonCodec(),
   targets: ({ group }) => [{ group }],
   *run(rows, { streamId }) {
+    if (!rows.mayDeleteGarbage) return null;
     const horizon = positionAt(rows.nowMs - RETENTION_MS - TRIM_DELAY_MS);
     const stale: ByteString[] = [];
     for (let shard = 0; shard < STREAM_SHARDS; shard++) {

@@ -1,8 +1,9 @@
 // Operations on the clocks of groups. `OrderedKeys.timestamp` combines them.
-import type { Operation } from "../../../../dispatch/index";
+import type { ByteString } from "../../../../base/index";
+import type { Operation, Rows } from "../../../../dispatch/index";
 import type { Steps } from "../../../../kv/index";
-import { FIRST_GROUP } from "../../../../routing/index";
-import { versionBytes } from "../../../../storage/index";
+import { FIRST_GROUP, KeySet } from "../../../../routing/index";
+import { VERSION_BYTES, packStrings, unpackStrings, versionBytes } from "../../../../storage/index";
 import { encodeLastTimestamp, lastTimestampKey } from "../row-formats";
 import { ZERO_TIME, clockValueOf } from "../timestamps";
 import type { Timestamp } from "../timestamps";
@@ -14,31 +15,51 @@ export interface ClockInput {
   readonly close: Timestamp;
 }
 
+/** A time, followed by the group's ordered keys as packed borders, if it has ever taken part in a move. That needs cluster level 4. */
+export type Reading = ByteString;
+
+/** It stands before the borders, of which there may be none. */
+const HAS_MOVED = "\x01";
+
+function readingOf(time: Timestamp, { ownedKeys }: Rows): Reading {
+  return ownedKeys === undefined ? time : time + HAS_MOVED + packStrings(ownedKeys.ordered);
+}
+
+export function timeOf(reading: Reading): Timestamp {
+  return reading.slice(0, VERSION_BYTES);
+}
+
+/** undefined if the group owns what the catalog says. */
+export function keysOf(reading: Reading): KeySet | undefined {
+  if (reading.length === VERSION_BYTES) return undefined;
+  return KeySet.from({ slots: [], ordered: unpackStrings(reading.slice(VERSION_BYTES + HAS_MOVED.length)) });
+}
+
 /** A time that is not below any write that the group has acknowledged. */
-export const CLOCK: Operation<ClockInput, Timestamp> = {
+export const CLOCK: Operation<ClockInput, Reading> = {
   name: "ordered.clock",
   kind: "read",
   codec: codecOf(record<ClockInput>({ group: integer, close: text }), text),
   targets: ({ group }) => [{ group }],
-  *run(rows, { close }): Steps<Timestamp> {
+  *run(rows, { close }): Steps<Reading> {
     if (close !== ZERO_TIME) yield* rows.closeTime(clockValueOf(close));
-    return versionBytes(rows.clock.ms, rows.clock.counter);
+    return readingOf(versionBytes(rows.clock.ms, rows.clock.counter), rows);
   },
 };
 
 /** A time above the given one that no other call gets. It names a client's transaction, so only group 1 issues it. */
-export const NEW_TIMESTAMP: Operation<Timestamp, Timestamp> = {
+export const NEW_TIMESTAMP: Operation<Timestamp, Reading> = {
   name: "ordered.newTimestamp",
   // It adds no data. A client needs it to delete keys in a transaction when a disk is full.
   kind: "remove",
   codec: codecOf(text, text),
   targets: () => [{ group: FIRST_GROUP }],
-  *run(rows, above): Steps<Timestamp> {
+  *run(rows, above): Steps<Reading> {
     if (above !== ZERO_TIME) yield* rows.closeTime(clockValueOf(above));
     const { versionMs, versionCounter } = rows.newVersion();
     const time = versionBytes(versionMs, versionCounter);
     // The answer waits for this row's batch, and later leaders continue above the clock of that batch.
     rows.put(lastTimestampKey(FIRST_GROUP), encodeLastTimestamp(time));
-    return time;
+    return readingOf(time, rows);
   },
 };

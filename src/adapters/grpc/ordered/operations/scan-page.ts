@@ -5,7 +5,7 @@ import type { Operation, Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { Lifetimes } from "../limits";
-import { firstPart, restAfter } from "../ranges";
+import { firstKeyOf, firstPart, ownedPart, restAfter } from "../ranges";
 import type { KeyRange, OrderedRoutes } from "../ranges";
 import {
   DELETED,
@@ -70,14 +70,17 @@ export function scanPageOperation(
   routes: () => OrderedRoutes,
   lifetimes: Lifetimes,
 ): Operation<PageInput, PageOutput> {
-  const partOf = (input: PageInput): KeyRange => firstPart(routes(), input, input.reverse);
+  const routedPart = (input: PageInput): KeyRange => firstPart(routes(), input, input.reverse);
   return {
     name: "ordered.scanPage",
     kind: "read",
     codec: CODEC,
-    targets: (input) => [{ row: headKey(partOf(input).start) }],
+    targets: (input) => [{ row: headKey(firstKeyOf(routedPart(input), input.reverse)) }],
     *run(rows, input) {
-      const part = partOf(input);
+      const part = rows.ownedKeys === undefined ? routedPart(input) : ownedPart(rows.ownedKeys, input);
+      // The border of a move lies beyond `firstKeyOf`. The catalog will show it in a moment.
+      if (part === undefined)
+        return { status: "read", entries: [], rest: { start: input.start, end: input.end } };
       const status = yield* admitRead(rows, part.start, input, lifetimes);
       if (status !== "read") return { status, entries: [], rest: null };
       const { lower, upper } = headsBetween(part.start, part.end);
