@@ -47,3 +47,6 @@ export { FIRST_MOMENT, isLater, laterIfAny, laterMoment } from "./moments";
 export { OWNERSHIP_ROW, decodeOwnership, encodeOwnership, parseWithKeySets } from "./ownership/ownership-row";
 export type { Incoming, Outgoing, OwnershipRow } from "./ownership/ownership-row";
 export type { CommittedEntry } from "./key-events/key-changes";
+export { OwnedView } from "./long/owned-view";
+export type { ReadView } from "./long/owned-view";
+export type { SlotRange } from "./reader";

@@ -3,6 +3,7 @@
 // While there is one group, `only` answers it, and nothing is hashed. With several groups, a command's slot leads to its site.
 // A slot may move to another group at any time, so ask again after every wait.
 import type { ByteString } from "../base/index";
+import type { Route } from "../routing/index";
 import type { Evaluator } from "./evaluator";
 
 /** A group, as one node sees it. */
@@ -25,6 +26,8 @@ export interface Placement {
   readonly all: readonly Site[];
   /** On the leader of group 1: false while it has changed the catalog, and `all` may lack a new group. */
   readonly isCurrent?: boolean;
+  /** The routes of this node's catalog, without what it knows ahead of that. The list never changes: a new catalog has another one. */
+  readonly slotRoutes?: readonly Route[];
 }
 
 /** One group owns all keys. */

@@ -53,6 +53,7 @@ import type { KeptCommand } from "./connection/replies/reply-gate";
 import { CommandForwarder } from "./forwarding/command-forwarder";
 import { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
+import { ViewService } from "./keyspace/view-service";
 import type { LiveSettings } from "./parameters/live-settings";
 import { ParameterRegistry } from "./parameters/parameter-registry";
 import { redisParameters } from "./parameters/redis-parameters";
@@ -81,6 +82,7 @@ export class RedisServer implements ConnectionServer {
   readonly evaluator: Evaluator;
   readonly placement: Placement;
   readonly groupReads: GroupReads;
+  readonly viewService: ViewService;
   readonly storage: Storage;
   readonly level: ClusterLevel;
   readonly topology: Topology;
@@ -242,10 +244,12 @@ export class RedisServer implements ConnectionServer {
       options.leaderWaits ?? new LeaderWaits({ nodeId, clock, scheduler, level: this.level });
     this.coordinator =
       options.transactions === undefined ? undefined : this.newCoordinator(options.transactions);
+    this.viewService = new ViewService(this.placement, scheduler);
     this.groupReads = new GroupReads({
       nodeId: options.nodeId,
       placement: this.placement,
       forwarder,
+      clock,
       scheduler: options.scheduler,
       leaderWaits: this.leaderWaits,
       coordinator: this.coordinator,
@@ -375,6 +379,7 @@ export class RedisServer implements ConnectionServer {
   /** Ends the periodic work. `close` does this, too. */
   stop(): void {
     this.isStopped = true;
+    this.viewService.stop();
     this.cancelSampling?.();
     this.watch.stop();
   }

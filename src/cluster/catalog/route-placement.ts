@@ -3,7 +3,7 @@ import { SLOT_COUNT, assert } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
 import { orderedRouteOf, ownerOfRow } from "../../routing/index";
-import type { KeySet, RouteEngine } from "../../routing/index";
+import type { KeySet, Route, RouteEngine } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import { KnownOwners, NO_GROUP } from "./known-owners";
 import { releasedBy } from "./released-slots";
@@ -85,6 +85,10 @@ export class RoutePlacement implements Placement {
 
   get isCurrent(): boolean {
     return this.copy.isCurrent;
+  }
+
+  get slotRoutes(): readonly Route[] {
+    return this.routes.catalog.routes;
   }
 
   /** Whether these are all groups. Only the leader of group 1 can tell. */

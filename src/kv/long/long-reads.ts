@@ -9,10 +9,11 @@ import { assert } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { effectsNotProposed } from "../batches/batch";
 import type { ReleaseWaiter } from "../batches/release";
+import { OwnedView } from "./owned-view";
 import { PinnedReader } from "./pinned-reader";
 import type { PinnedView } from "./pinned-view";
 import type { PinnedViews } from "./pinned-views";
-import type { Announcement, Reader } from "../reader";
+import type { Announcement } from "../reader";
 import { StepRunner } from "./step-runner";
 import type { StepScope } from "./step-runner";
 import type { Steps } from "../steps";
@@ -70,7 +71,11 @@ export class LongReads {
   }
 
   /** Runs a read over several turns. `done` receives the sequence that the reply waits for. */
-  run(client: LongReadClient, start: (reader: Reader) => Steps, done: (sequence: number) => void): LongRead {
+  run(
+    client: LongReadClient,
+    start: (reader: PinnedReader) => Steps,
+    done: (sequence: number) => void,
+  ): LongRead {
     const read = new LongRead(this.evaluator, client, done);
     read.start(start);
     return read;
@@ -82,7 +87,7 @@ export class LongReads {
    */
   runStale(
     client: LongReadClient,
-    start: (reader: Reader) => Steps,
+    start: (reader: PinnedReader) => Steps,
     done: (sequence: number) => void,
   ): LongRead {
     const read = new LongRead(this.stale, client, done);
@@ -107,11 +112,13 @@ export class LongRead {
     this.done = done;
   }
 
-  start(steps: (reader: Reader) => Steps): void {
+  start(steps: (reader: PinnedReader) => Steps): void {
     const { client, evaluator } = this;
     evaluator.views.pin((view) => {
       if (view === undefined) return this.done(effectsNotProposed);
-      const reader = (this.reader = new PinnedReader(view, (announcement) => client.announce(announcement)));
+      const reader = (this.reader = new PinnedReader(new OwnedView(view), (announcement) =>
+        client.announce(announcement),
+      ));
       if (client.hasLeft) return this.end(reader);
       this.runner = new StepRunner(this.scopeOf(reader), steps(reader));
       this.runner.advance();

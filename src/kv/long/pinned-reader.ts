@@ -9,7 +9,7 @@ import { BusyMap } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { decodeValueHeader, headerKey, mayBeRowKey } from "../../storage/index";
 import type { ScanPage, SlotSample, ValueHeader } from "../../storage/index";
-import type { PinnedView } from "./pinned-view";
+import type { ReadView } from "./owned-view";
 import type { Announcement, Reader, SlotRange } from "../reader";
 import { isLive } from "../reader";
 import { jobsOf } from "../rows/loads";
@@ -39,7 +39,7 @@ interface PageAnswer extends Answer {
 }
 
 export class PinnedReader implements Reader {
-  readonly view: PinnedView;
+  readonly view: ReadView;
   readonly nowMs: number;
   /** The reply leaves out an expired key, so the time must be logged before the reply is sent. */
   needsFixedTime = false;
@@ -49,7 +49,7 @@ export class PinnedReader implements Reader {
   private missingRows = new Set<ByteString>();
   private missingPages = new Map<ByteString, Request>();
 
-  constructor(view: PinnedView, tell: (announcement: Announcement) => void) {
+  constructor(view: ReadView, tell: (announcement: Announcement) => void) {
     this.view = view;
     this.nowMs = view.nowMs;
     this.tell = tell;
@@ -90,7 +90,7 @@ export class PinnedReader implements Reader {
   }
 
   database(logical: number): number {
-    return this.view.database(logical);
+    return this.view.databases[logical]!;
   }
 
   header(database: number, userKey: ByteString): ValueHeader | null | NotReady {
@@ -125,10 +125,7 @@ export class PinnedReader implements Reader {
   }
 
   countKeys(logical: number, which: "live" | "lasting"): Steps<number> {
-    return answerOf((done) => {
-      if (which === "live") this.view.countKeys(logical, done);
-      else this.view.countLasting(logical, done);
-    });
+    return answerOf((done) => this.view.count(logical, which, done));
   }
 
   sampleSlots(range: SlotRange): Steps<readonly SlotSample[]> {

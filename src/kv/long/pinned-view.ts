@@ -2,17 +2,16 @@
 //
 // Every read runs on a storage thread and answers later, so it never blocks the event loop. The view holds a snapshot
 // of RocksDB until `release`.
-import { assert, bytesOf, getU64 } from "../../base/index";
+import { SLOT_COUNT, assert, bytesOf, getU64 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import {
   MetaField,
-  Space,
-  databaseRange,
   decodeValueHeader,
   headerKey,
   metaKey,
   notInMemory,
   rowBound,
+  slotPrefix,
 } from "../../storage/index";
 import type { RowStorage, ScanPage, SlotSample, Snapshot, ValueHeader } from "../../storage/index";
 import { Databases } from "../databases";
@@ -24,9 +23,17 @@ import type { ScanLimits } from "../rows/scan";
 /** The offset of the log index in the applied record, after the format byte (src/storage/README.md, "Key spaces"). */
 const APPLIED_INDEX_OFFSET = 1;
 
+const ALL_SLOTS: readonly [start: number, end: number] = [0, SLOT_COUNT];
+
 interface Count {
   readonly cancel: () => void;
   readonly done: (count: number) => void;
+}
+
+/** The views of a group share the ownership row that was decoded last, because decoding takes longer than a short read. */
+export interface DecodedOwnership {
+  value: ByteString | null;
+  row: OwnershipRow | undefined;
 }
 
 export class PinnedView {
@@ -45,7 +52,12 @@ export class PinnedView {
    * `nowMsAt` returns the time at which to judge expiry. Its argument is the log index of the last entry that the view
    * shows.
    */
-  constructor(storage: RowStorage, group: number, nowMsAt: (appliedIndex: number) => number) {
+  constructor(
+    storage: RowStorage,
+    group: number,
+    nowMsAt: (appliedIndex: number) => number,
+    private readonly decoded: DecodedOwnership = { value: null, row: undefined },
+  ) {
     this.storage = storage;
     this.group = group;
     this.snapshot = storage.pinSnapshot();
@@ -69,7 +81,10 @@ export class PinnedView {
    * move: then it has only its own rows, and the catalog is right.
    */
   readOwnership(): OwnershipRow | undefined {
-    return decodeOwnership(this.metaRow(MetaField.ownedKeys));
+    const value = this.metaRow(MetaField.ownedKeys);
+    const { decoded } = this;
+    if (value !== decoded.value) Object.assign(decoded, { row: decodeOwnership(value), value });
+    return decoded.row;
   }
 
   database(logical: number): number {
@@ -93,12 +108,12 @@ export class PinnedView {
     });
   }
 
-  countKeys(logical: number, done: (count: number) => void): void {
-    this.count(logical, this.nowMs, done);
+  countKeys(logical: number, done: (count: number) => void, slots = ALL_SLOTS): void {
+    this.count(logical, slots, this.nowMs, done);
   }
 
-  countLasting(logical: number, done: (count: number) => void): void {
-    this.count(logical, Number.MAX_SAFE_INTEGER, done);
+  countLasting(logical: number, done: (count: number) => void, slots = ALL_SLOTS): void {
+    this.count(logical, slots, Number.MAX_SAFE_INTEGER, done);
   }
 
   sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void {
@@ -118,9 +133,15 @@ export class PinnedView {
     this.snapshot.release();
   }
 
-  private count(logical: number, nowMs: number, done: (count: number) => void): void {
+  private count(
+    logical: number,
+    [start, end]: typeof ALL_SLOTS,
+    nowMs: number,
+    done: (count: number) => void,
+  ): void {
     if (this.calledOff) return done(0);
-    const range = databaseRange(Space.header, this.database(logical));
+    const database = this.database(logical);
+    const range = { lower: slotPrefix(database, start), upper: slotPrefix(database, end) };
     const { snapshot } = this;
     const cancel = this.storage.countHeaders(this.group, { ...range, nowMs, snapshot }, (counted) => {
       this.counts.delete(count);

@@ -7,6 +7,7 @@ import type { RowStorage } from "../../storage/index";
 import type { KeyLocks } from "../locks/key-locks";
 import { AppliedWaits } from "./applied-waits";
 import { PinnedView } from "./pinned-view";
+import type { DecodedOwnership } from "./pinned-view";
 
 /** The part of the evaluator that pinned views need. */
 export interface ViewScope {
@@ -34,6 +35,7 @@ export class PinnedViews {
   private readonly waiting: { readonly sequence: number; readonly run: (available: boolean) => void }[] = [];
 
   private readonly appliedWaits = new AppliedWaits();
+  private readonly ownership: DecodedOwnership = { value: null, row: undefined };
 
   constructor(private readonly scope: ViewScope) {}
 
@@ -70,7 +72,7 @@ export class PinnedViews {
         return scope.confirm((confirmed) => run(confirmed && scope.available));
       }
       const judgedMs = (index: number): number => Math.max(nowMs, scope.judgedMsUpTo(index));
-      const view = new PinnedView(scope.storage, scope.group, judgedMs);
+      const view = new PinnedView(scope.storage, scope.group, judgedMs, this.ownership);
       const again = (): void => this.pin(ready);
       if (locks.agreesWithView(view.nowMs, scope.overlay.appliedSequence, again)) ready(view);
       else view.release();
@@ -82,7 +84,7 @@ export class PinnedViews {
 
   /** A view of the data that this node has applied, whether or not it leads. The receiver must release it. */
   pinApplied(nowMs = this.scope.hlc.nowMs()): PinnedView {
-    return new PinnedView(this.scope.storage, this.scope.group, () => nowMs);
+    return new PinnedView(this.scope.storage, this.scope.group, () => nowMs, this.ownership);
   }
 
   /**

@@ -246,7 +246,7 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   {
     name: "an export pins its views without locks",
     sabotage: ({ server: { groupReads } }) => {
-      groupReads["pinTogether"] = (client) => groupReads["pin"](client, false);
+      groupReads["pinTogether"] = (client) => groupReads["pin"](client, "all");
     },
   },
   {

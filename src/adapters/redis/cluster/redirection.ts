@@ -3,7 +3,7 @@
 //
 // - All keys of a command, or of a transaction, must have the same slot, unless `--cross-slot yes` allows others.
 // - Commands without keys run anywhere.
-// - A connection in READONLY mode may read on every node.
+// - A connection in READONLY mode may read on every node that has a replica of the group.
 // - Every node accepts messages to shard channels.
 import { assert, slotOf } from "../../../base/index";
 import type { Arguments } from "../../../resp/index";
@@ -33,7 +33,8 @@ export function redirectionOf(client: ClientContext, command: Command, args: Arg
   const site = server.placement.siteOf(slot);
   // While the slot changes hands, the command waits here, and is forwarded then.
   if (site.evaluator?.available === true || isPubSub || site.group === 0) return undefined;
-  if (client.acceptsStaleReads && command.isRead && !transaction.isOpen) return undefined;
+  if (client.acceptsStaleReads && command.isRead && !transaction.isOpen && site.evaluator !== undefined)
+    return undefined;
 
   const { topology, slotMap } = server;
   const leader = slotMap.leaderOf(site);

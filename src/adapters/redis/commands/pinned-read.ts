@@ -1,6 +1,6 @@
 // Reads many rows within a long write.
 import { assert } from "../../../base/index";
-import { PinnedReader, answerOf } from "../../../kv/index";
+import { OwnedView, PinnedReader, answerOf } from "../../../kv/index";
 import type { PinnedView, Reader, Steps } from "../../../kv/index";
 import type { CommandContext } from "../table/context";
 
@@ -15,7 +15,7 @@ export function* readPinned(context: CommandContext, run: (reader: Reader) => St
   const view = yield* answerOf<PinnedView | undefined>((done) => connection.evaluator.views.pin(done));
   assert(view !== undefined, "a long write whose leadership is lost takes no further step");
   try {
-    const reader = new PinnedReader(view, () => undefined);
+    const reader = new PinnedReader(new OwnedView(view), () => undefined);
     yield* reader.during(run(reader));
   } finally {
     view.release();

@@ -1,6 +1,6 @@
 // Lets a local command (INFO, DEBUG) read data.
 import { answerOf } from "../../../kv/index";
-import type { Evaluator, Reader, Steps } from "../../../kv/index";
+import type { Reader, Steps } from "../../../kv/index";
 import type { ReadScope } from "../keyspace/group-reads";
 import type { CommandContext } from "../table/context";
 
@@ -14,9 +14,9 @@ import type { CommandContext } from "../table/context";
 export function* readSteps<T>(
   context: CommandContext,
   run: (reader: Reader) => Steps<T>,
-  evaluator: Evaluator = context.connection.evaluator,
 ): Steps<T | undefined> {
   const { connection, reader } = context;
+  const { evaluator } = connection;
   if (connection.transaction.isRunning) return yield* run(reader);
   let result: T | undefined;
   const steps = function* (reader: Reader): Steps {
@@ -83,20 +83,31 @@ function* readOverGroups<T>(
 }
 
 /**
- * Runs a generator in each group, one after another, and returns all results. Returns undefined if a group has no replica here.
- * A transaction sees only its own group, so within one the result is undefined, too, unless there is only one group.
+ * Runs a generator in each group, one after another, and returns all results. This node's replicas are read as it has applied them. Returns
+ * undefined if another group has no leader. A transaction sees only its own group, so within one the result is undefined, too, unless
+ * there is only one group.
  */
 export function* readAllGroups<T>(
   context: CommandContext,
   run: (reader: Reader) => Steps<T>,
 ): Steps<readonly T[] | undefined> {
-  const { all, only } = context.server.placement;
-  if (only === undefined && context.connection.transaction.isRunning) return undefined;
-  const results: T[] = [];
-  for (const { evaluator } of all) {
-    const result = evaluator === undefined ? undefined : yield* readSteps(context, run, evaluator);
-    if (result === undefined) return undefined;
-    results.push(result);
-  }
-  return results;
+  const inEach = function* (readers: readonly Reader[]): Steps<readonly T[]> {
+    const results: T[] = [];
+    for (const reader of readers) results.push(yield* run(reader));
+    return results;
+  };
+  if (context.server.placement.only === undefined) return yield* readOverGroups(context, inEach, "applied");
+  return yield* readSteps(context, (reader) => inEach([reader]));
+}
+
+/** `readSteps` for the keys of some slots, which must have one owner. Returns undefined if that has neither a replica here nor a leader. */
+export function* readSlots<T>(
+  context: CommandContext,
+  slots: readonly number[],
+  run: (reader: Reader) => Steps<T>,
+): Steps<T | undefined> {
+  const { connection, server } = context;
+  if (server.placement.only !== undefined || connection.transaction.isRunning || slots.length === 0)
+    return yield* readSteps(context, run);
+  return yield* readOverGroups(context, ([reader]) => run(reader!), slots);
 }

@@ -71,6 +71,8 @@ export class CommandExecution {
   private spanning: SpanningExecution | undefined;
   /** Created for the first command if there are several groups. */
   private spread: SpreadCommands | undefined;
+  /** This node's replica lacked the keys of a stale read, so the command's next try goes to the leader. */
+  private hasMissedKeys = false;
 
   constructor(connection: ExecutingClient) {
     this.connection = connection;
@@ -219,7 +221,12 @@ export class CommandExecution {
     if (evaluator?.available !== true) {
       if (connection.site === ALL_GROUPS) return this.readOverGroups(command);
       const readsHere =
-        evaluator !== undefined && connection.acceptsStaleReads && command.isRead && !command.mayBlock;
+        evaluator !== undefined &&
+        connection.acceptsStaleReads &&
+        command.isRead &&
+        !command.mayBlock &&
+        !this.hasMissedKeys;
+      this.hasMissedKeys = false;
       return readsHere ? this.readLong(command, evaluator, true) : this.forwarding.forward(command);
     }
     const { replyLog } = connection;
@@ -343,7 +350,12 @@ export class CommandExecution {
 
   private readLong(command: Command, evaluator: Evaluator, isStale = false): void {
     this.draws = undefined;
-    this.suspendUntilDone(command, (done) => readLong(this.connection, command, evaluator, isStale, done));
+    this.suspendUntilDone(command, (done) =>
+      readLong(this.connection, command, evaluator, isStale, (sequence) => {
+        this.hasMissedKeys = isStale && sequence < 0;
+        done(sequence);
+      }),
+    );
   }
 
   private readOverGroups(command: Command): void {

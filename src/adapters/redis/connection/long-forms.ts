@@ -1,9 +1,9 @@
 // The forms of a command that takes several turns: a long read, a long write, or steps that touch no data. `done` receives the
 // sequence that the reply waits for, as `Evaluator.finish` would return it.
-import { assert } from "../../../base/index";
+import { assert, slotOfString } from "../../../base/index";
 import { Overtaking } from "../../../transactions/index";
 import { StepRunner, effectsNotProposed, notReady } from "../../../kv/index";
-import type { Evaluator, NotReady, Reader, StepScope, Steps } from "../../../kv/index";
+import type { Evaluator, NotReady, PinnedReader, StepScope, Steps } from "../../../kv/index";
 import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import { siteOf } from "./command-site";
@@ -21,10 +21,10 @@ export function readLong(
 ): void {
   const overtaking = isStale ? undefined : watchForOvertaking(client, command, evaluator);
   let hasMoved = false;
-  const start = (reader: Reader): Steps => {
+  const start = (reader: PinnedReader): Steps => {
     overtaking?.end();
     // The group may have given slots away while the read waited for its view. The view lacks the writes of their new owner.
-    hasMoved = !isStale && !ownsKeys(evaluator, client, command);
+    hasMoved = isStale ? !showsKeys(reader, client, command) : !ownsKeys(evaluator, client, command);
     if (hasMoved || overtaking?.hasHappened === true) return noSteps();
     client.reader = reader;
     return stepsOf(client, command);
@@ -104,6 +104,15 @@ function ownsKeys(evaluator: Evaluator, client: ExecutingClient, command: Comman
   if (client.placement.only !== undefined) return true;
   const site = siteOf(client, command, client.args);
   return typeof site === "object" && site.evaluator === evaluator;
+}
+
+/** A replica that lags may still be receiving the keys, and one that is ahead of the catalog may have deleted them. */
+function showsKeys({ view }: PinnedReader, { args, placement }: ExecutingClient, { spec }: Command): boolean {
+  const owned = placement.only === undefined ? view.owned : undefined;
+  return (
+    owned === undefined ||
+    keyPositions(spec, args).every((at) => owned.hasSlot(slotOfString(args.string(at))))
+  );
 }
 
 export function runLocally(client: ExecutingClient, steps: Steps, done: Done): void {

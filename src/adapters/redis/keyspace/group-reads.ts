@@ -1,41 +1,43 @@
-// Runs commands over all keys on a server with several groups. They read this node's copy of each group, from pinned views that
-// show everything that clients had been told when the command arrived (read-points.ts).
+// Runs commands over all keys on a server with several groups. They read pinned views that show everything that clients had been told
+// when the command arrived (read-points.ts), and that have each slot exactly once (coverage.ts).
 import { Level } from "../../../base/index";
-import type { ClusterLevel, Scheduler } from "../../../base/index";
+import type { Clock, ClusterLevel } from "../../../base/index";
 import { AllKeysLock } from "../../../transactions/index";
-import { PinnedReader, answerOf, answersOf } from "../../../kv/index";
+import { answerOf, answersOf } from "../../../kv/index";
 import type { Coordinator, LockEvent } from "../../../transactions/index";
-import type { Evaluator, LongReadClient, Placement, Site, Steps } from "../../../kv/index";
+import type { LongReadClient, Placement, Site, Steps } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
-import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
+import type { Route } from "../../../routing/index";
+import type { AskingClient } from "../forwarding/command-forwarder";
+import { coverAllSlots } from "./coverage";
+import { GroupPins, release } from "./group-pins";
+import type { Freshness, GroupPinsOptions, PinnedGroup } from "./group-pins";
 import type { GroupView } from "./group-view";
-import { readPoints } from "./read-points";
-import type { ReadPoint, TimeUse } from "./read-points";
 
-/** How long this node may need to catch up with a leader. Afterwards the command fails, and its client may repeat it. */
-const CATCHING_UP_MS = 2000;
-/** The same while all writes wait for it, and how often that is tried. */
-const LOCKED_MS = 1000;
+/** How often all keys are locked in vain before the command fails. */
 const LOCKED_TRIES = 3;
-/** The copy of the catalog follows the rows of group 1 within a moment. */
-const CATALOG_POLL_MS = 20;
+/** The copy of the catalog follows the rows of group 1 within a moment, and slots change hands within one. */
+const POLL_MS = 10;
+/** Both may wait for an election. */
+const TIMEOUT_MS = 10_000;
+/** The same for a read that must answer without leaders. */
+const APPLIED_TIMEOUT_MS = 500;
 
 /**
- * `led`: only the groups that this node leads. `oneMoment`: all groups as they were at one moment, which stops their writes for a few
- * round trips. Below its level, and for a client that accepts stale reads, that is the same as `all`.
+ * - `led`: only the groups that this node leads. `replicas`: only those of which it has a replica.
+ * - `oneMoment`: all groups as they were at one moment, which stops their writes for a few round trips. Below its level, and for a client
+ *   that accepts stale reads, that is the same as `all`.
+ * - `applied`: all groups, and this node's replicas as it has applied them. Such a read waits for no election.
+ * - Slots: the same for the one group that owns them.
  */
-export type ReadScope = "all" | "led" | "oneMoment";
+export type ReadScope = "all" | "led" | "replicas" | "oneMoment" | "applied" | readonly number[];
 
-export interface GroupReadsOptions {
-  readonly nodeId: number;
+export interface GroupReadsOptions extends GroupPinsOptions {
   readonly placement: Placement;
-  readonly forwarder: CommandForwarder | undefined;
-  readonly scheduler: Scheduler;
+  readonly clock: Clock;
   readonly leaderWaits: LeaderWaits;
   readonly coordinator: Coordinator | undefined;
   readonly level: ClusterLevel;
-  /** The node stops, and its storage may have failed. */
-  readonly isStopped: () => boolean;
 }
 
 /** The client of a command over all keys. */
@@ -46,39 +48,18 @@ export interface ReadingClient extends AskingClient, LongReadClient {
   callOff: (() => void) | undefined;
 }
 
-class PinnedGroup implements GroupView {
-  readonly reader: PinnedReader;
-  readonly term: number;
-  readonly operationsTotal: number;
-  /** The leader has logged the time by which the reader judges expiry, or the read makes no promise about it. */
-  isTimeLogged: boolean;
-
-  constructor(
-    client: LongReadClient,
-    readonly site: Site,
-    evaluator: Evaluator,
-    point: ReadPoint | undefined,
-  ) {
-    const view = evaluator.views.pinApplied(point?.nowMs);
-    this.reader = new PinnedReader(view, (announcement) => client.announce(announcement));
-    this.term = point?.term ?? evaluator.leadershipTerm;
-    this.operationsTotal = point?.operationsTotal ?? evaluator.statistics.operationsTotal;
-    this.isTimeLogged = point === undefined;
-  }
-}
-
-function release(groups: readonly PinnedGroup[] = []): void {
-  for (const { reader } of groups) reader.view.release();
-}
-
 export class GroupReads {
-  constructor(private readonly options: GroupReadsOptions) {}
+  private readonly pins: GroupPins;
+
+  constructor(private readonly options: GroupReadsOptions) {
+    this.pins = new GroupPins(options);
+  }
 
   /**
    * Runs the steps of a command. Its reply is sent in parts, as fast as the client takes them. Returns false if a group has no
    * leader for too long: then the reply must not be completed.
    *
-   * A change of leaders may keep the read from logging its time. Then the reply is taken back, and the steps begin again.
+   * A change of leaders may keep the read from logging its time, and a view on another node may be lost. Then the reply is taken back, and the steps begin again.
    */
   *run(
     client: ReadingClient,
@@ -86,16 +67,14 @@ export class GroupReads {
     scope: ReadScope = "all",
   ): Steps<boolean> {
     for (;;) {
-      const groups = yield* scope === "oneMoment"
-        ? this.pinTogether(client)
-        : this.pin(client, scope === "led");
+      const groups = yield* scope === "oneMoment" ? this.pinTogether(client) : this.pin(client, scope);
       if (groups === undefined) return false;
       if (yield* this.read(client, groups, start)) return true;
-      if (!client.replies.takeBack()) return false;
+      if (client.hasLeft || !client.replies.takeBack()) return false;
     }
   }
 
-  /** Runs the steps and releases the views. Returns false if a group could not log the time. */
+  /** Runs the steps and releases the views. Returns false if a view has failed, or if a group could not log the time. */
   private *read(
     client: ReadingClient,
     groups: readonly PinnedGroup[],
@@ -107,6 +86,7 @@ export class GroupReads {
     const steps = start(groups);
     try {
       for (;;) {
+        if (groups.some(({ hasFailed }) => hasFailed)) return false;
         const step = steps.next();
         const request = step.done === true ? undefined : step.value;
         if (request === "load") {
@@ -132,25 +112,51 @@ export class GroupReads {
     }
   }
 
-  /** Pins the groups when this node's copies have reached the read points. */
-  private *pin(client: ReadingClient, onlyLed: boolean): Steps<readonly PinnedGroup[] | undefined> {
-    const { nodeId, placement, leaderWaits } = this.options;
+  /** Pins the groups of a scope, as soon as they have leaders and own all its slots. */
+  private *pin(client: ReadingClient, scope: ReadScope): Steps<readonly PinnedGroup[] | undefined> {
+    const { clock, leaderWaits, placement, scheduler } = this.options;
+    const isApplied = scope === "applied" || typeof scope !== "string";
+    const untilMs = clock.monotonicMs() + (isApplied ? APPLIED_TIMEOUT_MS : TIMEOUT_MS);
+    let freshness: Freshness = isApplied ? "none" : client.acceptsStaleReads ? "led" : "all";
     for (;;) {
-      const sites = placement.all.filter(({ leader }) => !onlyLed || leader === nodeId);
-      const current = sites.filter((site) => !client.acceptsStaleReads || site.evaluator?.available === true);
-      const points = yield* this.ask(client, current, "read");
-      const leaderless = current.find(({ group }) => !points.has(group));
-      if (leaderless === undefined) {
-        const groups = yield* this.pinAt(client, sites, points, CATCHING_UP_MS);
-        if (groups === undefined || onlyLed || this.areAll(sites)) return groups;
-        release(groups);
-        yield (resume) => void this.options.scheduler.after(CATALOG_POLL_MS, resume);
+      const { slotRoutes } = placement;
+      const sites = this.sitesOf(scope);
+      const pinned = yield* this.pins.pin(client, sites, "read", freshness);
+      if (pinned === "behind") return undefined;
+      if ("group" in pinned && !isApplied) {
+        const wait = leaderWaits.of(pinned);
+        if (wait === undefined) return undefined;
+        yield (resume) => wait(resume);
         continue;
       }
-      const wait = leaderWaits.of(leaderless);
-      if (wait === undefined) return undefined;
-      yield (resume) => wait(resume);
+      if (!("group" in pinned)) {
+        if (this.areComplete(pinned, scope, slotRoutes)) return pinned;
+        // Replicas that lag by different amounts may disagree about owners for long.
+        if (pinned.some(({ owned }) => owned !== undefined)) freshness = "all";
+        release(pinned);
+      }
+      if (clock.monotonicMs() >= untilMs) return undefined;
+      yield (resume) => void scheduler.after(POLL_MS, resume);
     }
+  }
+
+  private sitesOf(scope: ReadScope): readonly Site[] {
+    const { nodeId, placement } = this.options;
+    if (typeof scope !== "string") return [placement.siteOf(scope[0]!)];
+    if (scope === "led")
+      return placement.all.filter(({ leader, evaluator }) => leader === nodeId && evaluator !== undefined);
+    return placement.all.filter(({ evaluator }) => scope !== "replicas" || evaluator !== undefined);
+  }
+
+  /** `routes` are from before the views were pinned. */
+  private areComplete(
+    groups: readonly PinnedGroup[],
+    scope: ReadScope,
+    routes: readonly Route[] | undefined,
+  ): boolean {
+    if (scope === "led" || scope === "replicas") return true;
+    if (typeof scope !== "string") return scope.every((slot) => groups[0]!.owned?.hasSlot(slot) !== false);
+    return this.areAll(groups.map(({ site }) => site)) && coverAllSlots(groups, routes);
   }
 
   /** Whether no group is missing. This node's copy of group 1 must have caught up, because it has the catalog. */
@@ -163,7 +169,7 @@ export class GroupReads {
     const { coordinator, level, placement } = this.options;
     for (let tries = 0; tries < LOCKED_TRIES; tries++) {
       // The copies catch up first, so that the writes wait for little.
-      const apart = yield* this.pin(client, false);
+      const apart = yield* this.pin(client, "all");
       // A node of a new cluster knows the level only when there are leaders.
       const locks =
         placement.only === undefined && !client.acceptsStaleReads && level.understands(Level.commonMoment);
@@ -176,7 +182,8 @@ export class GroupReads {
   }
 
   private *pinLocked(client: ReadingClient, lock: AllKeysLock): Steps<readonly PinnedGroup[] | undefined> {
-    const sites = [...this.options.placement.all];
+    const { placement } = this.options;
+    const sites = [...placement.all];
     let groups: readonly PinnedGroup[] | undefined;
     let event: LockEvent | undefined;
     try {
@@ -184,9 +191,11 @@ export class GroupReads {
       while (event === "locked") {
         release(groups);
         groups = undefined;
-        const points = yield* this.ask(client, sites, "locked");
-        if (points.size === sites.length) groups = yield* this.pinAt(client, sites, points, LOCKED_MS);
-        if (groups === undefined || !this.areAll(sites)) return undefined;
+        const { slotRoutes } = placement;
+        const pinned = yield* this.pins.pin(client, sites, "locked", "all");
+        if (pinned === "behind" || "group" in pinned) return undefined;
+        groups = pinned;
+        if (!this.areComplete(groups, "all", slotRoutes)) return undefined;
         for (const group of groups) group.isTimeLogged = true;
         event = yield* answerOf<LockEvent>((told) => lock.unlock(told));
       }
@@ -197,62 +206,13 @@ export class GroupReads {
     }
   }
 
-  private *pinAt(
-    client: ReadingClient,
-    sites: readonly Site[],
-    points: ReadonlyMap<number, ReadPoint>,
-    timeoutMs: number,
-  ): Steps<readonly PinnedGroup[] | undefined> {
-    const { isStopped } = this.options;
-    if (isStopped()) return undefined;
-    const copies = sites.flatMap((site) => {
-      const { evaluator } = site;
-      return evaluator === undefined ? [] : [{ site, evaluator, point: points.get(site.group) }];
-    });
-    const areCurrent = yield* answersOf<boolean>(
-      copies.map(
-        ({ evaluator, point }) =>
-          (done) =>
-            this.catchUp(evaluator, point?.index ?? 0, timeoutMs, done),
-      ),
-    );
-    if (areCurrent.includes(false) || isStopped()) return undefined;
-    return copies.map(({ site, evaluator, point }) => new PinnedGroup(client, site, evaluator, point));
-  }
-
-  private catchUp(
-    evaluator: Evaluator,
-    index: number,
-    timeoutMs: number,
-    done: (isCurrent: boolean) => void,
-  ): void {
-    const cancelTimeout = this.options.scheduler.after(timeoutMs, () => {
-      endWait();
-      done(false);
-    });
-    const endWait = evaluator.views.whenApplied(index, () => {
-      cancelTimeout();
-      done(true);
-    });
-  }
-
   /** Before a reply that leaves out an expired key, its group must log the time. Returns false if it has another leader by now. */
   private *logTimes(client: ReadingClient, groups: readonly PinnedGroup[]): Steps<boolean> {
     const due = groups.filter(({ reader, isTimeLogged }) => reader.needsFixedTime && !isTimeLogged);
     if (due.length === 0) return true;
     const sites = due.map(({ site }) => site);
-    const points = yield* this.ask(client, sites, "log");
+    const points = yield* this.pins.ask(client, sites, "log");
     for (const each of due) each.isTimeLogged = points.get(each.site.group)?.term === each.term;
     return due.every(({ isTimeLogged }) => isTimeLogged);
-  }
-
-  private *ask(
-    client: ReadingClient,
-    sites: readonly Site[],
-    time: TimeUse,
-  ): Steps<ReadonlyMap<number, ReadPoint>> {
-    const { forwarder, nodeId } = this.options;
-    const points = yield* readPoints(client, sites, time, nodeId, forwarder);
-    return new Map(points.map((point) => [point.group, point]));
   }
 }

@@ -1,6 +1,7 @@
 // Where a read of all keys begins in each group.
 //
-// Every node has a copy of each group, so it reads all keys itself. Its copy may be behind that of the leader. So it first asks
+// A node reads the groups of which it has a copy itself (for the others, see remote-view.ts). Its copy may be behind that of the leader.
+// So it first asks
 // the leader for a *read point*: a copy that has applied the log up to this entry shows everything that clients have been
 // told.
 //

@@ -14,6 +14,7 @@ import {
   CommandTable,
   RedisServer,
   StandIns,
+  VIEW_SERVICE,
   settingsWith,
 } from "../../../../src/adapters/redis/index";
 import type {
@@ -231,6 +232,7 @@ export class ClusterNode {
     });
     this.receiver = new Receiver(new NodeReceipts({ placement: this.server.placement, storage, scheduler }));
     this.receiver.commands = this.standIns = new StandIns(this.server, this.receiver.receipts, maxStandIns);
+    this.receiver.services.set(VIEW_SERVICE, this.server.viewService);
     forwarding.attach(nodeId, this);
   }
 }

@@ -1,4 +1,5 @@
 // Tests the reader over a pinned view: each request gets its own answer, so a step that is repeated after a load ends.
+import { OwnedView } from "../../../../src/kv/long/owned-view";
 import { notReady } from "../../../../src/kv/index";
 import type { NotReady, ScanLimits } from "../../../../src/kv/index";
 import { PinnedReader } from "../../../../src/kv/long/pinned-reader";
@@ -12,7 +13,7 @@ function answerOf<T>(step: (reader: PinnedReader) => T | NotReady): T {
   const node = new KvNode();
   for (const name of ["a", "b", "c"]) put(node, `\x20${name}`, name.repeat(3));
   node.settle();
-  const reader = new PinnedReader(node.evaluator.views.pinApplied(undefined), () => undefined);
+  const reader = new PinnedReader(new OwnedView(node.evaluator.views.pinApplied(undefined)), () => undefined);
   for (let loads = 0; loads < 10; loads++) {
     const answer = step(reader);
     if (answer !== notReady) return answer;

@@ -21,7 +21,7 @@ import {
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { helpOf } from "../introspection/containers";
 import { HEADER_PAGE, keysOf } from "../keyspace/header-page";
-import { readSteps } from "../read-steps";
+import { readSlots } from "../read-steps";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
 
 const BY_LEADER = "the leader always serves all slots";
@@ -129,44 +129,36 @@ function* keysIn(
   );
 }
 
-/** CLUSTER COUNTKEYSINSLOT slot: counts this node's own copies, as Redis does. */
+/** CLUSTER COUNTKEYSINSLOT slot: counts this node's own copies, as Redis does, or else those of the leader. */
 function* countkeysinslot(context: CommandContext): Steps {
-  const { args, reply, server } = context;
+  const { args, reply } = context;
   const slot = args.safeInteger(2);
   if (slot === undefined) return reply.error(ERR_NOT_INTEGER);
   if (slot < 0 || slot >= SLOT_COUNT) return reply.error(ERR_SLOT);
-  const count = yield* readSteps(
-    context,
-    function* (reader): Steps<number> {
-      let found = 0;
-      yield* keysIn(context, reader, slot, (keys) => void (found += keys.length));
-      return found;
-    },
-    server.placement.siteOf(slot).evaluator,
-  );
+  const count = yield* readSlots(context, [slot], function* (reader): Steps<number> {
+    let found = 0;
+    yield* keysIn(context, reader, slot, (keys) => void (found += keys.length));
+    return found;
+  });
   if (count === undefined) reply.error(ERR_NOT_PROPOSED);
   else reply.integer(count);
 }
 
 /** CLUSTER GETKEYSINSLOT slot count */
 function* getkeysinslot(context: CommandContext): Steps {
-  const { args, reply, server } = context;
+  const { args, reply } = context;
   const slot = args.safeInteger(2);
   const limit = args.safeInteger(3);
   if (slot === undefined || limit === undefined) return reply.error(ERR_NOT_INTEGER);
   if (slot < 0 || slot >= SLOT_COUNT || limit < 0) return reply.error(ERR_SLOT_OR_COUNT);
-  const found = yield* readSteps(
-    context,
-    function* (reader): Steps<ByteString[]> {
-      const all: ByteString[] = [];
-      yield* keysIn(context, reader, slot, (keys) => {
-        all.push(...keys.slice(0, limit - all.length));
-        return all.length < limit;
-      });
-      return all;
-    },
-    server.placement.siteOf(slot).evaluator,
-  );
+  const found = yield* readSlots(context, [slot], function* (reader): Steps<ByteString[]> {
+    const all: ByteString[] = [];
+    yield* keysIn(context, reader, slot, (keys) => {
+      all.push(...keys.slice(0, limit - all.length));
+      return all.length < limit;
+    });
+    return all;
+  });
   if (found === undefined) return reply.error(ERR_NOT_PROPOSED);
   reply.array(found.length);
   for (const key of found) reply.bulk(key);

@@ -3,13 +3,14 @@
 //
 //   $EOF:<40 characters>\r\n  the file  <the same 40 characters>
 import { Level } from "../../../../base/index";
+import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { Space, notInMemory } from "../../../../storage/index";
+import { Space } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { belowLevel } from "../level";
-import { readOneMoment } from "../read-steps";
+import { readAllGroups, readOneMoment } from "../read-steps";
 import { writeDumpFile } from "./dump-file";
 
 const MARK_WORDS = 5;
@@ -34,7 +35,8 @@ const OPTIONS = new Set([
 ]);
 
 /** REPLCONF option value … */
-function replconf({ args, connection, reply, server }: CommandContext): void {
+function* replconf(context: CommandContext): Steps {
+  const { args, connection, reply, server } = context;
   if (args.count % 2 === 0) return reply.error(ERR_SYNTAX);
   for (let at = 1; at < args.count; at += 2) {
     const option = args.string(at);
@@ -55,19 +57,20 @@ function replconf({ args, connection, reply, server }: CommandContext): void {
     ) {
       return reply.error(belowLevel(Level.commonMoment, "A dump of one moment of several shards"));
     }
-    if (args.isWord(at, "ORDERED-KEYS")) return reply.integer(hasOrderedKeys(server) ? 1 : 0);
+    if (args.isWord(at, "ORDERED-KEYS")) return yield* tellOfOrderedKeys(context);
     if (args.isWord(at, "RDB-ONLY")) connection.wantsDumpFile = args.safeInteger(at + 1) === 1;
   }
   reply.ok();
 }
 
 /** As far as this node has applied them. Keys that were deleted a short time ago count, too. */
-function hasOrderedKeys({ placement, storage }: CommandContext["server"]): boolean {
+function* tellOfOrderedKeys(context: CommandContext): Steps {
   const [lower, upper] = [String.fromCharCode(Space.ordered), String.fromCharCode(Space.ordered + 1)];
-  return placement.all.some(({ group }) => {
-    const page = storage.scan(group, { lower, upper, maxRows: 1, maxBytes: 1 }, "anywhere");
-    return page !== notInMemory && page.keys.length > 0;
-  });
+  const pages = yield* readAllGroups(context, (reader) =>
+    loaded(() => reader.scan(lower, upper, { maxRows: 1, maxBytes: 1 })),
+  );
+  if (pages === undefined) context.reply.error(ERR_NOT_PROPOSED);
+  else context.reply.integer(pages.some(({ keys }) => keys.length > 0) ? 1 : 0);
 }
 
 function* sync(context: CommandContext): Steps {

@@ -1,5 +1,6 @@
 // DEBUG: for tests and for a look at how data is stored. `connection/admission.ts` decides who may use it. SLEEP delays its
 // own connection, not the whole server.
+import { slotOfString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
@@ -10,7 +11,7 @@ import { ERR_ALL_GROUPS, ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { encodingNameOf } from "../keys/value-encoding";
 import { combinedDigest, digestOfAll, digestOfKey } from "../keyspace/data-digest";
-import { readCurrent, readSteps } from "../read-steps";
+import { readCurrent, readSlots } from "../read-steps";
 import { ADMINISTRATION } from "./administration";
 
 const MAX_SLEEP_MS = 2 ** 31 - 1;
@@ -72,7 +73,8 @@ function* digest(context: CommandContext): Steps {
 
 function* digestValues(context: CommandContext): Steps {
   const { args, connection, reply } = context;
-  const digests = yield* readSteps(context, function* (reader): Steps<string[]> {
+  const slots = findKeys(args, 0).map((at) => slotOfString(args.string(at)));
+  const digests = yield* readSlots(context, slots, function* (reader): Steps<string[]> {
     const database = reader.database(connection.database);
     const texts: string[] = [];
     for (const at of findKeys(args, 0)) texts.push(yield* digestOfKey(reader, database, args.string(at)));
@@ -86,7 +88,9 @@ function* digestValues(context: CommandContext): Steps {
 function* object(context: CommandContext): Steps {
   const { args, connection, reply, server } = context;
   const key = args.string(2);
-  const text = yield* readSteps(context, function* (reader: Reader): Steps<string | null> {
+  const text = yield* readSlots(context, [slotOfString(key)], function* (reader: Reader): Steps<
+    string | null
+  > {
     const database = reader.database(connection.database);
     const header = yield* loaded(() => reader.header(database, key));
     if (header === null) return null;

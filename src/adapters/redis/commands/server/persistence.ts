@@ -49,9 +49,13 @@ function mustCatchUp({ connection, server }: CommandContext): boolean {
 
 /** Waits until this node has applied every acknowledged write, as a read of all keys does. Returns false if that takes too long. */
 function catchUp({ connection, server }: CommandContext): Steps<boolean> {
-  return server.groupReads.run(connection, function* (): Steps {
-    // There is nothing to read.
-  });
+  return server.groupReads.run(
+    connection,
+    function* (): Steps {
+      // There is nothing to read.
+    },
+    "replicas",
+  );
 }
 
 function lastsave({ reply, server }: CommandContext): void {

@@ -1,0 +1,142 @@
+// Pins views of the groups that this node leads for nodes without a replica, and reads them on their behalf (remote-view.ts).
+//
+// A view shows committed data, so it outlives this node's leadership. It ends when its reader closes it, when the reader has been silent
+// for `VIEW_EXPIRY_MS`, and when this node drops the replica.
+import type { ByteString, Scheduler } from "../../../base/index";
+import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../../dispatch/index";
+import { OwnedView } from "../../../kv/index";
+import type { Evaluator, LongReadClient, Placement, ReadView, Site } from "../../../kv/index";
+import { pointsHere } from "./read-points";
+import { VIEW_EXPIRY_MS, decodeViewMessage, encodeViewMessage } from "./view-messages";
+import type { ViewAnswers, ViewRead, ViewRequest } from "./view-messages";
+
+/** Beyond this, a view is refused. Its reader tries again, as if the group had no leader. */
+const MAX_VIEWS = 10_000;
+/** The read that finds a read point has no reply. */
+const NO_CLIENT: LongReadClient = { hasLeft: false, sendPart: (next) => next(), announce: () => undefined };
+
+type Answer = (head: ViewAnswers[keyof ViewAnswers] | null, strings?: readonly ByteString[]) => void;
+
+interface OpenView {
+  readonly site: Site;
+  readonly evaluator: Evaluator;
+  /** undefined while it waits for its read point. */
+  view: ReadView | undefined;
+  /** Reads under way. The snapshot is released after the last one. */
+  reads: number;
+  isClosed: boolean;
+  cancelExpiry: () => void;
+}
+
+export class ViewService implements RequestServer {
+  /** By the reader's node, its process, and its number for the view. */
+  private readonly views = new Map<string, OpenView>();
+  private isStopped = false;
+
+  constructor(
+    private readonly placement: Placement,
+    private readonly scheduler: Scheduler,
+  ) {}
+
+  get size(): number {
+    return this.views.size;
+  }
+
+  serve({ client, command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
+    const { head, strings } = decodeViewMessage<ViewRequest>(command);
+    const name = `${client.node} ${client.process} ${head.view}`;
+    const answer: Answer = (...parts) =>
+      done({ kind: "answered", reply: encodeViewMessage(...parts), replies: 1, database: 0 });
+    if (head.kind === "open") return this.open(name, head, answer);
+    const open = this.views.get(name);
+    if (head.kind === "close" || open?.site.evaluator !== open?.evaluator) this.close(name);
+    if (open?.view === undefined || open.isClosed) return answer(null);
+    this.renew(name, open);
+    open.reads++;
+    read(open.view, head, strings, (...parts) => {
+      if (--open.reads === 0 && open.isClosed) open.view?.release();
+      // A count that was called off has a wrong result.
+      if (open.isClosed || open.site.evaluator !== open.evaluator) answer(null);
+      else answer(...parts);
+    });
+  }
+
+  /** From now on, this object leaves the storage alone. */
+  stop(): void {
+    this.isStopped = true;
+    for (const name of [...this.views.keys()]) this.close(name);
+  }
+
+  private open(name: string, { group, time }: Extract<ViewRequest, { kind: "open" }>, answer: Answer): void {
+    const site = this.placement.all.find((each) => each.group === group);
+    const evaluator = site?.evaluator;
+    const isFull = this.views.size >= MAX_VIEWS;
+    if (site === undefined || evaluator === undefined || isFull || this.isStopped || this.views.has(name))
+      return answer(null);
+    let endWait = (): void => undefined;
+    const open: OpenView = {
+      site,
+      evaluator,
+      view: undefined,
+      reads: 0,
+      isClosed: false,
+      cancelExpiry: () => undefined,
+    };
+    this.views.set(name, open);
+    this.renew(name, open);
+    pointsHere(NO_CLIENT, [site], time, ([point]) => {
+      if (point === undefined || open.isClosed || site.evaluator !== evaluator) {
+        this.close(name);
+        return answer(null);
+      }
+      // The entry is committed, so it is applied within a moment, unless the replica is dropped.
+      const cancelTimeout = this.scheduler.after(VIEW_EXPIRY_MS, () => {
+        endWait();
+        answer(null);
+      });
+      endWait = evaluator.views.whenApplied(point.index, () => {
+        cancelTimeout();
+        if (open.isClosed) return answer(null);
+        const { databases, owned } = (open.view = new OwnedView(evaluator.views.pinApplied(point.nowMs)));
+        answer({ point, databases, owned });
+      });
+    });
+  }
+
+  private renew(name: string, open: OpenView): void {
+    open.cancelExpiry();
+    open.cancelExpiry = this.scheduler.after(VIEW_EXPIRY_MS, () => this.close(name));
+  }
+
+  private close(name: string): void {
+    const open = this.views.get(name);
+    if (open === undefined) return;
+    this.views.delete(name);
+    open.isClosed = true;
+    open.cancelExpiry();
+    if (open.reads === 0) open.view?.release();
+    else open.view?.callOff();
+  }
+}
+
+function read(view: ReadView, request: ViewRead, strings: readonly ByteString[], answer: Answer): void {
+  switch (request.kind) {
+    case "scan":
+      return view.scan(strings[0]!, strings[1]!, request.limits, ({ keys, values, done }) =>
+        answer({ done }, [...keys, ...values]),
+      );
+    case "rows":
+      return view.rows(strings, (values) =>
+        answer(
+          values.flatMap((value, at) => (value === null ? [at] : [])),
+          values.map((value) => value ?? ""),
+        ),
+      );
+    case "count":
+      return view.count(request.logical, request.which, answer);
+    case "sample":
+      return view.sampleSlots(request.range, answer);
+    default:
+      return answer(true);
+  }
+}

@@ -1,0 +1,116 @@
+// A pinned view as commands see it: without the keys that the group is still receiving, or has released and not yet deleted.
+//
+//   slots     0 ───────── 100 ───────── 200 ───────── 300
+//   rows      │ owned      │ hidden      │ owned       │
+//   a scan    ─────────────▶             ──────────────▶
+//
+// Only headers are filtered, because elements are found through a header. A read of named keys asks for their slots itself.
+import { SLOT_COUNT, assert } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { KeySet } from "../../routing/index";
+import { Space, getU32String, slotOfRow, slotPrefix } from "../../storage/index";
+import type { ScanPage, SlotSample } from "../../storage/index";
+import type { OwnershipRow } from "../ownership/ownership-row";
+import type { SlotRange } from "../reader";
+import type { ScanLimits } from "../rows/scan";
+import type { PinnedView } from "./pinned-view";
+
+/** One moment of a group's data, on this node or on another one. Every read answers on a later turn. */
+export interface ReadView {
+  readonly nowMs: number;
+  /** The physical ids of the logical databases. */
+  readonly databases: readonly number[];
+  /** undefined if the group has never taken part in a move. Then it owns what the catalog says. */
+  readonly owned: KeySet | undefined;
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void;
+  rows(keys: readonly ByteString[], done: (values: readonly (ByteString | null)[]) => void): void;
+  count(logical: number, which: "live" | "lasting", done: (count: number) => void): void;
+  sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void;
+  /** Counts under way answer immediately. */
+  callOff(): void;
+  release(): void;
+}
+
+export class OwnedView implements ReadView {
+  readonly nowMs: number;
+  readonly databases: readonly number[];
+  /** Read when it is first needed, which most long reads never do. */
+  private known: { readonly row: OwnershipRow | undefined; shown?: KeySet } | undefined;
+
+  constructor(private readonly view: PinnedView) {
+    this.nowMs = view.nowMs;
+    this.databases = view.databases;
+  }
+
+  get owned(): KeySet | undefined {
+    return (this.known ??= { row: this.view.readOwnership() }).row?.owned;
+  }
+
+  /** All slots but those with hidden rows. These are far fewer ranges than the owned ones. */
+  private get shown(): KeySet {
+    const known = (this.known ??= { row: this.view.readOwnership() });
+    const { row } = known;
+    if (row === undefined || (row.move === undefined && row.garbage.isEmpty)) return KeySet.ALL;
+    return (known.shown ??= KeySet.ALL.without(
+      row.garbage.union(row.move?.keys ?? KeySet.EMPTY).without(row.owned),
+    ));
+  }
+
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void {
+    if (lower.charCodeAt(0) !== Space.header || this.shown === KeySet.ALL)
+      return this.view.scan(lower, upper, limits, done);
+    assert(limits.reverse !== true, "headers are scanned forwards");
+    const { shown } = this;
+    const found: ScanPage = { keys: [], values: [], done: true };
+    const scanFrom = (from: ByteString): void =>
+      this.view.scan(from, upper, { ...limits, maxRows: limits.maxRows - found.keys.length }, (page) => {
+        page.keys.forEach((key, at) => {
+          if (shown.hasRow(key) !== true) return;
+          found.keys.push(key);
+          found.values.push(page.values[at]!);
+        });
+        const last = page.keys.at(-1);
+        if (page.done || last === undefined) return done(found);
+        if (last === found.keys.at(-1)) return done({ ...found, done: false });
+        const next = slotPrefix(
+          getU32String(last, 1),
+          shown.slotRangeFrom(slotOfRow(last)!)?.[0] ?? SLOT_COUNT,
+        );
+        if (next >= upper) done(found);
+        else scanFrom(next);
+      });
+    scanFrom(lower);
+  }
+
+  rows(keys: readonly ByteString[], done: (values: readonly (ByteString | null)[]) => void): void {
+    this.view.rows(keys, done);
+  }
+
+  count(logical: number, which: "live" | "lasting", done: (count: number) => void): void {
+    const ranges = this.shown.slotRanges;
+    // With all slots hidden, an empty range is counted, so that the answer comes on a later turn.
+    if (ranges.length === 0) ranges.push([0, 0]);
+    let [sum, open] = [0, ranges.length];
+    const counted = (count: number): void => {
+      sum += count;
+      if (--open === 0) done(sum);
+    };
+    for (const slots of ranges) {
+      if (which === "live") this.view.countKeys(logical, counted, slots);
+      else this.view.countLasting(logical, counted, slots);
+    }
+  }
+
+  sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void {
+    const { shown } = this;
+    this.view.sampleSlots(range, (samples) => done(samples.filter(({ slot }) => shown.hasSlot(slot))));
+  }
+
+  callOff(): void {
+    this.view.callOff();
+  }
+
+  release(): void {
+    this.view.release();
+  }
+}
