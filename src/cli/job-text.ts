@@ -19,7 +19,8 @@ export function planText({ remaining, addedShard, removedShard }: JobMessage): s
   ].join("");
 }
 
-export function progressText({ state, phase, movedBytes }: JobMessage): string {
+export function progressText({ state, phase, movedBytes, moved, remaining, removedShard }: JobMessage): string {
+  if (moved.length > 0 && remaining.length === 0 && removedShard !== 0) return `all keys have moved; shard ${removedShard} goes in about a minute`;
   return `${state === "running" ? phase : state}, ${size(movedBytes)}`;
 }
 

@@ -341,9 +341,15 @@ export class Session extends SessionReads<SessionScope> {
     this.wrote();
   }
 
-  /** Adds `count` operations that are encoded as in a log entry. */
-  append(operations: Buffer, count: number): void {
-    this.batch.append(operations, count);
+  /**
+   * Adds `count` operations that are encoded as in a log entry. With `isUnread`, their rows stay out of the cache. Then none of them may be
+   * cached already, or be read before this batch is applied, and the evaluation must not be taken back.
+   */
+  append(operations: Buffer, count: number, isUnread = false): void {
+    const { batch } = this;
+    if (isUnread) this.overlay.indexAll();
+    batch.append(operations, count);
+    if (isUnread) [batch.indexedLength, batch.indexedCount] = [batch.length, batch.operationCount];
     this.wrote();
   }
 

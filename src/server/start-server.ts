@@ -23,6 +23,7 @@ import { loadAskToJoin, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
 import { memoryShares } from "./memory-budget";
 import { addApiMetrics } from "./metrics/api-metrics";
+import { addMoveMetrics } from "./metrics/move-metrics";
 import { nodeMetrics } from "./metrics/node-metrics";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
@@ -168,6 +169,7 @@ function listenForMetrics(node: Node, apis: ApiPorts, host: string, port: number
   const { raft: group, evaluator, sweeper } = shards.first;
   const parts = { storage: redis.storage, host: shards.host, shards: shards.groups.all, redis, cluster };
   const metrics = nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations });
+  if (cluster !== undefined) addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
   addApiMetrics(metrics, apis, node.ordered);
   return startMetricsServer({
     host,

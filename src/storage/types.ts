@@ -54,6 +54,8 @@ export interface ScanRequest {
   readonly maxBytes: number;
   /** Read downwards from `upper`. */
   readonly reverse?: boolean;
+  /** The rows are read only once, so they should not push others out of the cache. */
+  readonly isBulk?: boolean;
   /** Return only the first bytes of each value, up to this number. Default: whole values. */
   readonly valuePrefixBytes?: number;
   readonly snapshot?: Snapshot;

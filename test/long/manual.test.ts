@@ -12,6 +12,7 @@ function textOf(page: string): string {
 
 test.each([
   ["cluster.md", "All 3 groups have a leader."],
+  ["resharding.md", "Job 7 is done"],
   ["backup.md", "backup.rdb has"],
   ["security.md", "Node 1 leads"],
   ["dynamodb.md", "is deleted"],

@@ -150,8 +150,8 @@ SnapshotHandle EngineObject::SnapshotOf(napi_env env, napi_value id) {
 }
 
 /**
- * Reads the arguments from `first` on: group, lowerBytes, upperBytes, maxRows, maxBytes, reverse, valuePrefixBytes (−1:
- * all), snapshot (0: none).
+ * Reads the arguments from `first` on: group, lowerBytes, upperBytes, maxRows, maxBytes, flags (1: reverse, 2: bulk),
+ * valuePrefixBytes (−1: all), snapshot (0: none).
  */
 ScanRequest EngineObject::ScanRequestOf(const Info& info, size_t first) {
   const napi_env env = info.Env();
@@ -162,7 +162,9 @@ ScanRequest EngineObject::ScanRequestOf(const Info& info, size_t first) {
   request.upper = Scratch(lower_bytes, ToU32(env, info[first + 2])).ToString();
   request.max_rows = ToU64(env, info[first + 3]);
   request.max_bytes = ToU64(env, info[first + 4]);
-  request.reverse = ToU32(env, info[first + 5]) != 0;
+  const uint32_t flags = ToU32(env, info[first + 5]);
+  request.reverse = (flags & 1U) != 0;
+  request.is_bulk = (flags & 2U) != 0;
   const double prefix = ToDouble(env, info[first + 6]);
   if (prefix >= 0) request.value_prefix_bytes = static_cast<uint64_t>(prefix);
   request.snapshot = SnapshotOf(env, info[first + 7]);

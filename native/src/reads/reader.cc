@@ -132,6 +132,7 @@ ReadResult Reader::Walk(const ScanRequest& request, Tier tier, Page* page) const
   options.iterate_lower_bound = &lower_bound;
   options.iterate_upper_bound = &upper_bound;
   options.snapshot = request.snapshot.get();
+  options.fill_cache = !request.is_bulk;
   if (tier == Tier::kAnywhere && request.max_bytes >= kReadAheadThresholdBytes && !request.reverse) {
     options.readahead_size = std::min<size_t>(request.max_bytes, kMaxReadAheadBytes);
   }

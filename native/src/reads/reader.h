@@ -61,6 +61,8 @@ struct ScanRequest {
   uint64_t max_rows = 0;
   uint64_t max_bytes = 0;
   bool reverse = false;
+  /** The rows are read only once, so their blocks do not enter the cache. */
+  bool is_bulk = false;
   uint64_t value_prefix_bytes = UINT64_MAX;
   SnapshotHandle snapshot;
 };

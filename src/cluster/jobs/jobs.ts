@@ -220,7 +220,7 @@ export class Jobs {
     // The next id of a group must be free.
     if (running.some(({ adds = 0 }) => adds >= catalog.routes.catalog.nextGroup)) return false;
     // A running job changes only the groups that it has at this point. So a plan without these stays true.
-    const busy = new Set(running.flatMap((job) => groupsOf({ ...job, legs: [...job.legs, ...job.moved] })));
+    const busy = new Set(running.flatMap(busyGroupsOf));
     if ("shard" in request && busy.has(request.shard)) return false;
     const plan = await this.planNow(table, request);
     if ("refusal" in plan)
@@ -236,4 +236,10 @@ export class Jobs {
     }));
     return true;
   }
+}
+
+/** A job that only waits to remove a group needs no other. That may take a minute, because of receipts. */
+function busyGroupsOf(job: Job): readonly number[] {
+  if (job.current !== undefined || job.legs.length > 0) return groupsOf({ ...job, legs: [...job.legs, ...job.moved] });
+  return job.removes === undefined ? [] : [job.removes];
 }

@@ -36,12 +36,14 @@ export function isIntact({ operations, checksum }: Chunk): boolean {
 
 /**
  * Writes a chunk in the present evaluation. None of its rows may be locked. `databases` has the physical ids.
+ * `Session.append` explains `isUnread`.
  * Throws BasaltError CORRUPT_PAYLOAD before it writes anything.
  */
 export function writeChunk(
   session: Session,
   { operations, count }: Chunk,
   databases: readonly number[],
+  isUnread = false,
 ): void {
   // The sender may be on this node, and may send the chunk again.
   const bytes = Buffer.from(operations);
@@ -57,5 +59,5 @@ export function writeChunk(
     translate(reader.keyStart);
     if (reader.tag === OperationTag.deleteRange) translate(reader.valueStart);
   }
-  session.append(bytes, count);
+  session.append(bytes, count, isUnread);
 }

@@ -17,6 +17,8 @@ import type { MoveScope } from "./move-scope";
 import { Interrupted } from "./tenure";
 
 const POLL_MS = 10;
+/** Large chunks cost less, but delay clients more. Without a limit on the rate, a chunk has this many pages. */
+const UNTHROTTLED_PAGES = 4;
 /** The freeze begins only when fewer changes than this are waiting. */
 const SMALL_BACKLOG_BYTES = 256 * 1024;
 /** A freeze that takes longer is given up. The next one may take twice as long, so that a move also ends on slow disks. */
@@ -38,6 +40,10 @@ export class CopyAttempt {
   private readonly feed: ChangeFeed;
   private readonly sender: ChunkSender;
   private readonly name: { readonly move: number; readonly attempt: number };
+  /** When the last freeze began; monotonic. */
+  frozenMs = 0;
+  /** The chunks before the validation. */
+  private bulkChunks = Number.POSITIVE_INFINITY;
   private isClosed = false;
 
   /** Create it in the evaluation that logs the attempt, so that it sees every later change. */
@@ -52,10 +58,12 @@ export class CopyAttempt {
     this.feed = new ChangeFeed(outgoing.keys, evaluator.databases.all());
     evaluator.onEntries = this.feed.add;
     this.sender = new ChunkSender({
-      chunkBytes: scope.chunkBytes,
+      get chunkBytes() {
+ return scope.chunkBytes * (steering.bytesPerSecond === 0 ? UNTHROTTLED_PAGES : 1);
+},
       transmit: (number, { operations, count, checksum }) => {
         scope.statistics.sentBytesTotal += operations.length;
-        return scope.ask(outgoing.target, "chunk", { ...name, number, count, checksum }, operations);
+        return scope.ask(outgoing.target, "chunk", { ...name, number, count, checksum, isBulk: number < this.bulkChunks }, operations);
       },
       sleep: (ms) => this.sleep(ms),
       check: this.check,
@@ -75,6 +83,7 @@ export class CopyAttempt {
     this.phase = "deltasync";
     await this.catchUp();
     this.phase = "validation";
+    this.bulkChunks = this.sender.chunks;
     if (!(await this.validate())) return this.confirmMismatch();
     this.phase = "cutover";
     for (
@@ -228,6 +237,7 @@ export class CopyAttempt {
     while (!(await tenure.evaluate((session) => state.mayRelease(session)))) await this.idle(10 * POLL_MS);
     await this.catchUp();
     const freeze = await Freeze.begin(tenure, freezeMs);
+    this.frozenMs = tenure.evaluator.clock.monotonicMs();
     try {
       // Writes that were evaluated before the freeze may not be committed yet.
       if (!(await tenure.evaluate((session) => state.mayRelease(session)))) return false;

@@ -109,7 +109,7 @@ export async function* pagesIn(
   limits: ScanLimits,
 ): AsyncGenerator<Rows> {
   for (let from: ByteString | undefined = range.lower; from !== undefined;) {
-    const page: ScanPage = await source.scan(from, range.upper, limits);
+    const page: ScanPage = await source.scan(from, range.upper, { ...limits, isBulk: true });
     from = page.done ? undefined : `${page.keys.at(-1)!}\0`;
     if (!isScattered(range.lower.charCodeAt(0))) yield page;
     else {

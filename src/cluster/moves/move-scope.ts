@@ -26,6 +26,8 @@ export class MoveStatistics {
   sentBytesTotal = 0;
   attemptsTotal = 0;
   releasesTotal = 0;
+  /** From each freeze that led to a Release until the target had the keys. */
+  cutoverMsTotal = 0;
   mismatchesTotal = 0;
   /** Freezes that have taken too long, and were given up. */
   thawsTotal = 0;

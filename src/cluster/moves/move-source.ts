@@ -168,7 +168,11 @@ class Driver {
     // The clock is not below that of Release. So the target neither reuses a version nor shows a key that has expired here.
     const clock = tenure.evaluator.hlc.read();
     while ((await ask(target, "own", { move, clock, facts })) === null) await tenure.sleep(RETRY_MS);
-    this.outcome = { kind: "moved", bytes: this.attempt?.bytes ?? 0 };
+    const bytes = this.attempt?.bytes ?? 0;
+    const cutoverMs = this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);
+    this.scope.statistics.cutoverMsTotal += cutoverMs ?? 0;
+    this.scope.logger.info({ move, from: group, to: target, slots: keys.slotCount, bytes, cutoverMs }, "keys have moved");
+    this.outcome = { kind: "moved", bytes };
     do {
       announce({ move, keys, group: target });
       await tenure.sleep(ANNOUNCE_MS);

@@ -52,7 +52,7 @@ export class MoveTarget {
         });
       });
     }
-    return this.incoming(request) !== undefined && this.wiper.isClean() ? true : null;
+    return this.incoming(request) !== undefined && this.wiper.isClean(request, keys) ? true : null;
   }
 
   chunk(request: RequestOf<"chunk">, operations: Buffer): Promise<AnswerOf<"chunk">> {
@@ -63,9 +63,13 @@ export class MoveTarget {
     return tenure.evaluateRows((session) => {
       const incoming = this.incoming(request);
       if (incoming === undefined) return null;
-      if (request.number !== incoming.chunks || !this.wiper.isClean() || !isIntact(chunk))
+      if (
+        request.number !== incoming.chunks ||
+        !this.wiper.isClean(request, incoming.keys) ||
+        !isIntact(chunk)
+      )
         return incoming.chunks;
-      writeChunk(session, chunk, tenure.evaluator.databases.all());
+      writeChunk(session, chunk, tenure.evaluator.databases.all(), request.isBulk);
       ownership.write(session, { ...ownership.row!, move: { ...incoming, chunks: incoming.chunks + 1 } });
       return incoming.chunks + 1;
     });

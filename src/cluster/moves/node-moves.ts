@@ -3,6 +3,7 @@ import type { Clock, Scheduler } from "../../base/index";
 import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../dispatch/index";
 import type { Evaluator } from "../../kv/index";
 import type { Logger } from "../../observability/index";
+import { KeySet } from "../../routing/index";
 import type { RowStorage } from "../../storage/index";
 import type { RoutePlacement } from "../catalog/route-placement";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
@@ -73,12 +74,14 @@ export class NodeMoves implements RequestServer {
     for (const [other, { scope }] of this.led) if (!scope.tenure.evaluator.leads) this.led.delete(other);
     const tenure = new Tenure(evaluator, scheduler);
     const scope = { group, tenure, storage, logger, throttle, statistics, state, chunkBytes, ask, announce };
-    const cache = before?.cache ?? { hasWipedRows: false };
+    const { leadershipTerm: term, ownership } = evaluator;
+    const cache =
+      before?.cache.term === term ? before.cache : { term, keys: ownership.row?.owned ?? KeySet.ALL };
     const wiper = new Wiper(scope, cache);
     const source = new MoveSource(scope);
     const target = new MoveTarget(scope, wiper, () => placement.hasSharedRows(group));
     this.led.set(group, { scope, source, target, wiper, cache });
-    if (evaluator.ownership.row === undefined) return;
+    if (ownership.row === undefined) return;
     source.start();
     scheduler.atTurnEnd("evaluate", () => wiper.start());
   }

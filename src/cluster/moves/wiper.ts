@@ -12,10 +12,13 @@ import type { MoveScope } from "./move-scope";
 const RANGES_PER_BATCH = 16;
 const KEYS = { maxRows: 1000, maxBytes: 256 * 1024, valuePrefixBytes: 1 } as const;
 
-/** It outlives a tenure, as the cache does after a failed handover. */
+/** It lasts for a term, as the cache does. */
 export interface CacheState {
-  /** The cache may have rows that were deleted by range. Removing them one by one would take too long. */
-  hasWipedRows: boolean;
+  readonly term: number;
+  /** The cache may have rows of these keys, or know that they are absent. Removing some of them would take too long. */
+  keys: KeySet;
+  /** The attempt whose rows may arrive. */
+  cleanFor?: string;
 }
 
 export class Wiper {
@@ -35,9 +38,15 @@ export class Wiper {
   }
 
   /** Whether rows may arrive. If not, this works towards it. */
-  isClean(): boolean {
+  isClean({ move, attempt }: { readonly move: number; readonly attempt: number }, keys: KeySet): boolean {
+    const { cache } = this;
+    const name = `${move} ${attempt}`;
     if (this.garbage !== undefined) return false;
-    if (!this.cache.hasWipedRows) return true;
+    if (cache.cleanFor === name) return true;
+    if (cache.keys.intersect(keys).isEmpty) {
+      Object.assign(cache, { keys: cache.keys.union(keys), cleanFor: name });
+      return true;
+    }
     if (!this.isForgetting) {
       this.isForgetting = true;
       const { tenure } = this.scope;
@@ -73,7 +82,6 @@ export class Wiper {
     const ranges: RowRange[] = [];
     const deleteRanges = (): Promise<void> =>
       tenure.evaluateRows((session) => {
-        this.cache.hasWipedRows = true;
         for (const { lower, upper } of ranges.splice(0)) session.deleteGarbage(lower, upper);
       });
     for await (const range of rangesOf(keys, source)) {
@@ -94,6 +102,7 @@ export class Wiper {
     const { evaluator } = this.scope.tenure;
     // The view comes when everything is applied.
     yield* answerOf<void>((done) => evaluator.views.pin((view) => done(view?.release())));
-    if (this.garbage === undefined && evaluator.forgetRows()) this.cache.hasWipedRows = false;
+    if (this.garbage === undefined && evaluator.forgetRows())
+      this.cache.keys = evaluator.ownership.row!.owned;
   }
 }

@@ -12,6 +12,7 @@ export interface ScanLimits {
   readonly maxRows: number;
   readonly maxBytes: number;
   readonly reverse?: boolean;
+  readonly isBulk?: boolean;
   readonly valuePrefixBytes?: number;
 }
 

@@ -390,14 +390,14 @@ export class NativeStorage implements Storage {
     const { lower, upper, maxRows, maxBytes, reverse, valuePrefixBytes = -1, snapshot } = request;
     assert(maxRows >= 1, "a scan asks for at least one row");
     this.writeBounds(lower, upper);
-    const direction = reverse ? 1 : 0;
+    const flags = (reverse ? 1 : 0) | (request.isBulk ? 2 : 0);
     return [
       group,
       lower.length,
       upper.length,
       maxRows,
       maxBytes,
-      direction,
+      flags,
       valuePrefixBytes,
       snapshot?.id ?? 0,
     ];
