@@ -38,9 +38,9 @@ export abstract class SimulatedCluster {
     }
   }
 
-  async runUntil(what: string, reached: () => boolean): Promise<void> {
+  async runUntil(what: string, reached: () => boolean, limitMs = CALM_MS): Promise<void> {
     const { agenda } = this;
-    const endMs = agenda.nowMs + CALM_MS;
+    const endMs = agenda.nowMs + limitMs;
     while (!reached()) {
       this.advance();
       if (agenda.hasPromises) await agenda.settled();

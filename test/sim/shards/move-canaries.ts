@@ -48,7 +48,7 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
     name: "a target takes a chunk at any position",
     sabotage: onRequests(({ name, request }, { ownership: { row } }) => {
       if (name === "chunk" && row?.move?.phase === "receiving")
-        Object.assign(request, { number: row.move.chunks });
+        Object.assign(request, { number: row.move.chunks, isBulk: false });
     }),
   },
   {

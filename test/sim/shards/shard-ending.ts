@@ -52,6 +52,8 @@ const OTHER_ROWS = [
 ];
 /** The observed order is almost always valid. So a search that needs more attempts than this will find nothing. */
 const MAX_DETOURS = 1000;
+/** A merge waits a minute for the receipts of its group, and a rollback may follow it. */
+const LONGER_THAN_ANY_JOB_MS = 240_000;
 const LONGER_THAN_ANY_MESSAGE_MS = 1_500;
 const LONGER_THAN_ANY_TIME_TO_LIVE_MS = 2_000;
 /** In some runs, the clock of a node is wrong by up to this much. */
@@ -99,6 +101,7 @@ export class ShardEnding {
       world.clients.areGone &&
       this.isIdle &&
       world.transactions.haveEnded;
+    await world.runUntil("all jobs have ended", () => world.operator.jobsHaveEnded, LONGER_THAN_ANY_JOB_MS);
     await world.runUntil("every command is answered and all nodes are equal", isQuiet);
     await world.runFor(LONGER_THAN_ANY_MESSAGE_MS);
     await world.runUntil("everything is quiet", isQuiet);
@@ -118,7 +121,9 @@ export class ShardEnding {
       replicas.every(({ evaluator }) => evaluator.ownership.row?.garbage.isEmpty !== false);
     if (!processes.every(isSettled) || this.world.replicaOperator?.isSettled === false) return false;
     return first!.placement.all.every(({ group }) => {
-      const replicas = processes.flatMap((process) => process.replicas.filter((each) => each.group.id === group));
+      const replicas = processes.flatMap((process) =>
+        process.replicas.filter((each) => each.group.id === group),
+      );
       const isEqual = replicas.every(({ core }) => core.lastIndex === replicas[0]!.core.lastIndex);
       return isEqual && replicas.some(({ evaluator }) => evaluator.available);
     });
@@ -147,7 +152,9 @@ export class ShardEnding {
   }
 
   private compareSharedRows(): void {
-    const replicas = this.world.processes[0]!.placement.all.map(({ group }) => this.world.replicasOf(group)[0]!);
+    const replicas = this.world.processes[0]!.placement.all.map(
+      ({ group }) => this.world.replicasOf(group)[0]!,
+    );
     assert(replicas.length >= this.world.operator.acknowledged, "a group that was added exists");
     const [first, ...others] = replicas.map(({ storage, group }) => {
       const rows = [...allRows(storage, group.id)];
