@@ -50,3 +50,4 @@ export type { CommittedEntry } from "./key-events/key-changes";
 export { OwnedView } from "./long/owned-view";
 export type { ReadView } from "./long/owned-view";
 export type { SlotRange } from "./reader";
+export { hasUsableReplica, holdsReplica } from "./placement";

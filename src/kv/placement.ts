@@ -3,7 +3,7 @@
 // While there is one group, `only` answers it, and nothing is hashed. With several groups, a command's slot leads to its site.
 // A slot may move to another group at any time, so ask again after every wait.
 import type { ByteString } from "../base/index";
-import type { Route } from "../routing/index";
+import type { Route, WantedNodes } from "../routing/index";
 import type { Evaluator } from "./evaluator";
 
 /** A group, as one node sees it. */
@@ -28,6 +28,19 @@ export interface Placement {
   readonly isCurrent?: boolean;
   /** The routes of this node's catalog, without what it knows ahead of that. The list never changes: a new catalog has another one. */
   readonly slotRoutes?: readonly Route[];
+  /** The nodes whose replicas of a group have caught up once. undefined if every node has one. */
+  nodesOf?(group: number): WantedNodes | undefined;
+}
+
+/** Whether a node has a replica of the group that has caught up once. */
+export function holdsReplica(placement: Placement, group: number, node: number): boolean {
+  const nodes = placement.nodesOf?.(group);
+  return nodes === undefined || nodes.voters.includes(node) || nodes.learners.includes(node);
+}
+
+/** Whether this node's replica can serve reads. A new one may wait for its snapshot for minutes, and a leaving one gets no more entries. */
+export function hasUsableReplica(placement: Placement, { evaluator, group }: Site, self: number): boolean {
+  return evaluator !== undefined && (evaluator.leads || holdsReplica(placement, group, self));
 }
 
 /** One group owns all keys. */

@@ -49,3 +49,4 @@ export { ownerOfRow } from "./row-owner";
 export type { RowRoutes } from "./row-owner";
 export { KeySet } from "./key-set";
 export type { KeyBorders } from "./key-set";
+export { settledNodesOf } from "./replica-set";

@@ -35,6 +35,13 @@ export function wantedNodesOf({ voters, learners }: ReplicaSet): WantedNodes {
   return { voters: voters.map(nodeOfReplica), learners: learners.map(nodeOfReplica) };
 }
 
+/** The nodes whose replicas are wanted, and were members at the last settled epoch. */
+export function settledNodesOf({ settledEpoch, voters, learners }: ReplicaSet): WantedNodes {
+  const nodesOf = (ids: readonly number[]): number[] =>
+    ids.filter((id) => generationOfReplica(id) <= settledEpoch).map(nodeOfReplica);
+  return { voters: nodesOf(voters), learners: nodesOf(learners) };
+}
+
 /** The replica that the node has to keep, wanted or leaving. */
 export function replicaOn({ voters, learners, leaving }: ReplicaSet, node: number): number | undefined {
   return [...voters, ...learners, ...leaving].find((id) => nodeOfReplica(id) === node);

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
 import { LeaderWaits } from "../../dispatch/index";
-import type { Retries } from "../../dispatch/index";
+import type { Retries, Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom } from "../../base/index";
 import { Coordinator } from "../../transactions/index";
 import { SinglePlacement } from "../../kv/index";
@@ -53,6 +53,7 @@ import type { KeptCommand } from "./connection/replies/reply-gate";
 import { CommandForwarder } from "./forwarding/command-forwarder";
 import { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
+import { VIEW_SERVICE } from "./keyspace/view-messages";
 import { ViewService } from "./keyspace/view-service";
 import type { LiveSettings } from "./parameters/live-settings";
 import { ParameterRegistry } from "./parameters/parameter-registry";
@@ -66,6 +67,8 @@ import { RemoteSubscriptions } from "./pubsub/remote-subscriptions";
 import { SubscriptionFeed } from "./pubsub/subscription-feed";
 import { Subscriptions } from "./pubsub/subscriptions";
 import { ScriptEngine } from "./scripting/script-engine";
+import { CHANGE_SERVICE, ChangeFeeds } from "./tracking/change-feeds";
+import { RemoteChanges } from "./tracking/remote-changes";
 import { Tracking } from "./tracking/tracking";
 import { placementOfOneGroup } from "./redis-server-options";
 import type { RedisServerOptions, TransactionLinks } from "./redis-server-options";
@@ -82,7 +85,9 @@ export class RedisServer implements ConnectionServer {
   readonly evaluator: Evaluator;
   readonly placement: Placement;
   readonly groupReads: GroupReads;
-  readonly viewService: ViewService;
+  private readonly viewService: ViewService;
+  private readonly changeFeeds: ChangeFeeds;
+  readonly remoteChanges: RemoteChanges | undefined;
   readonly storage: Storage;
   readonly level: ClusterLevel;
   readonly topology: Topology;
@@ -217,8 +222,10 @@ export class RedisServer implements ConnectionServer {
     this.tracking = new Tracking({
       settings,
       clients: this.connections,
-      listen: (listener) => {
-        for (const { evaluator } of this.placement.all) evaluator?.listenToChanges(listener);
+      listen: (isWanted) => {
+        for (const { evaluator } of this.placement.all)
+          if (evaluator !== undefined) this.changeFeeds.listen(evaluator, this.tracking, isWanted);
+        if (isWanted) this.remoteChanges?.start();
       },
       leader: () => this.leaders,
       newAuthor: () => randomBytes(12).toString("latin1"),
@@ -244,6 +251,16 @@ export class RedisServer implements ConnectionServer {
       options.leaderWaits ?? new LeaderWaits({ nodeId, clock, scheduler, level: this.level });
     this.coordinator =
       options.transactions === undefined ? undefined : this.newCoordinator(options.transactions);
+    this.changeFeeds = new ChangeFeeds(this.placement, scheduler);
+    this.remoteChanges =
+      forwarder &&
+      new RemoteChanges({
+        placement: this.placement,
+        forwarder: forwarder.nodes,
+        clock,
+        scheduler,
+        follower: this.tracking,
+      });
     this.viewService = new ViewService(this.placement, scheduler);
     this.groupReads = new GroupReads({
       nodeId: options.nodeId,
@@ -310,7 +327,12 @@ export class RedisServer implements ConnectionServer {
   serve(evaluator: Evaluator): void {
     evaluator.events = this.notifications;
     evaluator.onCommit = (ms) => this.accounting.noteLatency("aof-fsync-always", ms);
-    if (this.tracking.clientCount > 0) evaluator.listenToChanges(this.tracking);
+    if (this.tracking.clientCount > 0) this.changeFeeds.listen(evaluator, this.tracking, true);
+  }
+
+  /** Lets nodes without a replica of a group read it here, and follow its changes. */
+  offerServices({ services }: Pick<Receiver, "services">): void {
+    services.set(VIEW_SERVICE, this.viewService).set(CHANGE_SERVICE, this.changeFeeds);
   }
 
   get documentation(): ReadonlyMap<string, DocumentedCommand> {
@@ -380,6 +402,8 @@ export class RedisServer implements ConnectionServer {
   stop(): void {
     this.isStopped = true;
     this.viewService.stop();
+    this.changeFeeds.stop();
+    this.remoteChanges?.stop();
     this.cancelSampling?.();
     this.watch.stop();
   }

@@ -2,8 +2,8 @@
 import { SLOT_COUNT, assert } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
-import { orderedRouteOf, ownerOfRow } from "../../routing/index";
-import type { KeySet, Route, RouteEngine } from "../../routing/index";
+import { orderedRouteOf, ownerOfRow, settledNodesOf } from "../../routing/index";
+import type { KeySet, Route, RouteEngine, WantedNodes } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import { KnownOwners, NO_GROUP } from "./known-owners";
 import { releasedBy } from "./released-slots";
@@ -89,6 +89,11 @@ export class RoutePlacement implements Placement {
 
   get slotRoutes(): readonly Route[] {
     return this.routes.catalog.routes;
+  }
+
+  nodesOf(group: number): WantedNodes | undefined {
+    const replicas = this.routes.catalog.groups.find(({ id }) => id === group)?.replicas;
+    return replicas && settledNodesOf(replicas);
   }
 
   /** Whether these are all groups. Only the leader of group 1 can tell. */

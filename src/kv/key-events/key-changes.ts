@@ -6,7 +6,7 @@
 //
 //   leader      a change is told when it is committed: from then on, reads show it
 //   follower    a change is told when it is applied, for clients that read this node's own data
-import { RingQueue } from "../../base/index";
+import { RingQueue, slotOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -21,6 +21,7 @@ import {
   u32String,
 } from "../../storage/index";
 import { attemptOfRecord } from "../locks/attempt";
+import { decodeOwnership } from "../ownership/ownership-row";
 
 export interface KeyChangeListener {
   /** `author` is the mark of the client that has made the change, if it has one (`Session.sign`). */
@@ -109,7 +110,7 @@ function changesIn(data: Uint8Array): readonly Change[] | AllChanged {
   const payload = Buffer.from(data.buffer, data.byteOffset, data.length);
   const { operationCount } = readPayloadHeader(payload);
   const reader = new OperationReader(payload, PAYLOAD_HEADER_BYTES, payload.length, operationCount);
-  const changes: Change[] = [];
+  let changes: Change[] = [];
   for (let operation = 0; reader.next(); operation++) {
     const { tag, keyStart, keyEnd } = reader;
     // The sweeper deletes ranges, of rows that no reader can see.
@@ -118,6 +119,7 @@ function changesIn(data: Uint8Array): readonly Change[] | AllChanged {
     if (space === Space.meta) {
       const field = payload[keyStart + 1];
       if (field === MetaField.databases) return new AllChanged(transactionBehind(payload, reader));
+      if (field === MetaField.ownedKeys) changes = withoutImported(changes, payload, reader);
       if (field === MetaField.author) signed(changes, operation, payload, reader);
       continue;
     }
@@ -127,6 +129,17 @@ function changesIn(data: Uint8Array): readonly Change[] | AllChanged {
     changes.push({ userKey, author: undefined, operation });
   }
   return changes;
+}
+
+/** Each chunk of a move is followed by the ownership row. Its keys have not changed for any client. */
+function withoutImported(
+  changes: Change[],
+  payload: Buffer,
+  { valueStart, valueEnd }: OperationReader,
+): Change[] {
+  const move = decodeOwnership(payload.toString("latin1", valueStart, valueEnd))?.move;
+  if (move?.phase !== "receiving" || move.chunks === 0) return changes;
+  return changes.filter(({ userKey }) => !move.keys.hasSlot(slotOfString(userKey)));
 }
 
 /** A transaction that ends in a group deletes its record behind its effects. */

@@ -20,7 +20,7 @@ import type {
 import type { TransactionRouter } from "../../transactions/index";
 import type { Logger } from "../../observability/index";
 import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
-import { StandIns, VIEW_SERVICE } from "../../adapters/redis/index";
+import { StandIns } from "../../adapters/redis/index";
 import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import { FirstMeeting, addressOf, messageOf, toldLevels } from "../../cluster/index";
@@ -139,7 +139,7 @@ export class ClusterNetwork {
     this.redis = redis;
     const { maxStandIns, receiver } = this.options;
     receiver.commands = this.standIns = new StandIns(redis, receiver.receipts, maxStandIns);
-    receiver.services.set(VIEW_SERVICE, redis.viewService);
+    redis.offerServices(receiver);
     await this.links.listen();
     this.options.directory.tell(this.row);
   }

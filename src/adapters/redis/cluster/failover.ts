@@ -41,7 +41,7 @@ export class Failover {
   constructor(
     private readonly options: {
       readonly topology: Topology;
-      readonly placement: Pick<Placement, "all">;
+      readonly placement: Pick<Placement, "all" | "nodesOf">;
       readonly clock: Clock;
       readonly scheduler: Scheduler;
     },
@@ -89,18 +89,25 @@ export class Failover {
   }
 
   private nextLeader(
-    { lastIndex, syncedIndexes }: LedGroup,
-    { to }: Run,
+    { group, lastIndex, syncedIndexes }: LedGroup,
+    run: Run,
     mayLag: boolean,
   ): number | undefined {
-    const { topology } = this.options;
+    const { topology, placement } = this.options;
+    // A member's role is that in group 1, and in all groups that are on every node.
+    const voters = placement.nodesOf?.(group)?.voters;
+    // The named member cannot take a group in which it has no vote.
+    const to = run.to === undefined || voters?.includes(run.to) === false ? undefined : run.to;
     const leastIndex = mayLag ? 0 : lastIndex - MAX_MISSING_ENTRIES;
     const syncedBy = (node: number): number => syncedIndexes.get(node) ?? 0;
     const [best] = topology
       .others(topology.view.self)
       .filter(({ id, role, isConnected }) => {
         return (
-          role === "voter" && isConnected && syncedBy(id) >= leastIndex && (to === undefined || id === to)
+          (voters?.includes(id) ?? role === "voter") &&
+          isConnected &&
+          syncedBy(id) >= leastIndex &&
+          (to === undefined || id === to)
         );
       })
       .sort((one, other) => syncedBy(other.id) - syncedBy(one.id));

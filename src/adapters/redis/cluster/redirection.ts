@@ -6,6 +6,7 @@
 // - A connection in READONLY mode may read on every node that has a replica of the group.
 // - Every node accepts messages to shard channels.
 import { assert, slotOf } from "../../../base/index";
+import { hasUsableReplica } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_CLUSTER_DOWN, ERR_CROSS_SLOT } from "../errors";
 import { keyPositions } from "../table/command-keys";
@@ -33,7 +34,12 @@ export function redirectionOf(client: ClientContext, command: Command, args: Arg
   const site = server.placement.siteOf(slot);
   // While the slot changes hands, the command waits here, and is forwarded then.
   if (site.evaluator?.available === true || isPubSub || site.group === 0) return undefined;
-  if (client.acceptsStaleReads && command.isRead && !transaction.isOpen && site.evaluator !== undefined)
+  if (
+    client.acceptsStaleReads &&
+    command.isRead &&
+    !transaction.isOpen &&
+    hasUsableReplica(server.placement, site, server.nodeId)
+  )
     return undefined;
 
   const { topology, slotMap } = server;

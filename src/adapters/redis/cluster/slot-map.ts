@@ -1,5 +1,5 @@
-// Which member serves which slots, in the terms of Redis: a member that leads groups is the master of their slots, and all others are
-// replicas.
+// Which member serves which slots, in the terms of Redis: a member that leads groups is the master of their slots, and the others that
+// have these groups are replicas.
 //
 // While a group has no leader, its last one is shown as a master that has failed.
 import { SLOT_COUNT } from "../../../base/index";
@@ -7,13 +7,15 @@ import type { Placement, Site } from "../../../kv/index";
 import type { ClusterMember } from "./cluster-view";
 import type { Topology } from "./topology";
 
-/** Adjacent slots with the same master. */
+/** Adjacent slots with the same master and the same replicas. */
 export interface SlotRange {
   readonly first: number;
   readonly last: number;
   readonly master: ClusterMember;
   /** False while the group of these slots has no leader. */
   readonly isServed: boolean;
+  /** The ids of the members that have these slots, in order. undefined if all have them. */
+  readonly holders: readonly number[] | undefined;
 }
 
 export class SlotMap {
@@ -33,10 +35,17 @@ export class SlotMap {
       const master = this.masterOf(site);
       if (master === undefined) return;
       const isServed = this.leaderOf(site) !== 0;
+      const nodes = placement.nodesOf?.(site.group);
+      const holders = nodes && [...nodes.voters, ...nodes.learners].sort((one, other) => one - other);
       const before = ranges.at(-1);
-      if (before?.last === first - 1 && before.master.id === master.id && before.isServed === isServed) {
+      if (
+        before?.last === first - 1 &&
+        before.master.id === master.id &&
+        before.isServed === isServed &&
+        before.holders?.join() === holders?.join()
+      ) {
         ranges[ranges.length - 1] = { ...before, last: end - 1 };
-      } else ranges.push({ first, last: end - 1, master, isServed });
+      } else ranges.push({ first, last: end - 1, master, isServed, holders });
     };
     if (placement.only !== undefined) {
       add(0, SLOT_COUNT, placement.only);

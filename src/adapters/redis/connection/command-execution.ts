@@ -13,7 +13,7 @@
 //      └─ no node leads ──▶ wait for an election ──▶ evaluate again
 import { SeededRandom, assert } from "../../../base/index";
 import type { Retries } from "../../../dispatch/index";
-import { effectsTooLarge, notReady } from "../../../kv/index";
+import { effectsTooLarge, notReady, hasUsableReplica } from "../../../kv/index";
 import type { Evaluator, NotReady, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_NOT_PROPOSED, ERR_TOO_LARGE, ERR_TRANSACTION_TOO_LARGE } from "../dispatch-errors";
@@ -225,7 +225,8 @@ export class CommandExecution {
         connection.acceptsStaleReads &&
         command.isRead &&
         !command.mayBlock &&
-        !this.hasMissedKeys;
+        !this.hasMissedKeys &&
+        hasUsableReplica(connection.placement, connection.site, connection.server.nodeId);
       this.hasMissedKeys = false;
       return readsHere ? this.readLong(command, evaluator, true) : this.forwarding.forward(command);
     }

@@ -1,7 +1,7 @@
 // Pins a view of each of some groups: on this node's replica when that has reached the read point, or else on the group's leader.
 import type { Scheduler } from "../../../base/index";
-import { OwnedView, PinnedReader, answersOf } from "../../../kv/index";
-import type { Evaluator, LongReadClient, ReadView, Site, Steps } from "../../../kv/index";
+import { OwnedView, PinnedReader, answersOf, hasUsableReplica } from "../../../kv/index";
+import type { Evaluator, LongReadClient, Placement, ReadView, Site, Steps } from "../../../kv/index";
 import type { KeySet } from "../../../routing/index";
 import type { AskingClient, CommandForwarder } from "../forwarding/command-forwarder";
 import type { OwningView } from "./coverage";
@@ -17,6 +17,7 @@ const LOCKED_MS = 1000;
 
 export interface GroupPinsOptions {
   readonly nodeId: number;
+  readonly placement: Placement;
   readonly forwarder: CommandForwarder | undefined;
   readonly scheduler: Scheduler;
   /** The node stops, and its storage may have failed. */
@@ -83,10 +84,11 @@ export class GroupPins {
     time: Exclude<TimeUse, "log">,
     freshness: Freshness,
   ): Steps<readonly PinnedGroup[] | Unpinned> {
-    const copies = sites.flatMap((site) =>
-      site.evaluator === undefined ? [] : [{ site, evaluator: site.evaluator }],
-    );
-    const absent = sites.filter(({ evaluator }) => evaluator === undefined);
+    const { placement, nodeId } = this.options;
+    const absent = sites.filter((site) => !hasUsableReplica(placement, site, nodeId));
+    const copies = sites
+      .filter((site) => !absent.includes(site))
+      .map((site) => ({ site, evaluator: site.evaluator! }));
     const asked = copies
       .filter(({ evaluator }) => freshness === "all" || evaluator.available)
       .map(({ site }) => site);

@@ -3,9 +3,9 @@
 import { Level } from "../../../base/index";
 import type { Clock, ClusterLevel } from "../../../base/index";
 import { AllKeysLock } from "../../../transactions/index";
-import { answerOf, answersOf } from "../../../kv/index";
+import { answerOf, answersOf, hasUsableReplica } from "../../../kv/index";
 import type { Coordinator, LockEvent } from "../../../transactions/index";
-import type { LongReadClient, Placement, Site, Steps } from "../../../kv/index";
+import type { LongReadClient, Site, Steps } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
 import type { Route } from "../../../routing/index";
 import type { AskingClient } from "../forwarding/command-forwarder";
@@ -33,7 +33,6 @@ const APPLIED_TIMEOUT_MS = 500;
 export type ReadScope = "all" | "led" | "replicas" | "oneMoment" | "applied" | readonly number[];
 
 export interface GroupReadsOptions extends GroupPinsOptions {
-  readonly placement: Placement;
   readonly clock: Clock;
   readonly leaderWaits: LeaderWaits;
   readonly coordinator: Coordinator | undefined;
@@ -145,7 +144,7 @@ export class GroupReads {
     if (typeof scope !== "string") return [placement.siteOf(scope[0]!)];
     if (scope === "led")
       return placement.all.filter(({ leader, evaluator }) => leader === nodeId && evaluator !== undefined);
-    return placement.all.filter(({ evaluator }) => scope !== "replicas" || evaluator !== undefined);
+    return placement.all.filter((site) => scope !== "replicas" || hasUsableReplica(placement, site, nodeId));
   }
 
   /** `routes` are from before the views were pinned. */

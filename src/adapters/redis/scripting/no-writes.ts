@@ -34,10 +34,10 @@ export function findNoWritesFlags(
   done: (areFound: boolean) => void,
 ): void {
   const { scheduler, scripts } = client.server;
-  const { evaluator } = client.site;
+  // Every group has a copy of the scripts.
+  const evaluator = client.site.evaluator ?? client.server.evaluator;
   let areFound = false;
   const end = (): void => scheduler.atTurnEnd("evaluate", () => done(areFound));
-  if (evaluator === undefined) return end();
   const look = function* (reader: Reader): Steps {
     for (const call of calls) if (!(yield* hasFlag(scripts, reader, call))) return;
     areFound = true;

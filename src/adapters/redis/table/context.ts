@@ -45,6 +45,7 @@ import type { RemoteSubscriptions } from "../pubsub/remote-subscriptions";
 import type { Subscriptions } from "../pubsub/subscriptions";
 import type { ScriptEngine } from "../scripting/script-engine";
 import type { TrackedClient } from "../tracking/tracked-client";
+import type { RemoteChanges } from "../tracking/remote-changes";
 import type { Tracking } from "../tracking/tracking";
 import type * as generic from "./command";
 import type { CommandTable } from "./command-table";
@@ -82,6 +83,8 @@ export interface ServerContext {
   readonly coordinator: Coordinator | undefined;
   /** Reads the keys of all groups. */
   readonly groupReads: GroupReads;
+  /** Absent if there is no other node. */
+  readonly remoteChanges: RemoteChanges | undefined;
   readonly storage: Storage;
   /** Which rows and messages all nodes of the cluster can handle. */
   readonly level: ClusterLevel;

@@ -4,7 +4,7 @@
 //   any node    SET key ─▶ log entry ─▶ every node finds the key in it (kv/key-events/key-changes.ts)
 //   this node   "invalidate key" to each client that has read it, behind the replies under way. The key is forgotten
 //
-// A node looks only at its own log. So it does not matter which node leads, and where the client is connected. When the
+// A node looks at its own log, and asks the leaders only of groups that it has no replica of (remote-changes.ts). When a
 // leader changes or is lost, all copies count as outdated, because this node may have missed changes for a while.
 import type { ByteString } from "../../../base/index";
 import type { KeyChangeListener } from "../../../kv/index";
@@ -20,7 +20,7 @@ export interface TrackingScope {
   readonly settings: LiveSettings;
   readonly clients: ReadonlyMap<number, TrackingConnection>;
   /** Begins or ends to receive the changes of keys. */
-  readonly listen: (listener: KeyChangeListener | undefined) => void;
+  readonly listen: (isWanted: boolean) => void;
   /** Changes when a group has another leader, or none. */
   readonly leader: () => string;
   /** A text that no other client of the cluster has. */
@@ -85,7 +85,7 @@ export class Tracking implements KeyChangeListener {
   enable(connection: TrackingConnection, mode: TrackingMode, prefixes: readonly ByteString[]): void {
     if (this.active.size === 0) {
       this.leader = this.scope.leader();
-      this.scope.listen(this);
+      this.scope.listen(true);
     }
     const client =
       connection.tracking ??
@@ -128,7 +128,7 @@ export class Tracking implements KeyChangeListener {
     this.slow.delete(client);
     if (this.active.size > 0) return;
     this.readers.clear();
-    this.scope.listen(undefined);
+    this.scope.listen(false);
   }
 
   // ── Commands ──────────────────────────────────────────────────────────────────────────────────────────────────────

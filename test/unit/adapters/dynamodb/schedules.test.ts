@@ -1,9 +1,11 @@
 // Schedules that break simpler versions of tables, and what clients hear when nodes fail.
-import type { Operation, Outcome } from "../../../../src/dispatch/index";
 import { TOKEN_LIFE_MS } from "../../../../src/adapters/dynamodb/store/operations/tokens";
-import { SeededRandom, fixedLevel } from "../../../../src/base/index";
+import { SLOT_COUNT, SeededRandom, fixedLevel } from "../../../../src/base/index";
+import type { Operation, Outcome } from "../../../../src/dispatch/index";
+import { FIRST_CATALOG, KeySet } from "../../../../src/routing/index";
 import { Space } from "../../../../src/storage/index";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
+import { setOwnership } from "../redis/redis-cluster";
 import {
   GROUPS,
   N,
@@ -380,13 +382,52 @@ test("a transaction over several shards deletes a user's access keys, and no oth
     client.call("ACL", "SETUSER", user);
     run(operations.addAccessKey, { id: user, secret: "s", user, createdMs: 0 });
   }
-  for (const words of [
-    ["MULTI"],
-    ["MSET", "a", 1, "b", 2, "c", 3],
-    ["ACL", "DELUSER", "ada"],
-    ["ACL", "SETUSER", "eve"],
-  ])
+  for (const words of [["MULTI"], ["FLUSHALL"], ["ACL", "DELUSER", "ada"], ["ACL", "SETUSER", "eve"]])
     client.call(...words);
   expect(client.call("EXEC")).toEqual(["OK", 1, "OK"]);
   expect(run(operations.listAccessKeys, "")).toMatchObject({ value: { keys: [{ user: "bob" }] } });
+});
+
+describe("during a move", () => {
+  const TableName = "moving";
+  const SLOT = KeySet.ofSlots(1, 2);
+  const OWNED = KeySet.ofSlotsWhere((slot) => slot % 3 === 1);
+
+  /** Gives every node a catalog that describes group 2's slots. */
+  function newCluster(): TableCluster {
+    const cluster = new TableCluster();
+    const routes = Array.from({ length: SLOT_COUNT }, (_, start) => ({
+      ...FIRST_CATALOG.routes[0]!,
+      start,
+      end: start + 1,
+      group: (start % 3) + 1,
+    }));
+    for (const node of cluster.catalogs.keys())
+      cluster.catalogs.set(node, { ...FIRST_CATALOG, version: 2, routes });
+    cluster.ok("CreateTable", tableRequest(TableName));
+    cluster.ok("PutItem", { TableName, Item: cluster.keyIn(2, TableName) });
+    return cluster;
+  }
+
+  test("a scan waits while a group has released slots that the catalog still gives it", () => {
+    const cluster = newCluster();
+    setOwnership(cluster.redis, 2, { owned: OWNED.without(SLOT) });
+    const scan = cluster.begin("Scan", { TableName });
+    cluster.redis.pass(20 * TICK_MS);
+    expect(scan.reply).toBeUndefined();
+    setOwnership(cluster.redis, 2, { owned: OWNED });
+    expect(cluster.finish(scan).Items).toHaveLength(1);
+  });
+
+  test("a group that receives keys keeps a deleted table's rows until it has them all", () => {
+    const cluster = newCluster();
+    const move = { phase: "receiving", keys: KeySet.ofSlots(0, 1), attempt: 1, chunks: 0 } as const;
+    setOwnership(cluster.redis, 2, { owned: OWNED, move });
+    cluster.ok("DeleteTable", { TableName });
+    cluster.redis.pass(1500);
+    expect(cluster.rowsIn(Space.item)).toHaveLength(1);
+    setOwnership(cluster.redis, 2, { owned: OWNED });
+    cluster.redis.pass(1500);
+    expect(cluster.rowsIn(Space.item)).toEqual([]);
+  });
 });

@@ -6,7 +6,8 @@ import type { ByteString } from "../../../../src/base/index";
 import { Forwarder, LeaderWaits, NodeReceipts, Receiver } from "../../../../src/dispatch/index";
 import { Evaluator, NodeMemory } from "../../../../src/kv/index";
 import { Participant, TransactionRouter } from "../../../../src/transactions/index";
-import type { Placement, Site } from "../../../../src/kv/index";
+import type { OwnershipRow, Placement, Session, Site } from "../../../../src/kv/index";
+import { KeySet } from "../../../../src/routing/index";
 import type { TransactionTransport } from "../../../../src/transactions/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
 import {
@@ -14,7 +15,6 @@ import {
   CommandTable,
   RedisServer,
   StandIns,
-  VIEW_SERVICE,
   settingsWith,
 } from "../../../../src/adapters/redis/index";
 import type {
@@ -232,7 +232,7 @@ export class ClusterNode {
     });
     this.receiver = new Receiver(new NodeReceipts({ placement: this.server.placement, storage, scheduler }));
     this.receiver.commands = this.standIns = new StandIns(this.server, this.receiver.receipts, maxStandIns);
-    this.receiver.services.set(VIEW_SERVICE, this.server.viewService);
+    this.server.offerServices(this.receiver);
     forwarding.attach(nodeId, this);
   }
 }
@@ -393,4 +393,29 @@ export function moveSlot(cluster: RedisCluster, key: string, group: number): voi
     const siteOf = placement.siteOf.bind(placement);
     placement.siteOf = (slot) => (slot === slotOfString(key) ? placement.all[group - 1]! : siteOf(slot));
   }
+}
+
+/** From now on, only these nodes have the group, as far as the adapters can tell. */
+export function placeGroup(cluster: RedisCluster, group: number, nodes: readonly number[]): void {
+  for (const [id, { server }] of cluster.nodes) {
+    const { placement } = server;
+    const others = placement.nodesOf?.bind(placement);
+    placement.nodesOf = (each) => (each === group ? { voters: nodes, learners: [] } : others?.(each));
+    if (!nodes.includes(id)) Object.assign(placement.all[group - 1]!, { evaluator: undefined });
+  }
+}
+
+/** Writes the ownership row of a group on the node with its number, after `before` has written its rows. */
+export function setOwnership(
+  cluster: RedisCluster,
+  group: number,
+  row: Pick<OwnershipRow, "owned"> & Partial<OwnershipRow>,
+  before?: (session: Session) => void,
+): void {
+  const evaluator = cluster.node(group).evaluators[group - 1]!;
+  const session = evaluator.beginLatest(0);
+  before?.(session);
+  evaluator.ownership.write(session, { garbage: KeySet.EMPTY, lastMove: 1, ...row });
+  evaluator.finish();
+  cluster.pass(4 * TICK_MS);
 }

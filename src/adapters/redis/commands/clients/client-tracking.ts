@@ -1,13 +1,28 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: for clients that cache what they have read.
+import type { Steps } from "../../../../kv/index";
 import { ERR_CACHING_NO, ERR_CACHING_WITHOUT_TRACKING, ERR_CACHING_YES, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
+import type { RemoteChanges } from "../../tracking/remote-changes";
 import type { TrackedClient } from "../../tracking/tracked-client";
 import { trackingOptionsOf } from "../../tracking/tracking-options";
 
 /**
  * TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix [PREFIX prefix …]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].
  */
-function tracking({ args, connection, reply, server }: CommandContext): void {
+function tracking(context: CommandContext): Steps | void {
+  const { args, connection, server } = context;
+  const { remoteChanges } = server;
+  if (remoteChanges?.areOpen === false && args.isWord(2, "ON") && !connection.transaction.isRunning)
+    return afterOpening(context, remoteChanges);
+  setTracking(context);
+}
+
+function* afterOpening(context: CommandContext, remoteChanges: RemoteChanges): Steps {
+  yield (resume) => remoteChanges.whenOpen(resume);
+  setTracking(context);
+}
+
+function setTracking({ args, connection, reply, server }: CommandContext): void {
   const options = trackingOptionsOf(args, connection.tracking, server.clients);
   if (typeof options === "string") return reply.error(options);
   if (options.isOn) server.tracking.enable(connection, options.mode, options.prefixes);

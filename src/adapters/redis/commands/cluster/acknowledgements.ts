@@ -70,8 +70,11 @@ function isAskedInVain({ connection, server }: CommandContext): boolean {
 }
 
 /** Every write that was answered is on a majority, this leader included. */
-function majorityOf({ topology }: ServerContext): number {
-  return Math.floor(topology.view.members.length / 2);
+function majorityOf({ placement, topology }: ServerContext): number {
+  const copies = placement.all.map(
+    ({ group }) => placement.nodesOf?.(group)?.voters.length ?? topology.view.members.length,
+  );
+  return Math.floor(Math.min(...copies) / 2);
 }
 
 /** How many other members have everything that is committed now in the groups that this node leads. */

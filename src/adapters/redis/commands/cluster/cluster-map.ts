@@ -19,8 +19,11 @@ class MasterMap {
     return this.ranges.filter(({ master }) => master.id === member.id);
   }
 
+  /** A member that fits no master counts as a master without slots. */
   isMaster(member: ClusterMember): boolean {
-    return member.id === this.topology.master?.id || this.rangesOf(member).length > 0;
+    const { master } = this.topology;
+    if (member.id === master?.id || this.rangesOf(member).length > 0) return true;
+    return master !== undefined && this.masterOf(member) === undefined;
   }
 
   /** A master is healthy while it leads. */
@@ -29,11 +32,29 @@ class MasterMap {
     return ranges.length === 0 ? this.topology.isHealthy(member) : ranges.some(({ isServed }) => isServed);
   }
 
-  /** A member without slots copies all groups. To clients, it is a replica of the master that leads group 1. */
-  replicasOf(master: ClusterMember): readonly ClusterMember[] {
-    if (master.id !== this.topology.master?.id) return [];
-    return this.topology.replicas.filter((member) => !this.isMaster(member));
+  /**
+   * To Redis's clients, a replica has one master and all its slots. So a member that leads nothing belongs to a master whose groups it all has,
+   * preferably that of group 1. undefined if there is none.
+   */
+  masterOf(replica: ClusterMember): ClusterMember | undefined {
+    const hasAllOf = (master: ClusterMember): boolean =>
+      this.rangesOf(master).every((range) => holds(range, replica));
+    const first = this.topology.master;
+    if (first === undefined || hasAllOf(first)) return first;
+    return [...new Set(this.ranges.map(({ master }) => master.id))]
+      .map((id) => this.topology.member(id)!)
+      .find(hasAllOf);
   }
+
+  replicasOf(master: ClusterMember): readonly ClusterMember[] {
+    return this.topology.replicas.filter(
+      (member) => !this.isMaster(member) && this.masterOf(member)?.id === master.id,
+    );
+  }
+}
+
+function holds({ holders }: SlotRange, member: ClusterMember): boolean {
+  return holders?.includes(member.id) !== false;
 }
 
 /**
@@ -47,7 +68,8 @@ function nodeLine(
   member: ClusterMember,
   client: ClientEnd,
 ): string {
-  const { master, view } = topology;
+  const { view } = topology;
+  const master = map.masterOf(member);
   const isMaster = map.isMaster(member);
   const flags = [
     ...(member.id === view.self ? ["myself"] : []),
@@ -89,7 +111,7 @@ export function replicaLines(
   return map.replicasOf(member).map((replica) => nodeLine(server, map, replica, client));
 }
 
-/** CLUSTER SLOTS: each range with its master, and with the other members that clients can use. */
+/** CLUSTER SLOTS: each range with its master, and with the other members that have it and that clients can use. */
 export function slots({ connection, reply, server }: CommandContext): void {
   const { topology } = server;
   const map = new MasterMap(server);
@@ -99,8 +121,9 @@ export function slots({ connection, reply, server }: CommandContext): void {
     .others(0)
     .filter((member) => map.isHealthy(member) && topology.serves(member, client));
   reply.array(ranges.length);
-  for (const { first, last, master } of ranges) {
-    const replicas = usable.filter(({ id }) => id !== master.id);
+  for (const range of ranges) {
+    const { first, last, master } = range;
+    const replicas = usable.filter((member) => member.id !== master.id && holds(range, member));
     reply.array(3 + replicas.length);
     reply.integer(first);
     reply.integer(last);

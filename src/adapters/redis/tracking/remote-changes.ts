@@ -1,0 +1,135 @@
+// Follows the changed keys of groups whose log this node does not have, through a feed on each leader (change-feeds.ts).
+//
+//   no feed ──the leader has opened one──▶ following ──an answer is missing, or the leader has changed──▶ no feed
+//
+// Changes may be missed while a group has no feed. So all copies count as outdated when that time begins, while it lasts, and when it ends.
+import type { Clock, Scheduler } from "../../../base/index";
+import { plainRequest } from "../../../dispatch/index";
+import type { Forwarder } from "../../../dispatch/index";
+import { hasUsableReplica } from "../../../kv/index";
+import type { KeyChangeListener, Placement, Site } from "../../../kv/index";
+import { decodeViewMessage, encodeViewMessage } from "../keyspace/view-messages";
+import { CHANGE_SERVICE, HEARTBEAT_MS } from "./change-feeds";
+import type { ChangesAnswer, ChangesRequest } from "./change-feeds";
+
+const POLL_MS = 100;
+const SILENCE_MS = 4 * HEARTBEAT_MS;
+/** The first client that turns tracking on waits this long for the feeds. Otherwise their opening would outdate its first copies. */
+const OPENING_MS = 1000;
+
+export interface ChangeFollower extends KeyChangeListener {
+  readonly clientCount: number;
+  readonly keyCount: number;
+}
+
+export interface RemoteChangesOptions {
+  readonly placement: Placement;
+  readonly forwarder: Forwarder;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly follower: ChangeFollower;
+}
+
+interface Subscription {
+  readonly feed: number;
+  readonly leader: number;
+  isOpen: boolean;
+  heardMs: number;
+}
+
+export class RemoteChanges {
+  private readonly subscriptions = new Map<Site, Subscription>();
+  private readonly waiters = new Set<() => void>();
+  private lastFeed = 0;
+  private cancelPoll: (() => void) | undefined;
+
+  constructor(private readonly options: RemoteChangesOptions) {}
+
+  /** Every group without a usable replica has its feed. */
+  get areOpen(): boolean {
+    return this.wanted.every((site) => this.subscriptions.get(site)?.isOpen === true);
+  }
+
+  /** Follows the groups from now on, until no client tracks keys. */
+  start(): void {
+    if (this.cancelPoll === undefined) this.poll();
+  }
+
+  /** Starts, and calls `resume` on a later turn: when the feeds are open, or after `OPENING_MS`. */
+  whenOpen(resume: () => void): void {
+    const end = (): void => {
+      cancel();
+      this.waiters.delete(end);
+      resume();
+    };
+    const cancel = this.options.scheduler.after(OPENING_MS, end);
+    this.waiters.add(end);
+    this.start();
+  }
+
+  stop(): void {
+    this.cancelPoll?.();
+    this.cancelPoll = undefined;
+    this.subscriptions.clear();
+  }
+
+  private get wanted(): readonly Site[] {
+    const { placement, forwarder } = this.options;
+    return placement.all.filter((site) => !hasUsableReplica(placement, site, forwarder.nodeId));
+  }
+
+  private poll(): void {
+    const { clock, follower, forwarder, scheduler } = this.options;
+    this.cancelPoll = scheduler.after(POLL_MS, () =>
+      follower.clientCount + this.waiters.size === 0 ? this.stop() : this.poll(),
+    );
+    const { wanted, subscriptions } = this;
+    const nowMs = clock.monotonicMs();
+    for (const [site, { leader, heardMs, isOpen }] of subscriptions) {
+      if (wanted.includes(site) && site.leader === leader && nowMs - heardMs < SILENCE_MS) continue;
+      subscriptions.delete(site);
+      if (isOpen) this.outdateAll();
+    }
+    if (follower.keyCount > 0 && !this.areOpen) this.outdateAll();
+    for (const site of wanted) {
+      if (subscriptions.has(site) || forwarder.targetOf(site.leader) === undefined) continue;
+      const subscription = { feed: ++this.lastFeed, leader: site.leader, isOpen: false, heardMs: nowMs };
+      subscriptions.set(site, subscription);
+      this.ask(site, subscription);
+    }
+  }
+
+  private ask(site: Site, subscription: Subscription): void {
+    const { forwarder } = this.options;
+    const request: ChangesRequest = {
+      group: site.group,
+      feed: subscription.feed,
+      opens: !subscription.isOpen,
+    };
+    const message = plainRequest(forwarder.clientOf(0), encodeViewMessage(request), CHANGE_SERVICE);
+    forwarder.ask(subscription.leader, message, (outcome) => {
+      if (this.subscriptions.get(site) === subscription)
+        this.take(site, subscription, outcome.kind === "done" ? outcome.value.reply : undefined);
+    });
+  }
+
+  private take(site: Site, subscription: Subscription, reply: Buffer | undefined): void {
+    const { clock, follower } = this.options;
+    const { head = null, strings = [] } = (reply && decodeViewMessage<ChangesAnswer>(reply)) ?? {};
+    const wasOpen = subscription.isOpen;
+    subscription.isOpen = head !== null;
+    if (subscription.isOpen !== wasOpen) this.outdateAll();
+    if (head === null) return void this.subscriptions.delete(site);
+    subscription.heardMs = clock.monotonicMs();
+    this.ask(site, subscription);
+    if (head.all) follower.allChanged(strings[0] || undefined);
+    for (let at = head.all ? 1 : 0; at < strings.length; at += 2)
+      follower.changed(strings[at]!, strings[at + 1] || undefined);
+    follower.told();
+    if (this.waiters.size > 0 && this.areOpen) for (const end of [...this.waiters]) end();
+  }
+
+  private outdateAll(): void {
+    this.options.follower.allChanged(undefined);
+  }
+}
