@@ -73,13 +73,15 @@ export class CommandIntake {
     const site = siteOf(client, command, client.args);
     client.spansGroups = site === severalGroups;
     if (typeof site === "string") return site;
-    if (site !== severalGroups && site !== client.site) this.enter(site);
+    if (site === severalGroups) return undefined;
+    // A replica may have come or gone since the last command for this group.
+    const evaluator = site.evaluator ?? client.server.evaluator;
+    if (site !== client.site || evaluator !== client.evaluator) this.enter(site, evaluator);
     return undefined;
   }
 
-  private enter(site: Site): void {
+  private enter(site: Site, evaluator: Evaluator): void {
     const { client } = this;
-    const evaluator = site.evaluator ?? client.server.evaluator;
     client.site = site;
     client.evaluator = evaluator;
     client.session = client.reader = evaluator.session;

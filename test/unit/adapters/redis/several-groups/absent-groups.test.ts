@@ -145,6 +145,19 @@ describe("reads of all keys", () => {
   });
 });
 
+test("a connection uses the replica that has arrived since its last command", () => {
+  const cluster = newCluster();
+  const client = cluster.connect(1);
+  const { server, evaluators, host } = cluster.node(1);
+  client.call("GET", keyIn(2));
+  Object.assign(server.placement.all[1]!, { evaluator: evaluators[1] });
+  cluster.node(2).host.groups[1]!.transferLeadership(1);
+  cluster.pass(2 * ELECTION_MS);
+  expect(host.groups[1]!.leader).toBe(1);
+  expect(client.call("APPEND", keyIn(2), "!")).toBe(keyIn(2).length + 2);
+  expect(cluster.connect(3).call("GET", keyIn(2))).toBe(`\xff${keyIn(2)}!`);
+});
+
 describe("cached keys", () => {
   function tracking(cluster: RedisCluster, ...options: string[]): ClusterClient {
     const client = cluster.connect(1);
