@@ -86,12 +86,15 @@ export async function runClusterCommand<Target>(
     }
   } catch (error) {
     if (!(error instanceof BasaltError)) throw error;
-    const isUnknown = error.code === "UNAUTHENTICATED";
-    line.complain(
-      isUnknown ? "The cluster secret is missing or wrong: check --cluster-secret." : error.message,
-    );
+    line.complain(complaintOf(error));
     return ExitCode.cannotStart;
   }
+}
+
+export function complaintOf({ code, message }: BasaltError): string {
+  return code === "UNAUTHENTICATED"
+    ? "The cluster secret is missing or wrong: check --cluster-secret."
+    : message;
 }
 
 export function actionNamed<Target>(

@@ -38,6 +38,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     meaning: "turn on the features of a new release when all nodes run it",
   },
   { name: "access-keys", arguments: "COMMAND", meaning: "manage the keys of the DynamoDB API's clients" },
+  { name: "backup", arguments: "DIR", meaning: "write one moment of a running cluster to a folder" },
+  { name: "restore", arguments: "DIR", meaning: "load such a folder into an empty cluster of any size" },
   { name: "import", arguments: "FILE", meaning: "load a dump file, a live Redis or an export of DynamoDB" },
   { name: "export", arguments: "FILE", meaning: "write all data to a dump file that Redis can load" },
   { name: "help", arguments: "[COMMAND]", meaning: "show this help, or that of a command" },
@@ -53,6 +55,8 @@ const HAVE_HELP: readonly string[] = [
   "reshard",
   "upgrade",
   "access-keys",
+  "backup",
+  "restore",
   "import",
   "export",
 ];
@@ -110,6 +114,10 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       return (await import("./upgrade.js")).runUpgrade(rest, line);
     case "access-keys":
       return (await import("./access-keys.js")).runAccessKeys(rest, line);
+    case "backup":
+      return (await import("./backup/backup-commands.js")).runBackup(rest, line);
+    case "restore":
+      return (await import("./backup/backup-commands.js")).runRestore(rest, line);
     case "import":
       return (await import("./transfer/transfer.js")).runImport(rest, line);
     case "export":

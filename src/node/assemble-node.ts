@@ -15,6 +15,7 @@ import { NodeHost } from "../raft/host/index";
 import { LeaderWaits, NodeReceipts, Operations, Receiver, plainRequest } from "../dispatch/index";
 import { assert } from "../base/index";
 import { orderedRangesOf } from "../routing/index";
+import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
 import { multiKeyCallsOf } from "./cluster/multi-key-calls";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
@@ -160,6 +161,7 @@ function newCluster(
     reports,
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
     calls: () => multiKeyCallsOf(above.redis!),
+    newLock: () => new AllKeysLock(above.redis!.coordinator!),
     balancerTuning: tuning?.balancer,
     transactions: transactions.router,
     ...shared,

@@ -9,6 +9,8 @@ export type { RouteMessage, RoutesMessage } from "./admin/distribution-messages"
 export type { NodeReplicas, ReplicaDescription, ReplicaDigest, Replicas } from "./admin/replicas-service";
 export type { ShardList, ShardMessage, Shards } from "./admin/shards-service";
 export type { LevelStatus, Upgrades } from "./admin/upgrades-service";
+export { BACKUPS_SCHEMA, backupsService } from "./admin/backups-service";
+export type { BackupMethods, BackupService, ChunkMessage } from "./admin/backups-service";
 export { BALANCER_SCHEMA, balancerService } from "./admin/balancer-service";
 export type {
   BalancerCalls,

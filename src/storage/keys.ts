@@ -66,6 +66,7 @@ export const MetaField = {
   replicaEpoch: 0x29,
   balancer: 0x30,
   failovers: 0x31,
+  restore: 0x32,
 } as const;
 
 export const MAX_KEY_BYTES = 64 * 1024;

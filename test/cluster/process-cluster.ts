@@ -124,6 +124,11 @@ export class ProcessCluster {
     return this.members.get(node)?.process?.pid;
   }
 
+  /** Its port for other nodes and administration. */
+  addressOf(node: number): string {
+    return this.member(node).address;
+  }
+
   processOf(node: number): BasaltProcess {
     const { process } = this.member(node);
     if (process === undefined) throw new Error(`node ${node} is down`);

@@ -1,10 +1,12 @@
 // The services of the gRPC port besides the streams between nodes.
 import {
+  BACKUPS_SCHEMA,
   BALANCER_SCHEMA,
   DISTRIBUTION_SCHEMA,
   RAFT_ADMIN_SCHEMA,
   REPLICAS_SCHEMA,
   RESHARDING_SCHEMA,
+  backupsService,
   balancerService,
   raftAdminService,
   readSchema,
@@ -16,6 +18,7 @@ import {
 import { distributionService } from "./distribution/distribution-service";
 import type { Distribution } from "./distribution/distribution-calls";
 import type {
+  BackupService,
   BalancerCalls,
   NodeReplicas,
   PortService,
@@ -29,6 +32,7 @@ import { reflectionServices } from "./reflection-service";
 
 export interface AdministeredNode {
   readonly administration: RaftAdministration;
+  readonly backups: BackupService;
   readonly balancer: BalancerCalls;
   readonly replicas: Replicas;
   /** All groups of the node. */
@@ -42,17 +46,26 @@ export interface AdministeredNode {
 /** Pass the result to `NodeLinks`. Callers need the secret, unless it is empty. */
 export function adminServices(node: AdministeredNode, secret: string): readonly PortService[] {
   const raftAdmin = readSchema(RAFT_ADMIN_SCHEMA);
+  const backups = readSchema(BACKUPS_SCHEMA);
   const balancer = readSchema(BALANCER_SCHEMA);
   const replicas = readSchema(REPLICAS_SCHEMA);
   const distribution = readSchema(DISTRIBUTION_SCHEMA);
   return [
     raftAdminService(raftAdmin, node.administration, secret),
+    backupsService(backups, node.backups, secret),
     balancerService(balancer, node.balancer, secret),
     replicasService(replicas, node.replicas, node.listReplicas, secret),
     shardsService(replicas, node.shards, secret),
     reshardingService(node.resharding, secret),
     upgradesService(replicas, node.upgrades, secret),
     distributionService(distribution, node.distribution, secret),
-    ...reflectionServices([raftAdmin, balancer, replicas, readSchema(RESHARDING_SCHEMA), distribution]),
+    ...reflectionServices([
+      raftAdmin,
+      backups,
+      balancer,
+      replicas,
+      readSchema(RESHARDING_SCHEMA),
+      distribution,
+    ]),
   ];
 }

@@ -83,6 +83,11 @@ export class RoutePlacement implements Placement {
     return this.routes.catalog.groups.length > 1;
   }
 
+  /** A single group needs no distribution. It is not the `only` one if a restore has closed it for a while. */
+  private get hasRoutes(): boolean {
+    return this.isDistributed || (this.all.length === 1 && this.owners.isSettled);
+  }
+
   get isCurrent(): boolean {
     return this.copy.isCurrent;
   }
@@ -117,14 +122,14 @@ export class RoutePlacement implements Placement {
 
   groupOfOrderedKey(key: ByteString): number {
     if (this.only !== undefined) return this.only.group;
-    if (!this.isDistributed) return NO_GROUP;
+    if (!this.hasRoutes) return NO_GROUP;
     const { group } = orderedRouteOf(this.routes.catalog, key);
     return this.owners.isSettled ? group : this.siteAhead((keys) => keys.hasOrdered(key), group).group;
   }
 
   siteOf(slot: number): Site {
     if (this.only !== undefined) return this.only;
-    if (!this.isDistributed || this.held?.[slot] === 1) return this.undecided;
+    if (!this.hasRoutes || this.held?.[slot] === 1) return this.undecided;
     if (!this.owners.isSettled) return this.siteOfMovingSlot(slot);
     const site = this.sites.get(this.routes.groupOf(slot));
     assert(site !== undefined, "the group of each slot is open");

@@ -49,6 +49,14 @@ export class JobTable {
     });
   }
 
+  reserveMove(): Promise<number> {
+    return this.tenure.evaluate((session) => {
+      const move = this.head.nextMove;
+      session.put(HEAD_KEY, encodeJobRow((this.head = { ...this.head, nextMove: move + 1 })));
+      return move;
+    });
+  }
+
   private put(session: Session, job: Job, head: Partial<JobsHead> | undefined): Job {
     if (head !== undefined) session.put(HEAD_KEY, encodeJobRow((this.head = { ...this.head, ...head })));
     session.put(jobKey(job.id), encodeJobRow(job));

@@ -7,6 +7,7 @@ import { KeySet } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
+import { isRestoring } from "../backups/restore-row";
 import type { MoveStatus, Wish } from "../moves/move-messages";
 import { Tenure } from "../moves/tenure";
 import { isFinished, readJobs } from "./job";
@@ -19,7 +20,7 @@ import { JobTable } from "./job-table";
 export interface JobsOptions extends JobRunScope {
   /** Of group 1. */
   readonly evaluator: Evaluator;
-  readonly storage: Pick<Storage, "scan">;
+  readonly storage: Pick<Storage, "get" | "scan">;
   readonly scheduler: Scheduler;
   readonly level: ClusterLevel;
   /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
@@ -107,6 +108,8 @@ export class Jobs {
           "FAILED_PRECONDITION",
           "Keys can move only when all nodes run this release. Run `basalt upgrade finish`.",
         );
+      if (isRestoring(this.options.storage))
+        return refused("FAILED_PRECONDITION", "No keys can move while a backup is being restored.");
       const unfinished = [...table.jobs.values()].filter((job) => !isFinished(job));
       if (unfinished.length >= MAX_UNFINISHED_JOBS)
         return refused(
@@ -123,6 +126,12 @@ export class Jobs {
       this.startJobs(leading);
       return { value: job };
     });
+  }
+
+  /** A number that no move has had or will have. undefined without the leadership of group 1. */
+  async reserveMove(): Promise<number | undefined> {
+    const table = this.current?.table;
+    return table?.tenure.settle(table.reserveMove());
   }
 
   /** Pauses, resumes or cancels a job. Keys that have moved stay where they are. */
@@ -214,6 +223,7 @@ export class Jobs {
       return true;
     };
     if (wish === "cancel") return end({ state: "cancelled" });
+    if (isRestoring(this.options.storage)) return false;
     const others = [...table.jobs.values()].filter((job) => job.id !== id && !isFinished(job));
     const running = others.filter(({ state }) => state === "running");
     if (request.kind === "rollback" && others.some((job) => job.id === request.job)) return false;

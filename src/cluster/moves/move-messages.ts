@@ -4,6 +4,7 @@ import type { ByteString } from "../../base/index";
 import { parseWithKeySets } from "../../kv/index";
 import type { Moment } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
+import type { BackupCalls } from "../backups/backup-calls";
 
 /** What the job wants of a move that has not been released. */
 export type Wish = "run" | "pause" | "cancel";
@@ -34,7 +35,7 @@ interface OfAttempt {
 }
 
 /** The requests by their kind. Each may also be answered with null: "ask again". */
-export interface MoveCalls {
+export interface MoveCalls extends BackupCalls {
   // From the leader of group 1 to a source.
   /** Begins the move, or tells how far it is. */
   readonly drive: { request: MovePlan & { readonly wish: Wish }; answer: MoveStatus };

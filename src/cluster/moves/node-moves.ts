@@ -5,6 +5,7 @@ import type { Evaluator } from "../../kv/index";
 import type { Logger } from "../../observability/index";
 import { KeySet } from "../../routing/index";
 import type { RowStorage } from "../../storage/index";
+import type { BackupEnvelope } from "../backups/backup-calls";
 import type { RoutePlacement } from "../catalog/route-placement";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
 import type { AnswerOf, Ask, CallName, Envelope, MovedKeys } from "./move-messages";
@@ -43,8 +44,12 @@ const CHUNK_BYTES = 256 * 1024;
 const POLL_MS = 200;
 const TIMEOUT_MS = 10_000;
 /** These read all keys of a group. */
-const SLOW_CALLS: readonly CallName[] = ["findEmpty", "findMiddle"];
+const SLOW_CALLS: readonly CallName[] = ["findEmpty", "findMiddle", "sum"];
 const NOTHING = Buffer.alloc(0);
+
+export interface BackupServer {
+  answer(scope: MoveScope, envelope: BackupEnvelope, body: Buffer): Promise<unknown>;
+}
 
 interface LedGroup {
   readonly scope: MoveScope;
@@ -56,6 +61,8 @@ interface LedGroup {
 
 export class NodeMoves implements RequestServer {
   readonly statistics = new MoveStatistics();
+  /** Serves the requests of backups and restores. A node without a network has none. */
+  backups: BackupServer | undefined;
   private readonly led = new Map<number, LedGroup>();
   private readonly throttle: Throttle;
   private isStopped = false;
@@ -140,7 +147,7 @@ export class NodeMoves implements RequestServer {
   private async answer(envelope: Envelope, body: Buffer): Promise<unknown> {
     const group = this.led.get(envelope.group);
     if (group === undefined || group.scope.tenure.isOver) return null;
-    const answer = await group.scope.tenure.settle(answerOf(group, envelope, body));
+    const answer = await group.scope.tenure.settle(answerOf(group, envelope, body, this.backups));
     if (!group.scope.tenure.isOver) group.wiper.start();
     return answer ?? null;
   }
@@ -150,6 +157,7 @@ async function answerOf(
   { scope, source, target }: LedGroup,
   envelope: Envelope,
   body: Buffer,
+  backups: BackupServer | undefined,
 ): Promise<unknown> {
   switch (envelope.name) {
     case "drive":
@@ -170,5 +178,7 @@ async function answerOf(
       return target.own(envelope.request);
     case "discard":
       return target.discard(envelope.request);
+    default:
+      return backups?.answer(scope, envelope, body);
   }
 }

@@ -1,6 +1,7 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
 import { BasaltError } from "../../base/index";
 import {
+  Backups,
   Balancing,
   CatalogCluster,
   ClusterLog,
@@ -43,6 +44,8 @@ import type {
 } from "../../cluster/index";
 import type { Site } from "../../kv/index";
 import { ownsKeys } from "../../routing/index";
+import type { AllKeysLock } from "../../transactions/index";
+import { renewRow } from "../restored-rows";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
@@ -63,6 +66,7 @@ type Given =
 export interface ClusterOptions
   extends Omit<ClusterNetworkOptions, Given>, Pick<ReporterOptions, "processor" | "calls"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
+  readonly newLock: () => AllKeysLock;
   readonly balancerTuning?: BalancerTuning | undefined;
   readonly leaderWaits: LeaderWaits;
   /** The catalog of the groups and their slots. */
@@ -91,6 +95,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly reporter: Reporter;
   readonly jobs: Jobs;
   readonly balancing: Balancing;
+  private readonly backups: Backups;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
   private readonly periodic: readonly { start(): void; stop(): void }[];
@@ -162,7 +167,20 @@ export class Cluster implements PeerTransport, ClusterBus {
       addressOf: (node) => membership.addressOf(node),
       tell: (node, message) => void this.tell(node, message),
     }));
+    options.moves.backups = this.backups = new Backups({
+      ...options,
+      node: self,
+      evaluator,
+      jobs,
+      ask: options.moves.ask,
+      renewRow,
+      isSettled: () => shards.isSettled,
+      isShortOfSpace: () => this.space.isRefusedSomewhere,
+      addressOf: (node) => membership.addressOf(node),
+      notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
+    });
     const administered = {
+      backups: this.backups,
       balancer: balancing.administration,
       upgrades: new Upgrade({
         offers: options.offers,
@@ -320,6 +338,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   /** Storage has failed, and accepts no more calls. Connections stay open, so that the last replies can leave. */
   halt(): void {
     this.cancelWatch?.();
+    this.backups.stop();
     for (const part of this.periodic) part.stop();
   }
 

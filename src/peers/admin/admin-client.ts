@@ -4,6 +4,8 @@ import type { Metadata, ServiceError } from "@grpc/grpc-js";
 import { BasaltError } from "../../base/index";
 import type { ServiceMethod } from "../../proto/index";
 import { CLIENT_OPTIONS } from "../peer-service";
+import { BACKUPS, BACKUPS_SCHEMA } from "./backups-service";
+import type { BackupMethods } from "./backups-service";
 import { BALANCER, BALANCER_SCHEMA } from "./balancer-service";
 import type { BalancerMethods } from "./balancer-service";
 import { DISTRIBUTION, DISTRIBUTION_SCHEMA } from "./distribution-messages";
@@ -30,6 +32,7 @@ export interface AdminClientOptions {
 }
 
 export type AdminMethods = RaftAdminMethods &
+  BackupMethods &
   BalancerMethods &
   ReplicasMethods &
   ReshardingMethods &
@@ -49,6 +52,7 @@ export class AdminClient {
     this.metadata = secretMetadata(options.secret);
     const methods = [
       ...readSchema(RAFT_ADMIN_SCHEMA).methodsOf(RAFT_ADMIN),
+      ...readSchema(BACKUPS_SCHEMA).methodsOf(BACKUPS),
       ...readSchema(BALANCER_SCHEMA).methodsOf(BALANCER),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(REPLICAS),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(SHARDS),

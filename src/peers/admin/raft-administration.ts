@@ -17,6 +17,10 @@ export type RefusalStatus =
   | "RESOURCE_EXHAUSTED"
   /** The log has already passed the given index. */
   | "OUT_OF_RANGE"
+  /** The place is taken, and waiting will not change that. */
+  | "ALREADY_EXISTS"
+  /** The cluster's level is too low. An older node gives the same answer. */
+  | "UNIMPLEMENTED"
   /** The change may still take effect, or may have. */
   | "UNKNOWN";
 

@@ -65,3 +65,64 @@ test("the failure of the balancer's own node enters the history, and its setting
     await until<BalancerStatus>(cluster, "balancer status", "the balancer is on again", ({ isOn }) => !isOn);
   });
 }, 120_000);
+
+test("joining nodes get their share, a lost one is replaced, and a drained one can leave; no key is lost", async () => {
+  const keys = Array.from({ length: 3000 }, (_, at) => `key:${at}`);
+  await withCluster({ shards: 3, flags: ["--replace-after", "5s"] }, async (cluster) => {
+    const expectKeys = async (): Promise<void> => {
+      const reader = await cluster.connect(cluster.running.at(-1)!);
+      expect(await Promise.all(keys.map((key) => reader.send("GET", key)))).toEqual(keys);
+      await reader.close();
+    };
+    const isEven =
+      (count: number) =>
+      ({ nodes }: NodeList): boolean => {
+        const replicas = nodes.filter(({ state }) => state === "up").map((each) => each.replicas - 1);
+        return (
+          replicas.length === count &&
+          replicas.reduce((sum, each) => sum + each) === 9 &&
+          Math.max(...replicas) - Math.min(...replicas) <= 1
+        );
+      };
+    const rests = (): Promise<unknown> =>
+      until<BalancerStatus>(
+        cluster,
+        "balancer status",
+        "the balancer does not rest",
+        ({ hasJob, changingShards }) => !hasJob && changingShards.length === 0,
+      );
+    const writer = await cluster.connect(1);
+    await Promise.all(keys.map((key) => writer.send("SET", key, key)));
+    await writer.close();
+    await expect(cluster.administer("nodes", "drain", "3")).rejects.toThrow(
+      "only 2 other nodes could hold them",
+    );
+
+    for (const node of [4, 5]) await cluster.join(node);
+    await until<NodeList>(cluster, "nodes list", "the new nodes have not got their share", isEven(5));
+    await rests();
+    expect(await cluster.administer("balancer", "status")).toContain(
+      "move the keys of shard 1 to a new shard",
+    );
+    await expectKeys();
+
+    await cluster.kill(2);
+    await until<NodeList>(cluster, "nodes list", "the lost node has not been replaced", isEven(4));
+    await until<HealthList>(cluster, "nodes health", "some shards lack a copy", ({ shards }) =>
+      shards.every(({ health }) => health === "healthy"),
+    );
+    expect(await cluster.administer("nodes", "list")).toMatch(/^2 .* lost, silent for/m);
+    await expectKeys();
+    await cluster.raft("remove", "2");
+
+    const drained = await cluster.leader();
+    expect(await cluster.administer("nodes", "drain", String(drained), "--wait")).toContain(
+      `Node ${drained} is drained.`,
+    );
+    expect(await cluster.leader()).not.toBe(drained);
+    await cluster.removeRunning(drained);
+    await until<NodeList>(cluster, "nodes list", "three nodes do not hold all shards", isEven(3));
+    await expectKeys();
+    await cluster.raft("check");
+  });
+}, 180_000);

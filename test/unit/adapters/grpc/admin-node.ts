@@ -39,7 +39,18 @@ const NO_SHARDS: Shards = {
   list: () => ({ catalogVersion: 1, shards: [{ groupId: 1, slots: 16384, fairSlots: 16384, routes: 1 }] }),
 };
 const NO_JOBS = { refusal: { status: "NOT_FOUND", reason: "This node has no jobs." } } as const;
-const refuse = (): Answer<never> => ({ refusal: { status: "FAILED_PRECONDITION", reason: "no balancer" } });
+const refuse = (): Answer<never> => ({ refusal: { status: "FAILED_PRECONDITION", reason: "not here" } });
+const NO_BACKUPS = {
+  beginBackup: refuse,
+  readBackup: refuse,
+  endBackup: refuse,
+  beginRestore: refuse,
+  uploadPiece: refuse,
+  loadRows: refuse,
+  sumRows: refuse,
+  shareRows: refuse,
+  finishRestore: refuse,
+};
 const NO_BALANCER = {
   listNodes: refuse,
   getHealth: refuse,
@@ -132,6 +143,7 @@ export async function startAdminNode(
 ): Promise<LinkedNode> {
   const node = {
     administration,
+    backups: NO_BACKUPS,
     balancer: NO_BALANCER,
     replicas,
     listReplicas,

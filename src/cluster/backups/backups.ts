@@ -1,0 +1,235 @@
+// The backups and restores of one node: it answers `basalt backup` and `basalt restore`, and other nodes' requests to its leaders.
+import { BasaltError, Level } from "../../base/index";
+import type { ByteString, ClusterLevel } from "../../base/index";
+import { isLater } from "../../kv/index";
+import type { Answer, BackupMethods, BackupService, ChunkMessage } from "../../peers/index";
+import { VERSION_BYTES } from "../../storage/index";
+import type { AllKeysLock } from "../../transactions/index";
+import { refused } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
+import type { Chunk } from "../moves/chunk";
+import type { MoveScope } from "../moves/move-scope";
+import type { BackupEnvelope } from "./backup-calls";
+import { cutAllGroups } from "./backup-cut";
+import {
+  ROWS_OF_EVERY_GROUP,
+  ROWS_OF_FIRST_GROUP,
+  TABLE_ROWS,
+  hasPrefix,
+  isKeyRow,
+  rowsOf,
+} from "./backup-rows";
+import { PinnedBackups } from "./pinned-backups";
+import { isRestoring } from "./restore-row";
+import { RestoreSteps } from "./restore-steps";
+import type { RestoreOptions } from "./restore-steps";
+import { RestoreTarget } from "./restore-target";
+import type { RenewRow } from "./restore-target";
+
+export interface BackupsOptions extends RestoreOptions {
+  readonly node: number;
+  readonly level: ClusterLevel;
+  readonly newLock: () => AllKeysLock;
+  readonly renewRow: RenewRow;
+  readonly addressOf: (node: number) => string;
+  /** Whether some leader refuses data, because disks are short of space. */
+  readonly isShortOfSpace: () => boolean;
+}
+
+type Request<Name extends keyof BackupMethods> = BackupMethods[Name]["request"];
+type Response<Name extends keyof BackupMethods> = Promise<Answer<BackupMethods[Name]["response"]>>;
+
+/** More than the largest row. */
+const MAX_UPLOAD_BYTES = 520 * 1024 * 1024;
+const TOO_OLD = refused("UNIMPLEMENTED", "The upgrade of this cluster is not finished.");
+
+export class Backups implements BackupService {
+  private readonly pinned: PinnedBackups;
+  private readonly steps: RestoreSteps;
+  /** The beginning of a chunk that is too large for one message. */
+  private uploaded = { pieces: [] as Uint8Array[], bytes: 0 };
+
+  constructor(private readonly options: BackupsOptions) {
+    this.pinned = new PinnedBackups(options);
+    this.steps = new RestoreSteps(options);
+  }
+
+  stop(): void {
+    this.pinned.stop();
+    this.steps.stop();
+  }
+
+  /** Serves a request to a group that this node leads. */
+  answer(scope: MoveScope, { name, request }: BackupEnvelope, body: Buffer): Promise<unknown> {
+    const target = new RestoreTarget(scope, this.options.renewRow);
+    switch (name) {
+      case "pin":
+        return this.pinned.pin(scope, request);
+      case "isEmpty":
+        return target.isEmpty(request);
+      case "close":
+        return target.close(request);
+      case "reopen":
+        return target.reopen(request);
+      case "sum":
+        return target.sum(request);
+      case "share":
+        return target.share(request, body);
+      case "open":
+        return target.open(request, body);
+    }
+  }
+
+  async beginBackup({ id }: Request<"beginBackup">): Response<"beginBackup"> {
+    const { level, catalog, storage, addressOf, logger } = this.options;
+    if (!level.use(Level.backups)) return TOO_OLD;
+    if (isRestoring(storage)) return refused("FAILED_PRECONDITION", "The cluster is being restored.");
+    const cut = await cutAllGroups(id, { ...this.options, routes: catalog.routes });
+    if (cut === undefined) {
+      return refused(
+        "ABORTED",
+        "The shards could not be stopped at one moment. Has each a leader? See: basalt nodes health",
+      );
+    }
+    logger.info({ backup: id }, "a backup has begun");
+    const { ms, counter } = [...cut.groups.values()]
+      .map(({ clock }) => clock)
+      .reduce((one, other) => (isLater(other, one) ? other : one));
+    const shards = [...cut.groups].map(([shard, { node, keys, facts }]) => {
+      return {
+        shard,
+        address: addressOf(node),
+        keys: JSON.stringify(keys),
+        facts: Buffer.from(facts, "latin1"),
+      };
+    });
+    return {
+      value: {
+        views: cut.backup,
+        level: level.current,
+        clockMs: Math.floor(ms),
+        clockCounter: counter,
+        shards,
+      },
+    };
+  }
+
+  async readBackup({ views, shard, offset }: Request<"readBackup">): Response<"readBackup"> {
+    const piece = await this.pinned.read(views, shard, offset);
+    if (piece !== undefined) return { value: { piece } };
+    return refused(
+      "NOT_FOUND",
+      `Node ${this.options.node} has lost the view of this backup: it has restarted, or has waited for a minute.`,
+    );
+  }
+
+  endBackup({ views }: Request<"endBackup">): Answer<object> {
+    this.pinned.release(views);
+    return { value: {} };
+  }
+
+  async beginRestore({ id, level: needed }: Request<"beginRestore">): Response<"beginRestore"> {
+    const { level } = this.options;
+    if (!level.isKnown) return refused("ABORTED", "The first members of the cluster have not met yet.");
+    if (!level.use(Level.backups)) return TOO_OLD;
+    if (needed > level.current)
+      return refused(
+        "OUT_OF_RANGE",
+        `The backup is from a later release. It needs level ${needed}, but the cluster has level ${level.current}.`,
+      );
+    if (!/^[\w-]{1,64}$/.test(id))
+      return refused("INVALID_ARGUMENT", "The id of a backup has up to 64 letters, digits and dashes.");
+    const begun = await this.steps.begin(id);
+    if ("refusal" in begun) return begun;
+    const { move, attempt, isLoaded, groups } = begun.value;
+    const shards = [...groups].map(([shard, keys]) => ({ shard, keys: JSON.stringify(keys) }));
+    return { value: { move, attempt, isLoaded, shards } };
+  }
+
+  uploadPiece({ offset, piece }: Request<"uploadPiece">): Answer<object> {
+    if (offset === 0) this.uploaded = { pieces: [], bytes: 0 };
+    if (
+      !isRestoring(this.options.storage) ||
+      offset !== this.uploaded.bytes ||
+      offset + piece.length > MAX_UPLOAD_BYTES
+    ) {
+      return refused("ABORTED", "The piece does not continue a chunk of a restore.");
+    }
+    this.uploaded.pieces.push(piece);
+    this.uploaded.bytes += piece.length;
+    return { value: {} };
+  }
+
+  async loadRows({ move, attempt, shard, number, chunk: given }: Request<"loadRows">): Response<"loadRows"> {
+    const { ask, isShortOfSpace } = this.options;
+    const chunk = this.chunkOf(given, isKeyRow);
+    if ("refusal" in chunk) return chunk;
+    if (isShortOfSpace())
+      return refused("RESOURCE_EXHAUSTED", "The disks of the cluster are short of space.");
+    const { operations, count, checksum } = chunk;
+    const taken = await ask(shard, "chunk", { move, attempt, number, count, checksum }, operations);
+    return taken !== null && taken > number ? { value: {} } : notTaking(shard);
+  }
+
+  async sumRows({ move, attempt, shard }: Request<"sumRows">): Response<"sumRows"> {
+    const sum =
+      this.options.level.current < Level.backups
+        ? null
+        : await this.options.ask(shard, "sum", { move, attempt });
+    return sum === null ? notTaking(shard) : { value: sum };
+  }
+
+  async shareRows({ move, attempt, chunk: given }: Request<"shareRows">): Response<"shareRows"> {
+    const chunk = this.chunkOf(given, (key) =>
+      hasPrefix(key, [...ROWS_OF_EVERY_GROUP, ...ROWS_OF_FIRST_GROUP]),
+    );
+    return "refusal" in chunk ? chunk : this.steps.share({ move, attempt }, chunk);
+  }
+
+  async finishRestore({
+    move,
+    attempt,
+    clockMs,
+    clockCounter,
+    facts,
+    chunk: given,
+  }: Request<"finishRestore">): Response<"finishRestore"> {
+    const tables = this.chunkOf(given, (key) => key.startsWith(TABLE_ROWS));
+    if ("refusal" in tables) return tables;
+    if (
+      clockMs >= 2 ** 48 ||
+      clockCounter >= 2 ** 16 ||
+      facts.some(({ length }) => length !== 0 && length !== VERSION_BYTES)
+    )
+      return refused("INVALID_ARGUMENT", "A time of the backup is out of range.");
+    const texts = facts.map((each) => Buffer.from(each).toString("latin1"));
+    return this.steps.finish({ move, attempt }, { ms: clockMs, counter: clockCounter }, texts, tables);
+  }
+
+  /** Leaders trust the chunks of other nodes. So those from outside are checked here. */
+  private chunkOf(given: ChunkMessage | null, isAllowed: (key: ByteString) => boolean): Chunk | Refused {
+    if (this.options.level.current < Level.backups) return TOO_OLD;
+    if (given === null) return refused("INVALID_ARGUMENT", "The request has no chunk.");
+    const { count, checksum, isUploaded } = given;
+    const chunk = {
+      operations: Buffer.concat(isUploaded ? this.uploaded.pieces : [given.operations]),
+      count,
+      checksum,
+    };
+    if (isUploaded) this.uploaded = { pieces: [], bytes: 0 };
+    try {
+      if (rowsOf(chunk).every(({ key }) => isAllowed(key))) return chunk;
+      return refused("INVALID_ARGUMENT", "The chunk has a row that does not belong into it.");
+    } catch (error) {
+      if (!(error instanceof BasaltError)) throw error;
+      return refused(isUploaded ? "ABORTED" : "INVALID_ARGUMENT", error.message);
+    }
+  }
+}
+
+function notTaking(shard: number): Refused {
+  return refused(
+    "ABORTED",
+    `Shard ${shard} has no leader, or another run of \`basalt restore\` has taken over.`,
+  );
+}

@@ -1,0 +1,43 @@
+// The state of the latest restore, a row of group 1. It keeps jobs from moving keys meanwhile, and lets an interrupted restore go on.
+import { BasaltError } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { FIRST_GROUP } from "../../routing/index";
+import { MetaField, metaKey } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import type { OfRestore } from "./backup-calls";
+
+export interface RestoreRow extends OfRestore {
+  /**
+   * - `closing`: groups stop serving. Rows that they may have are untouched.
+   * - `loading`: all were empty. Each attempt wipes the rows of the one before.
+   * - `opening`: all have the rows of `backup`. From here on, the restore goes only forwards.
+   */
+  readonly phase: "closing" | "refused" | "loading" | "opening" | "done";
+  readonly backup: string;
+}
+
+export const RESTORE_KEY = metaKey(MetaField.restore);
+const FORMAT = "\x01";
+
+export function encodeRestore({ move, attempt, phase, backup }: RestoreRow): ByteString {
+  return FORMAT + JSON.stringify({ move, attempt, phase, backup });
+}
+
+/** Throws BasaltError CORRUPT_ROW. */
+export function storedRestore(storage: Pick<Storage, "get">): RestoreRow | undefined {
+  const row = storage.get(FIRST_GROUP, RESTORE_KEY, "anywhere");
+  if (typeof row !== "string") return undefined;
+  if (row.startsWith(FORMAT)) return JSON.parse(row.slice(FORMAT.length)) as RestoreRow;
+  throw new BasaltError(
+    "CORRUPT_ROW",
+    "The state of a restore cannot be decoded. Restore this node from another copy.",
+  );
+}
+
+export function isRestoring(storage: Pick<Storage, "get">): boolean {
+  return isUnderWay(storedRestore(storage));
+}
+
+export function isUnderWay(row: RestoreRow | undefined): row is RestoreRow {
+  return row !== undefined && row.phase !== "done" && row.phase !== "refused";
+}

@@ -1,0 +1,209 @@
+// The steps of a restore that concern all groups, on the leader of group 1. Each can be repeated after any failure.
+import type { Scheduler } from "../../base/index";
+import type { Evaluator, Moment } from "../../kv/index";
+import type { Logger } from "../../observability/index";
+import type { Answer } from "../../peers/index";
+import { KeySet } from "../../routing/index";
+import type { Storage } from "../../storage/index";
+import { refused } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import { isFinished } from "../jobs/job";
+import { presentGroups } from "../jobs/job-plans";
+import type { Jobs } from "../jobs/jobs";
+import type { Chunk } from "../moves/chunk";
+import type { Ask } from "../moves/move-messages";
+import { Tenure } from "../moves/tenure";
+import type { OfRestore } from "./backup-calls";
+import { RESTORE_KEY, encodeRestore, isUnderWay, storedRestore } from "./restore-row";
+import type { RestoreRow } from "./restore-row";
+
+export interface RestoreOptions {
+  /** That of group 1. */
+  readonly evaluator: Evaluator;
+  readonly storage: Pick<Storage, "get">;
+  readonly catalog: Pick<ShardCatalog, "routes" | "isCurrent">;
+  readonly jobs: Pick<Jobs, "list" | "reserveMove">;
+  /** Whether the catalog has the first groups. */
+  readonly isSettled: () => boolean;
+  readonly ask: Ask;
+  readonly notLeading: () => Refused;
+  readonly scheduler: Scheduler;
+  readonly logger: Pick<Logger, "info">;
+}
+
+export interface BegunRestore extends OfRestore {
+  /** An earlier run has loaded this backup. Only `finish` is left. */
+  readonly isLoaded: boolean;
+  readonly groups: ReadonlyMap<number, KeySet>;
+}
+
+const RETRY_MS = 50;
+const MAX_TRIES = 200;
+
+const NOT_EMPTY = refused(
+  "ALREADY_EXISTS",
+  "The cluster has keys or tables, or has had tables. A backup is restored into a new, empty cluster. Nothing was changed.",
+);
+const SUPERSEDED = refused("NOT_FOUND", "Another run of `basalt restore` has taken over.");
+
+/** A group has not answered for ten seconds. */
+class Silent extends Error {}
+
+export class RestoreSteps {
+  /** That of the step under way. */
+  private tenure: Tenure | undefined;
+
+  constructor(private readonly options: RestoreOptions) {}
+
+  stop(): void {
+    this.tenure?.end();
+  }
+
+  /** Closes an empty cluster, and lets all groups receive. */
+  begin(backup: string): Promise<Answer<BegunRestore>> {
+    return this.step<BegunRestore>(async (tenure, stored) => {
+      if (stored?.phase === "opening") {
+        if (stored.backup === backup) return { value: { ...stored, isLoaded: true, groups: this.groups } };
+        return refused(
+          "ALREADY_EXISTS",
+          "The restore of another backup is almost finished. Run that one again.",
+        );
+      }
+      const closed = await this.closeAll(tenure, stored, backup);
+      if ("refusal" in closed) return closed;
+      const row = await this.write(tenure, {
+        move: closed.move,
+        attempt: closed.attempt + 1,
+        phase: "loading",
+        backup,
+      });
+      const { move, attempt } = row;
+      await this.inAllGroups(tenure, (group, keys) =>
+        this.options.ask(group, "begin", { move, attempt, keys, targetKeys: KeySet.EMPTY }),
+      );
+      this.options.logger.info({ backup }, "a restore has begun: the cluster serves no keys until it ends");
+      return { value: { move, attempt, isLoaded: false, groups: this.groups } };
+    });
+  }
+
+  share(restore: OfRestore, { operations, count, checksum }: Chunk): Promise<Answer<object>> {
+    return this.step(async (tenure, stored) => {
+      if (!isSame(stored, restore) || stored.phase !== "loading") return SUPERSEDED;
+      await this.inAllGroups(tenure, (group) =>
+        this.options.ask(group, "share", { ...restore, count, checksum }, operations),
+      );
+      return { value: {} };
+    });
+  }
+
+  finish(
+    restore: OfRestore,
+    clock: Moment,
+    facts: readonly string[],
+    tables: Chunk,
+  ): Promise<Answer<object>> {
+    const { ask, logger } = this.options;
+    return this.step(async (tenure, stored) => {
+      if (!isSame(stored, restore) || stored.phase === "closing" || stored.phase === "refused")
+        return SUPERSEDED;
+      if (stored.phase === "done") return { value: {} };
+      await this.write(tenure, { ...stored, phase: "opening" });
+      const request = { ...restore, clock, facts, count: tables.count, checksum: tables.checksum };
+      await this.inAllGroups(tenure, (group) => ask(group, "open", request, tables.operations));
+      await this.write(tenure, { ...stored, phase: "done" });
+      logger.info({ backup: stored.backup }, "a backup has been restored");
+      return { value: {} };
+    });
+  }
+
+  private async closeAll(
+    tenure: Tenure,
+    stored: RestoreRow | undefined,
+    backup: string,
+  ): Promise<RestoreRow | Refused> {
+    const { ask } = this.options;
+    const row = isUnderWay(stored) ? stored : await this.announce(tenure, backup);
+    if ("refusal" in row || row.phase === "loading") return row;
+    const { move } = row;
+    if (
+      !(await this.inAllGroups(tenure, (group, keys) => ask(group, "close", { move, keys }))).includes(false)
+    )
+      return row;
+    // A client has written since the first look.
+    await this.inAllGroups(tenure, (group, keys) => ask(group, "reopen", { move, keys }));
+    await this.write(tenure, { ...row, phase: "refused" });
+    return NOT_EMPTY;
+  }
+
+  /** Writes the row, if the cluster looks empty and no keys move. */
+  private async announce(tenure: Tenure, backup: string): Promise<RestoreRow | Refused> {
+    const { jobs, ask, catalog, isSettled, notLeading } = this.options;
+    const isQuiet = (): boolean => isSettled() && catalog.isCurrent && jobs.list().every(isFinished);
+    const moving = refused(
+      "ABORTED",
+      "A job is moving keys between shards. `basalt reshard status` shows it.",
+    );
+    if ((await this.inAllGroups(tenure, (group, keys) => ask(group, "isEmpty", { keys }))).includes(false))
+      return NOT_EMPTY;
+    if (!isQuiet()) return moving;
+    const move = await jobs.reserveMove();
+    if (move === undefined) return notLeading();
+    const row = await this.write(tenure, { move, attempt: 0, phase: "closing", backup });
+    // From here on, no job begins. One may have begun before the row was applied.
+    if (isQuiet()) return row;
+    await this.write(tenure, { ...row, phase: "refused" });
+    return moving;
+  }
+
+  private get groups(): ReadonlyMap<number, KeySet> {
+    const { catalog } = this.options.catalog.routes;
+    return new Map(presentGroups(catalog).map((group) => [group, KeySet.ofGroup(catalog, group)]));
+  }
+
+  /** Asks each group until it answers. */
+  private inAllGroups<T>(
+    tenure: Tenure,
+    ask: (group: number, keys: KeySet) => Promise<T | null>,
+  ): Promise<T[]> {
+    const askOne = async ([group, keys]: readonly [number, KeySet]): Promise<T> => {
+      for (let tries = 0; tries < MAX_TRIES; tries++) {
+        const answer = await ask(group, keys);
+        tenure.check();
+        if (answer !== null) return answer;
+        await tenure.sleep(RETRY_MS);
+      }
+      throw new Silent(`Shard ${group} does not answer. \`basalt nodes health\` may show why.`);
+    };
+    return Promise.all([...this.groups].map(askOne));
+  }
+
+  /** Resolves when storage shows the row. */
+  private async write(tenure: Tenure, row: RestoreRow): Promise<RestoreRow> {
+    await tenure.evaluate((session) => session.put(RESTORE_KEY, encodeRestore(row)));
+    await tenure.viewing(() => Promise.resolve());
+    return row;
+  }
+
+  private async step<T>(
+    run: (tenure: Tenure, stored: RestoreRow | undefined) => Promise<Answer<T>>,
+  ): Promise<Answer<T>> {
+    const { evaluator, scheduler, storage, notLeading } = this.options;
+    if (!evaluator.available) return notLeading();
+    if (this.tenure?.isOver === false) return refused("ABORTED", "Another step of a restore is under way.");
+    const tenure = (this.tenure = new Tenure(evaluator, scheduler));
+    const work = tenure
+      .viewing(() => Promise.resolve())
+      .then(() => run(tenure, storedRestore(storage)))
+      .catch((error: unknown) =>
+        error instanceof Silent ? refused("ABORTED", error.message) : Promise.reject(error as Error),
+      );
+    const answer = await tenure.settle(work);
+    tenure.end();
+    return answer ?? refused("ABORTED", "The leader of shard 1 has changed.");
+  }
+}
+
+function isSame(stored: RestoreRow | undefined, { move, attempt }: OfRestore): stored is RestoreRow {
+  return stored?.move === move && stored.attempt === attempt;
+}

@@ -1,0 +1,109 @@
+// `basalt restore` of the backup of the test vectors, intact and damaged. test/long/cluster/backup.test.ts has clusters under load.
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { runBackup, runRestore } from "../../src/cli/backup/backup-commands";
+import { encodeRestore } from "../../src/cluster/backups/restore-row";
+import type { RestoreRow } from "../../src/cluster/backups/restore-row";
+import { chunkOf } from "../../src/cluster/index";
+import { AdminClient } from "../../src/peers/index";
+import { textOf, vectorsFolder } from "../unit/vectors";
+import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
+import { freePorts } from "./support/free-ports";
+import { RedisClient } from "./support/redis-client";
+
+type Files = Readonly<Record<string, string | undefined>>;
+
+const VECTORS = JSON.parse(readFileSync(join(vectorsFolder(), "backup.json"), "utf8")) as {
+  files: Record<string, string>;
+  restore: { row: RestoreRow; hex: string };
+};
+const ROWS = VECTORS.files["shard-1.rows"]!;
+const MANIFEST = VECTORS.files["manifest.json"]!;
+const directory = temporaryDirectory("backup");
+let server: BasaltProcess;
+let redis: RedisClient;
+let address: string;
+
+beforeAll(async () => {
+  const [port] = await freePorts(1);
+  address = `127.0.0.1:${port}`;
+  server = await BasaltProcess.start({
+    directory: join(directory.path, "data"),
+    flags: ["--grpc-port", String(port)],
+  });
+  redis = await RedisClient.connect(server.redisPort);
+});
+
+afterAll(async () => {
+  await redis.close();
+  await server.kill();
+  directory.remove();
+});
+
+function folderWith(changes: Files): string {
+  const folder = join(directory.path, `backup${readdirSync(directory.path).length}`);
+  mkdirSync(folder);
+  for (const [name, hex] of Object.entries({ ...VECTORS.files, ...changes })) {
+    if (hex !== undefined) writeFileSync(join(folder, name), Buffer.from(hex, "hex"));
+  }
+  return folder;
+}
+
+async function run(command: typeof runBackup, ...words: string[]): Promise<string> {
+  let text = "";
+  const print = (more: string): void => void (text += more);
+  return `${await command([...words, "--address", address], { environment: {}, print, complain: print })} ${text}`;
+}
+
+const inManifest = (old: string, text: string): Files => ({
+  "manifest.json": Buffer.from(textOf(MANIFEST).replace(old, text)).toString("hex"),
+});
+
+test.each<[Files, string]>([
+  [{ "manifest.json": undefined }, "no complete backup"],
+  [{ "manifest.json": MANIFEST.slice(0, -20) }, "manifest.json is no JSON"],
+  [inManifest('"level":4', '"level":3'), "manifest.json has changed"],
+  [inManifest('"format":1', '"format":2'), "from a later release"],
+  [{ "shared.rows": undefined }, "shared.rows is missing"],
+  [{ "shard-1.rows": ROWS.slice(0, -2) }, "shard-1.rows has 44 bytes instead of 45"],
+  [{ "shard-1.rows": `${ROWS.slice(0, -2)}00` }, "shard-1.rows has changed"],
+])("a damaged backup is refused, and the cluster goes on: %#", async (changes, problem) => {
+  expect(await run(runRestore, folderWith(changes))).toMatch(
+    new RegExp(`^1 .*${problem}.*Nothing was changed.$`),
+  );
+  expect(await redis.send("GET", "foo")).toBeNull();
+});
+
+test("chunks with other rows or a wrong checksum are refused", async () => {
+  const client = new AdminClient({ secret: "", tls: undefined });
+  const catalogRow = { ...chunkOf(["\0\x02\0\x07\x01x"]), isUploaded: false };
+  const load = (chunk: typeof catalogRow): Promise<object> =>
+    client.call(address, "loadRows", { shard: 1, chunk }, 5000);
+  await expect(load(catalogRow)).rejects.toThrow("does not belong");
+  await expect(load({ ...catalogRow, checksum: 1 })).rejects.toThrow("checksum is wrong");
+  await expect(load({ ...catalogRow, count: 2 })).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
+  client.close();
+});
+
+test("the backup of the vectors is restored into an empty cluster only, and a backup of that has the same rows", async () => {
+  const folder = folderWith({});
+  expect(await run(runRestore, folder, "--check")).toMatch(/^0 .* is complete and intact/);
+  await redis.send("SET", "mine", "1");
+  expect(await run(runRestore, folder)).toMatch(/^1 The cluster has keys.*Nothing was changed.$/);
+  expect(await redis.send("GETDEL", "mine")).toBe("1");
+  expect(await run(runRestore, folder)).toMatch(
+    /^0 Restored the data of 2026-01-01 00:00:00Z .* into 1 shard/,
+  );
+  await redis.send("SELECT", "3");
+  expect(await redis.send("GET", "foo")).toBe("bar");
+
+  expect(await run(runBackup, folder)).toMatch(/^1 .* is not empty/);
+  const again = join(directory.path, "again");
+  expect(await run(runBackup, again)).toMatch(/^0 Wrote the data of/);
+  for (const name of ["shard-1.rows", "shared.rows"])
+    expect(readFileSync(join(again, name), "hex")).toBe(VECTORS.files[name]);
+});
+
+test("the row of a restore is as in its vector", () => {
+  expect(encodeRestore(VECTORS.restore.row)).toBe(textOf(VECTORS.restore.hex));
+});
