@@ -1,12 +1,13 @@
 // The table that `raft status` prints for a cluster with several groups: one line for each node.
 import { BasaltError } from "../base/index";
-import type { NodeReplicas } from "../peers/index";
+import type { NodeReplicas, PlacementMessage } from "../peers/index";
 import type { NodeStatus } from "./raft-cluster";
 import { tableText } from "./table-text";
 
 type ReplicaDescription = NodeReplicas["replicas"][number];
 
 const HEAD = ["node", "address", "role", "leads", "behind"];
+const FIRST_GROUP = 1;
 const SHOWN_GROUPS = 10;
 
 export interface ClusterStatus {
@@ -15,14 +16,15 @@ export interface ClusterStatus {
   readonly isWell: boolean;
 }
 
-export function clusterStatus(nodes: readonly NodeStatus[]): ClusterStatus {
+export function clusterStatus(nodes: readonly NodeStatus[], placement: PlacementMessage): ClusterStatus {
   const leaders = leadersOf(nodes);
-  const groups = new Set(nodes.flatMap((node) => answerOf(node).map(({ groupId }) => groupId)));
+  const groups = new Set(placement.shards.map(({ shard }) => shard));
   const missing = [...groups].filter((group) => !leaders.has(group)).sort((one, other) => one - other);
-  const rows = nodes.map((node) => rowOf(node, leaders));
+  const rows = nodes.map((node) => rowOf(node, leaders, placement));
+  const lacks = nodes.map((node) => lackLine(node, leaders, placement)).join("");
   const details = "Details of one group: basalt raft status --group ID\n";
   return {
-    text: `${headline(groups.size, missing)}\n\n${tableText([HEAD, ...rows])}\n${details}`,
+    text: `${headline(groups.size, missing)}\n${lacks}\n${tableText([HEAD, ...rows])}\n${details}`,
     isWell: missing.length === 0,
   };
 }
@@ -44,14 +46,34 @@ function leadersOf(nodes: readonly NodeStatus[]): Leaders {
 
 function headline(groups: number, missing: readonly number[]): string {
   if (missing.length === 0) return `All ${groups} groups have a leader.`;
-  const more = missing.length - SHOWN_GROUPS;
-  const list = missing.slice(0, SHOWN_GROUPS).join(", ") + (more > 0 ? ` and ${more} more` : "");
-  return `${missing.length} of ${groups} groups have no leader: ${list}. Are most of the nodes running?`;
+  return `${missing.length} of ${groups} groups have no leader: ${listOf(missing)}. Are most of the nodes running?`;
+}
+
+/** The replicas that the catalog wants on a node, and that do not work there. Empty if there are none. */
+function lackLine(node: NodeStatus, leaders: Leaders, { shards }: PlacementMessage): string {
+  const id = Number(node.member.id);
+  const own = new Set(answerOf(node).map(({ groupId }) => groupId));
+  const lacking = shards
+    .filter(
+      ({ shard, voters }) =>
+        voters.includes(id) && (!own.has(shard) || leaders.get(shard)?.voters.includes(id) === false),
+    )
+    .map(({ shard }) => shard);
+  if (lacking.length === 0) return "";
+  const state =
+    node.replicas instanceof BasaltError ? "does not answer, and should have" : "is still copying";
+  return `Node ${id} ${state} ${lacking.length === 1 ? "group" : "groups"} ${listOf(lacking)}.\n`;
+}
+
+function listOf(groups: readonly number[]): string {
+  const more = groups.length - SHOWN_GROUPS;
+  return groups.slice(0, SHOWN_GROUPS).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
 function rowOf(
   { member: { id, address, suffrage }, replicas }: NodeStatus,
   leaders: Leaders,
+  { votingNodes, shards }: PlacementMessage,
 ): readonly string[] {
   if (replicas instanceof BasaltError) return [id, address, suffrage, `no answer: ${replicas.message}`];
   const leads = [...leaders.values()].filter(({ leader }) => String(leader) === id).length;
@@ -59,7 +81,10 @@ function rowOf(
   const behind = replicas.reduce((sum, { groupId, appliedIndex }) => {
     return sum + Math.max(0, (leaders.get(groupId)?.commitIndex ?? 0) - appliedIndex);
   }, 0);
-  return [id, address, roleOf(Number(id), replicas, leaders), String(leads), String(behind)];
+  // In a large cluster, most nodes have no vote in group 1. That says nothing about their part in the others.
+  const isPlaced = shards.some(({ isEverywhere }) => !isEverywhere) && votingNodes.includes(Number(id));
+  const counted = isPlaced ? replicas.filter(({ groupId }) => groupId !== FIRST_GROUP) : replicas;
+  return [id, address, roleOf(Number(id), counted, leaders), String(leads), String(behind)];
 }
 
 /** A node that is joining or leaving has different roles in different groups. Their leaders know best. */

@@ -31,6 +31,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     arguments: "COMMAND",
     meaning: "show and change which group owns which keys",
   },
+  { name: "replicas", arguments: "COMMAND", meaning: "show and change which nodes have which shards" },
   { name: "reshard", arguments: "COMMAND", meaning: "split and merge shards, and move keys between them" },
   {
     name: "upgrade",
@@ -52,6 +53,7 @@ const HAVE_HELP: readonly string[] = [
   "balancer",
   "raft",
   "shards",
+  "replicas",
   "reshard",
   "upgrade",
   "access-keys",
@@ -97,6 +99,8 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       return runLocalCluster(rest, line);
     case "nodes":
       return (await import("./nodes.js")).runNodes(rest, line);
+    case "replicas":
+      return (await import("./replicas.js")).runReplicas(rest, line);
     case "balancer":
       return (await import("./balancer.js")).runBalancer(rest, line);
     case "raft": {

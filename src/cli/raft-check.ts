@@ -16,14 +16,29 @@ interface Replica {
   readonly digest?: string;
 }
 
-/** Prints the comparison. Returns true if every member has answered and all replicas are the same. */
-export async function checkReplicas(group: RaftGroupClient, print: (text: string) => void): Promise<boolean> {
+export interface Comparison {
+  /** Every replica has answered, and all are the same. */
+  readonly areSame: boolean;
+  readonly index: number;
+  readonly replicas: readonly Replica[];
+}
+
+/** Prints the comparison. `wanted` are the nodes that should have a replica by the catalog. */
+export async function checkReplicas(
+  group: RaftGroupClient,
+  wanted: readonly number[],
+  print: (text: string) => void,
+): Promise<Comparison> {
   const members = await group.members();
   const index = await mark(
     group,
     members.filter(({ status }) => !(status instanceof BasaltError)),
   );
   const replicas = await Promise.all(members.map((member) => replicaOf(group, member, index)));
+  for (const id of wanted.map(String)) {
+    if (!replicas.some((replica) => replica.id === id))
+      replicas.push({ id, text: "should have a replica, but is no member yet" });
+  }
   for (const { id, text } of replicas) print(`node ${id}: ${text}\n`);
   const digests = replicas.flatMap(({ digest }) => digest ?? []);
   const differ = new Set(digests).size > 1;
@@ -31,7 +46,7 @@ export async function checkReplicas(group: RaftGroupClient, print: (text: string
     print(`THE REPLICAS DIFFER at index ${index}. Keep all data directories, and report this as a bug.\n`);
   } else if (digests.length === replicas.length) print(`All replicas are the same at index ${index}.\n`);
   else print(`Only ${digests.length} of ${replicas.length} replicas could be compared.\n`);
-  return !differ && digests.length === replicas.length;
+  return { areSame: !differ && digests.length === replicas.length, index, replicas };
 }
 
 async function replicaOf(

@@ -1,6 +1,7 @@
 // The groups on which a command of `basalt raft` acts: all of the cluster, or the one that --group names.
 import { BasaltError } from "../base/index";
-import type { AdminClient, MemberMessage, NodeReplicas } from "../peers/index";
+import type { AdminClient, MemberMessage, NodeReplicas, PlacementMessage } from "../peers/index";
+import { placementAt } from "./placement";
 import { RaftGroupClient } from "./raft-group";
 
 /** Its members are those of the cluster. */
@@ -19,9 +20,10 @@ export class RaftClusterClient {
     /** Any node of the cluster. */
     private readonly address: string,
     private readonly named: number | undefined,
+    readonly wantsJson: boolean,
   ) {}
 
-  group(id: number): RaftGroupClient {
+  private group(id: number): RaftGroupClient {
     return new RaftGroupClient(this.client, this.address, id);
   }
 
@@ -30,10 +32,16 @@ export class RaftClusterClient {
     return this.group(this.named ?? FIRST_GROUP);
   }
 
-  async groups(): Promise<readonly RaftGroupClient[]> {
-    if (this.named !== undefined) return [this.group(this.named)];
-    const { replicas } = await this.listAt(this.address);
-    return replicas.map(({ groupId }) => this.group(groupId));
+  placement(): Promise<PlacementMessage> {
+    return placementAt(this.client, this.address);
+  }
+
+  /** Each group is reached through a node that has a replica of it. */
+  groups({ shards }: PlacementMessage): readonly RaftGroupClient[] {
+    const { client, named } = this;
+    const chosen = shards.filter(({ shard }) => shard === (named ?? shard));
+    if (chosen.length === 0 && named !== undefined) return [this.group(named)];
+    return chosen.map(({ shard, address }) => new RaftGroupClient(client, address || this.address, shard));
   }
 
   /** Asks every node about all its groups. */

@@ -2,9 +2,10 @@
 import { BasaltError } from "../base/index";
 import { clientOptions } from "../config/index";
 import { RaftState } from "../peers/index";
-import { runClusterCommand, usageError } from "./cluster-command";
+import { JSON_SWITCH, runClusterCommand, usageError } from "./cluster-command";
 import type { Action, ClusterCommandLine } from "./cluster-command";
 import { checkReplicas } from "./raft-check";
+import type { Comparison } from "./raft-check";
 import { clusterStatus } from "./cluster-status";
 import { RaftClusterClient } from "./raft-cluster";
 import type { RaftGroupClient } from "./raft-group";
@@ -15,16 +16,19 @@ const ACTIONS: Readonly<Record<string, Action<RaftClusterClient>>> = {
     arguments: [],
     meaning: "show the nodes; with --group, how far each has applied the group's log",
     async run(cluster, _given, print) {
-      const groups = await cluster.groups();
+      const placement = await cluster.placement();
+      const groups = cluster.groups(placement);
       if (groups.length > 1) {
-        const { text, isWell } = clusterStatus(await cluster.nodes());
-        print(text);
+        const nodes = await cluster.nodes();
+        const { text, isWell } = clusterStatus(nodes, placement);
+        print(cluster.wantsJson ? jsonOf({ isWell, nodes }) : text);
         return isWell;
       }
       const [group] = groups as [RaftGroupClient];
       const members = await group.members();
-      print(statusText(group.id, members));
-      return leaderIn(members) !== undefined;
+      const isWell = leaderIn(members) !== undefined;
+      print(cluster.wantsJson ? jsonOf({ isWell, group: group.id, members }) : statusText(group.id, members));
+      return isWell;
     },
   },
   add: {
@@ -66,12 +70,17 @@ const ACTIONS: Readonly<Record<string, Action<RaftClusterClient>>> = {
     arguments: [],
     meaning: "compare the data of all members, while clients go on",
     async run(cluster, _given, print) {
-      const groups = await cluster.groups();
-      let areSame = true;
+      const placement = await cluster.placement();
+      const groups = cluster.groups(placement);
+      const say = cluster.wantsJson ? (): void => undefined : print;
+      const results: (Comparison & { readonly group: number })[] = [];
       for (const group of groups) {
-        if (groups.length > 1) print(`Group ${group.id}\n`);
-        areSame = (await checkReplicas(group, print)) && areSame;
+        if (groups.length > 1) say(`Group ${group.id}\n`);
+        const wanted = placement.shards.find(({ shard }) => shard === group.id)?.voters ?? [];
+        results.push({ group: group.id, ...(await checkReplicas(group, wanted, say)) });
       }
+      const areSame = results.every((result) => result.areSame);
+      if (cluster.wantsJson) print(jsonOf({ areSame, groups: results }));
       return areSame;
     },
   },
@@ -83,15 +92,28 @@ export function runRaft(words: readonly string[], line: ClusterCommandLine): Pro
     {
       name: "raft",
       options: clientOptions,
+      switches: { "--json": `with status and check: ${JSON_SWITCH["--json"]}` },
       actions: ACTIONS,
       introduction:
         "Shows and changes the members of a running cluster. Any node will do: it knows the leaders.\nA change concerns all groups. If it was interrupted, repeat it.",
       failures: ", if `status` found no leader,\nor if `check` could not show that all replicas are the same",
-      target: (client, { address, group }) => new RaftClusterClient(client, address, group),
+      target: (client, { address, group }, switches) => {
+        const wantsJson = switches.has("--json");
+        if (wantsJson && !words.includes("status") && !words.includes("check"))
+          throw new BasaltError("BAD_OPTION", "--json belongs to `raft status` and `raft check`.");
+        return new RaftClusterClient(client, address, group, wantsJson);
+      },
     },
     words,
     line,
   );
+}
+
+/** A node that does not answer has the reason in place of its answer. */
+function jsonOf(value: object): string {
+  const withReasons = (_key: string, part: unknown): unknown =>
+    part instanceof BasaltError ? { error: part.message } : part;
+  return `${JSON.stringify(value, withReasons, 2)}\n`;
 }
 
 async function handOverFrom(
@@ -111,7 +133,8 @@ async function transferAll(
   targetId: string,
   print: (text: string) => void,
 ): Promise<boolean> {
-  const groups = await cluster.groups();
+  const placement = await cluster.placement();
+  const groups = cluster.groups(placement);
   const [only] = groups;
   if (only !== undefined && groups.length === 1) {
     await only.change("transferLeadership", { targetId });
@@ -119,7 +142,12 @@ async function transferAll(
     return true;
   }
   let moved = 0;
-  for (const group of groups) {
+  // A node can only lead the groups of which it has a replica.
+  const absent = placement.shards.filter(
+    ({ isEverywhere, voters }) => !isEverywhere && targetId !== "" && !voters.includes(Number(targetId)),
+  );
+  const possible = groups.filter(({ id }) => !absent.some(({ shard }) => shard === id));
+  for (const group of possible) {
     try {
       await group.change("transferLeadership", { targetId });
       moved++;
@@ -130,7 +158,7 @@ async function transferAll(
   }
   const leader = targetId === "" ? "Another node" : `Node ${targetId}`;
   print(`${leader} leads ${moved} of ${groups.length} groups now. The nodes will balance them again.\n`);
-  return moved === groups.length;
+  return moved === possible.length;
 }
 
 async function leaderSentence(group: RaftGroupClient): Promise<string> {

@@ -2,10 +2,18 @@
 import { BasaltError, SLOT_COUNT } from "../base/index";
 import { jobOptions } from "../config/index";
 import { slotKey, slotOfRouteKey } from "../peers/index";
-import type { AdminClient, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../peers/index";
+import type {
+  AdminClient,
+  PlacedShard,
+  RouteMessage,
+  RoutesMessage,
+  ShardList,
+  ShardMessage,
+} from "../peers/index";
 import { JOB_SWITCHES, JobClient } from "./job-client";
 import { JSON_SWITCH, runClusterCommand, usageError } from "./cluster-command";
 import type { Action, ClusterCommandLine } from "./cluster-command";
+import { nodesText, placementAt } from "./placement";
 import { RaftGroupClient } from "./raft-group";
 import { tableText } from "./table-text";
 
@@ -41,6 +49,11 @@ class ShardsClient {
 
   groups(): Promise<ShardList> {
     return this.client.call(this.address, "listShards", {}, LIST_TIMEOUT_MS);
+  }
+
+  async placement(): Promise<ReadonlyMap<number, PlacedShard>> {
+    const { shards } = await placementAt(this.client, this.address);
+    return new Map(shards.map((placed) => [placed.shard, placed]));
   }
 
   async add(): Promise<ShardMessage> {
@@ -83,10 +96,15 @@ const ACTIONS: Readonly<Record<string, Action<ShardsClient>>> = {
     async run(shards, [group], print) {
       if (group === undefined) {
         const { catalogVersion, shards: groups } = await shards.groups();
+        const placement = await shards.placement();
+        const nodesOf = ({ groupId }: ShardMessage): object => {
+          const placed = placement.get(groupId);
+          return placed?.isEverywhere === false ? { nodes: placed.voters } : {};
+        };
         print(
           shards.shown(
-            { catalogVersion, shards: groups },
-            `Version ${catalogVersion} of the catalog\n\n${groupsText(groups)}`,
+            { catalogVersion, shards: groups.map((each) => ({ ...each, ...nodesOf(each) })) },
+            `Version ${catalogVersion} of the catalog\n\n${groupsText(groups, placement)}`,
           ),
         );
         return true;
@@ -169,14 +187,18 @@ function rangeOf({ routeId, raftGroupId, start, end }: RouteMessage): SlotRange 
   return { route: routeId, group: raftGroupId, start: slotOfRouteKey(start), end: slotOfRouteKey(end) };
 }
 
-function groupsText(groups: readonly ShardMessage[]): string {
+function groupsText(groups: readonly ShardMessage[], placement: ReadonlyMap<number, PlacedShard>): string {
+  const showsNodes = [...placement.values()].some(({ isEverywhere }) => !isEverywhere);
+  const nodesOf = (placed: PlacedShard | undefined): string[] =>
+    showsNodes && placed !== undefined ? [nodesText(placed)] : [];
   const rows = groups.map(({ groupId, slots, routes }) => [
     String(groupId),
     String(slots),
     `${((100 * slots) / SLOT_COUNT).toFixed(1)} %`,
     String(routes),
+    ...nodesOf(placement.get(groupId)),
   ]);
-  return tableText([["group", "slots", "share", "routes"], ...rows]);
+  return tableText([["group", "slots", "share", "routes", ...(showsNodes ? ["nodes"] : [])], ...rows]);
 }
 
 function shareText(slots: number, fairSlots: number): string {

@@ -46,6 +46,7 @@ export { ClusterReports } from "./reports/cluster-reports";
 export { Reporter } from "./reports/reporter";
 export { GroupSites } from "./replicas/group-sites";
 export { JoinPoint } from "./replicas/join-point";
+export { ReplicaAdministration } from "./replicas/replica-administration";
 export { Replication } from "./replicas/replication";
 export type { ReplicaControl } from "./replicas/replica-control";
 export type { ReplicaChange, ReplicaRefusal } from "./replicas/replica-control";

@@ -11,6 +11,8 @@ export type { ShardList, ShardMessage, Shards } from "./admin/shards-service";
 export type { LevelStatus, Upgrades } from "./admin/upgrades-service";
 export { BACKUPS_SCHEMA, backupsService } from "./admin/backups-service";
 export type { BackupMethods, BackupService, ChunkMessage } from "./admin/backups-service";
+export { REPLICATION_SCHEMA, replicationService } from "./admin/replication-service";
+export type { PlacedShard, PlacementMessage, ReplicationCalls } from "./admin/replication-service";
 export { BALANCER_SCHEMA, balancerService } from "./admin/balancer-service";
 export type {
   BalancerCalls,

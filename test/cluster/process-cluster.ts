@@ -360,7 +360,7 @@ export class ProcessCluster {
     else renameSync(copy, directory);
   }
 
-  private directoryOf(node: number): string {
+  directoryOf(node: number): string {
     return join(this.directory.path, `n${node}`);
   }
 

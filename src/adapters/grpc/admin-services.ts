@@ -5,12 +5,14 @@ import {
   DISTRIBUTION_SCHEMA,
   RAFT_ADMIN_SCHEMA,
   REPLICAS_SCHEMA,
+  REPLICATION_SCHEMA,
   RESHARDING_SCHEMA,
   backupsService,
   balancerService,
   raftAdminService,
   readSchema,
   replicasService,
+  replicationService,
   reshardingService,
   shardsService,
   upgradesService,
@@ -24,6 +26,7 @@ import type {
   PortService,
   RaftAdministration,
   Replicas,
+  ReplicationCalls,
   Resharding,
   Shards,
   Upgrades,
@@ -39,6 +42,7 @@ export interface AdministeredNode {
   readonly listReplicas: () => NodeReplicas;
   readonly distribution: Distribution;
   readonly shards: Shards;
+  readonly replication: ReplicationCalls;
   readonly resharding: Resharding;
   readonly upgrades: Upgrades;
 }
@@ -49,12 +53,14 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
   const backups = readSchema(BACKUPS_SCHEMA);
   const balancer = readSchema(BALANCER_SCHEMA);
   const replicas = readSchema(REPLICAS_SCHEMA);
+  const replication = readSchema(REPLICATION_SCHEMA);
   const distribution = readSchema(DISTRIBUTION_SCHEMA);
   return [
     raftAdminService(raftAdmin, node.administration, secret),
     backupsService(backups, node.backups, secret),
     balancerService(balancer, node.balancer, secret),
     replicasService(replicas, node.replicas, node.listReplicas, secret),
+    replicationService(replication, node.replication, secret),
     shardsService(replicas, node.shards, secret),
     reshardingService(node.resharding, secret),
     upgradesService(replicas, node.upgrades, secret),
@@ -64,6 +70,7 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
       backups,
       balancer,
       replicas,
+      replication,
       readSchema(RESHARDING_SCHEMA),
       distribution,
     ]),

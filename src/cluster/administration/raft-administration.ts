@@ -205,7 +205,7 @@ export class GroupAdministration implements RaftAdministration {
   /** The same for changes of the members, which all groups take over from group 1. */
   private asFirstLeader(id: number, previousIndex: number, act: (group: RaftGroup) => Change): Change {
     if (id === FIRST_GROUP) return this.asLeader(id, previousIndex, act);
-    const reason = `The members of group ${id} are those of group 1. Change them there: all groups follow.`;
+    const reason = `The members of group ${id} are those of group 1. Change them there: all groups follow. \`basalt replicas move\` moves a single copy.`;
     return Promise.resolve(refused("FAILED_PRECONDITION", reason));
   }
 

@@ -17,6 +17,7 @@ import {
   PeerLevels,
   REMOVAL_SERVICE,
   RemovalChecks,
+  ReplicaAdministration,
   ReplicaDigests,
   Replication,
   Reporter,
@@ -197,6 +198,13 @@ export class Cluster implements PeerTransport, ClusterBus {
       replicas: new ReplicaDigests({ group: groupOf, storage, scheduler }),
       listReplicas: () => listReplicas(self, replicas),
       shards,
+      replication: new ReplicaAdministration({
+        ...options,
+        control: placed.control,
+        addressOf: (node) => membership.addressOf(node),
+        isConnected,
+        notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
+      }),
       resharding: new JobAdministration(jobs, () => catalog.routes.catalog, bytesOf),
       distribution: {
         catalog,

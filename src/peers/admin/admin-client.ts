@@ -17,6 +17,8 @@ import { RAFT_ADMIN, RAFT_ADMIN_SCHEMA } from "./raft-admin-messages";
 import type { RaftAdminMethods } from "./raft-admin-messages";
 import { REPLICAS, REPLICAS_SCHEMA } from "./replicas-service";
 import type { ReplicasMethods } from "./replicas-service";
+import { REPLICATION, REPLICATION_SCHEMA } from "./replication-service";
+import type { ReplicationMethods } from "./replication-service";
 import { RESHARDING, RESHARDING_SCHEMA } from "./resharding-service";
 import type { ReshardingMethods } from "./resharding-service";
 import { readSchema } from "./schema-file";
@@ -35,6 +37,7 @@ export type AdminMethods = RaftAdminMethods &
   BackupMethods &
   BalancerMethods &
   ReplicasMethods &
+  ReplicationMethods &
   ReshardingMethods &
   ShardsMethods &
   UpgradesMethods &
@@ -56,6 +59,7 @@ export class AdminClient {
       ...readSchema(BALANCER_SCHEMA).methodsOf(BALANCER),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(REPLICAS),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(SHARDS),
+      ...readSchema(REPLICATION_SCHEMA).methodsOf(REPLICATION),
       ...readSchema(RESHARDING_SCHEMA).methodsOf(RESHARDING),
       ...readSchema(REPLICAS_SCHEMA).methodsOf(UPGRADES),
       ...readSchema(DISTRIBUTION_SCHEMA).methodsOf(DISTRIBUTION),

@@ -1,0 +1,122 @@
+// `basalt replicas`: shows which nodes have which shards, sets the replication factor, and moves a replica by hand.
+import { nodeOfReplica } from "../../base/index";
+import type { Site } from "../../kv/index";
+import type { Logger } from "../../observability/index";
+import type { Answer, PlacedShard, PlacementMessage, ReplicationCalls } from "../../peers/index";
+import { FIRST_GROUP, groupOf, isChanging, wantedNodesOf } from "../../routing/index";
+import { refused } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
+import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { ReplicaControl, ReplicaRefusal } from "./replica-control";
+
+export interface ReplicaAdministrationOptions {
+  readonly control: ReplicaControl;
+  /** All groups of the cluster. Group 1 comes first. */
+  readonly sites: readonly Site[];
+  readonly catalog: Pick<ShardCatalog, "routes">;
+  readonly addressOf: (node: number) => string;
+  readonly isConnected: (node: number) => boolean;
+  readonly notLeading: () => Refused;
+  readonly logger: Logger;
+}
+
+type Move = Parameters<ReplicationCalls["moveReplica"]>[0];
+
+const MAX_FACTOR = 1000;
+const UNKNOWN = refused("UNKNOWN", "The change may or may not have been stored. See: basalt replicas list");
+
+export class ReplicaAdministration implements ReplicationCalls {
+  constructor(private readonly options: ReplicaAdministrationOptions) {}
+
+  getPlacement(): Answer<PlacementMessage> {
+    const { control, sites } = this.options;
+    const { factor = 0, votingNodes } = control;
+    return { value: { factor, votingNodes, shards: sites.map((site) => this.shardOf(site)) } };
+  }
+
+  async setReplicationFactor({ factor }: { readonly factor: number }): Promise<Answer<PlacementMessage>> {
+    const { control, sites, notLeading, logger } = this.options;
+    if (factor < 1 || factor > MAX_FACTOR)
+      return refused("INVALID_ARGUMENT", `The number of copies must be from 1 to ${MAX_FACTOR}.`);
+    if (sites[0]!.evaluator?.available !== true) return notLeading();
+    const outcome = await control.setFactor(factor);
+    if (outcome === "unknown") return UNKNOWN;
+    if (outcome === "belowLevel") {
+      return refused(
+        "FAILED_PRECONDITION",
+        "Every node keeps every shard until the cluster is upgraded. Run: basalt upgrade finish",
+      );
+    }
+    logger.info({ replicas: factor }, "the number of copies of each shard was changed");
+    return this.getPlacement();
+  }
+
+  async moveReplica(move: Move): Promise<Answer<PlacementMessage>> {
+    const { control, notLeading, logger } = this.options;
+    const { shard, from, to } = move;
+    const outcome = await control.change(shard, { add: to, drop: from });
+    switch (outcome) {
+      case "changed":
+        logger.info({ group: shard, from, to }, "a replica begins to move, as requested");
+        return this.getPlacement();
+      case "notLeading":
+        return notLeading();
+      case "stale":
+        return refused("ABORTED", "The catalog was changed at the same moment. Try again.");
+      case "unknown":
+        return UNKNOWN;
+      default:
+        return refused(
+          outcome === "unknownGroup" ? "NOT_FOUND" : "FAILED_PRECONDITION",
+          reasonOf(outcome, move),
+        );
+    }
+  }
+
+  private shardOf({ group: shard, leader, evaluator }: Site): PlacedShard {
+    const { catalog, addressOf, isConnected } = this.options;
+    const set = groupOf(catalog.routes.catalog, shard)?.replicas;
+    if (set === undefined) {
+      const address = evaluator === undefined ? addressOf(leader) : "";
+      return {
+        shard,
+        leader,
+        address,
+        isEverywhere: true,
+        voters: [],
+        learners: [],
+        leaving: [],
+        isChanging: false,
+      };
+    }
+    const { voters, learners } = wantedNodesOf(set);
+    const leaving = set.leaving.map(nodeOfReplica);
+    const other = [leader, ...leaving, ...voters].find((node) => node !== 0 && isConnected(node));
+    // A replica that is not a member yet, or not any more, knows nothing about its group.
+    const isOwn = evaluator?.leads === true || (evaluator !== undefined && other === undefined);
+    const address = isOwn ? "" : addressOf(other ?? voters[0]!);
+    const sorted = (nodes: readonly number[]): number[] => nodes.toSorted((one, next) => one - next);
+    const lists = { voters: sorted(voters), learners: sorted(learners), leaving: sorted(leaving) };
+    return { shard, leader, address, isEverywhere: false, ...lists, isChanging: isChanging(set) };
+  }
+}
+
+function reasonOf(refusal: ReplicaRefusal, { shard, from, to }: Move): string {
+  switch (refusal) {
+    case "unknownGroup":
+      return `There is no shard ${shard}.`;
+    case "everywhere":
+      return shard === FIRST_GROUP
+        ? "Shard 1 stores the catalog, so it stays on every node."
+        : `Shard ${shard} is on every node. Copies move only when there are more nodes than copies.`;
+    case "unfitNode":
+      return `Node ${to} cannot take the copy: it has one already, or is no member that may vote. See: basalt replicas list`;
+    case "noReplica":
+    case "lastReplica":
+      return `Node ${from} has no voting copy of shard ${shard}. See: basalt replicas list`;
+    case "notNow":
+      return `Shard ${shard} is still giving up its surplus copies. Try again in a moment.`;
+    case "exhausted":
+      return `The copies of shard ${shard} have moved too often. Merge it into another shard.`;
+  }
+}

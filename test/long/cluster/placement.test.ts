@@ -1,0 +1,117 @@
+// Six nodes keep three copies of each shard. So each node stores about half of the data, and still answers every request.
+import { randomBytes } from "node:crypto";
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { PlacementMessage } from "../../../src/peers/index";
+import { eventually } from "../../cluster/deadlines";
+import { withCluster } from "../../cluster/process-cluster";
+import type { ProcessCluster } from "../../cluster/process-cluster";
+
+const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 400_000;
+const NODES = [1, 2, 3, 4, 5, 6];
+const VALUE_BYTES = 16 * 1024;
+/** Random values cannot be compressed. */
+const DATA = new Map(
+  Array.from({ length: 3000 }, (_, at) => [`key:${at}`, randomBytes(VALUE_BYTES * 0.75).toString("base64")]),
+);
+const DATA_BYTES = DATA.size * VALUE_BYTES;
+
+async function settled(cluster: ProcessCluster, copies: number): Promise<PlacementMessage["shards"]> {
+  return eventually(PATIENCE_MS, `the shards do not have ${copies} copies`, async () => {
+    const { shards } = JSON.parse(await cluster.administer("replicas", "list", "--json")) as PlacementMessage;
+    const placed = shards.slice(1);
+    return placed.every(
+      ({ voters, isChanging, leader }) => voters.length === copies && !isChanging && leader !== 0,
+    )
+      ? placed
+      : undefined;
+  });
+}
+
+async function expectEverythingThrough(cluster: ProcessCluster, node: number): Promise<void> {
+  const client = await cluster.connect(node);
+  const keys = [...DATA.keys()].filter((_, at) => at % 10 === node);
+  expect(await Promise.all(keys.map((key) => client.send("GET", key)))).toEqual(
+    keys.map((key) => DATA.get(key)),
+  );
+  const some = keys.slice(0, 30);
+  expect(await client.send("MSET", ...some.flatMap((key) => [key, DATA.get(key)!]))).toBe("OK");
+  expect(await client.send("MGET", ...some)).toEqual(some.map((key) => DATA.get(key)));
+  expect(await client.send("DBSIZE")).toBe(DATA.size);
+  await client.close();
+}
+
+/** The rows that the node has, as `basalt raft check` counts them. */
+async function rowsByNode(cluster: ProcessCluster): Promise<ReadonlyMap<number, number>> {
+  const rows = new Map<number, number>();
+  for (const [, node, count] of (await cluster.raft("check")).matchAll(/^node (\d+): (\d+) rows/gm)) {
+    rows.set(Number(node), (rows.get(Number(node)) ?? 0) + Number(count));
+  }
+  return rows;
+}
+
+/** The size of the files with rows and long values. The write-ahead log is reused, so it does not count. */
+function storedBytes(cluster: ProcessCluster, node: number): number {
+  const directory = cluster.directoryOf(node);
+  const files = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) =>
+    /\.(sst|blob)$/.test(name),
+  );
+  return files.reduce(
+    (sum, name) => sum + (statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0),
+    0,
+  );
+}
+
+test(
+  "six nodes hold half of the data each, answer everything, lose one node for good, and give space back",
+  async () => {
+    await withCluster({ size: 6, shards: 13, flags: ["--replicas", "3"] }, async (cluster) => {
+      await cluster.administer("balancer", "off");
+      const [shard] = await settled(cluster, 3);
+      const writer = await cluster.connect(1);
+      await Promise.all([...DATA].map(([key, value]) => writer.send("SET", key, value)));
+      await writer.close();
+      for (const node of NODES) await expectEverythingThrough(cluster, node);
+      // Shard 1 is on every node, with a thirteenth of the keys.
+      const rows = [...(await rowsByNode(cluster)).values()];
+      const allRows = rows.reduce((sum, count) => sum + count, 0) / (3 + 3 / 13);
+      expect(rows.map((count) => count / allRows).filter((share) => share < 0.4 || share > 0.65)).toEqual([]);
+      expect(await cluster.administer("shards", "list")).toMatch(/^2 .* \d, \d, \d$/m);
+
+      // The copy's new node fails during the move.
+      const [from, to] = [shard!.voters[0]!, NODES.find((node) => !shard!.voters.includes(node))!];
+      await cluster.administer("replicas", "move", "2", String(from), String(to));
+      await cluster.kill(to);
+      await cluster.start(to);
+      expect((await settled(cluster, 3))[0]!.voters.toSorted()).toEqual(
+        [...shard!.voters.slice(1), to].toSorted(),
+      );
+
+      await cluster.kill(6);
+      expect(await cluster.raft("status").catch((error: { stdout: string }) => error.stdout)).toMatch(
+        /^Node 6 does not answer, and should have groups /m,
+      );
+      await eventually(PATIENCE_MS, "node 6 is not removed", () =>
+        cluster.raft("remove", "6").catch(() => undefined),
+      );
+      expect((await settled(cluster, 3)).filter(({ voters }) => voters.includes(6))).toEqual([]);
+      await cluster.join(6);
+      await expectEverythingThrough(cluster, 6);
+      expect([...(await rowsByNode(cluster)).keys()].toSorted()).toEqual(NODES);
+
+      // A clean stop writes everything to files.
+      await cluster.stop(1);
+      const before = storedBytes(cluster, 1);
+      await cluster.start(1);
+      await cluster.administer("replicas", "set", "1");
+      await settled(cluster, 1);
+      for (const node of NODES) await expectEverythingThrough(cluster, node);
+      expect(before).toBeGreaterThan(0.4 * DATA_BYTES);
+      await eventually(PATIENCE_MS, "the space does not come back", () =>
+        Promise.resolve(storedBytes(cluster, 1) < 0.65 * before || undefined),
+      );
+    });
+  },
+  TIMEOUT_MS,
+);
