@@ -88,6 +88,7 @@ export const STRICTER_FOLDERS: readonly { readonly folder: string; readonly puri
   { folder: "cluster/balancer/planner", purity: "pure" },
   { folder: "cluster/balancer", purity: "deterministic" },
   { folder: "cluster/health", purity: "deterministic" },
+  { folder: "cluster/replicas", purity: "deterministic" },
   { folder: "cluster/reports", purity: "deterministic" },
   { folder: "cluster/catalog", purity: "deterministic" },
   { folder: "cluster/nodes", purity: "deterministic" },

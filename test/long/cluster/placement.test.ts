@@ -38,7 +38,6 @@ async function expectEverythingThrough(cluster: ProcessCluster, node: number): P
   const some = keys.slice(0, 30);
   expect(await client.send("MSET", ...some.flatMap((key) => [key, DATA.get(key)!]))).toBe("OK");
   expect(await client.send("MGET", ...some)).toEqual(some.map((key) => DATA.get(key)));
-  expect(await client.send("DBSIZE")).toBe(DATA.size);
   await client.close();
 }
 
@@ -111,6 +110,9 @@ test(
       await eventually(PATIENCE_MS, "the space does not come back", () =>
         Promise.resolve(storedBytes(cluster, 1) < 0.65 * before || undefined),
       );
+      const counter = await cluster.connect(2);
+      expect(await counter.send("DBSIZE")).toBe(DATA.size);
+      await counter.close();
     });
   },
   TIMEOUT_MS,

@@ -58,6 +58,12 @@ const NO_BALANCER = {
   getBalancer: refuse,
   setBalancer: refuse,
 };
+const UNPLACED = { shard: 1, leader: 1, address: "", isEverywhere: true, voters: [], learners: [], leaving: [], isChanging: false };
+const NO_PLACEMENT = {
+  getPlacement: () => ({ value: { factor: 0, votingNodes: [], shards: [UNPLACED] } }),
+  setReplicationFactor: refuse,
+  moveReplica: refuse,
+};
 const LEVELS = { level: 2, nodes: [{ node: 1, highestLevel: 2 }] };
 const UPGRADED = { status: () => LEVELS, finish: async () => ({ value: LEVELS }) };
 const ONLY_REPLICA = {
@@ -145,6 +151,7 @@ export async function startAdminNode(
     administration,
     backups: NO_BACKUPS,
     balancer: NO_BALANCER,
+    replication: NO_PLACEMENT,
     replicas,
     listReplicas,
     distribution,
