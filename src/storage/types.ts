@@ -239,7 +239,7 @@ export interface Storage extends RowStorage {
   flush(): void;
   /** Requests that deleted rows leave the disk soon. Repeat it while space is short: each time does a part. */
   reclaimSpace(): void;
-  /** The same for large deletions and compacted log entries alone. Call it from time to time: it is cheap. */
+  /** The same for large deletions, removed groups and compacted log entries alone. Call it from time to time: it is cheap. */
   reclaimDeletions(): void;
 
   multiGet(group: number, keys: readonly ByteString[], tier: ReadTier): (ByteString | null | NotInMemory)[];

@@ -6,6 +6,7 @@
 
 #include "base/assertion.h"
 #include "reports/engine-figures.h"
+#include "formats/row-format.h"
 #include "rocksdb/experimental.h"
 #include "rocksdb/options.h"
 
@@ -191,9 +192,28 @@ void Engine::CompactLoneLevel0() {
   instances_.data()->CompactFiles(options, instances_.key_values, names, family.levels.back().level).PermitUncheckedError();
 }
 
+namespace {
+
+/** The keys of all groups that this node does not have. Tables may still hold the rows of those that it had. */
+std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
+  std::sort(groups.begin(), groups.end());
+  groups.push_back(UINT32_MAX);
+  std::vector<DeletedRange> ranges;
+  uint32_t next = 1;
+  for (const uint32_t group : groups) {
+    if (next < group) ranges.push_back({GroupPrefix(next), GroupPrefix(group)});
+    next = group + 1;
+  }
+  return ranges;
+}
+
+}  // namespace
+
 void Engine::ReclaimDeletions() {
   loaders_.Submit([this] {
-    if (!deleted_ranges_.empty() && deleted_ranges_.RequestCompactions()) TryFlush();
+    if (deleted_ranges_.empty()) deleted_ranges_.Add(RangesBetween(groups_.groups()));
+    if (deleted_ranges_.RequestCompactions()) TryFlush();
+    if (!events_.failed() && !deleted_ranges_.empty()) CompactLoneLevel0();
     if (!events_.failed()) log_space_.Reclaim();
   });
 }

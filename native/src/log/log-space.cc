@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "formats/row-format.h"
 #include "rocksdb/options.h"
@@ -53,19 +54,25 @@ bool LogSpace::IsWorthRewriting() const {
   return rewritten <= compacted * kMaxRewrittenPerFreed && rewritten + kFlushBytes < free;
 }
 
+// Everything between the live entries of two groups is dead: compacted entries, and those of groups that have left this node.
 uint64_t LogSpace::CompactedBytes() const {
   uint64_t sum = 0;
-  for (const uint32_t group : groups_->groups()) {
-    const uint64_t last = groups_->log_bounds(group).truncated.index;
-    if (last == 0) continue;
-    const std::string begin = LogKey(group, 0);
-    const std::string end = LogKey(group, last + 1);
+  const auto add = [this, &sum](const std::string& begin, const std::string& end) {
     const rocksdb::Range range(begin, end);
     uint64_t bytes = 0;
     const rocksdb::Status status = instances_->log()->GetApproximateSizes(rocksdb::SizeApproximationOptions(),
                                                                           instances_->raft_log, &range, 1, &bytes);
     if (status.ok()) sum += bytes;
+  };
+  std::vector<uint32_t> groups = groups_->groups();
+  std::sort(groups.begin(), groups.end());
+  uint32_t next = 1;
+  for (const uint32_t group : groups) {
+    const uint64_t last = groups_->log_bounds(group).truncated.index;
+    if (last > 0 || next < group) add(LogKey(std::min(next, group), 0), LogKey(group, last + 1));
+    next = group + 1;
   }
+  add(LogKey(next, 0), LogKey(UINT32_MAX, UINT64_MAX));
   return sum;
 }
 

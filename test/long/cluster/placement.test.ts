@@ -8,12 +8,14 @@ import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";
 
 const PATIENCE_MS = 90_000;
+/** A node looks for space to reclaim every ten seconds. */
+const RECLAIM_MS = 45_000;
 const TIMEOUT_MS = 400_000;
 const NODES = [1, 2, 3, 4, 5, 6];
 const VALUE_BYTES = 16 * 1024;
 /** Random values cannot be compressed. */
 const DATA = new Map(
-  Array.from({ length: 3000 }, (_, at) => [`key:${at}`, randomBytes(VALUE_BYTES * 0.75).toString("base64")]),
+  Array.from({ length: 6000 }, (_, at) => [`key:${at}`, randomBytes(VALUE_BYTES * 0.75).toString("base64")]),
 );
 const DATA_BYTES = DATA.size * VALUE_BYTES;
 
@@ -107,7 +109,7 @@ test(
       await settled(cluster, 1);
       for (const node of NODES) await expectEverythingThrough(cluster, node);
       expect(before).toBeGreaterThan(0.4 * DATA_BYTES);
-      await eventually(PATIENCE_MS, "the space does not come back", () =>
+      await eventually(RECLAIM_MS, "the space does not come back", () =>
         Promise.resolve(storedBytes(cluster, 1) < 0.65 * before || undefined),
       );
       const counter = await cluster.connect(2);

@@ -1,17 +1,19 @@
 // Moves replicas all the time, as the balancer does, but without its caution: also to nodes that are down, back to nodes that have just
-// lost one, and while another move of the group is under way. Now and then it changes the replication factor.
+// lost one, and while another move of the group is under way. In some runs it changes the replication factor, and in others it replaces a node.
 import { nodeOfReplica } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import { isChanging, wantedNodesOf } from "../../../src/routing/index";
 import type { ReplicaSet } from "../../../src/routing/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import { NodeReplacement } from "./node-replacement";
 
 export const PLACED_NODES = [1, 2, 3, 4, 5];
 export const FIRST_FACTOR = 3;
-const INTERVAL_MS = 500;
+const INTERVAL_MS = 300;
 
 export class ReplicaOperator {
+  readonly replacement: NodeReplacement | undefined;
   private isCalm = false;
   private moves = 0;
   private superseded = 0;
@@ -19,19 +21,32 @@ export class ReplicaOperator {
   constructor(
     private readonly world: SimulatedCluster,
     private readonly random: SeededRandom,
-  ) {}
-
-  get figures(): Readonly<Record<string, number>> {
-    return { "replica moves": this.moves, "of them during another": this.superseded };
+    /** A node has left the cluster, and comes back as a new one. */
+    removed: (nodeId: number) => void,
+  ) {
+    this.replacement = random.chance(0.4) ? new NodeReplacement(world, random.fork(), removed) : undefined;
   }
 
-  start(): void {
+  get figures(): Readonly<Record<string, number>> {
+    return {
+      "replica moves": this.moves,
+      "of them during another": this.superseded,
+      "replaced nodes": Number(this.replacement !== undefined),
+    };
+  }
+
+  start(mainMs: number): void {
+    this.replacement?.start(mainMs);
+    this.actLater();
+  }
+
+  private actLater(): void {
     const { agenda } = this.world;
     agenda.after(INTERVAL_MS * (0.2 + 1.6 * this.random.fraction()), () => {
       if (this.isCalm) return;
       const { leader } = this;
       leader?.life.post(0, () => agenda.begin(() => this.act(leader)), "clients");
-      this.start();
+      this.actLater();
     });
   }
 
@@ -42,7 +57,7 @@ export class ReplicaOperator {
   /** No change is under way or due, and the nodes have exactly the replicas that the catalog lists, on their disks too. */
   get isSettled(): boolean {
     const { leader, world } = this;
-    if (leader === undefined) return false;
+    if (leader === undefined || this.replacement?.isDone === false) return false;
     const { catalog } = leader.shards.routes;
     if (leader.cluster.replication.upkeep.plan(catalog).size > 0) return false;
     return catalog.groups.slice(1).every(({ id, isRemoved, replicas: set }) => {
@@ -64,12 +79,15 @@ export class ReplicaOperator {
     const { random, world } = this;
     if (process.failure !== undefined) return;
     const { replicaControl } = process.cluster;
-    if (random.chance(0.08)) {
+    // With fewer than three copies, a lost node would take a group with it.
+    if (this.replacement === undefined && random.chance(0.04)) {
       const factor = random.pick([1, 2, 3, 3, 4]);
       return world.note(`the factor becomes ${factor}: ${await replicaControl.setFactor(factor)}`);
     }
-    const { id, replicas: set } = random.pick(process.shards.routes.catalog.groups);
-    if (set === undefined || (isChanging(set) && random.chance(0.7))) return;
+    const { id, replicas: set } = random.pick(
+      process.shards.routes.catalog.groups.filter(({ isRemoved }) => !isRemoved),
+    );
+    if (set === undefined || (isChanging(set) && random.chance(0.85))) return;
     const change = this.moveOf(set);
     const outcome = await replicaControl.change(id, change);
     world.note(`group ${id} moves from n${change.drop} to n${change.add}: ${outcome}`);

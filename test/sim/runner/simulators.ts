@@ -4,6 +4,7 @@ import { CANARY_SEEDS, CLUSTER_CANARIES } from "../cluster/cluster-canaries";
 import { ClusterWorld, runCluster } from "../cluster/cluster-world";
 import { MOVE_CANARIES } from "../shards/move-canaries";
 import { SHARD_CANARIES } from "../shards/shard-canaries";
+import { REPLICA_CANARIES } from "../replicas/replica-canaries";
 import { ShardWorld } from "../shards/shard-world";
 import { runSimulation } from "../world";
 
@@ -115,12 +116,19 @@ export const MOVES: Simulator = {
   },
 };
 
-/** Five nodes, among which the replicas of the groups move. */
+/** Five nodes, among which the replicas of the groups move. In every second run, keys move, too. */
 export const REPLICAS: Simulator = {
   name: "replicas",
-  canaries: [],
-  async run(seed) {
-    return (await new ShardWorld({ seed, movesReplicas: true }).run()).figures;
+  canaries: REPLICA_CANARIES.map((canary) => ({ ...canary, withinSeeds: 300 })),
+  async run(seed, canary) {
+    const options = {
+      seed,
+      movesReplicas: true,
+      movesKeys: seed % 2 === 0,
+      hasTables: seed % 5 === 0,
+      mainMs: 15_000,
+    };
+    return (await new ShardWorld({ ...options, ...sabotageOf(REPLICA_CANARIES, canary) }).run()).figures;
   },
 };
 

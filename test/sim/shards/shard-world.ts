@@ -162,7 +162,12 @@ export class ShardWorld extends SimulatedCluster {
       restartLater: (each, delayMs) => this.startLater(each, delayMs),
     });
     this.operator = new ShardOperator(this, random.fork(), () => this.workload.rushScripts());
-    this.replicaOperator = options.movesReplicas === true ? new ReplicaOperator(this, random.fork()) : undefined;
+    this.replicaOperator =
+      options.movesReplicas === true
+        ? new ReplicaOperator(this, random.fork(), (nodeId) =>
+            this.checks.forEach(({ raft }) => raft.claims.forget(nodeId)),
+          )
+        : undefined;
     this.access = new AccessChecks(this, this.network, this.history.operations);
     this.subscribers = new Subscribers(this, random.fork());
     this.exporter = new Exporter(this, this.history, random.fork());
@@ -218,10 +223,12 @@ export class ShardWorld extends SimulatedCluster {
         refused: (nodeId, by, reason) => {
           // Its log may have grown since it sent its greeting. Then it tries again.
           const isUsual = /still waiting|disk .* has failed|has acknowledged entry/.test(reason);
+          if (this.replicaOperator?.replacement?.concerns(nodeId, by) === true) return;
           assert(isUsual, `node ${by} admits node ${nodeId}, which has its own directory: ${reason}`);
         },
       },
       expelled: (node, error) => {
+        if (this.replicaOperator?.replacement?.joinsAgain(node, error) === true) return;
         throw new Error(`node ${node.nodeId} was expelled: ${error.message}`);
       },
       ran: (process) => this.ran(process),
@@ -298,6 +305,10 @@ export class ShardWorld extends SimulatedCluster {
     };
   }
 
+  protected override mayStart(node: ClusterNode): boolean {
+    return this.replicaOperator?.replacement?.mayStart(node) ?? true;
+  }
+
   protected override advance(): void {
     super.advance();
     this.access.poll();
@@ -311,7 +322,7 @@ export class ShardWorld extends SimulatedCluster {
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
       else this.resharder.start();
-      this.replicaOperator?.start();
+      this.replicaOperator?.start(mainMs);
       this.subscribers.start();
       this.exporter.start();
       this.bank.start();

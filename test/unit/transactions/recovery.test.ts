@@ -230,3 +230,23 @@ test("a home that cannot commit its outcome tells nobody, so its successor still
   talk(groups);
   expect(values(groups)).toEqual(["1", "1"]);
 });
+
+test("a transaction with keys aborts if one of its groups was removed before it prepared", () => {
+  const groups = new Groups(2);
+  groups.answerTo(HOME, onHome);
+  groups.node(OTHER).evaluator.close();
+  talk(groups);
+  expect(groups.read(HOME, "a")).toBe("waits");
+  groups.removed.add(OTHER);
+  talk(groups);
+  expect(groups.read(HOME, "a")).toBe(null);
+});
+
+test("a transaction aborts if its home was removed before it prepared", () => {
+  const groups = new Groups(2);
+  groups.answerTo(OTHER, onOther);
+  groups.node(HOME).evaluator.close();
+  groups.removed.add(HOME);
+  talk(groups);
+  expect(groups.read(OTHER, "b")).toBe(null);
+});

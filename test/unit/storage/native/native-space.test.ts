@@ -80,3 +80,29 @@ test("compacted log entries free their disk space without further writes, and th
     directory.remove();
   }
 });
+
+test("a removed group frees the space of its rows and of its log, also after a restart", async () => {
+  const directory = new TemporaryDirectory();
+  let node = new NativeNode({ directory: directory.path, nodeId: 1 });
+  const random = new SeededRandom(1);
+  try {
+    for (let at = 0; at < 12; at++)
+      await node.write(put(row(`large:${at}`), random.bytes(MEGABYTE).toString("latin1")));
+    // A restart writes the log to tables.
+    await node.storage.close();
+    node = new NativeNode({ directory: directory.path, nodeId: 1 });
+    await new Promise<void>((done) => node.storage.removeGroup(GROUP, done));
+    await node.storage.close();
+    node = new NativeNode({ directory: directory.path, nodeId: 1 });
+    const usedBytes = (): number => fileBytes(directory.path, "data") + fileBytes(directory.path, "log");
+    await eventually(FREED_MS, "the space of the removed group is still occupied", async () => {
+      node.storage.reclaimDeletions();
+      await pause(REQUEST_MS / 5);
+      return usedBytes() < 2 * MEGABYTE ? true : undefined;
+    });
+    expect(node.storage.groups()).toEqual([]);
+  } finally {
+    await node.storage.close();
+    directory.remove();
+  }
+});

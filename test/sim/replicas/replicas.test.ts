@@ -1,0 +1,19 @@
+// Replicas move under faults. Ordinary seeds must pass, and every canary must be found.
+import { findCanary } from "../runner/canary-seeds";
+import { REPLICAS, sumOf } from "../runner/simulators";
+import type { Figures } from "../runner/simulators";
+
+const SEEDS = 4;
+
+test("ordinary seeds pass, and together they move replicas and replace a node", async () => {
+  let sum: Figures = {};
+  for (let seed = 1; seed <= SEEDS; seed++) sum = sumOf(sum, await REPLICAS.run(seed));
+  expect(sum["replica moves"]).toBeGreaterThan(2 * SEEDS);
+  expect(sum["replaced nodes"]).toBeGreaterThan(0);
+});
+
+test.each(REPLICAS.canaries.map((canary) => [canary.name, canary] as const))("%s", async (_, canary) => {
+  const { seed, message } = await findCanary(REPLICAS, canary);
+  expect(message).toMatch(new RegExp(`^seed ${seed}, step \\d+: `));
+  if (seed > SEEDS) await REPLICAS.run(seed);
+});
