@@ -143,8 +143,8 @@ export const serverOptions = {
   replicas: option<number | undefined>({
     kind: integerKind(1, 1000),
     default: { value: undefined },
-    shownDefault: "the number of first members, at least 3",
-    meaning: "copies of each shard in a new cluster; `basalt replicas set` changes it later",
+    shownDefault: "first members, at least 3",
+    meaning: "copies of each shard in a new cluster",
     owner: "raft",
   }),
   zone: option<string>({

@@ -30,12 +30,13 @@ export class HostCluster {
   }
 
   /** Starts a node with the group's first voters, whether or not it is one of them. */
-  add(id: number, disk = new MemoryDisk()): HostNode {
+  add(id: number, disk = new MemoryDisk(), generation = 0): HostNode {
     const { roomOf } = this.options;
     const node = new HostNode(disk, {
       ...this.options,
       ...(roomOf !== undefined && { diskRoom: roomOf(id) }),
       nodeId: id,
+      generation,
       voters: this.voters,
       transport: {
         send: (batch) => {

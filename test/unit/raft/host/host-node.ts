@@ -18,6 +18,8 @@ export interface HostNodeOptions extends Partial<NodeHostOptions> {
   readonly fsync?: "always" | "never";
   /** Opens the groups with these voters in place of the stored ones. */
   readonly isRestoring?: boolean;
+  /** Of the node's replicas. */
+  readonly generation?: number;
   /** For clusters: each node's `diskRoom`. */
   readonly roomOf?: (node: number) => DiskRoom;
 }
@@ -76,12 +78,12 @@ export class HostNode {
       failed: (error) => this.told.push(`host failed: ${error.message}`),
       ...options,
     });
-    const { isRestoring, voters = [nodeId] } = options;
-    this.groups = (options.groups ?? [GROUP]).map((id) => this.open(id, voters, isRestoring));
+    const { isRestoring, generation, voters = [nodeId] } = options;
+    this.groups = (options.groups ?? [GROUP]).map((id) => this.open(id, voters, isRestoring, generation));
   }
 
-  private open(id: number, voters: readonly number[], isRestoring?: boolean): RaftGroup {
-    const group = this.host.openGroup(id, voters, isRestoring);
+  private open(id: number, voters: readonly number[], isRestoring?: boolean, generation?: number): RaftGroup {
+    const group = this.host.openGroup(id, voters, isRestoring, generation);
     group.listen({
       leading: (term) => this.told.push(`leading ${term}`),
       yielding: () => this.told.push("yielding"),

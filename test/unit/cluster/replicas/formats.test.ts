@@ -1,0 +1,41 @@
+// Tests the rows, records and messages of replicas against their vectors.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { decodeHeldReplicas, encodeHeldReplicas } from "../../../../src/cluster/replicas/held-replicas";
+import type { HeldReplica } from "../../../../src/cluster/replicas/held-replicas";
+import { decodeNumberRow, encodeNumberRow } from "../../../../src/cluster/replicas/replica-rows";
+import { encodeConfirmation } from "../../../../src/cluster/replicas/replication";
+import { encodeQuestion } from "../../../../src/cluster/shards/removal-checks";
+import { textOf, vectorsFolder } from "../../vectors";
+
+const { number, held, confirmation, question } = JSON.parse(
+  readFileSync(join(vectorsFolder(), "replicas.json"), "utf8"),
+) as {
+  number: { hex: string; value: number };
+  held: { hex: string; entries: [number, HeldReplica][] };
+  confirmation: { hex: string; group: number; epoch: number };
+  question: { hex: string; asked: number; emptied: number };
+};
+
+const damagedFormsOf = (hex: string): string[] => [hex.slice(0, -2), `02${hex.slice(2)}`].map(textOf);
+
+test("a factor or an epoch", () => {
+  expect([encodeNumberRow(number.value), decodeNumberRow(textOf(number.hex))]).toEqual([
+    textOf(number.hex),
+    number.value,
+  ]);
+  for (const row of damagedFormsOf(number.hex))
+    expect(() => decodeNumberRow(row)).toThrow("cannot be decoded");
+});
+
+test("the replicas of a node", () => {
+  expect(encodeHeldReplicas(new Map(held.entries))).toBe(textOf(held.hex));
+  expect([...decodeHeldReplicas(textOf(held.hex))]).toEqual(held.entries);
+  for (const record of damagedFormsOf(held.hex))
+    expect(() => decodeHeldReplicas(record)).toThrow("cannot be decoded");
+});
+
+test("the messages", () => {
+  expect(encodeConfirmation(confirmation.group, confirmation.epoch).toString("hex")).toBe(confirmation.hex);
+  expect(encodeQuestion(question.asked, question.emptied).toString("hex")).toBe(question.hex);
+});

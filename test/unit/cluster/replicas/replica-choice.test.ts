@@ -1,0 +1,39 @@
+// The nodes that get replicas.
+import { ReplicaChoice } from "../../../../src/cluster/replicas/replica-choice";
+import type { ChoiceFacts } from "../../../../src/cluster/replicas/replica-choice";
+import { FIRST_CATALOG } from "../../../../src/routing/index";
+
+const SIX = [1, 2, 3, 4, 5, 6];
+
+function choice(facts: Partial<ChoiceFacts> = {}): ReplicaChoice {
+  const usual = { factor: 3, votingNodes: SIX, learningNodes: [], isUsable: () => true, zoneOf: () => "" };
+  return new ReplicaChoice(FIRST_CATALOG, { ...usual, ...facts });
+}
+
+test("six first members keep half of the groups each", () => {
+  const chooser = choice();
+  const chosen = Array.from({ length: 8 }, () => chooser.among({ voters: SIX, learners: [] }).voters).flat();
+  expect(SIX.map((node) => chosen.filter((each) => each === node).length)).toEqual([4, 4, 4, 4, 4, 4]);
+});
+
+test("the copies of a new group go to different zones, and not to a node that is down", () => {
+  const zoneOf = (node: number): string => "aabbcc"[node - 1]!;
+  expect(choice({ zoneOf, isUsable: (node) => node !== 3 }).forNewGroup()).toEqual([1, 4, 5]);
+});
+
+test("a node that leaves the cluster is replaced, but one that is only down is not", () => {
+  const facts = { votingNodes: [1, 2, 4, 5], isUsable: (node: number) => node !== 2 && node !== 4 };
+  expect(choice(facts).mended({ voters: [1, 2, 3], learners: [] }).voters).toEqual([1, 2, 5]);
+});
+
+test("with a lower factor, the copy on a node that is down goes first", () => {
+  const facts = { factor: 2, isUsable: (node: number) => node !== 1 };
+  expect(choice(facts).mended({ voters: [1, 2, 3], learners: [] }).voters).toEqual([2, 3]);
+});
+
+test("a node that was added as a learner gets a copy, and keeps it after its promotion if a voter is missing", () => {
+  const learning = choice({ votingNodes: [1, 2, 3, 4], learningNodes: [5] });
+  expect(learning.mended({ voters: [1, 2, 3], learners: [] })).toEqual({ voters: [1, 2, 3], learners: [5] });
+  expect(choice().mended({ voters: [1, 2], learners: [5] })).toEqual({ voters: [1, 2, 5], learners: [] });
+  expect(choice().mended({ voters: [1, 2, 3], learners: [5] })).toEqual({ voters: [1, 2, 3], learners: [] });
+});
