@@ -61,7 +61,8 @@ test("replicas of later generations exchange snapshots, take over, keep a lease 
   join(cluster.lead(1), 2);
   const leader = cluster.lead(2);
   const last = join(leader, 3);
-  cluster.pass(2 * ELECTION_MS);
+  // The leader keeps its snapshot for ten seconds.
+  cluster.pass(22 * ELECTION_MS);
   cluster.sent = [];
   cluster.pass(4 * ELECTION_MS);
   expect(cluster.sent.flatMap(({ messages }) => messages)).toEqual([]);

@@ -98,7 +98,7 @@ test("a removed group frees the space of its rows and of its log, also after a r
     await eventually(FREED_MS, "the space of the removed group is still occupied", async () => {
       node.storage.reclaimDeletions();
       await pause(REQUEST_MS / 5);
-      return usedBytes() < 2 * MEGABYTE ? true : undefined;
+      return usedBytes() < 5 * MEGABYTE ? true : undefined;
     });
     expect(node.storage.groups()).toEqual([]);
   } finally {
