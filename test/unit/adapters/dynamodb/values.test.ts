@@ -43,10 +43,17 @@ test("an item has the JSON that JSON.stringify writes", () => {
   const agrees = fc.property(
     item.map((each) => checkedItem(each)),
     (checked) => {
-      expect(itemJson(checked)).toBe(Buffer.from(JSON.stringify(checked)).toString("latin1"));
+      expect(itemJson("", checked)).toBe(Buffer.from(JSON.stringify(checked)).toString("latin1"));
     },
   );
   fc.assert(agrees, RUNS);
+});
+
+test("so has an item that just fits the buffer, or just does not", () => {
+  for (let bytes = 65_500; bytes < 65_540; bytes++) {
+    const large = { a: { S: "x".repeat(bytes) }, b: { L: [{ N: "1" }] } };
+    expect(itemJson("!", large) === `!${JSON.stringify(large)}`).toBe(true);
+  }
 });
 
 test("names and strings count the bytes of their UTF-8", () => {

@@ -111,6 +111,8 @@ function* write(call: Call, name: string, request: Struct<typeof WRITE>, wanted:
   const result = yield* runWrites(call, { writes, countsUnits: wantsCapacity(detail) });
   if (result.kind === "failed") throw errorOfFailure(result.failures[0]!);
   assert(result.kind === "written", "a write without a token passes or fails");
+  if (returned === "NONE" && !wantsCapacity(detail) && request.ReturnItemCollectionMetrics !== "SIZE")
+    return {};
   const { before, after, units } = result.results[0]!;
   const value = before ?? after;
   const paths =

@@ -139,7 +139,7 @@ export class Image {
   }
 
   get value(): ByteString {
-    return (this.stored ??= FORMAT + u32String(this.size) + itemJson(this.parsed!));
+    return (this.stored ??= itemJson(FORMAT + u32String(this.size), this.parsed!));
   }
 
   get isTooLarge(): boolean {
