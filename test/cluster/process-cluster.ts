@@ -7,7 +7,9 @@ import { promisify } from "node:util";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../integration/support/basalt-process";
 import type { Exit } from "../integration/support/basalt-process";
 import { RedisClient } from "../integration/support/redis-client";
-import { eventually, within } from "./deadlines";
+import { AdminClient } from "../../src/peers/index";
+import type { JobMessage } from "../../src/peers/index";
+import { eventually, pause, within } from "./deadlines";
 import { freePort } from "./free-ports";
 
 export interface ClusterOptions {
@@ -65,6 +67,7 @@ const FAILED_EXIT = 70;
 const CATCH_UP_MS = 30_000;
 /** Every shard has some of these keys, if there are no more than nine. */
 const MARKERS = Array.from({ length: 32 }, (_, at) => `marker:${at}`);
+const JOB_LOOKS = 200;
 const LOG_SHOWN = 6000;
 
 export class ProcessCluster {
@@ -193,13 +196,13 @@ export class ProcessCluster {
   }
 
   /** Asks the running cluster to add a new node. Resolves when the node serves clients. */
-  async join(node: number): Promise<void> {
+  async join(node: number, entry = this.options.entry): Promise<void> {
     const through = this.member(this.running[0] ?? 0).address;
     const address = await this.newAddress(node);
     const port = address.slice(address.lastIndexOf(":") + 1);
     this.addMember(node, address, ["--join", through, "--grpc-port", port]);
     this.replaceDirectory(node);
-    await this.start(node);
+    await this.start(node, entry);
   }
 
   /** Waits until the node has applied everything that was committed when this was called. */
@@ -246,6 +249,30 @@ export class ProcessCluster {
     const program = [ENTRY, ...words, "--address", address];
     const { stdout } = await promisify(execFile)(process.execPath, program, { timeout: START_MS });
     return stdout;
+  }
+
+  /** Asks the leader of group 1 for a job, far more often than the command line could, until it is as wanted. */
+  async watchJob(
+    id: number,
+    limitMs: number,
+    problem: string,
+    isSo: (job: JobMessage) => boolean,
+  ): Promise<JobMessage> {
+    const admin = new AdminClient({ secret: "", tls: undefined });
+    try {
+      return await eventually(limitMs, problem, async () => {
+        const { address } = this.member(await this.leader());
+        for (let look = 0; look < JOB_LOOKS; look++) {
+          const { jobs } = await admin.call(address, "listJobs", {}, ASK_MS).catch(() => ({ jobs: [] }));
+          const job = jobs.find((each) => each.id === id);
+          if (job === undefined || isSo(job)) return job;
+          await pause(2);
+        }
+        return undefined;
+      });
+    } finally {
+      admin.close();
+    }
   }
 
   /** SIGKILL. */

@@ -1,5 +1,6 @@
 // `basalt reshard` and `basalt shards add --move` on a node that is alone, as a real process.
-import { runCommandLine } from "../../src/cli/command-line";
+import { runReshard } from "../../src/cli/reshard";
+import { runShards } from "../../src/cli/shards";
 import { FIRST_CATALOG, slotsOnRing } from "../../src/routing/index";
 import { readSample, writeSample } from "../upgrade/sample-data";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
@@ -14,8 +15,12 @@ test("data of every kind survive jobs of every kind, and a job survives its node
   const basalt = async (command: string): Promise<string> => {
     let text = "";
     const print = (more: string): void => void (text += more);
-    const line = { version: "", environment: {}, print, complain: print, serve: () => Promise.resolve(1) };
-    const code = await runCommandLine([...command.split(" "), "--address", `127.0.0.1:${port}`], line);
+    const [name, ...words] = [...command.split(" "), "--address", `127.0.0.1:${port}`];
+    const code = await (name === "shards" ? runShards : runReshard)(words, {
+      environment: {},
+      print,
+      complain: print,
+    });
     return code === 0 ? text : `exit ${code}: ${text}`;
   };
   try {
@@ -25,12 +30,17 @@ test("data of every kind survive jobs of every kind, and a job survives its node
     await readSample(client);
     const sample = await readSample(client);
 
-    expect(await basalt("reshard split 1 --dry-run")).toMatch(/^Shard 2 would be added.\nfrom +to .*\n1 +2 .* 8192-16383\n$/);
+    expect(await basalt("reshard split 1 --dry-run")).toMatch(
+      /^Shard 2 would be added.\nfrom +to .*\n1 +2 .* 8192-16383\n$/,
+    );
     expect(await basalt("reshard status")).toBe("There are no jobs.\n");
-    const share = (ring: typeof FIRST_CATALOG.ring): number => slotsOnRing([1, 2], ring).filter((group) => group === 2).length;
+    const share = (ring: typeof FIRST_CATALOG.ring): number =>
+      slotsOnRing([1, 2], ring).filter((group) => group === 2).length;
     const slots = share({ hash: "xxhash", virtualNodes: 8 });
     expect(slots).not.toBe(share(FIRST_CATALOG.ring));
-    expect(await basalt("shards add --move")).toContain(`Job 1 is done: ${slots.toLocaleString("en-US")} slots moved`);
+    expect(await basalt("shards add --move")).toContain(
+      `Job 1 is done: ${slots.toLocaleString("en-US")} slots moved`,
+    );
     expect(await readSample(client)).toEqual(sample);
 
     expect(await basalt("reshard move 0-16383 2 --detach --rate 1KiB")).toBe("Job 2 has begun.\n");
@@ -39,7 +49,9 @@ test("data of every kind survive jobs of every kind, and a job survives its node
     await node.kill();
     node = await BasaltProcess.start({ directory: directory.path, flags });
     client = await RedisClient.connect(node.redisPort);
-    expect(JSON.parse(await basalt("reshard status 2 --json"))).toMatchObject({ jobs: [{ id: 2, kind: "move", state: "paused" }] });
+    expect(JSON.parse(await basalt("reshard status 2 --json"))).toMatchObject({
+      jobs: [{ id: 2, kind: "move", state: "paused" }],
+    });
     expect(await basalt("reshard cancel")).toBe("Job 2 is being cancelled.\n");
     expect(await basalt("reshard move keys:a..m 2")).toContain("1 range of ordered keys moved");
     expect(await basalt("reshard rollback 1")).toMatch(/Job 4 is done/);
