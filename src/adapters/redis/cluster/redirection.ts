@@ -44,7 +44,11 @@ export function redirectionOf(client: ClientContext, command: Command, args: Arg
 
   const { topology, slotMap } = server;
   const leader = slotMap.leaderOf(site);
-  if (leader === 0) return ERR_CLUSTER_DOWN;
+  // Several shards change leaders whenever the balancer likes. So the command waits for one, unless others have waited in vain.
+  if (leader === 0)
+    return server.placement.only === undefined && server.leaderWaits.of(site) !== undefined
+      ? undefined
+      : ERR_CLUSTER_DOWN;
   const master = topology.member(leader);
   // This node has just been elected, or clients cannot connect to the leader. Then the command is forwarded or refused.
   if (leader === topology.view.self || master === undefined || !topology.serves(master, client.socket))
