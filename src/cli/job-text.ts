@@ -3,6 +3,7 @@ import type { JobMessage, KeysMessage, LegMessage } from "../peers/index";
 import { tableText } from "./table-text";
 import { count, duration, size } from "./transfer/progress-line";
 
+const NO_SPACE = "waits for disk space";
 const LISTED_RANGES = 3;
 
 export function planText({ remaining, addedShard, removedShard }: JobMessage): string {
@@ -19,9 +20,18 @@ export function planText({ remaining, addedShard, removedShard }: JobMessage): s
   ].join("");
 }
 
-export function progressText({ state, phase, movedBytes, moved, remaining, removedShard }: JobMessage): string {
-  if (moved.length > 0 && remaining.length === 0 && removedShard !== 0) return `all keys have moved; shard ${removedShard} goes in about a minute`;
-  return `${state === "running" ? phase : state}, ${size(movedBytes)}`;
+export function progressText({
+  waitsForSpace,
+  state,
+  phase,
+  movedBytes,
+  moved,
+  remaining,
+  removedShard,
+}: JobMessage): string {
+  if (moved.length > 0 && remaining.length === 0 && removedShard !== 0)
+    return `all keys have moved; shard ${removedShard} goes in about a minute`;
+  return `${waitsForSpace ? NO_SPACE : state === "running" ? phase : state}, ${size(movedBytes)}`;
 }
 
 export function endText(job: JobMessage): string {
@@ -56,7 +66,7 @@ export function jobsText(jobs: readonly JobMessage[]): string {
       name,
       origin,
       state,
-      phase,
+      job.waitsForSpace ? NO_SPACE : phase,
       `${Math.floor(100 * progress)} %`,
       size(movedBytes),
       failure === "" ? way : failure,

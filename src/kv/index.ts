@@ -36,7 +36,7 @@ export type { WatchedKey } from "./key-events/watches";
 export { physicalDatabases } from "./databases";
 export type { GroupTransactions } from "./evaluator-options";
 export type { AwaitedKeys } from "./key-events/invitation";
-export { authorOf, authorRow } from "./key-events/key-changes";
+export { IMPORT_MARK, authorOf, authorRow } from "./key-events/key-changes";
 export { NAMED_KEY_BYTES, PREPARED_RECORD } from "./locks/attempt";
 export type { Attempt, Moment } from "./locks/attempt";
 export { KeyLock } from "./locks/key-locks";

@@ -145,6 +145,7 @@ export class JobAdministration implements Resharding {
       removedShard: job.removes ?? 0,
       rolledBackJob: request.kind === "rollback" ? request.job : 0,
       failure: job.failure ?? "",
+      waitsForSpace: this.jobs.waitsForSpace(id),
       createdMs: job.createdMs,
       endedMs: job.endedMs ?? 0,
     };

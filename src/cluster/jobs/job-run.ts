@@ -26,6 +26,8 @@ export interface JobRunScope {
   readonly ask: Ask;
   /** An estimate of a group's size on disk. */
   readonly bytesOf: (group: number) => number;
+  /** Whether a node with a replica of the group is short of disk space. */
+  readonly isShort: (group: number) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** About this much goes in one move. */
@@ -40,6 +42,8 @@ const MAX_MOVES_PER_GROUP = 32;
 export class JobRun {
   /** The source's last word about the current move. */
   status: MoveStatus | undefined;
+  /** The target of the current move has no room, so the move is paused. */
+  isShort = false;
 
   constructor(
     private readonly scope: JobRunScope,
@@ -169,9 +173,13 @@ export class JobRun {
     // A wish must be committed before a source acts on it.
     for (let job: Job | undefined; ; await table.tenure.sleep(POLL_MS)) {
       if (job !== this.job) job = await table.tenure.evaluate(() => this.job);
+      const isShort = scope.isShort(target);
+      if (isShort && !this.isShort)
+        scope.logger.warn({ job: job.id, group: target }, "a job waits for disk space");
+      this.isShort = isShort;
       const status = await scope.ask(source, "drive", {
         ...plan,
-        wish: job.wish,
+        wish: job.wish === "run" && this.isShort ? "pause" : job.wish,
         bytesPerSecond: job.bytesPerSecond,
       });
       if (status !== null && status.kind !== "running") return status;

@@ -87,6 +87,10 @@ export class Jobs {
     return this.current?.runs.get(id)?.status;
   }
 
+  waitsForSpace(id: number): boolean {
+    return this.current?.runs.get(id)?.isShort === true;
+  }
+
   /** What the job would do if it began now. */
   plan(request: JobRequest): Promise<Answer<JobPlan>> {
     return this.asLeader(async ({ table }) => {
@@ -250,6 +254,7 @@ export class Jobs {
 
 /** A job that only waits to remove a group needs no other. That may take a minute, because of receipts. */
 function busyGroupsOf(job: Job): readonly number[] {
-  if (job.current !== undefined || job.legs.length > 0) return groupsOf({ ...job, legs: [...job.legs, ...job.moved] });
+  if (job.current !== undefined || job.legs.length > 0)
+    return groupsOf({ ...job, legs: [...job.legs, ...job.moved] });
   return job.removes === undefined ? [] : [job.removes];
 }

@@ -59,11 +59,16 @@ export class CopyAttempt {
     evaluator.onEntries = this.feed.add;
     this.sender = new ChunkSender({
       get chunkBytes() {
- return scope.chunkBytes * (steering.bytesPerSecond === 0 ? UNTHROTTLED_PAGES : 1);
-},
+        return scope.chunkBytes * (steering.bytesPerSecond === 0 ? UNTHROTTLED_PAGES : 1);
+      },
       transmit: (number, { operations, count, checksum }) => {
         scope.statistics.sentBytesTotal += operations.length;
-        return scope.ask(outgoing.target, "chunk", { ...name, number, count, checksum, isBulk: number < this.bulkChunks }, operations);
+        return scope.ask(
+          outgoing.target,
+          "chunk",
+          { ...name, number, count, checksum, isBulk: number < this.bulkChunks },
+          operations,
+        );
       },
       sleep: (ms) => this.sleep(ms),
       check: this.check,
@@ -237,6 +242,7 @@ export class CopyAttempt {
     while (!(await tenure.evaluate((session) => state.mayRelease(session)))) await this.idle(10 * POLL_MS);
     await this.catchUp();
     const freeze = await Freeze.begin(tenure, freezeMs);
+    if (freeze === undefined) return false;
     this.frozenMs = tenure.evaluator.clock.monotonicMs();
     try {
       // Writes that were evaluated before the freeze may not be committed yet.

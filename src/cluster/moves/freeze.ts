@@ -4,6 +4,7 @@ import { KeyLock } from "../../kv/index";
 import type { Attempt } from "../../kv/index";
 import type { Tenure } from "./tenure";
 
+const LONGEST_WAIT_MS = 1000;
 const END_OF_TIME = { ms: Number.MAX_SAFE_INTEGER, counter: 0 };
 /** It is younger than every transaction, so they wait for it and are not refused. */
 const HOLDER: Attempt = { started: END_OF_TIME, age: END_OF_TIME, node: 0, process: 0, number: 0 };
@@ -12,14 +13,25 @@ export class Freeze {
   private readonly lock = new KeyLock({ attempt: HOLDER, keys: [], locksAll: "reading", expiresMs: 0 });
   private readonly cancelTimer: () => void;
 
-  /** Waits until no transaction has a lock, and no long write is under way. The freeze ends by itself after `timeoutMs`. */
-  static async begin(tenure: Tenure, timeoutMs: number): Promise<Freeze> {
-    const { evaluator } = tenure;
+  /**
+   * Waits until no transaction has a lock, and no long write is under way. The freeze ends by itself after `timeoutMs`. Resolves with undefined if
+   * the wait takes too long: new transactions wait behind it, and a lock may last as long as another group has no leader.
+   */
+  static begin(tenure: Tenure, timeoutMs: number): Promise<Freeze | undefined> {
+    const { evaluator, scheduler } = tenure;
     return new Promise((resolve) => {
+      let isLate = false;
+      const cancel = scheduler.after(LONGEST_WAIT_MS, () => {
+        isLate = true;
+        evaluator.locks.stopAwaiting(freezeWhenFree);
+        resolve(undefined);
+      });
       const freezeWhenFree = (): void => {
-        if (!tenure.isOver && evaluator.busy) evaluator.whenIdle(freezeWhenFree);
-        else if (!tenure.isOver && evaluator.locks.count !== 0) evaluator.locks.whenNone(freezeWhenFree);
-        else resolve(new Freeze(tenure, timeoutMs));
+        if (isLate) return;
+        if (!tenure.isOver && evaluator.busy) return evaluator.whenIdle(freezeWhenFree);
+        if (!tenure.isOver && evaluator.locks.count !== 0) return evaluator.locks.whenNone(freezeWhenFree);
+        cancel();
+        resolve(tenure.isOver ? undefined : new Freeze(tenure, timeoutMs));
       };
       freezeWhenFree();
     });
@@ -29,7 +41,7 @@ export class Freeze {
     private readonly tenure: Tenure,
     timeoutMs: number,
   ) {
-    if (!tenure.isOver) tenure.evaluator.locks.add(this.lock);
+    tenure.evaluator.locks.add(this.lock);
     this.cancelTimer = tenure.scheduler.after(timeoutMs, () => this.thaw());
   }
 

@@ -49,6 +49,7 @@ export interface MoveScope {
 
 /** Hashing costs less than sending, so it may read this many times faster. */
 const DIGEST_SPEEDUP = 2;
+const CHECK_MS = 100;
 const MAX_PAGE_ROWS = 2000;
 
 export function pageLimits({ chunkBytes }: MoveScope): {
@@ -77,7 +78,10 @@ export async function digestOf(
     const packed = page.keys.map((key, at) => packString(key) + packString(page.values[at]!)).join("");
     hash.update(packed, "latin1");
     const waitMs = scope.throttle.waitMs(packed.length, bytesPerSecond * DIGEST_SPEEDUP);
-    if (waitMs > 0) await scope.tenure.sleep(waitMs);
+    for (let leftMs = waitMs; leftMs > 0; leftMs -= CHECK_MS) {
+      await scope.tenure.sleep(Math.min(leftMs, CHECK_MS));
+      check();
+    }
     check();
   }
   return hash.digest("hex");

@@ -5,7 +5,7 @@
 //                     └──────────discard──▶ idle
 //
 // Every answer waits until all that it rests on is committed.
-import { notReady } from "../../kv/index";
+import { IMPORT_MARK, notReady } from "../../kv/index";
 import type { Incoming, OwnershipRow } from "../../kv/index";
 import { isIntact, writeChunk } from "./chunk";
 import { PENDING } from "./move-messages";
@@ -70,6 +70,7 @@ export class MoveTarget {
       )
         return incoming.chunks;
       writeChunk(session, chunk, tenure.evaluator.databases.all(), request.isBulk);
+      session.sign(IMPORT_MARK);
       ownership.write(session, { ...ownership.row!, move: { ...incoming, chunks: incoming.chunks + 1 } });
       return incoming.chunks + 1;
     });

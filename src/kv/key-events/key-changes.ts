@@ -159,6 +159,9 @@ function userKeyOf(payload: Buffer, space: number | undefined, start: number, en
   return payload.toString("latin1", at, at + length);
 }
 
+/** In place of a client's mark: the rows come from another group, so their keys have not changed. No client has an empty mark. */
+export const IMPORT_MARK = "";
+
 const AUTHOR = metaKey(MetaField.author);
 
 /** The row that a client with a mark writes behind the operations of its command. */
@@ -172,13 +175,9 @@ export function authorOf(payload: Buffer, { valueStart, valueEnd }: OperationRea
 }
 
 /** The present operation says who has made those before it. */
-function signed(
-  changes: readonly Change[],
-  operation: number,
-  payload: Buffer,
-  reader: OperationReader,
-): void {
+function signed(changes: Change[], operation: number, payload: Buffer, reader: OperationReader): void {
   const first = operation - payload.readUInt32BE(reader.valueStart);
   const author = authorOf(payload, reader);
+  if (author === IMPORT_MARK) while ((changes.at(-1)?.operation ?? -1) >= first) changes.pop();
   for (let i = changes.length - 1; i >= 0 && changes[i]!.operation >= first; i--) changes[i]!.author = author;
 }

@@ -286,6 +286,14 @@ export class KeyLocks {
     this.awaitNone.push(resume);
   }
 
+  /** Takes a call of `whenNone` back. The others look again, because they may only have been behind it. */
+  stopAwaiting(resume: () => void): void {
+    const at = this.awaitNone.indexOf(resume);
+    if (at < 0) return;
+    this.awaitNone.splice(at, 1);
+    this.resumeLater(this.awaitNone);
+  }
+
   /** Somebody needs a moment without locks. */
   get isNoneAwaited(): boolean {
     return this.awaitNone.length > 0;

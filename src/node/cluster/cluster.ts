@@ -47,6 +47,7 @@ import type { Site } from "../../kv/index";
 import { ownsKeys } from "../../routing/index";
 import type { AllKeysLock } from "../../transactions/index";
 import { renewRow } from "../restored-rows";
+import { wantedNodesOf } from "../../routing/index";
 import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
@@ -141,6 +142,12 @@ export class Cluster implements PeerTransport, ClusterBus {
       evaluator,
       ask: options.moves.ask,
       bytesOf,
+      isShort: (id) => {
+        const set = catalog.routes.catalog.groups.find((each) => each.id === id)?.replicas;
+        const wanted = set && wantedNodesOf(set);
+        const nodes = wanted === undefined ? membership.nodes : [...wanted.voters, ...wanted.learners];
+        return nodes.some((node) => options.reports.nodes.get(node)?.isShort === true);
+      },
       groups: { add: (id) => shards.found(id), remove: (id) => shards.removeEmptied(id) },
       isSettled: () => shards.isSettled,
       notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),

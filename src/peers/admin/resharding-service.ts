@@ -44,6 +44,7 @@ export interface JobMessage {
   readonly removedShard: number;
   readonly rolledBackJob: number;
   readonly failure: string;
+  readonly waitsForSpace: boolean;
   readonly createdMs: number;
   readonly endedMs: number;
 }

@@ -104,7 +104,7 @@ export const TABLES: Simulator = {
 /** The same cluster, while keys move between its groups. Every third run has a table. */
 export const MOVES: Simulator = {
   name: "moves",
-  canaries: MOVE_CANARIES.map((canary) => ({ ...canary, withinSeeds: 300 })),
+  canaries: MOVE_CANARIES.map((canary) => ({ ...canary, isRare: true, withinSeeds: 300 })),
   async run(seed, canary) {
     const options = {
       seed,

@@ -81,7 +81,6 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "a transaction over all keys may leave out a new group",
-    isRare: true,
     sabotage: (process) =>
       process.eachReplica(({ group }) => {
         Object.assign(participantOf(process, group.id).participant, { namesAllGroups: () => true });
@@ -101,7 +100,6 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "sessions see the rows of keys that their group does not own",
-    isRare: true,
     sabotage: inEvaluators(({ ownership }) => {
       ownership.visible = (page) => page;
     }),

@@ -1,4 +1,5 @@
 // Schedules that break simpler versions of a move. Each must pass, and must fail with the canary that takes its rule away.
+import { FIRST_MOMENT, KeyLock } from "../../../src/kv/index";
 import { Space } from "../../../src/storage/index";
 import { MOVE_CANARIES } from "./move-canaries";
 import { ScriptedCluster } from "./scripted-cluster";
@@ -216,4 +217,45 @@ test("a paused job hands nothing over, a cancelled one leaves the keys, and a ro
     adds: 4,
   });
   expect([cluster.world.groupOf(KEY), await cluster.send(1, `GET ${KEY}`)]).toEqual([4, "1"]);
+});
+
+test("imported rows invalidate no client's cache", async () => {
+  const cluster = await ScriptedCluster.start();
+  const changed: string[] = [];
+  const listener = {
+    changed: (key: string) => void changed.push(key),
+    allChanged: () => void changed.push("all"),
+    told: () => undefined,
+  };
+  cluster.process(1).replicas[2]!.evaluator.listenToChanges(listener);
+  await cluster.send(2, `SET ${KEY} 1`);
+  await cluster.ended(await cluster.move(KEY, 3));
+  expect(changed).toEqual([]);
+  await cluster.send(2, `SET ${KEY} 2`);
+  await cluster.world.runFor(200);
+  expect(changed).toEqual([KEY]);
+});
+
+test("a lock that lasts does not let a waiting cutover stop other transactions", async () => {
+  const cluster = await ScriptedCluster.start();
+  const { locks } = cluster.process(2).replicas[1]!.evaluator;
+  const attempt = { started: FIRST_MOMENT, age: FIRST_MOMENT, node: 1, process: 1, number: 1 };
+  const lock = new KeyLock({ attempt, keys: [], locksAll: false, expiresMs: 0 });
+  locks.add(lock);
+  const job = await cluster.move(KEY, 3);
+  await cluster.world.runUntil("the cutover waits", () => locks.isNoneAwaited);
+  expect(await cluster.send(1, `MSET ${STRINGS[0]} 1 ${KEY} 1`)).toBe("OK");
+  locks.end(lock);
+  expect((await cluster.ended(job)).state).toBe("done");
+});
+
+test("a job waits while its target is short of disk space", async () => {
+  const cluster = await ScriptedCluster.start();
+  const { jobs } = cluster.process(1).cluster;
+  Object.assign(jobs["options"], { isShort: (group: number) => group === 3 });
+  const job = await cluster.move(KEY, 3);
+  await cluster.world.runFor(2000);
+  expect([jobs.waitsForSpace(job), cluster.world.groupOf(KEY)]).toEqual([true, 2]);
+  Object.assign(jobs["options"], { isShort: () => false });
+  expect((await cluster.ended(job)).state).toBe("done");
 });

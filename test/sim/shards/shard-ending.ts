@@ -46,6 +46,7 @@ const OTHER_ROWS = [
     MetaField.ownership,
     MetaField.ownedKeys,
     MetaField.job,
+    MetaField.author,
     MetaField.user,
     MetaField.settings,
   ].map((field) => metaKey(field)),

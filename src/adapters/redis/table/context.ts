@@ -12,6 +12,7 @@ import type {
   Session,
   Site,
 } from "../../../kv/index";
+import type { LeaderWaits } from "../../../dispatch/index";
 import type { Coordinator } from "../../../transactions/index";
 import type { Arguments, CommandParser, ReplyWriter } from "../../../resp/index";
 import type { Storage } from "../../../storage/index";
@@ -92,6 +93,7 @@ export interface ServerContext {
   readonly topology: Topology;
   /** Which member serves which slots. */
   readonly slotMap: SlotMap;
+  readonly leaderWaits: LeaderWaits;
   readonly failover: Failover;
   /** Sends commands to other nodes. Undefined if there are none. */
   /** Commands run again if their leader is lost before they take effect. */
