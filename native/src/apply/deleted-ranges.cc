@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
+#include "formats/row-format.h"
 #include "rocksdb/db.h"
 #include "rocksdb/experimental.h"
 
@@ -12,6 +14,8 @@ namespace {
 
 /** Deletions of less than this wait for ordinary compactions. */
 constexpr uint64_t kLargeBytes = uint64_t{8} << 20;
+/** Smaller deletions count as large if together they are, and are at least this part of their group. */
+constexpr uint64_t kGroupDivisor = 10;
 /** Further ranges are not remembered. */
 constexpr size_t kMaxRanges = 1000;
 /** More than there are levels. A pinned snapshot may keep rows for longer. Then ordinary compactions free the space. */
@@ -42,8 +46,20 @@ bool DeletedRanges::RequestCompactions() {
   }
   std::vector<DeletedRange> large;
   bool needs_flush = false;
-  for (DeletedRange& range : ranges) {
-    if (range.requests == kMaxRequests || BytesOnDisk(range) < kLargeBytes) continue;
+  std::vector<uint64_t> sizes;
+  std::map<std::string, uint64_t> deleted_by_group;
+  for (const DeletedRange& range : ranges) {
+    sizes.push_back(range.requests == kMaxRequests ? 0 : BytesOnDisk(range));
+    deleted_by_group[range.begin.substr(0, kGroupBytes)] += sizes.back();
+  }
+  for (auto& [group, bytes] : deleted_by_group) {
+    // No key space has this byte.
+    if (bytes >= kLargeBytes && bytes * kGroupDivisor < BytesOnDisk({group, group + '\xff'})) bytes = 0;
+  }
+  for (size_t at = 0; at < ranges.size(); at++) {
+    DeletedRange& range = ranges[at];
+    const uint64_t together = deleted_by_group[range.begin.substr(0, kGroupBytes)];
+    if (sizes[at] == 0 || std::max(sizes[at], together) < kLargeBytes) continue;
     if (range.requests++ == 0) needs_flush = true;
     const rocksdb::Slice begin(range.begin);
     const rocksdb::Slice end(range.end);

@@ -2,7 +2,8 @@
 //
 // RocksDB frees the space of deleted rows when it compacts the tables that hold them. If little is written afterwards, that
 // happens late or never. So this class remembers the deleted ranges and requests compactions for the large ones. Each compaction
-// moves a deletion down by one level, so several may be necessary. Small deletions wait for ordinary compactions.
+// moves a deletion down by one level, so several may be necessary. Small deletions wait for ordinary compactions, unless together they are a
+// large part of their group, as after a move of scattered slots.
 //
 // The ranges are lost when the process ends. Nothing but disk space depends on them.
 //

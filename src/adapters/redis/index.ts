@@ -27,5 +27,4 @@ export { groupFigures } from "./accounting/group-figures";
 export type { GroupFigures } from "./accounting/group-figures";
 export { memoryFigures } from "./accounting/memory-figures";
 export { listenFailure } from "./sockets/listen-failure";
-export { VIEW_SERVICE } from "./keyspace/view-messages";
 export { SETTINGS_KEY, decodeSettings, encodeSettings } from "./parameters/stored-settings";

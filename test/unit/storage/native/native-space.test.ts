@@ -25,7 +25,16 @@ function fileBytes(directory: string, instance: "data" | "log"): number {
   );
 }
 
-test("a large deletion frees its disk space without further writes", async () => {
+const ONE_RANGE = [removeRange(row("large:"), row("large;"))];
+/** As a move of scattered slots leaves them. */
+const MANY_RANGES = Array.from({ length: FLUSHES }, (_, flush) =>
+  removeRange(row(`large:${flush}:`), row(`large:${flush};`)),
+);
+
+test.each([
+  ["a large deletion frees its", ONE_RANGE],
+  ["many small deletions free their", MANY_RANGES],
+])("%s disk space without further writes", async (_, deletions) => {
   const directory = new TemporaryDirectory();
   const node = new NativeNode({ directory: directory.path, nodeId: 1 });
   const random = new SeededRandom(1);
@@ -41,7 +50,7 @@ test("a large deletion frees its disk space without further writes", async () =>
       new Promise((done) => node.storage.measureGroup(group, done));
     expect((await measure(GROUP)) / MEGABYTE).toBeCloseTo(14, 0);
     expect(await measure(GROUP + 1)).toBe(0);
-    await node.write(put(row("small"), "stays"), removeRange(row("large:"), row("large;")));
+    await node.write(put(row("small"), "stays"), ...deletions);
     await eventually(FREED_MS, "the space of the deleted rows is still occupied", async () => {
       node.storage.reclaimDeletions();
       await pause(REQUEST_MS);
