@@ -13,7 +13,15 @@ export interface Member {
 
 export type ShardLayout = Pick<
   ShardPicture,
-  "shard" | "replicas" | "isChanging" | "isDivisible" | "hasKeys" | "isBalancerMade" | "sibling" | "isInJob"
+  | "shard"
+  | "replicas"
+  | "isChanging"
+  | "slots"
+  | "isDivisible"
+  | "hasKeys"
+  | "isBalancerMade"
+  | "sibling"
+  | "isInJob"
 > & {
   /** When the latest job that moved its keys has ended, in milliseconds since the epoch. 0 if there was none. */
   readonly jobEndedMs: number;

@@ -48,6 +48,7 @@ export class CatalogCluster implements BalancedCluster {
           : votingNodes,
       // A group that is still on every node is about to get its set.
       isChanging: set ? isChanging(set) : isPlacing && id !== FIRST_GROUP,
+      slots: slots.get(id) ?? 0,
       isDivisible: (slots.get(id) ?? 0) > 1 || ordered.has(id),
       hasKeys: slots.has(id) || ordered.has(id),
       isBalancerMade: made.has(id),

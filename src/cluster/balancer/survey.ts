@@ -154,6 +154,7 @@ export class Survey {
         .map(({ node }) => node),
       bytes: reported?.bytes ?? 0,
       rowsPerSecond: Math.round(this.loads.get(shard) ?? 0),
+      slots: layout.slots,
       isDivisible: layout.isDivisible,
       hasKeys: layout.hasKeys,
       isBalancerMade: layout.isBalancerMade,

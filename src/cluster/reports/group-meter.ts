@@ -16,9 +16,10 @@ export interface MeterOptions {
   readonly isConnected: (node: number) => boolean;
 }
 
-/** The size of a group that is written to is measured this often. Compactions change the size of an idle one, too. */
+/** The size of a group is measured this often while flushes and compactions are likely, and rarely afterwards. */
 const BUSY_SIZE_MS = 5000;
 const IDLE_SIZE_MS = 60_000;
+const IDLE_AFTER_MS = 120_000;
 
 export class GroupMeter {
   readonly term: number;
@@ -27,7 +28,7 @@ export class GroupMeter {
   private rowsPerSecond = 0;
   private rowsTotal: number;
   private sizedMs = Number.NEGATIVE_INFINITY;
-  private sizedIndex = 0;
+  private written = { index: 0, atMs: 0 };
   private lagsMs = new Map<number, number>();
 
   /** `bytes` is the size until the first measurement arrives. */
@@ -60,9 +61,10 @@ export class GroupMeter {
     );
     this.commits.add(commitIndex, nowMs);
     this.commits.forgetBefore(Math.min(...matches.map(([, match]) => match)));
-    if (nowMs - this.sizedMs < (commitIndex === this.sizedIndex ? IDLE_SIZE_MS : BUSY_SIZE_MS)) return;
+    if (commitIndex !== this.written.index) this.written = { index: commitIndex, atMs: nowMs };
+    if (nowMs - this.sizedMs < (nowMs - this.written.atMs > IDLE_AFTER_MS ? IDLE_SIZE_MS : BUSY_SIZE_MS))
+      return;
     this.sizedMs = nowMs;
-    this.sizedIndex = commitIndex;
     this.options.storage.measureGroup(raft.id, (bytes) => (this.bytes = bytes));
   }
 

@@ -43,6 +43,8 @@ export interface ModelShard {
   isBalancerMade: boolean;
   sibling: number;
   jobEndedMs: number;
+  /** Rows that have moved away count for a minute, until they are compacted. */
+  staleBytes: number;
 }
 
 type Job = Exclude<Action, { kind: "moveLeader" | "moveReplica" }>;
@@ -110,6 +112,7 @@ export class ModelCluster implements BalancedCluster {
         isBalancerMade: false,
         sibling: 0,
         jobEndedMs: 0,
+        staleBytes: 0,
         ...given,
       },
     };
@@ -167,6 +170,7 @@ export class ModelCluster implements BalancedCluster {
           shard,
           replicas: wanted,
           isChanging: wanted !== voters,
+          slots,
           isDivisible: slots > 1,
           jobEndedMs,
           hasKeys: slots > 0,
@@ -205,6 +209,7 @@ export class ModelCluster implements BalancedCluster {
   }
 
   private advance(shard: ModelShard): void {
+    if (shard.staleBytes > 0 && this.time.wallMs() > shard.jobEndedMs + 60_000) shard.staleBytes = 0;
     if (!this.hasMajority(shard.voters)) return void (shard.leader = 0);
     const { wanted, voters } = shard;
     if (
@@ -249,6 +254,7 @@ export class ModelCluster implements BalancedCluster {
   }
 
   private transfer(source: ModelShard, target: ModelShard, share: number): void {
+    source.staleBytes += Math.round(source.bytes * share);
     source.jobEndedMs = target.jobEndedMs = this.time.wallMs();
     for (const field of source.hasHotKey
       ? (["bytes", "slots"] as const)
@@ -264,7 +270,7 @@ export class ModelCluster implements BalancedCluster {
     const used = new Map<number, number>();
     const waver = (value: number): number =>
       Math.round(value * (1 + (this.noise * (this.random.below(201) - 100)) / 100));
-    for (const { shard, leader, term, bytes, load, voters, wanted } of this.shards.values()) {
+    for (const { shard, leader, term, bytes, staleBytes, load, voters, wanted } of this.shards.values()) {
       const replicas = (wanted === voters ? voters : [...new Set([...voters, ...wanted])]).map((node) => {
         return { node, isVoter: voters.includes(node), isAnswering: this.isUp(node), lagMs: 0 };
       });
@@ -272,7 +278,7 @@ export class ModelCluster implements BalancedCluster {
       led.get(leader)?.push({
         group: shard,
         term,
-        bytes: waver(bytes),
+        bytes: waver(bytes + staleBytes),
         rowsPerSecond: waver(load),
         leaderlessMs: 0,
         replicas,

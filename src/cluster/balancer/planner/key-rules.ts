@@ -89,8 +89,10 @@ function whySlower(draft: Draft, shard: DraftShard): string | undefined {
 function spread(draft: Draft): Step | undefined {
   const { placed, usable } = draft;
   if (!hasSpareNodes(draft) || placed.length >= usable.length) return undefined;
-  const weights = usable.map(({ diskWeight }) => diskWeight);
-  if (!isUneven(Math.max(...weights), Math.min(...weights))) return undefined;
+  const differ = (values: readonly number[]): boolean => isUneven(Math.max(...values), Math.min(...values));
+  // After a job, the size of its source is too high for a while. Its number of slots is exact.
+  const slots = usable.map(({ shards }) => [...shards].reduce((sum, shard) => sum + shard.slots, 0));
+  if (!differ(slots) || !differ(usable.map(({ diskWeight }) => diskWeight))) return undefined;
   // Moves of replicas may still even out the disks.
   if (draft.stepCount > 0 || placed.some(({ isChanging }) => isChanging)) return undefined;
   if (placed.some(({ bytes }) => bytes >= spreadBytesOf(draft))) return { kind: "addShard", cause: "disks" };

@@ -39,6 +39,7 @@ export interface ShardPicture {
   readonly bytes: number;
   /** An average over about half a minute. */
   readonly rowsPerSecond: number;
+  readonly slots: number;
   /** It has several slots, or ordered keys. */
   readonly isDivisible: boolean;
   readonly hasKeys: boolean;

@@ -64,6 +64,14 @@ describe("growing", () => {
     await expectRest(cluster);
   });
 
+  test("two shards are enough for six nodes, although the source of a job looks too large for a while", async () => {
+    const cluster = new ModelCluster(6);
+    Object.assign(cluster.shards.get(1)!, { slots: 16384, bytes: 4 * GiB });
+    await cluster.pass(5 * MINUTE);
+    expect(jobsOf(cluster)).toEqual(["emptyFirst", "addShard"]);
+    expect(replicasOf(cluster)).toEqual([1, 1, 1, 1, 1, 1]);
+  });
+
   test("sizes and loads that waver by a tenth move nothing", async () => {
     const cluster = clusterOf(5, 7, { load: 20_000 });
     cluster.noise = 0.1;
