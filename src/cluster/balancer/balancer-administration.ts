@@ -123,13 +123,13 @@ export class BalancerAdministration implements BalancerCalls {
 
 function whyNotDraining(node: number, { copies, nodes }: Surveyed): string | undefined {
   if (copies === undefined) {
-    return "Every node of this cluster holds every shard, so no node can be drained. Set the number of copies first, or remove the node (basalt raft remove).";
+    return "Every node of this cluster holds every shard, so no node can be drained. Set the number of copies first (basalt replicas set), or remove the node (basalt raft remove).";
   }
   const others = nodes.filter(
     (other) => other.node !== node && other.mayVote && !other.isDraining && other.state !== "lost",
   ).length;
   if (others >= copies) return undefined;
-  return `Each shard has ${copies} copies, but only ${others} other ${others === 1 ? "node" : "nodes"} could hold them. Add a node, or lower the number of copies.`;
+  return `Each shard has ${copies} copies, but only ${others} other ${others === 1 ? "node" : "nodes"} could hold them. Add a node, or lower the number of copies (basalt replicas set).`;
 }
 
 function messageOf(surveyed: SurveyedNode, picture: Surveyed): NodeMessage {

@@ -8,8 +8,10 @@ export interface FirstMembers {
   readonly voters: readonly number[];
   /** Those of them that have not answered for a long time. */
   readonly silent: readonly number[];
-  /** Learners that may get a vote and have caught up. The best one comes first. */
+  /** Learners that may get a vote and have caught up. */
   readonly candidates: readonly number[];
+  /** "" counts as a zone that no other node has. */
+  readonly zoneOf?: (node: number) => string;
 }
 
 export interface VoterStep {
@@ -20,18 +22,38 @@ export interface VoterStep {
 const FEW = 3;
 const MANY = 5;
 
-/** A fourth voter, which an administrator or the founding has made, keeps its vote. It gets a fifth as soon as there is one. */
+/**
+ * A fourth voter, which an administrator or the founding has made, keeps its vote. It gets a fifth as soon as there is one.
+ *
+ * The voters spread over the zones, so that the loss of one zone leaves a majority: a candidate in an emptier zone gets a vote, and then a
+ * voter in the fullest zone loses its own.
+ */
 export function nextVoterStep({
   leader,
   factor,
   voters,
   silent,
   candidates,
+  zoneOf = () => "",
 }: FirstMembers): VoterStep | undefined {
   const healthy = voters.filter((node) => !silent.includes(node));
-  const wanted = factor > FEW || healthy.length > FEW ? MANY : FEW;
-  const [candidate] = candidates;
-  if (healthy.length < wanted && candidate !== undefined) return { kind: "promote", node: candidate };
-  const node = silent[0] ?? healthy.findLast((voter) => voter !== leader);
+  const neighboursOf = (node: number): number =>
+    healthy.filter((other) => other !== node && zoneOf(node) !== "" && zoneOf(other) === zoneOf(node)).length;
+  const [candidate] = [...candidates].sort((one, other) => neighboursOf(one) - neighboursOf(other));
+  const spare = healthy
+    .filter((voter) => voter !== leader)
+    .sort((one, other) => neighboursOf(one) - neighboursOf(other))
+    .at(-1);
+  const crowd = spare === undefined ? 0 : neighboursOf(spare);
+  // Two of four voters in one zone would take the majority with them.
+  const isBetterWithFew = healthy.length === FEW + 1 && crowd > 0 && candidate === undefined;
+  const wanted = factor > FEW || (healthy.length > FEW && !isBetterWithFew) ? MANY : FEW;
+  if (
+    candidate !== undefined &&
+    (healthy.length < wanted || (voters.length === wanted && neighboursOf(candidate) < crowd))
+  ) {
+    return { kind: "promote", node: candidate };
+  }
+  const node = silent[0] ?? spare;
   return voters.length > wanted && node !== undefined ? { kind: "demote", node } : undefined;
 }

@@ -141,12 +141,8 @@ export class Replication implements PlacedGroups {
     for (const node of votingNodes) if (answers(node) || !atMs.has(node)) atMs.set(node, nowMs);
     const voters = votingNodes.filter((node) => configuration.voters.includes(node));
     const silent = voters.filter((node) => nowMs - atMs.get(node)! > SILENT_MS);
-    const sharersOf = (node: number): number =>
-      voters.filter((voter) => this.zoneOf(voter) === this.zoneOf(node)).length;
-    const candidates = caughtUp
-      .filter((node) => votingNodes.includes(node) && answers(node))
-      .sort((one, other) => sharersOf(one) - sharersOf(other));
-    return nextVoterStep({ leader, factor, voters, silent, candidates });
+    const candidates = caughtUp.filter((node) => votingNodes.includes(node) && answers(node));
+    return nextVoterStep({ leader, factor, voters, silent, candidates, zoneOf: (node) => this.zoneOf(node) });
   }
 
   groupsHolding(node: number): readonly number[] | undefined {

@@ -126,3 +126,31 @@ test("joining nodes get their share, a lost one is replaced, and a drained one c
     await cluster.raft("check");
   });
 }, 180_000);
+
+test("with several nodes on each machine, every shard survives the loss of a machine", async () => {
+  const machineOf = (node: number): string => "aaabbc"[node - 1]!;
+  const flagsOf = (node: number): string[] => ["--zone", machineOf(node), "--replicas", "3"];
+  await withCluster({ size: 6, shards: 3, flagsOf }, async (cluster) => {
+    await until<HealthList>(
+      cluster,
+      "nodes health",
+      "a machine has the majority of a shard",
+      ({ shards }) =>
+        shards.length === 4 &&
+        shards.every(
+          ({ replicas }) => 2 * replicas.filter((node) => machineOf(node) === "a").length < replicas.length,
+        ),
+    );
+    await until<BalancerStatus>(
+      cluster,
+      "balancer status",
+      "the balancer does not rest",
+      ({ hasJob, changingShards }) => !hasJob && changingShards.length === 0,
+    );
+    await Promise.all([1, 2, 3].map((node) => cluster.kill(node)));
+    await cluster.serves();
+    const redis = await cluster.connect(6);
+    expect(await redis.send("MSET", ...Array.from({ length: 40 }, (_, at) => String(at)))).toBe("OK");
+    await redis.close();
+  });
+}, 120_000);

@@ -75,6 +75,7 @@ test("three nodes with three shards are upgraded one by one, and no write is los
       await reader.close();
     }
     await cluster.raft("check");
+    expect(await cluster.administer("balancer", "status")).toContain("The balancer is off.");
 
     await cluster.stop(3);
     await expect(cluster.start(3, release.entry)).rejects.toThrow(/has format version 2/);

@@ -1,0 +1,29 @@
+// The voters of group 1 spread over the zones.
+import { nextVoterStep } from "../../../../src/cluster/replicas/first-voters";
+
+test.each([
+  ["aaaabbbbcccc", 12, "aabbc"],
+  ["aaaabbbbcccc", 5, "aabbc"],
+  ["aaabbbccc", 3, "aabbc"],
+  ["aabc", 3, "abc"],
+  ["aaab", 3, "aab"],
+  ["abcabc", 3, "abc"],
+  ["aaaaaa", 3, "aaa"],
+])(
+  "of nodes in the zones %s, the first %i vote at first, and at last some in %s",
+  (zones, first, expected) => {
+    const nodes = Array.from(zones, (_, at) => at + 1);
+    const zoneOf = (node: number): string => zones[node - 1]!;
+    let voters = nodes.slice(0, first);
+    for (let steps = 0; ; steps++) {
+      expect(steps).toBeLessThan(20);
+      const candidates = nodes.filter((node) => !voters.includes(node));
+      const step = nextVoterStep({ leader: 1, factor: 3, voters, silent: [], candidates, zoneOf });
+      if (step === undefined) break;
+      voters = step.kind === "promote" ? [...voters, step.node] : voters.filter((node) => node !== step.node);
+    }
+    const counts = (names: readonly string[]): number[] =>
+      [...new Set(names)].map((name) => names.filter((each) => each === name).length).sort();
+    expect(counts(voters.map(zoneOf))).toEqual(counts(Array.from(expected)));
+  },
+);
