@@ -147,6 +147,7 @@ export class ShardWorld extends SimulatedCluster {
       workload: this.workload,
       oneByOne: true,
       pipelined: SHARD_PIPELINES,
+      movesKeys: options.movesKeys,
       mixBytes: (bytes) => this.trace.mixBytes(bytes),
       note,
     });

@@ -55,6 +55,8 @@ export interface ClientsSurroundings {
   readonly oneByOne?: boolean;
   /** Sometimes they send a pipeline of such commands instead. */
   readonly pipelined?: PipelinedCommands;
+  /** Any keys may meet in one group. So no command is sure to keep the order of its neighbours in a pipeline. */
+  readonly movesKeys?: boolean | undefined;
   readonly mixBytes: (bytes: Buffer) => void;
   readonly note: (text: string) => void;
 }
@@ -150,7 +152,7 @@ export class ClusterClients {
       const commands = Array.from({ length }, () => pipelined.onOneKey(random, this.newValue));
       return this.sendInOrderOfKeys(link, commands);
     }
-    if (pipelined !== undefined && random.chance(PIPELINES))
+    if (pipelined !== undefined && this.surroundings.movesKeys !== true && random.chance(PIPELINES))
       return this.sendInOrder(link, transactions, pipelined);
     for (let count = oneByOne ? 1 : random.pick([1, 1, 1, 1, 2, 4]); count > 0; count--) {
       this.sendOn(link, { words: workload.command(random, this.newValue) });
