@@ -16,6 +16,13 @@ import { OperationRows } from "./operation-rows";
 import type { Place } from "./operation-rows";
 import { onlyGroupOf } from "./targets";
 
+export interface Disks {
+  /** This node refuses operations that add data, except for the groups that it exempts. */
+  readonly refusesData: boolean;
+  /** Without a leader, it is about this node. */
+  exempts?(group: number, leader?: number): boolean;
+}
+
 export interface OperationRequest<In, Out> {
   readonly operation: Operation<In, Out>;
   readonly input: In;
@@ -27,8 +34,7 @@ export type LocalOutcome<Out> = Outcome<Out> | { readonly kind: "spansGroups" };
 
 export interface LocalPlace extends Place {
   readonly routes: Placement;
-  /** This node refuses operations that add data. */
-  readonly disks: { readonly refusesData: boolean };
+  readonly disks: Disks;
 }
 
 /** Lets the caller make a write happen once, although it is sent several times. */
@@ -70,7 +76,7 @@ export class LocalRun<In, Out> implements Run {
     const { kind } = request.operation;
     if (!evaluator.available || this.hooks?.mayRun() === false || !this.ownsTargets())
       return this.refuse("noLeader");
-    if (kind === "write" && place.disks.refusesData) return this.refuse("noSpace");
+    if (kind === "write" && lacksSpace(place.disks, place.group)) return this.refuse("noSpace");
     const needsLease = kind !== "read" || request.consistency === "strong";
     if (needsLease && !this.isConfirmed && !evaluator.isCurrent) return this.confirm();
     if (kind !== "read" && evaluator.busy) return evaluator.whenIdle(this.start);
@@ -174,4 +180,8 @@ export class LocalRun<In, Out> implements Run {
     this.hasEnded = true;
     this.done(outcome);
   }
+}
+
+function lacksSpace(disks: Disks, group: number | undefined): boolean {
+  return disks.refusesData && (group === undefined || disks.exempts?.(group) !== true);
 }

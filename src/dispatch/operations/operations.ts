@@ -16,7 +16,7 @@ import type { NodeReceipts } from "../receipts/node-receipts";
 import type { RequestServer } from "../receiver";
 import { Retries } from "../retries";
 import { LocalRun } from "./local-run";
-import type { LocalOutcome, OperationRequest, Run } from "./local-run";
+import type { Disks, LocalOutcome, OperationRequest, Run } from "./local-run";
 import type { Operation, OperationRunner, RunOptions } from "./operation";
 import { runRemotely, serveOperation } from "./remote-run";
 import { SpanningRun } from "./spanning-run";
@@ -32,7 +32,7 @@ export interface OperationsOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Whether this node, or another leader, refuses operations that add data. */
-  readonly disks: { readonly refusesData: boolean; isRefusedBy(leader: number): boolean };
+  readonly disks: Disks & { isRefusedBy(leader: number): boolean };
 }
 
 type Ending = "done" | "unknown" | "cancelled" | NotRunReason;
@@ -158,7 +158,10 @@ class RoutedRun<In, Out> {
   private transact(): void {
     const { placement, coordinator, disks } = this.options;
     const { operation, input } = this.request;
-    const isRefused = (group: number): boolean => disks.isRefusedBy(siteOf(placement, group)?.leader ?? 0);
+    const isRefused = (group: number): boolean => {
+      const leader = siteOf(placement, group)?.leader ?? 0;
+      return disks.isRefusedBy(leader) && disks.exempts?.(group, leader) !== true;
+    };
     if (operation.kind === "write" && groupsOf(operation.targets(input), placement).some(isRefused))
       return this.end({ kind: "notRun", reason: "noSpace" });
     const run = new SpanningRun(placement, this.request, (outcome) => this.end(outcome));

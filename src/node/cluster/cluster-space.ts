@@ -10,7 +10,8 @@
 // A node that takes no entries still votes and answers heartbeats. To Raft, it looks like a slow one. When its disk has
 // space again, it gets the entries that it lacks, or a snapshot. A snapshot can be large, so a short node never takes one.
 //
-// A leader whose own disk is short hands leadership over, if the other nodes are a majority with space.
+// A leader whose own disk is short hands leadership over, if the other nodes are a majority with space. All this is judged for each
+// group by its own voters.
 import type { Clock } from "../../base/index";
 import { jointCommitted } from "../../raft/core/index";
 import type { DiskRoom, RaftGroup } from "../../raft/host/index";
@@ -47,6 +48,8 @@ export interface ClusterSpaceOptions {
 export class ClusterSpace implements DiskSpace, DiskRoom {
   refusesData = false;
   isRefusedSomewhere = false;
+  /** While this node refuses data: the groups that it leads and that are not concerned. */
+  private exempt: readonly number[] = [];
   /** The groups whose entries this node does not take. */
   private starved: ReadonlySet<number> = new Set();
   private readonly reports = new Map<number, DiskReport>();
@@ -77,9 +80,9 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     const { self, tell } = this.options;
     this.judgeCluster();
     this.judgeSelf();
-    const { isShort, refusesData } = this;
+    const { isShort, refusesData, exempt } = this;
     const addsData = !refusesData && this.options.groups().some(({ status }) => status.leading);
-    tell(encodeDiskReport({ node: self, isShort, addsData, refusesData }));
+    tell(encodeDiskReport({ node: self, isShort, addsData, refusesData, exempt }));
   }
 
   /** Returns false if the message is no report about a disk. */
@@ -93,6 +96,13 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
 
   isRefusedBy(leader: number): boolean {
     return leader === this.options.self ? this.refusesData : this.reports.get(leader)?.refusesData === true;
+  }
+
+  exempts(group: number, leader = this.options.self): boolean {
+    return (
+      (leader === this.options.self ? this.exempt : this.reports.get(leader)?.exempt)?.includes(group) ===
+      true
+    );
   }
 
   /** This node's groups that need space. */
@@ -118,10 +128,18 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
       ...configuration.votersOutgoing,
     ]);
     const short = [...new Set(voters)].filter((id) => this.isKnownAsShort(id));
-    const hasMajority = short.length === 0 || led.every((group) => this.isMajorityWithSpace(group));
-    const mustYield = led.length > 0 && this.isShort && hasMajority;
-    if (!mustYield) this.firstYieldMs = undefined;
-    this.refusesData = led.length > 0 && !(mustYield ? this.yieldLeadership(led) : hasMajority);
+    const cramped = short.length === 0 ? [] : led.filter((group) => !this.isMajorityWithSpace(group));
+    const yielding = this.isShort ? led.filter((group) => !cramped.includes(group)) : [];
+    if (yielding.length === 0) this.firstYieldMs = undefined;
+    const refusing = yielding.length === 0 || this.yieldLeadership(yielding) ? cramped : led;
+    this.refusesData = refusing.length > 0;
+    const accepts = (group: SpaceGroup): boolean => group.status.leading && !refusing.includes(group);
+    this.exempt = this.refusesData
+      ? this.options
+          .groups()
+          .filter(accepts)
+          .map(({ id }) => id)
+      : [];
     this.isRefusedSomewhere =
       this.refusesData || [...this.reports.values()].some(({ refusesData }) => refusesData);
     if (this.refusesData === refusedBefore) return;
@@ -138,7 +156,9 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     const { freeBytes } = this;
     const tookAll = this.starved.size === 0;
     const filling = this.isShort
-      ? this.growing.filter(({ leader }) => this.reports.get(leader)?.addsData === true)
+      ? this.growing.filter(
+          ({ id, leader }) => this.reports.get(leader)?.addsData === true || this.exempts(id, leader),
+        )
       : [];
     this.starved = new Set(filling.map(({ id }) => id));
     const takesAll = this.starved.size === 0;

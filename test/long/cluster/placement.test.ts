@@ -119,3 +119,41 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  "with more nodes than copies, a learner gets every shard, a promotion gives it a vote, and a removal hands its copies on",
+  async () => {
+    await withCluster({ size: 2, shards: 3, flags: ["--replicas", "1"] }, async (cluster) => {
+      await cluster.administer("balancer", "off");
+      await settled(cluster, 1);
+      const client = await cluster.connect(1);
+      const keys = [...DATA.keys()].slice(0, 50);
+      expect(await client.send("MSET", ...keys.flatMap((key) => [key, key]))).toBe("OK");
+      await client.close();
+      await cluster.raft("add", "3", "127.0.0.1:1", "learner");
+      await cluster.join(3);
+      await eventually(PATIENCE_MS, "the learner lacks shards", async () =>
+        (await settled(cluster, 1)).every(({ learners }) => learners.includes(3)) ? true : undefined,
+      );
+      expect([...(await rowsByNode(cluster)).keys()].toSorted()).toEqual([1, 2, 3]);
+      expect(await cluster.raft("promote", "3")).toBe("Node 3 is now a voter.\n");
+      await cluster.removeRunning(1);
+      await cluster.administer("replicas", "set", "2");
+      for (const shard of await settled(cluster, 2))
+        expect(shard).toMatchObject({ voters: [2, 3], learners: [] });
+      const reader = await cluster.connect(3);
+      expect(await reader.send("MGET", ...keys)).toEqual(keys);
+      await reader.close();
+      await expect(cluster.administer("replicas", "move", "1", "2", "3")).rejects.toThrow(
+        "Shard 1 stores the catalog",
+      );
+      await expect(cluster.administer("replicas", "move", "2", "2", "9")).rejects.toThrow(
+        "Node 9 cannot take the copy",
+      );
+      await expect(cluster.administer("replicas", "set", "0")).rejects.toThrow("`0` is not a whole number");
+      expect(JSON.parse(await cluster.raft("status", "--json"))).toMatchObject({ isWell: true });
+      expect(JSON.parse(await cluster.raft("check", "--json"))).toMatchObject({ areSame: true });
+    });
+  },
+  TIMEOUT_MS,
+);

@@ -1,5 +1,6 @@
 // Tests when a cluster refuses more data, from the free disk space of its nodes. The nodes are real Raft hosts over
 // in-memory storage. Their reports are delivered at once, unless a connection is cut.
+import type { RaftGroup } from "../../../src/raft/host/index";
 import { ClusterSpace } from "../../../src/node/cluster/cluster-space";
 import { decodeDiskReport, encodeDiskReport } from "../../../src/cluster/disk-report";
 import { ELECTION_MS, HostCluster } from "../raft/host/host-cluster";
@@ -122,11 +123,50 @@ test("if all disks are short, the leader refuses data and stays", () => {
 });
 
 test("reports have a fixed format, and other messages are none", () => {
-  const report = { node: 258, isShort: true, addsData: false, refusesData: true };
-  expect(encodeDiskReport(report).toString("hex")).toBe("02050000000000000102");
+  const report = { node: 258, isShort: true, addsData: false, refusesData: true, exempt: [3] };
+  expect(encodeDiskReport(report).toString("hex")).toBe("0205000000000000010200000003");
   expect(decodeDiskReport(encodeDiskReport(report))).toEqual(report);
-  const leader = { node: 1, isShort: false, addsData: true, refusesData: false };
+  const leader = { node: 1, isShort: false, addsData: true, refusesData: false, exempt: [] };
   expect(decodeDiskReport(Buffer.from("02020000000000000001", "hex"))).toEqual(leader);
   expect(decodeDiskReport(Buffer.from("0402", "hex"))).toBeUndefined();
   expect(decodeDiskReport(Buffer.from("0202", "hex"))).toBeUndefined();
+});
+
+test("each group is judged by its own voters, and group 1 without keys needs no space", () => {
+  const votersOf = new Map([
+    [1, [1, 2, 3]],
+    [2, [1, 2, 3]],
+    [3, [1, 3, 4]],
+  ]);
+  const { clock } = new HostCluster([1]).node(1);
+  const spaces: ClusterSpace[] = [1, 2, 3].map((self) => {
+    const groups = [...votersOf].map(([id, voters]) => ({
+      id,
+      leader: 1,
+      status: { leading: self === 1 },
+      configuration: { voters, votersOutgoing: [] },
+    }));
+    return new ClusterSpace({
+      self,
+      disk: { isShort: self !== 1, freeBytes: MIN },
+      groups: () => groups as unknown as RaftGroup[],
+      firstOwnsKeys: () => false,
+      isConnected: () => true,
+      tell: (message) => spaces.forEach((space, at) => void (at + 1 !== self && space.receive(message))),
+      clock,
+      logger: { info: () => undefined, warn: () => undefined },
+    });
+  });
+  for (let round = 0; round < 2; round++) for (const space of spaces) space.measured();
+  const [leader, , short] = spaces as [ClusterSpace, ClusterSpace, ClusterSpace];
+  for (const space of [leader, short]) {
+    expect([space.isRefusedBy(1), ...[1, 2, 3].map((group) => space.exempts(group, 1))]).toEqual([
+      true,
+      true,
+      false,
+      true,
+    ]);
+  }
+  // Group 2 only deletes, and needs the node for that. Group 3 goes on without it.
+  expect([1, 2, 3].map((group) => short.takesEntries(group))).toEqual([true, true, false]);
 });

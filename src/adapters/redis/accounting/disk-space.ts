@@ -11,6 +11,8 @@ export interface DiskSpace {
   readonly isRefusedSomewhere: boolean;
   /** Whether a leader refuses such commands, as far as this node knows. */
   isRefusedBy(leader: number): boolean;
+  /** Whether a leader that refuses such commands accepts them for this group, whose own replicas have space. */
+  exempts?(group: number, leader: number): boolean;
   /** As last measured; undefined if it never was. */
   readonly freeBytes: number | undefined;
 }

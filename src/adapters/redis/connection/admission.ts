@@ -1,5 +1,6 @@
 // Decides whether a command may run, by the same checks as Redis, in the same order and with the same errors.
 import { slotOfString } from "../../../base/index";
+import type { Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { denialText } from "../clients/denials";
 import type { ClientContext, Command } from "../table/context";
@@ -76,8 +77,10 @@ function lacksSpace(client: ClientContext, command: Command, args: Arguments): b
   if (!addsData || client.placement !== placement) return false;
   const site = placement.only ?? siteOf(client, command, args);
   if (typeof site === "string") return false;
-  if (site !== severalGroups) return diskSpace.refusesData && site.evaluator?.available === true;
-  return keysOf(client, command).some(({ userKey }) =>
-    diskSpace.isRefusedBy(placement.siteOf(slotOfString(userKey)).leader),
-  );
+  const isExempt = ({ leader, group }: Site): boolean => diskSpace.exempts?.(group, leader) === true;
+  if (site !== severalGroups)
+    return diskSpace.refusesData && site.evaluator?.available === true && !isExempt(site);
+  return keysOf(client, command)
+    .map(({ userKey }) => placement.siteOf(slotOfString(userKey)))
+    .some((each) => diskSpace.isRefusedBy(each.leader) && !isExempt(each));
 }
