@@ -77,6 +77,13 @@ export class MembershipUpkeep {
     return replicas.slice(1).every(({ raft }) => placed.isPlaced(raft.id) || this.hasLeft(raft, row));
   }
 
+  /** On the leader of group 1: a learner is about to get a vote there. */
+  get isPromoting(): boolean {
+    const { first } = this;
+    const step = this.options.placed.isPlacing ? this.nextVoterStep(first) : this.nextStep(first, true);
+    return step?.kind === "promote";
+  }
+
   private get first(): RaftGroup {
     return this.options.replicas[0]!.raft;
   }

@@ -20,7 +20,7 @@ export interface MembershipOptions {
   /** All groups of this node. Group 1 comes first. */
   readonly replicas: readonly Replica[];
   readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "has" | "reaches">;
-  readonly upkeep: Pick<MembershipUpkeep, "hasLeftOthers">;
+  readonly upkeep: Pick<MembershipUpkeep, "hasLeftOthers" | "isPromoting">;
   readonly placed: PlacedGroups;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
@@ -152,7 +152,11 @@ export class Membership implements MemberDirectory {
         `The cluster could not write down that node ${node} is leaving. Remove it again.`,
       );
     }
-    if (await this.soon(() => upkeep.hasLeftOthers(row))) return undefined;
+    if (await this.soon(() => upkeep.hasLeftOthers(row))) {
+      // A learner may take the node's vote in group 1. After the removal, the administrator relies on that.
+      await eventually(this.options.scheduler, WRITE_TIMEOUT_MS, () => !upkeep.isPromoting);
+      return undefined;
+    }
     const own = replicas.slice(1).filter(({ raft }) => isMember(raft.configuration, node));
     const holding = [...new Set([...own.map(({ group }) => group), ...(placed.groupsHolding(node) ?? [])])];
     return refused(

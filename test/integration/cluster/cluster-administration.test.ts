@@ -38,7 +38,7 @@ test("a cluster with TLS gets a fourth node, compares its replicas, and loses it
       nodes.push(await BasaltProcess.start({ directory: join(directory.path, String(id)), flags: own }));
     };
     const members = [1, 2, 3].map((id) => `${id}=${addressOf(id)}`).join(",");
-    await Promise.all([1, 2, 3].map((id) => start(id, "--cluster", members)));
+    await Promise.all([1, 2, 3].map((id) => start(id, "--cluster", members, "--replicas", "4")));
     const address = ["--address", addressOf(2)];
 
     // The command waits for the first election. The node may start later.

@@ -55,7 +55,7 @@ class JoinedCluster extends HostCluster {
       scheduler,
       directory: this.directory,
       placed: NO_PLACED_GROUPS,
-      upkeep: { hasLeftOthers: () => true },
+      upkeep: { hasLeftOthers: () => true, isPromoting: false },
       logger: createLogger("silent"),
     });
     let outcome: unknown;
