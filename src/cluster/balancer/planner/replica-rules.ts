@@ -55,10 +55,12 @@ export function evenOutDisks(draft: Draft): void {
 function takeOne(draft: Draft, target: DraftNode, sources: readonly DraftNode[]): boolean {
   for (const source of sources) {
     if (!isUneven(source.diskWeight, target.diskWeight)) return false;
-    const half = (source.diskWeight - target.diskWeight) / 2;
+    // Copies of this size also even out their number. A node with a few large ones could not lead its share of the shards.
+    const ideal =
+      (source.diskWeight - target.diskWeight) / Math.max(2, source.shards.size - target.shards.size);
     // A follower's copy moves without a change of the leader.
     const cost = (shard: DraftShard): number =>
-      Math.abs(half - shard.diskWeight) + (shard.leader === source.node ? half / 4 : 0);
+      Math.abs(ideal - shard.diskWeight) + (shard.leader === source.node ? ideal / 4 : 0);
     const fitting = [...source.shards].filter((shard) => mayEvenOut(draft, shard, source, target));
     const [shard] = fitting.sort((one, other) => cost(one) - cost(other));
     if (shard === undefined) continue;

@@ -72,6 +72,14 @@ describe("growing", () => {
     expect(replicasOf(cluster)).toEqual([1, 1, 1, 1, 1, 1]);
   });
 
+  test("new nodes get their share of the copies, not only the largest ones", async () => {
+    const cluster = clusterOf(6, 30);
+    for (const [at, shard] of cluster.data.entries()) shard.bytes = (20 + 20 * at) * 2 ** 20;
+    await cluster.pass(3 * MINUTE);
+    expect(Math.min(...replicasOf(cluster))).toBeGreaterThanOrEqual(13);
+    expect(leadersOf(cluster)).toEqual([5, 5, 5, 5, 5, 5]);
+  });
+
   test("sizes and loads that waver by a tenth move nothing", async () => {
     const cluster = clusterOf(5, 7, { load: 20_000 });
     cluster.noise = 0.1;
