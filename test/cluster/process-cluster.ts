@@ -234,7 +234,8 @@ export class ProcessCluster {
   async votes(node: number, limitMs = CATCH_UP_MS): Promise<void> {
     const row = new RegExp(`^${node} .* (follower|leader|voter) `, "m");
     await eventually(limitMs, `node ${node} has no vote`, async () =>
-      row.test(await this.raft("status")) ? true : undefined,
+      // The command fails while a shard that the balancer has just added elects its leader.
+      row.test(await this.raft("status").catch(() => "")) ? true : undefined,
     );
   }
 
