@@ -40,6 +40,8 @@ export interface BegunRestore extends OfRestore {
 
 const RETRY_MS = 50;
 const MAX_TRIES = 200;
+/** Nodes poll for new users and settings ten times a second. These must apply before the keys can be read. */
+const SPREAD_MS = 500;
 
 const NOT_EMPTY = refused(
   "ALREADY_EXISTS",
@@ -109,6 +111,7 @@ export class RestoreSteps {
         return SUPERSEDED;
       if (stored.phase === "done") return { value: {} };
       await this.write(tenure, { ...stored, phase: "opening" });
+      await tenure.sleep(SPREAD_MS);
       const request = { ...restore, clock, facts, count: tables.count, checksum: tables.checksum };
       await this.inAllGroups(tenure, (group) => ask(group, "open", request, tables.operations));
       await this.write(tenure, { ...stored, phase: "done" });
