@@ -39,7 +39,7 @@ export const jobOptions = {
     kind: bytesKind(0, Number.MAX_SAFE_INTEGER),
     default: { value: undefined },
     shownDefault: "32MiB",
-    meaning: "bytes that a node copies per second; 0 is no limit",
+    meaning: "most bytes that a node copies per second; 0 is no limit",
     owner: "raft",
   }),
 };

@@ -101,6 +101,8 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
       },
       broadcast: (message) => void above.cluster?.broadcast(message),
     },
+    requests: () =>
+      (above.redis?.statistics.commandsTotal ?? 0) + (above.node?.operations.requestsTotal ?? 0),
     isHeld: () => above.redis?.pause.isActive === true,
     elected: () => {
       above.cluster?.reporter.soon();

@@ -26,6 +26,8 @@ export interface ShardUsers {
   /** Leads to the groups of other nodes. */
   readonly network: TransactionTransport;
   readonly moveNetwork: MoveNetwork;
+  /** The number of requests of clients so far. */
+  readonly requests: () => number;
   /** Whether clients are paused. */
   readonly isHeld: () => boolean;
   /** Hears of each group before any client can use it. */
@@ -56,7 +58,7 @@ export class NodeShards {
   constructor(
     readonly host: NodeHost,
     options: NodeOptions,
-    { network, moveNetwork, isHeld, opened, elected }: ShardUsers,
+    { network, moveNetwork, requests, isHeld, opened, elected }: ShardUsers,
   ) {
     const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
     const { storage, start } = options.disk;
@@ -113,6 +115,7 @@ export class NodeShards {
       node: config.nodeId,
       placement,
       network: moveNetwork,
+      requests,
       state: GROUP_STATE,
       logger,
       chunkBytes: tuning.moves?.chunkBytes,

@@ -154,19 +154,27 @@ export class CopyAttempt {
     const { tenure, storage, group, throttle } = scope;
     // The feed lacks the entries that were committed before the attempt.
     await this.applied(tenure.evaluator.committedIndex);
-    let readBytes = 0;
+    const { clock } = tenure.evaluator;
+    const step = { bytes: 0, beganMs: clock.monotonicMs() };
+    const pace = async (): Promise<void> => {
+      const { bytesPerSecond } = this.steering;
+      // The step includes the target's work.
+      if (throttle.yields(bytesPerSecond)) await sender.flush();
+      const slowdown = tenure.evaluator.congested ? 2 : 1;
+      await this.idle(throttle.waitMs(step.bytes * slowdown, step.beganMs, bytesPerSecond));
+      Object.assign(step, { bytes: 0, beganMs: clock.monotonicMs() });
+    };
     const source: RowSource = {
       databases: this.feed.databases,
       scan: async (lower, upper, limits) => {
-        const slowdown = tenure.evaluator.congested ? 2 : 1;
-        await this.idle(throttle.waitMs(readBytes * slowdown, this.steering.bytesPerSecond));
+        if (step.bytes >= scope.chunkBytes / 2) await pace();
         await this.whilePaused();
         await this.addChanges();
         await this.applied();
         const page = await tenure.wait<ScanPage>((resume) =>
           storage.loadScan(group, { lower, upper, ...limits }, resume),
         );
-        readBytes = page.keys.reduce((sum, key, at) => sum + key.length + page.values[at]!.length, 0);
+        step.bytes += page.keys.reduce((sum, key, at) => sum + key.length + page.values[at]!.length, 0);
         return page;
       },
     };

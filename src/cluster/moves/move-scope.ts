@@ -74,15 +74,18 @@ export async function digestOf(
   { bytesPerSecond, check }: { readonly bytesPerSecond: number; readonly check: () => void },
 ): Promise<string> {
   const hash = createHash("sha256");
+  const { clock } = scope.tenure.evaluator;
+  let beganMs = clock.monotonicMs();
   for await (const page of pagesOf(keys, rowsOfView(scope, view), pageLimits(scope))) {
     const packed = page.keys.map((key, at) => packString(key) + packString(page.values[at]!)).join("");
     hash.update(packed, "latin1");
-    const waitMs = scope.throttle.waitMs(packed.length, bytesPerSecond * DIGEST_SPEEDUP);
+    const waitMs = scope.throttle.waitMs(packed.length, beganMs, bytesPerSecond * DIGEST_SPEEDUP);
     for (let leftMs = waitMs; leftMs > 0; leftMs -= CHECK_MS) {
       await scope.tenure.sleep(Math.min(leftMs, CHECK_MS));
       check();
     }
     check();
+    beganMs = clock.monotonicMs();
   }
   return hash.digest("hex");
 }

@@ -32,6 +32,8 @@ export interface NodeMovesOptions {
   readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners">;
   readonly network: MoveNetwork;
   readonly state: GroupState;
+  /** The number of requests of clients so far. */
+  readonly requests: () => number;
   readonly storage: RowStorage;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -68,7 +70,7 @@ export class NodeMoves implements RequestServer {
   private isStopped = false;
 
   constructor(private readonly options: NodeMovesOptions) {
-    this.throttle = new Throttle(options.clock);
+    this.throttle = new Throttle(options.clock, options.requests);
   }
 
   /** This node begins to lead a group, or goes on after a failed handover. */

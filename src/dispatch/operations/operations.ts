@@ -46,6 +46,8 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 export class Operations implements OperationRunner, RequestServer {
   /** By the name of the operation. */
   readonly counts = new Map<string, OutcomeCounts>();
+  /** Those of this node, and those that it has served for others. */
+  requestsTotal = 0;
   private readonly registered = new Map<string, Operation<unknown, unknown>>();
 
   constructor(private readonly options: OperationsOptions) {}
@@ -59,6 +61,7 @@ export class Operations implements OperationRunner, RequestServer {
   /** Runs an operation for another node, if this one leads its group. */
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
     const { disks, placement, receipts } = this.options;
+    this.requestsTotal++;
     const operation = this.registered.get(request.operation ?? "");
     if (operation === undefined) return done({ kind: "notSent" });
     const input = operation.codec.decodeInput(request.command);
@@ -76,6 +79,7 @@ export class Operations implements OperationRunner, RequestServer {
     { consistency, deadlineMs }: RunOptions,
     done: (outcome: Outcome<Out>) => void,
   ): { cancel(): void } {
+    this.requestsTotal++;
     let counts = this.counts.get(operation.name);
     if (counts === undefined) this.counts.set(operation.name, (counts = new Map<Ending, number>()));
     const routed = new RoutedRun(this.options, { operation, input, consistency }, counts, done);

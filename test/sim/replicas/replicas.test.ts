@@ -1,13 +1,12 @@
 // Replicas move under faults. Ordinary seeds must pass, and every canary must be found.
 import { findCanary } from "../runner/canary-seeds";
-import { REPLICAS, sumOf } from "../runner/simulators";
-import type { Figures } from "../runner/simulators";
+import { sumOfSeeds } from "../runner/seed-tests";
+import { REPLICAS } from "../runner/simulators";
 
 const SEEDS = 4;
 
 test("ordinary seeds pass, and together they move replicas and replace a node", async () => {
-  let sum: Figures = {};
-  for (let seed = 1; seed <= SEEDS; seed++) sum = sumOf(sum, await REPLICAS.run(seed));
+  const sum = await sumOfSeeds(REPLICAS, SEEDS);
   expect(sum["replica moves"]).toBeGreaterThan(2 * SEEDS);
   expect(sum["replaced nodes"]).toBeGreaterThan(0);
 });

@@ -15,7 +15,10 @@ function pinnedSeeds(): PinnedSeeds {
   return JSON.parse(readFileSync(FILE, "utf8")) as PinnedSeeds;
 }
 
-function* seedsToTry(simulator: Simulator, { name, withinSeeds, suits }: SimulatorCanary): Generator<number> {
+export function* seedsToTry(
+  simulator: Simulator,
+  { name, withinSeeds, suits }: SimulatorCanary,
+): Generator<number> {
   const pinned = pinnedSeeds()[simulator.name]?.[name];
   if (pinned !== undefined) yield pinned;
   for (let seed = 1, left = withinSeeds; left > 0; seed++) {

@@ -1,14 +1,13 @@
 // The simulator of a sharded cluster. Ordinary seeds must pass, and a seed must replay exactly. canaries.test.ts looks for the canaries.
-import { SHARDS, averagesText, sumOf } from "../runner/simulators";
-import type { Figures } from "../runner/simulators";
+import { sumOfSeeds } from "../runner/seed-tests";
+import { SHARDS, averagesText } from "../runner/simulators";
 import { KEYS_BY_GROUP } from "./shard-keys";
 import { ShardWorld } from "./shard-world";
 
 const SEEDS = 16;
 
 test("ordinary seeds pass, and together they do enough of everything", async () => {
-  let sum: Figures = {};
-  for (let seed = 1; seed <= SEEDS; seed++) sum = sumOf(sum, await SHARDS.run(seed));
+  const sum = await sumOfSeeds(SHARDS, SEEDS);
   console.log(`${SEEDS} seeds, on average: ${averagesText(sum, SEEDS)}`);
   expect(sum["transactions"]).toBeGreaterThan(30 * SEEDS);
   expect(sum["terms"]).toBeGreaterThan(5 * SEEDS);

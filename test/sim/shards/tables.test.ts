@@ -1,15 +1,14 @@
 // The simulator of a sharded cluster with a DynamoDB table.
 import type { Rows } from "../../../src/dispatch/index";
 import { Space } from "../../../src/storage/index";
-import { TABLES, sumOf } from "../runner/simulators";
-import type { Figures } from "../runner/simulators";
+import { sumOfSeeds } from "../runner/seed-tests";
+import { TABLES } from "../runner/simulators";
 import { ShardWorld } from "./shard-world";
 
 const SEEDS = 3;
 
 test("ordinary seeds pass, and together they do enough of everything", async () => {
-  let sum: Figures = {};
-  for (let seed = 1; seed <= SEEDS; seed++) sum = sumOf(sum, await TABLES.run(seed));
+  const sum = await sumOfSeeds(TABLES, SEEDS);
   for (const name of [
     "transactions on items",
     "snapshots of items",

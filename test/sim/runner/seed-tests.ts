@@ -1,0 +1,40 @@
+// Runs the seeds of a test in a worker process. Within Jest they would take five times as long.
+import { seedsToTry } from "./canary-seeds";
+import { sumOf } from "./simulators";
+import type { Figures, Simulator, SimulatorCanary } from "./simulators";
+import { inWorkers } from "./workers";
+
+/** Runs the seeds from 1 on, and adds up their figures. Rejects with the first failure. */
+export async function sumOfSeeds({ name }: Simulator, seeds: number): Promise<Figures> {
+  let sum: Figures = {};
+  await inWorkers(1, async (run) => {
+    for (let seed = 1; seed <= seeds; seed++) {
+      const outcome = await run({ simulator: name, seed });
+      if ("failure" in outcome) throw new Error(outcome.failure);
+      sum = sumOf(sum, outcome.figures);
+    }
+  });
+  return sum;
+}
+
+/** The canaries that no seed finds which passes without them. The first `passingSeeds` are known to pass. */
+export async function missedCanaries(
+  simulator: Simulator,
+  canaries: readonly SimulatorCanary[],
+  passingSeeds: number,
+): Promise<string[]> {
+  const missed: string[] = [];
+  await inWorkers(1, async (run) => {
+    const isFound = async (canary: SimulatorCanary): Promise<boolean> => {
+      for (const seed of seedsToTry(simulator, canary)) {
+        const outcome = await run({ simulator: simulator.name, seed, canary: canary.name });
+        if ("figures" in outcome) continue;
+        if (!outcome.failure.startsWith(`seed ${seed}, step `)) return false;
+        return seed <= passingSeeds || "figures" in (await run({ simulator: simulator.name, seed }));
+      }
+      return false;
+    };
+    for (const canary of canaries) if (!(await isFound(canary))) missed.push(canary.name);
+  });
+  return missed;
+}
