@@ -48,6 +48,15 @@ export class JobClient {
     return (await this.client.call(await this.leader(), "listJobs", {}, LIST_TIMEOUT_MS)).jobs;
   }
 
+  /** Throws for options that would have no effect. */
+  refuseJobOptions(): void {
+    const stray =
+      Object.keys(JOB_SWITCHES).find((name) => this.switches.has(name)) ??
+      (this.options.rate === undefined ? undefined : "--rate");
+    if (stray !== undefined)
+      throw new BasaltError("BAD_OPTION", `${stray} belongs to commands that begin a job.`);
+  }
+
   async steer(job: number, action: string): Promise<JobMessage> {
     return this.client.call(await this.leader(), "steerJob", { job, action }, LIST_TIMEOUT_MS);
   }

@@ -14,6 +14,7 @@ function steering(action: string, meaning: string, result: string): Action<JobCl
     arguments: ["[JOB]"],
     meaning,
     async run(jobs, [text], print) {
+      jobs.refuseJobOptions();
       const id =
         text === undefined
           ? await onlyUnfinishedJob(jobs, action)
@@ -53,6 +54,7 @@ const ACTIONS: Readonly<Record<string, Action<JobClient>>> = {
     arguments: ["[JOB]"],
     meaning: "show the jobs, with their phase and progress",
     async run(jobs, [text], print) {
+      jobs.refuseJobOptions();
       const id = text === undefined ? undefined : numberOf(text, "reshard status [JOB]", "job");
       const listed = (await jobs.list()).filter((job) => job.id === (id ?? job.id));
       if (id !== undefined && listed.length === 0)

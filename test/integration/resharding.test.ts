@@ -67,6 +67,7 @@ test("data of every kind survive jobs of every kind, and a job survives its node
       ["reshard move keys:m..a 1", "must end after its start"],
       ["reshard move 5 1", "Shard 1 owns these keys already."],
       ["reshard resume", "No job is unfinished."],
+      ["reshard cancel 1 --dry-run", "--dry-run belongs to commands that begin a job."],
       ["reshard cancel 1", "Job 1 has ended."],
       ["reshard rollback 1", "Keys of job 1 have moved again since."],
       ["reshard rollback 99", "There is no job 99."],

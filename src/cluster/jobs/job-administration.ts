@@ -101,8 +101,10 @@ export class JobAdministration implements Resharding {
         "INVALID_ARGUMENT",
         `A range of ordered keys must end after its start, and a key has at most ${MAX_ORDERED_KEY_BYTES} bytes.`,
       );
+    // Jobs store keys as JSON, in which a byte takes up to six.
     const borders = [...this.catalog().orderedRoutes.map(({ start }) => start), ...ranges.flat()];
-    const isTooMuch = borders.length > MAX_ORDERED_ROUTES || borders.join("").length > MAX_SPLIT_KEYS_BYTES;
+    const isTooMuch =
+      borders.length > MAX_ORDERED_ROUTES || JSON.stringify(borders).length > MAX_SPLIT_KEYS_BYTES;
     if (ranges.length > 0 && isTooMuch)
       return refused("FAILED_PRECONDITION", "The ordered keys would have too many ranges.");
     return [

@@ -29,6 +29,7 @@ export interface JobsOptions extends JobRunScope {
 }
 
 export const DEFAULT_BYTES_PER_SECOND = 32 * 1024 * 1024;
+const NO_ANSWER = refused("ABORTED", "The shard has no leader at the moment. Try again in a few seconds.");
 const POLL_MS = 100;
 const MAX_UNFINISHED_JOBS = 1000;
 
@@ -74,7 +75,11 @@ export class Jobs {
 
   /** Whether a running job still has to move keys from or to the group. */
   uses(group: number): boolean {
-    return this.list().some((job) => job.state === "running" && groupsOf(job).includes(group));
+    return this.list().some(
+      (job) =>
+        job.state === "running" &&
+        groupsOf({ ...job, legs: [...job.legs, job.current ?? []].flat() }).includes(group),
+    );
   }
 
   /** The groups that jobs of the balancer have added. */
@@ -188,11 +193,9 @@ export class Jobs {
     if (request.kind !== "split" || (how === "quickly" && !("refusal" in plan))) return plan;
     const keys = KeySet.ofGroup(catalog.routes.catalog, request.shard).onlyOrdered;
     if (keys.isEmpty) return plan;
-    for (;;) {
-      const middle = await ask(request.shard, "findMiddle", { keys });
-      if (middle !== null) return planOf(request, { ...(await facts()), middle: middle.key });
-      await tenure.sleep(POLL_MS);
-    }
+    const middle = await ask(request.shard, "findMiddle", { keys });
+    if (middle === null) return NO_ANSWER;
+    return planOf(request, { ...(await facts()), middle: middle.key });
   }
 
   private startJobs(leading: Leading): void {
@@ -237,6 +240,7 @@ export class Jobs {
     const busy = new Set(running.flatMap(busyGroupsOf));
     if ("shard" in request && busy.has(request.shard)) return false;
     const plan = await this.planNow(table, request);
+    if (plan === NO_ANSWER) return false;
     if ("refusal" in plan)
       return running.length === 0 && end({ state: "failed", failure: plan.refusal.reason });
     if (groupsOf(plan).some((group) => busy.has(group))) return false;

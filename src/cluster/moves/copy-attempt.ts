@@ -21,6 +21,7 @@ const POLL_MS = 10;
 const UNTHROTTLED_PAGES = 4;
 /** The freeze begins only when fewer changes than this are waiting. */
 const SMALL_BACKLOG_BYTES = 256 * 1024;
+const CATCH_UP_ROUNDS = 8;
 /** A freeze that takes longer is given up. The next one may take twice as long, so that a move also ends on slow disks. */
 const FIRST_FREEZE_MS = 80;
 const LONGEST_FREEZE_MS = 2560;
@@ -182,13 +183,17 @@ export class CopyAttempt {
       await sender.add(putsOf(page));
   }
 
-  /** Resolves when the target answers, and is only a little behind. */
+  /** Resolves when the target answers, and is only a little behind. Steady writers may keep it further behind: then only a freeze helps. */
   private async catchUp(): Promise<void> {
-    do {
+    for (
+      let round = 0;
+      round === 0 || (this.feed.backlogBytes > SMALL_BACKLOG_BYTES && round < CATCH_UP_ROUNDS);
+      round++
+    ) {
       await this.whilePaused();
       await this.addChanges();
       await this.sender.probe();
-    } while (this.feed.backlogBytes > SMALL_BACKLOG_BYTES);
+    }
   }
 
   /** Both sides hash their rows as of one entry of the source's log. */

@@ -149,6 +149,10 @@ export class NodeMoves implements RequestServer {
   private async answer(envelope: Envelope, body: Buffer): Promise<unknown> {
     const group = this.led.get(envelope.group);
     if (group === undefined || group.scope.tenure.isOver) return null;
+    // Keys leave only after a request. A leader may have got them without taking a chunk.
+    const { cache, scope } = group;
+    if (envelope.name !== "chunk")
+      cache.keys = cache.keys.union(scope.tenure.evaluator.ownership.row?.owned ?? KeySet.EMPTY);
     const answer = await group.scope.tenure.settle(answerOf(group, envelope, body, this.backups));
     if (!group.scope.tenure.isOver) group.wiper.start();
     return answer ?? null;

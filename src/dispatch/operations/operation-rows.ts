@@ -54,7 +54,7 @@ export class OperationRows implements Rows {
 
   get mayDeleteGarbage(): boolean {
     const { locks, ownership } = this.place.evaluator;
-    return ownership.row?.move?.phase !== "receiving" && locks.wholeFor(false, true) === undefined;
+    return ownership.row?.move === undefined && locks.wholeFor(false, true) === undefined;
   }
 
   newVersion(): { versionMs: number; versionCounter: number } {

@@ -24,7 +24,7 @@ export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" |
   passLaterLocks(): void;
   /** Deletes the rows in [lower, upper), which nothing will ever read or write again. Only for an operation of one group. */
   deleteGarbage(lower: ByteString, upper: ByteString): void;
-  /** false while a range may have rows of a move that must not change: the group receives keys, or all its keys are locked. */
+  /** false while a range may have rows of a move that must not change: the group takes part in a move, or all its keys are locked. */
   readonly mayDeleteGarbage: boolean;
   /** The keys of this group. undefined if it has never taken part in a move, and so owns what every version of the catalog says. */
   readonly ownedKeys: KeySet | undefined;

@@ -1,4 +1,6 @@
 // Schedules that break simpler versions of a move. Each must pass, and must fail with the canary that takes its rule away.
+import { SLOT_COUNT } from "../../../src/base/index";
+import { KeySet } from "../../../src/routing/index";
 import { FIRST_MOMENT, KeyLock } from "../../../src/kv/index";
 import { Space } from "../../../src/storage/index";
 import { MOVE_CANARIES } from "./move-canaries";
@@ -258,4 +260,45 @@ test("a job waits while its target is short of disk space", async () => {
   expect([jobs.waitsForSpace(job), cluster.world.groupOf(KEY)]).toEqual([true, 2]);
   Object.assign(jobs["options"], { isShort: () => false });
   expect((await cluster.ended(job)).state).toBe("done");
+});
+
+test("a target whose leader has taken no chunk drops its cache, too, when the keys come back", async () => {
+  const cluster = await ScriptedCluster.start();
+  await cluster.send(2, `SET ${KEY} 1`);
+  const job = await cluster.move(KEY, 3);
+  await cluster.stopAt("own");
+  cluster.process(3).replicas[2]!.group.transferLeadership(2);
+  await cluster.world.runUntil("node 2 leads", () => cluster.leaderOf(3)?.node.nodeId === 2);
+  // Otherwise the leaders would be spread again.
+  for (const node of [1, 2, 3])
+    for (const { group } of cluster.process(node).replicas) group.transferLeadership = () => false;
+  cluster.held.clear();
+  await cluster.ended(job);
+  expect(await cluster.send(2, `INCR ${KEY}`, `GET ${KEY}`)).toBe("2");
+  await cluster.ended(await cluster.move(KEY, 1));
+  await cluster.send(2, `SET ${KEY} 3`);
+  await cluster.ended(await cluster.move(KEY, 3));
+  expect(await cluster.send(2, `GET ${KEY}`)).toBe("3");
+});
+
+test("a group is not removed before its last move has ended", async () => {
+  const cluster = await ScriptedCluster.start();
+  const job = await cluster.submit({ kind: "move", shard: 3, keys: KeySet.ofSlots(0, SLOT_COUNT) });
+  await cluster.stopAt("end");
+  await cluster.stopAt("drive");
+  await cluster.stopAt("end");
+  const removal = await cluster.until(cluster.process(1).peers.administered.shards.remove(2));
+  expect(removal).toMatchObject({ refusal: { reason: expect.stringContaining("A job moves keys") } });
+  cluster.held.clear();
+  expect((await cluster.ended(job)).state).toBe("done");
+});
+
+test("a split that cannot ask its shard can be cancelled", async () => {
+  const cluster = await ScriptedCluster.start();
+  await cluster.ended(await cluster.submit({ kind: "move", shard: 3, keys: KeySet.ofOrdered("", "") }));
+  cluster.held.add("findMiddle");
+  const stuck = await cluster.submit({ kind: "split", shard: 3 });
+  await cluster.world.runFor(300);
+  await cluster.until(cluster.process(1).cluster.jobs.steer(stuck, "cancel"));
+  expect((await cluster.ended(stuck)).state).toBe("cancelled");
 });

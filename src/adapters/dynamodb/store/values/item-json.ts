@@ -9,71 +9,76 @@ import type { AttributeValue, Item } from "./attribute-values";
 const PLAIN = /^[ !#-[\]-~]*$/;
 
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
-/** Beyond the end of `scratch` if the item does not fit. */
-let length = 0;
 
-function add(bytes: ByteString): void {
-  if (length + bytes.length <= scratch.length) writeText(bytes, scratch, length);
-  length += bytes.length;
-}
+class JsonWriter {
+  /** Beyond the end of `scratch` if the item does not fit. */
+  length = 0;
 
-function addBetween(before: ByteString, bytes: ByteString, after: ByteString): void {
-  add(before);
-  add(bytes);
-  add(after);
-}
-
-function addString(text: string): void {
-  if (PLAIN.test(text)) addBetween('"', text, '"');
-  else add(utf8Bytes(JSON.stringify(text)));
-}
-
-function addList<Member>(members: readonly Member[], addMember: (member: Member) => void): void {
-  add("[");
-  for (let at = 0; at < members.length && length <= scratch.length; at++) {
-    if (at > 0) add(",");
-    addMember(members[at]!);
+  add(bytes: ByteString): void {
+    if (this.length + bytes.length <= scratch.length) writeText(bytes, scratch, this.length);
+    this.length += bytes.length;
   }
-  add("]");
-}
 
-/** Canonical numbers and binaries need no escapes. */
-function addValue(value: AttributeValue): void {
-  if (value.S !== undefined) {
-    add('{"S":');
-    addString(value.S);
-  } else if (value.N !== undefined) addBetween('{"N":"', value.N, '"');
-  else if (value.M !== undefined) {
-    add('{"M":');
-    addItem(value.M);
-  } else if (value.BOOL !== undefined) add(value.BOOL ? '{"BOOL":true' : '{"BOOL":false');
-  else if (value.L !== undefined) {
-    add('{"L":');
-    addList(value.L, addValue);
-  } else if (value.B !== undefined) addBetween('{"B":"', value.B, '"');
-  else if (value.SS !== undefined) {
-    add('{"SS":');
-    addList(value.SS, addString);
-  } else return add(JSON.stringify(value));
-  add("}");
-}
-
-function addItem(item: Item): void {
-  const names = Object.keys(item);
-  add("{");
-  for (let at = 0; at < names.length && length <= scratch.length; at++) {
-    if (at > 0) add(",");
-    addString(names[at]!);
-    add(":");
-    addValue(item[names[at]!]!);
+  private addBetween(before: ByteString, bytes: ByteString, after: ByteString): void {
+    this.add(before);
+    this.add(bytes);
+    this.add(after);
   }
-  add("}");
+
+  private addString(text: string): void {
+    if (PLAIN.test(text)) this.addBetween('"', text, '"');
+    else this.add(utf8Bytes(JSON.stringify(text)));
+  }
+
+  private addList<Member>(members: readonly Member[], addMember: (member: Member) => void): void {
+    this.add("[");
+    for (let at = 0; at < members.length && this.length <= scratch.length; at++) {
+      if (at > 0) this.add(",");
+      addMember(members[at]!);
+    }
+    this.add("]");
+  }
+
+  /** Canonical numbers and binaries need no escapes. */
+  private addValue(value: AttributeValue): void {
+    if (value.S !== undefined) {
+      this.add('{"S":');
+      this.addString(value.S);
+    } else if (value.N !== undefined) this.addBetween('{"N":"', value.N, '"');
+    else if (value.M !== undefined) {
+      this.add('{"M":');
+      this.addItem(value.M);
+    } else if (value.BOOL !== undefined) this.add(value.BOOL ? '{"BOOL":true' : '{"BOOL":false');
+    else if (value.L !== undefined) {
+      this.add('{"L":');
+      this.addList(value.L, (each) => this.addValue(each));
+    } else if (value.B !== undefined) this.addBetween('{"B":"', value.B, '"');
+    else if (value.SS !== undefined) {
+      this.add('{"SS":');
+      this.addList(value.SS, (each) => this.addString(each));
+    } else return this.add(JSON.stringify(value));
+    this.add("}");
+  }
+
+  addItem(item: Item): void {
+    const names = Object.keys(item);
+    this.add("{");
+    for (let at = 0; at < names.length && this.length <= scratch.length; at++) {
+      if (at > 0) this.add(",");
+      this.addString(names[at]!);
+      this.add(":");
+      this.addValue(item[names[at]!]!);
+    }
+    this.add("}");
+  }
 }
 
 /** `prefix`, followed by the JSON. */
 export function itemJson(prefix: ByteString, item: Item): ByteString {
-  length = 0;
-  add(prefix);
-  addItem(item);
-  return length <= scratch.length ? textOf(scratch, 0, length) : prefix + utf8Bytes(JSON.stringify(item));
+  const written = new JsonWriter();
+  written.add(prefix);
+  written.addItem(item);
+  return written.length <= scratch.length
+    ? textOf(scratch, 0, written.length)
+    : prefix + utf8Bytes(JSON.stringify(item));
 }
