@@ -56,6 +56,8 @@ type Change = Promise<Answer<number>>;
 
 export class GroupAdministration implements RaftAdministration {
   private readonly addressOf = (node: number): string => this.options.directory.addressOf(node);
+  /** The nodes whose removal this node is waiting for. */
+  private readonly removing: number[] = [];
 
   constructor(private readonly options: RaftAdministrationOptions) {}
 
@@ -143,25 +145,43 @@ export class GroupAdministration implements RaftAdministration {
     });
   }
 
-  /** Group 1 comes last. A node that is no longer in it would not hear that it has to leave the others. */
+  /**
+   * `previousIndex` is checked only at the start. Once the node is marked as leaving, the removal cannot be refused any more, and may
+   * itself change the members: a learner takes over the node's vote.
+   */
   remove(id: number, { id: node, previousIndex }: Removal): Change {
     return this.asFirstLeader(id, previousIndex, async (group) => {
-      const { directory } = this.options;
-      const isIn = (): boolean => isMember(group.configuration, node);
-      if (node === group.report().id) return refusalOf("removesLeader", node, group.report(), this.addressOf);
-      const wasIn = isIn();
-      const holding = await directory.leave(node);
-      if (holding !== undefined) return holding;
-      const outdated = changedSince(previousIndex, group.report());
-      if (outdated !== undefined) return outdated;
-      // A leader may have failed after it had removed the node, and before it wrote that down.
-      const removed = isIn() ? await this.make(group, "remove", node) : undefined;
-      if (removed !== undefined && "refusal" in removed) return removed;
-      const unwritten = await this.removed(node);
-      if (unwritten !== undefined) return unwritten;
-      if (!wasIn) return refused("NOT_FOUND", `Node ${node} is not a member of the group.`);
-      return removed ?? { value: group.report().configurationIndex };
+      const other = this.removing.find((each) => each !== node);
+      if (previousIndex !== 0 && other !== undefined) {
+        return refused(
+          "ABORTED",
+          `The members have changed: node ${other} is being removed. Look at them first.`,
+        );
+      }
+      this.removing.push(node);
+      try {
+        return await this.removeFrom(group, node);
+      } finally {
+        this.removing.splice(this.removing.indexOf(node), 1);
+      }
     });
+  }
+
+  /** Group 1 comes last. A node that is no longer in it would not hear that it has to leave the others. */
+  private async removeFrom(group: RaftGroup, node: number): Change {
+    const { directory } = this.options;
+    const isIn = (): boolean => isMember(group.configuration, node);
+    if (node === group.report().id) return refusalOf("removesLeader", node, group.report(), this.addressOf);
+    const wasIn = isIn();
+    const holding = await directory.leave(node);
+    if (holding !== undefined) return holding;
+    // A leader may have failed after it had removed the node, and before it wrote that down.
+    const removed = isIn() ? await this.make(group, "remove", node) : undefined;
+    if (removed !== undefined && "refusal" in removed) return removed;
+    const unwritten = await this.removed(node);
+    if (unwritten !== undefined) return unwritten;
+    if (!wasIn) return refused("NOT_FOUND", `Node ${node} is not a member of the group.`);
+    return removed ?? { value: group.report().configurationIndex };
   }
 
   private async removed(node: number): Promise<Refused | undefined> {

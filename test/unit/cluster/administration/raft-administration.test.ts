@@ -17,6 +17,8 @@ class AdministeredCluster extends HostCluster {
   isDirectoryWritable = true;
   /** Why the other groups still have the node that is being removed. */
   holding: Refused | undefined;
+  /** Runs while the other groups remove a node. */
+  whileLeaving = (): Promise<unknown> => Promise.resolve();
 
   administration(id: number): RaftAdministration {
     const node = this.node(id);
@@ -27,7 +29,7 @@ class AdministeredCluster extends HostCluster {
       directory: {
         isLeaving: () => false,
         followed: async () => undefined,
-        leave: async () => this.holding,
+        leave: () => this.whileLeaving().then(() => this.holding),
         addressOf: (other) => this.addresses.get(other) ?? "",
         expect: async (other, address) => {
           if (this.isDirectoryWritable) this.addresses.set(other, address);
@@ -202,6 +204,19 @@ test("two changes at once are made one after the other, unless one expects the m
   expect(await cluster.outcomeOf(second)).toEqual(refusal("ABORTED", /members have changed/));
   expect(await cluster.outcomeOf(first)).toEqual(done);
   expect(cluster.node(1).group.configuration.voters).toEqual([1, 2]);
+});
+
+test("a removal that expects the current members succeeds although a learner takes over the vote meanwhile", async () => {
+  const cluster = new AdministeredCluster();
+  cluster.lead(1);
+  const { group } = cluster.node(1);
+  const node = cluster.administration(1);
+  expect(await cluster.outcomeOf(node.add(GROUP, add(4, false)))).toEqual(done);
+  cluster.whileLeaving = () =>
+    node.promote(GROUP, { id: 4, previousIndex: 0, minAppliedIndex: 0, isUnchecked: true });
+  const removal = { id: 3, previousIndex: group.report().configurationIndex };
+  expect(await cluster.outcomeOf(node.remove(GROUP, removal))).toEqual(done);
+  expect(group.configuration.voters).toEqual([1, 2, 4]);
 });
 
 test("the leader is not removed, and other nodes name the leader", async () => {
