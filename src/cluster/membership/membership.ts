@@ -31,6 +31,7 @@ const WRITE_TIMEOUT_MS = 5000;
 /** How long an administrator waits for the groups besides group 1. They go on afterwards. */
 const FOLLOW_TIMEOUT_MS = 20_000;
 const SHOWN_GROUPS = 5;
+const STOPPED = refused("UNKNOWN", "This node has stopped. The other nodes may still complete the change.");
 
 export class Membership implements MemberDirectory {
   private joinsUnderWay = 0;
@@ -134,6 +135,7 @@ export class Membership implements MemberDirectory {
       return [...own, ...placed.groupsAwaiting(node)];
     };
     if (await this.soon(() => lacking().length === 0)) return undefined;
+    if (this.first.failed) return STOPPED;
     const part = isVoter ? "voter" : "learner";
     return refused(
       "FAILED_PRECONDITION",
@@ -154,9 +156,10 @@ export class Membership implements MemberDirectory {
     }
     if (await this.soon(() => upkeep.hasLeftOthers(row))) {
       // A learner may take the node's vote in group 1. After the removal, the administrator relies on that.
-      await eventually(this.options.scheduler, WRITE_TIMEOUT_MS, () => !upkeep.isPromoting);
+      await this.soon(() => !upkeep.isPromoting, WRITE_TIMEOUT_MS);
       return undefined;
     }
+    if (this.first.failed) return STOPPED;
     const own = replicas.slice(1).filter(({ raft }) => isMember(raft.configuration, node));
     const holding = [...new Set([...own.map(({ group }) => group), ...(placed.groupsHolding(node) ?? [])])];
     return refused(
@@ -170,8 +173,12 @@ export class Membership implements MemberDirectory {
     return known === undefined || this.write({ ...known, isLeaving: false, isRemoved: true });
   }
 
-  private soon(isSo: () => boolean): Promise<boolean> {
-    return eventually(this.options.scheduler, FOLLOW_TIMEOUT_MS, isSo);
+  /** `isSo` may read the storage. It is not called after the storage has failed. */
+  private async soon(isSo: () => boolean, timeoutMs = FOLLOW_TIMEOUT_MS): Promise<boolean> {
+    const { first } = this;
+    return (
+      (await eventually(this.options.scheduler, timeoutMs, () => first.failed || isSo())) && !first.failed
+    );
   }
 
   private write(row: NodeRow): Promise<boolean> {

@@ -45,9 +45,12 @@ const SETTLE_TIMEOUT_MS = 20_000;
 const FINISH_TIMEOUT_MS = 5000;
 const ASK_AGAIN_MS = 100;
 const NEED_TEXTS: Readonly<Record<Exclude<Need, "none">, string>> = {
-  transaction: "takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.",
-  receipts: "still keeps the replies to its last writes, in case a node asks for them. Try again in a minute.",
-  noAnswer: "may take part in a transaction: not all groups have answered. Has every group a leader? Try again later.",
+  transaction:
+    "takes part in a transaction that has not ended in all groups. Has every group a leader? Try again later.",
+  receipts:
+    "still keeps the replies to its last writes, in case a node asks for them. Try again in a minute.",
+  noAnswer:
+    "may take part in a transaction: not all groups have answered. Has every group a leader? Try again later.",
 };
 
 export class ShardAdministration implements Shards {
@@ -87,7 +90,13 @@ export class ShardAdministration implements Shards {
     const submitted = await jobs.submit({ kind: "add", onlyEmpty: true }, "operator");
     if ("refusal" in submitted) return submitted;
     const job = (): Job => jobs.list().find(({ id }) => id === submitted.value.id) ?? submitted.value;
-    await eventually(scheduler, SETTLE_TIMEOUT_MS, () => isFinished(job()));
+    await eventually(scheduler, SETTLE_TIMEOUT_MS, () => this.first.failed || isFinished(job()));
+    if (this.first.failed) {
+      return refused(
+        "UNKNOWN",
+        `This node has stopped. Ask another one whether job ${submitted.value.id} has added the group: \`basalt reshard status\`.`,
+      );
+    }
     const { id, state, adds } = job();
     if (state === "done" && adds !== undefined) return { value: adds };
     if (isFinished(job()))
@@ -190,6 +199,7 @@ export class ShardAdministration implements Shards {
       const need = await this.needOf(id);
       if (need === "none" || need === "receipts" || clock.monotonicMs() >= endMs) return need;
       await new Promise<void>((resolve) => void scheduler.after(ASK_AGAIN_MS, resolve));
+      if (this.first.failed) return "noAnswer";
     }
   }
 

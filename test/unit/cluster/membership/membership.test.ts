@@ -6,6 +6,7 @@ import type { RaftGroup } from "../../../../src/raft/host/index";
 import type { Replica } from "../../../../src/cluster/shards/shard-groups";
 import { KvNode } from "../../kv/kv-node";
 import { HostCluster, TICK_MS } from "../../raft/host/host-cluster";
+import { ManualTime } from "../manual-time";
 import { NO_PLACED_GROUPS } from "./no-placed-groups";
 
 /** Nobody runs commands in these groups. */
@@ -119,4 +120,25 @@ test("a node joins again only when it has left", async () => {
   expect(await cluster.join(1)).toBe("NO_LEADER");
   cluster.directory.tell({ ...earlier, isLeaving: false, isRemoved: true });
   expect(await cluster.join(1)).toBe("joined");
+});
+
+test("a removal stops polling the storage when that has failed", async () => {
+  const raft = { failed: false };
+  const scheduler = new ManualTime();
+  const directory = new WrittenRows();
+  directory.tell(NEWCOMER);
+  const hasLeftOthers = jest.fn(() => false);
+  const answer = new Membership({
+    replicas: [replicaOf(raft as RaftGroup)],
+    scheduler,
+    directory,
+    placed: NO_PLACED_GROUPS,
+    upkeep: { hasLeftOthers, isPromoting: false },
+    logger: createLogger("silent"),
+  }).leave(NEWCOMER.node);
+  await new Promise(setImmediate);
+  raft.failed = true;
+  scheduler.pass(10);
+  expect(await answer).toMatchObject({ refusal: { status: "UNKNOWN" } });
+  expect(hasLeftOthers).toHaveBeenCalledTimes(1);
 });
