@@ -61,7 +61,9 @@ export class CatalogCluster implements BalancedCluster {
     });
     const latest = all.findLast(({ origin }) => origin === "balancer");
     const givenUpMs = latest?.state === "done" ? 0 : (latest?.endedMs ?? 0);
-    return { copies: factor, hasJob: !all.every(isFinished), givenUpMs, members, shards };
+    // Nodes whose ids are too high for placement may outnumber the factor. Then every node still keeps every shard.
+    const copies = isPlacing || votingNodes.length <= (factor ?? 0) ? factor : undefined;
+    return { copies, hasJob: !all.every(isFinished), givenUpMs, members, shards };
   }
 
   async start(change: Change): Promise<string | undefined> {

@@ -8,6 +8,10 @@ export interface FirstMembers {
   readonly voters: readonly number[];
   /** Those of them that have not answered for a long time. */
   readonly silent: readonly number[];
+  /** All voters of the configuration, also those that are leaving. They all count for the majority. */
+  readonly configured: readonly number[];
+  /** The node answers at the moment. A new leader cannot tell yet for how long the others have been silent. */
+  readonly answers: (node: number) => boolean;
   /** Learners that may get a vote and have caught up. */
   readonly candidates: readonly number[];
   /** "" counts as a zone that no other node has. */
@@ -27,12 +31,16 @@ const MANY = 5;
  *
  * The voters spread over the zones, so that the loss of one zone leaves a majority: a candidate in an emptier zone gets a vote, and then a
  * voter in the fullest zone loses its own.
+ *
+ * Voters that do not answer lose their votes first. A voter is demoted only if a majority of the remaining ones answers.
  */
 export function nextVoterStep({
   leader,
   factor,
   voters,
   silent,
+  configured,
+  answers,
   candidates,
   zoneOf = () => "",
 }: FirstMembers): VoterStep | undefined {
@@ -54,6 +62,8 @@ export function nextVoterStep({
   ) {
     return { kind: "promote", node: candidate };
   }
-  const node = silent[0] ?? spare;
-  return voters.length > wanted && node !== undefined ? { kind: "demote", node } : undefined;
+  const node = silent[0] ?? voters.find((voter) => !answers(voter)) ?? spare;
+  if (voters.length <= wanted || node === undefined) return undefined;
+  const remaining = configured.filter((voter) => voter !== node);
+  return 2 * remaining.filter(answers).length > remaining.length ? { kind: "demote", node } : undefined;
 }

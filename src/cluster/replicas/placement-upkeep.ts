@@ -107,7 +107,8 @@ export class PlacementUpkeep {
     }
     if (isChanging(set) && this.confirmed.get(id) === set.epoch) return settledSet(set);
     const current = wantedNodesOf(set);
-    const wanted = choice.mended(current);
+    // If a further voter failed before it had caught up, a first set could neither settle nor get a replacement.
+    const wanted = set.settledEpoch === 0 ? choice.trimmed(current) : choice.mended(current);
     if (wanted.voters.length === 0 || areSame(wanted, current)) return undefined;
     const next = changedSet(set, wanted);
     return typeof next === "string" ? undefined : next;

@@ -51,6 +51,17 @@ export class ReplicaChoice {
     return { voters: this.extended(kept, votingNodes.filter(isUsable)), learners: learningNodes };
   }
 
+  /** Like `mended`, but it only takes replicas away. No node gets a replica or a vote. */
+  trimmed({ voters, learners }: WantedNodes): WantedNodes {
+    const { votingNodes, learningNodes } = this.facts;
+    this.count(voters, -1);
+    const staying = voters.filter((node) => votingNodes.includes(node));
+    return {
+      voters: this.extended([], staying),
+      learners: learners.filter((node) => votingNodes.includes(node) || learningNodes.includes(node)),
+    };
+  }
+
   private extended(voters: readonly number[], candidates: readonly number[]): number[] {
     const chosen = this.best(voters, candidates);
     this.count(chosen, 1);

@@ -44,6 +44,8 @@ export type ReplicaRefusal =
 const APPLY_TIMEOUT_MS = 5000;
 
 export class ReplicaControl {
+  private isStopped = false;
+
   constructor(private readonly options: ReplicaControlOptions) {}
 
   /** The number of voters that each group should have. undefined: every node keeps every group. Every node knows it. */
@@ -51,8 +53,19 @@ export class ReplicaControl {
     return storedFactor(this.options.storage);
   }
 
-  /** The nodes that may get voters: members that have started, are not leaving, and were not added as learners. In rising order. */
+  /** From now on, waiting calls leave the storage alone. */
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** The nodes that may have voters, in rising order. Once groups are placed, nodes whose ids are too high for that are left out. */
   get votingNodes(): readonly number[] {
+    const nodes = this.votingMembers;
+    return nodes.every(isPlaceable) || !this.isPlacing ? nodes : nodes.filter(isPlaceable);
+  }
+
+  /** The members that have started, are not leaving, and were not added as learners. */
+  private get votingMembers(): number[] {
     const { voters } = this.options.first.raft.configuration;
     const { nodes } = this.options.directory;
     return this.stayingNodes.filter((node) => voters.includes(node) || nodes.get(node)!.becomesVoter);
@@ -60,15 +73,15 @@ export class ReplicaControl {
 
   /** The nodes that an administrator has added as learners. They get a copy of every group, without a vote. */
   get learningNodes(): readonly number[] {
-    const voting = new Set(this.votingNodes);
-    return this.stayingNodes.filter((node) => !voting.has(node));
+    const voting = new Set(this.votingMembers);
+    return this.stayingNodes.filter((node) => isPlaceable(node) && !voting.has(node));
   }
 
   private get stayingNodes(): number[] {
     const { voters, learners } = this.options.first.raft.configuration;
     const stays = (node: number): boolean => {
       const row = this.options.directory.nodes.get(node);
-      if (row === undefined || node > MAX_PLACED_NODE) return false;
+      if (row === undefined) return false;
       return !row.isLeaving && !row.isRemoved && row.incarnation !== NOT_STARTED;
     };
     return [...voters, ...learners].filter(stays).sort((one, other) => one - other);
@@ -76,11 +89,11 @@ export class ReplicaControl {
 
   /** Whether groups are to be on some nodes only. Once that has begun, it stays so, however few nodes are left. */
   get isPlacing(): boolean {
-    const { factor, votingNodes } = this;
+    const { factor } = this;
     if (factor === undefined) return false;
     if (this.options.catalog.routes.catalog.groups.some(({ replicas }) => replicas !== undefined))
       return true;
-    return votingNodes.length > factor;
+    return this.votingMembers.filter(isPlaceable).length > factor;
   }
 
   /** `belowLevel`: the cluster has to be upgraded first. `unknown`: this node does not lead group 1, or has stopped to. */
@@ -88,8 +101,9 @@ export class ReplicaControl {
     const { level, first, scheduler } = this.options;
     if (!level.use(Level.placement)) return "belowLevel";
     if (!(await storeFactor(first.evaluator, factor))) return "unknown";
-    await eventually(scheduler, APPLY_TIMEOUT_MS, () => this.factor === factor);
-    return "changed";
+    const isHalted = (): boolean => this.isStopped || first.raft.failed;
+    await eventually(scheduler, APPLY_TIMEOUT_MS, () => isHalted() || this.factor === factor);
+    return isHalted() ? "unknown" : "changed";
   }
 
   /**
@@ -123,6 +137,10 @@ export class ReplicaControl {
       return typeof next === "string" ? next : withReplicas(catalog, new Map([[group, next]]));
     });
   }
+}
+
+function isPlaceable(node: number): boolean {
+  return node <= MAX_PLACED_NODE;
 }
 
 function setOf(catalog: Catalog, group: number): ReplicaSet | "unknownGroup" | "everywhere" {

@@ -84,6 +84,7 @@ export class Replication implements PlacedGroups {
 
   stop(): void {
     this.upkeep.stop();
+    this.control.stop();
   }
 
   /** Returns false if the message is no confirmation of a group's members. */
@@ -142,7 +143,16 @@ export class Replication implements PlacedGroups {
     const voters = votingNodes.filter((node) => configuration.voters.includes(node));
     const silent = voters.filter((node) => nowMs - atMs.get(node)! > SILENT_MS);
     const candidates = caughtUp.filter((node) => votingNodes.includes(node) && answers(node));
-    return nextVoterStep({ leader, factor, voters, silent, candidates, zoneOf: (node) => this.zoneOf(node) });
+    return nextVoterStep({
+      leader,
+      factor,
+      voters,
+      silent,
+      configured: configuration.voters,
+      answers,
+      candidates,
+      zoneOf: (node) => this.zoneOf(node),
+    });
   }
 
   groupsHolding(node: number): readonly number[] | undefined {

@@ -88,6 +88,14 @@ test.each<[string, number, number[], number[], number[], string]>([
   ["and then loses its vote", 3, [1, 2, 3, 4], [3], [5], "demote 3"],
   ["without a successor, it keeps it", 3, [1, 2, 3], [3], [], "none"],
 ])("voters of group 1: %s", (_, factor, voters, silent, candidates, expected) => {
-  const step = nextVoterStep({ leader: 1, factor, voters, silent, candidates });
+  const step = nextVoterStep({
+    configured: voters,
+    answers: (node) => !silent.includes(node),
+    leader: 1,
+    factor,
+    voters,
+    silent,
+    candidates,
+  });
   expect(step === undefined ? "none" : `${step.kind} ${step.node}`).toBe(expected);
 });
