@@ -85,12 +85,32 @@ test("chunks with other rows or a wrong checksum are refused", async () => {
   client.close();
 });
 
+/** Rows that all shards share cannot be taken back. So only the same backup may follow. */
+async function interruptAfterSharing(): Promise<void> {
+  const client = new AdminClient({ secret: "", tls: undefined });
+  const { id } = JSON.parse(textOf(MANIFEST)).backup;
+  const begin = (name: string) => client.call(address, "beginRestore", { id: name, level: 4 }, 5000);
+  await begin("another");
+  const { move, attempt } = await begin(id);
+  await client.call(
+    address,
+    "shareRows",
+    { move, attempt, chunk: { ...chunkOf([]), isUploaded: false } },
+    5000,
+  );
+  await expect(begin("another")).rejects.toThrow("Run that one again");
+  await begin(id);
+  await expect(begin("another")).rejects.toThrow("Run that one again");
+  client.close();
+}
+
 test("the backup of the vectors is restored into an empty cluster only, and a backup of that has the same rows", async () => {
   const folder = folderWith({});
   expect(await run(runRestore, folder, "--check")).toMatch(/^0 .* is complete and intact/);
   await redis.send("SET", "mine", "1");
   expect(await run(runRestore, folder)).toMatch(/^1 The cluster has keys.*Nothing was changed.$/);
   expect(await redis.send("GETDEL", "mine")).toBe("1");
+  await interruptAfterSharing();
   expect(await run(runRestore, folder)).toMatch(
     /^0 Restored the data of 2026-01-01 00:00:00Z .* into 1 shard/,
   );

@@ -49,7 +49,16 @@ export async function restoreBackup(job: RestoreJob): Promise<number> {
       shared.push({ key, put: chunk.operations.toString("latin1", start, end) });
   }
   await client.connect();
-  const begun = await client.call("beginRestore", { id, level });
+  const begun = await client.call("beginRestore", { id, level }).catch((error: unknown) => {
+    // These refusals leave the cluster as it was.
+    if (
+      !(error instanceof BasaltError) ||
+      ["ALREADY_EXISTS", "INVALID_ARGUMENT", "OUT_OF_RANGE", "UNIMPLEMENTED"].includes(error.code)
+    )
+      throw error;
+    const advice = "The cluster may serve no keys until a restore has finished: run the command again.";
+    throw new BasaltError(error.code, `${error.message} ${advice}`, { cause: error });
+  });
   const restore = { move: begun.move, attempt: begun.attempt };
   try {
     if (!begun.isLoaded) {

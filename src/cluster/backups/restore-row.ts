@@ -14,13 +14,15 @@ export interface RestoreRow extends OfRestore {
    */
   readonly phase: "closing" | "refused" | "loading" | "opening" | "done";
   readonly backup: string;
+  /** Users, scripts or settings of `backup` may have been written. No attempt wipes those, so no other backup may follow. */
+  readonly isShared?: true | undefined;
 }
 
 export const RESTORE_KEY = metaKey(MetaField.restore);
 const FORMAT = "\x01";
 
-export function encodeRestore({ move, attempt, phase, backup }: RestoreRow): ByteString {
-  return FORMAT + JSON.stringify({ move, attempt, phase, backup });
+export function encodeRestore({ move, attempt, phase, backup, isShared }: RestoreRow): ByteString {
+  return FORMAT + JSON.stringify({ move, attempt, phase, backup, isShared });
 }
 
 /** Throws BasaltError CORRUPT_ROW. */

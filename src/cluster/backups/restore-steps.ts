@@ -47,6 +47,11 @@ const NOT_EMPTY = refused(
   "ALREADY_EXISTS",
   "The cluster has keys or tables, or has had tables. A backup is restored into a new, empty cluster. Nothing was changed.",
 );
+const OTHER_BACKUP = refused(
+  "ALREADY_EXISTS",
+  "The restore of another backup is almost finished. Run that one again.",
+);
+const MOVING = refused("ABORTED", "A job is moving keys between shards. `basalt reshard status` shows it.");
 const SUPERSEDED = refused("NOT_FOUND", "Another run of `basalt restore` has taken over.");
 
 /** A group has not answered for ten seconds. */
@@ -65,17 +70,14 @@ export class RestoreSteps {
   /** Closes an empty cluster, and lets all groups receive. */
   begin(backup: string): Promise<Answer<BegunRestore>> {
     return this.step<BegunRestore>(async (tenure, stored) => {
-      if (stored?.phase === "opening") {
-        if (stored.backup === backup) return { value: { ...stored, isLoaded: true, groups: this.groups } };
-        return refused(
-          "ALREADY_EXISTS",
-          "The restore of another backup is almost finished. Run that one again.",
-        );
-      }
+      const isBound =
+        stored?.phase === "opening" || (stored?.phase === "loading" && stored.isShared === true);
+      if (isBound && stored.backup !== backup) return OTHER_BACKUP;
+      if (stored?.phase === "opening") return { value: { ...stored, isLoaded: true, groups: this.groups } };
       const closed = await this.closeAll(tenure, stored, backup);
       if ("refusal" in closed) return closed;
       const row = await this.write(tenure, {
-        move: closed.move,
+        ...closed,
         attempt: closed.attempt + 1,
         phase: "loading",
         backup,
@@ -92,6 +94,7 @@ export class RestoreSteps {
   share(restore: OfRestore, { operations, count, checksum }: Chunk): Promise<Answer<object>> {
     return this.step(async (tenure, stored) => {
       if (!isSame(stored, restore) || stored.phase !== "loading") return SUPERSEDED;
+      if (stored.isShared !== true) await this.write(tenure, { ...stored, isShared: true });
       await this.inAllGroups(tenure, (group) =>
         this.options.ask(group, "share", { ...restore, count, checksum }, operations),
       );
@@ -129,6 +132,11 @@ export class RestoreSteps {
     const row = isUnderWay(stored) ? stored : await this.announce(tenure, backup);
     if ("refusal" in row || row.phase === "loading") return row;
     const { move } = row;
+    // Since the row was applied, no job begins. One may have begun before. No group is closed until this has been checked.
+    if (!this.options.jobs.list().every(isFinished)) {
+      await this.write(tenure, { ...row, phase: "refused" });
+      return MOVING;
+    }
     if (
       !(await this.inAllGroups(tenure, (group, keys) => ask(group, "close", { move, keys }))).includes(false)
     )
@@ -142,21 +150,12 @@ export class RestoreSteps {
   /** Writes the row, if the cluster looks empty and no keys move. */
   private async announce(tenure: Tenure, backup: string): Promise<RestoreRow | Refused> {
     const { jobs, ask, catalog, isSettled, notLeading } = this.options;
-    const isQuiet = (): boolean => isSettled() && catalog.isCurrent && jobs.list().every(isFinished);
-    const moving = refused(
-      "ABORTED",
-      "A job is moving keys between shards. `basalt reshard status` shows it.",
-    );
     if ((await this.inAllGroups(tenure, (group, keys) => ask(group, "isEmpty", { keys }))).includes(false))
       return NOT_EMPTY;
-    if (!isQuiet()) return moving;
+    if (!isSettled() || !catalog.isCurrent || !jobs.list().every(isFinished)) return MOVING;
     const move = await jobs.reserveMove();
     if (move === undefined) return notLeading();
-    const row = await this.write(tenure, { move, attempt: 0, phase: "closing", backup });
-    // From here on, no job begins. One may have begun before the row was applied.
-    if (isQuiet()) return row;
-    await this.write(tenure, { ...row, phase: "refused" });
-    return moving;
+    return this.write(tenure, { move, attempt: 0, phase: "closing", backup });
   }
 
   private get groups(): ReadonlyMap<number, KeySet> {
