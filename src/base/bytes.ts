@@ -8,6 +8,7 @@
 // with `ByteReader`, which does check.
 //
 //   varint of 300:  300 = 0b10_0101100  →  ac 02      (seven bits per byte, low bits first; 0x80 means "more follows")
+import { maxReplicaId } from "./replica-id";
 
 /** Bytes as a latin1 string: each character is one byte. See README.md for the reasons. */
 export type ByteString = string;
@@ -24,7 +25,7 @@ export function putU32(target: Uint8Array, at: number, value: number): void {
   target[at + 3] = value;
 }
 
-/** Writes 8 bytes. `value` must be a safe integer. */
+/** Writes 8 bytes. `value` must be a safe integer or a replica id. */
 export function putU64(target: Uint8Array, at: number, value: number): void {
   const high = Math.floor(value / 0x1_0000_0000);
   putU32(target, at, high);
@@ -66,7 +67,7 @@ export function varintLength(value: number): number {
   return length;
 }
 
-/** Writes a safe integer as an unsigned LEB128 varint and returns the offset after it. */
+/** Writes a safe integer or a replica id as an unsigned LEB128 varint and returns the offset after it. */
 export function putVarint(target: Uint8Array, at: number, value: number): number {
   while (value >= 0x80) {
     if (value < 0x8000_0000) {
@@ -133,11 +134,11 @@ export class ByteReader {
   }
 
   /** Fails on a value that a JavaScript number cannot hold exactly. */
-  u64(): number {
+  u64(max = Number.MAX_SAFE_INTEGER): number {
     const at = this.take(8);
     if (at < 0) return 0;
     const value = getU64(this.bytes, at);
-    if (!Number.isSafeInteger(value)) {
+    if (value > max) {
       this.failed = true;
       return 0;
     }
@@ -145,7 +146,7 @@ export class ByteReader {
   }
 
   /** Fails on more than 8 bytes, on a value of 2^53 or more, and on an encoding longer than necessary. */
-  varint(): number {
+  varint(max = Number.MAX_SAFE_INTEGER): number {
     let value = 0;
     let scale = 1;
     for (let length = 0; length < 8; length++) {
@@ -155,12 +156,22 @@ export class ByteReader {
       value += (byte & 0x7f) * scale;
       scale *= 0x80;
       if (byte < 0x80) {
-        if (!Number.isSafeInteger(value) || (byte === 0 && length > 0)) break;
+        if (value > max || (byte === 0 && length > 0)) break;
         return value;
       }
     }
     this.failed = true;
     return 0;
+  }
+
+  /** Like `u64`, but for a replica id, which may be above 2^53. */
+  replicaId(): number {
+    return this.u64(maxReplicaId(this.bytes[this.at + 7] ?? 0));
+  }
+
+  /** The same as a varint. */
+  replicaIdVarint(): number {
+    return this.varint(maxReplicaId(this.bytes[this.at] ?? 0));
   }
 
   /** Skips `length` bytes and returns the offset at which they begin, or -1 on failure. */

@@ -44,8 +44,10 @@ export { Glob } from "./glob";
 export {
   MAX_GENERATION,
   MAX_PLACED_NODE,
+  MAX_REPLICA_ID,
   generationOfReplica,
   isReservedForReplicas,
+  maxReplicaId,
   nodeOfReplica,
   replicaIdOf,
 } from "./replica-id";

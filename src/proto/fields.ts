@@ -1,7 +1,7 @@
 // Fields of protobuf messages. A field begins with its tag: its number and its wire type. Readers compare whole tags, so
 // a known number with an unexpected type is skipped like an unknown field.
 import type { Reader, Writer } from "protobufjs/minimal";
-import { textOf, writeText } from "../base/index";
+import { maxReplicaId, textOf, writeText } from "../base/index";
 import type { ByteString } from "../base/index";
 
 /** Tags of the wire types in use. Integers, booleans and enums are `varint`; text and messages are `bytes`, too. */
@@ -28,22 +28,30 @@ export function putDouble(writer: Writer, tag: number, value: number): void {
 }
 
 /**
- * Reads a varint that must be a safe integer, as all integers of these messages are. `Reader.uint64` would allocate an
+ * Reads a varint that must be a safe integer, as all integers of these messages except replica ids are. `Reader.uint64` would allocate an
  * object for each.
  */
 export function readInteger(reader: Reader): number {
+  return readUpTo(reader, Number.MAX_SAFE_INTEGER);
+}
+
+function readUpTo(reader: Reader, max: number): number {
   let value = 0;
   let scale = 1;
   for (let read = 0; read < LONGEST_VARINT && reader.pos < reader.len; read++) {
     const byte = reader.buf[reader.pos++]!;
     value += (byte & 0x7f) * scale;
     if (byte < 0x80) {
-      if (value <= Number.MAX_SAFE_INTEGER) return value;
+      if (value <= max) return value;
       throw new RangeError("an integer is larger than 2^53");
     }
     scale *= 0x80;
   }
   throw new RangeError("an integer has no end");
+}
+
+export function readReplicaId(reader: Reader): number {
+  return readUpTo(reader, maxReplicaId(reader.buf[reader.pos] ?? 0));
 }
 
 export function writeUnsigned64(writer: Writer, value: bigint): void {

@@ -1,7 +1,17 @@
 // Raft messages as protobuf. The interfaces have the fields of `Message` and `Entry` in raft/core/, which this room may
 // not import. So the core's objects are written as they are, and received messages are read into new ones.
 import type { Reader, Writer } from "protobufjs/minimal";
-import { bytes, double, putDouble, putInteger, readBytes, readInteger, readNested, varint } from "./fields";
+import {
+  bytes,
+  double,
+  putDouble,
+  putInteger,
+  readBytes,
+  readInteger,
+  readNested,
+  readReplicaId,
+  varint,
+} from "./fields";
 
 export interface RaftEntry {
   readonly term: number;
@@ -98,10 +108,10 @@ function readFields(reader: Reader, message: RaftMessage): number {
         message.type = readInteger(reader);
         break;
       case MESSAGE.to:
-        message.to = readInteger(reader);
+        message.to = readReplicaId(reader);
         break;
       case MESSAGE.from:
-        message.from = readInteger(reader);
+        message.from = readReplicaId(reader);
         break;
       case MESSAGE.term:
         message.term = readInteger(reader);
@@ -116,7 +126,7 @@ function readFields(reader: Reader, message: RaftMessage): number {
         message.commit = readInteger(reader);
         break;
       case MESSAGE.vote:
-        message.vote = readInteger(reader);
+        message.vote = readReplicaId(reader);
         break;
       case MESSAGE.reject:
         message.reject = reader.bool();

@@ -32,7 +32,7 @@ bool DecodeGroupChange(Slice value, GroupChange* change) {
   change->applied.term = reader.U64();
   change->applied.hlc = reader.Raw64();
   change->hard_state.term = reader.U64();
-  change->hard_state.vote = reader.U64();
+  change->hard_state.vote = reader.Raw64();  // A replica id may be above 2^53.
   change->hard_state.commit = reader.U64();
   change->configuration = reader.Bytes(reader.remaining()).ToString();
   return !reader.failed() && kind == GroupChange::kRestore;

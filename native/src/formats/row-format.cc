@@ -23,7 +23,7 @@ bool DecodeHardState(Slice value, HardState* state) {
   ByteReader reader(value);
   const uint8_t format = reader.U8();
   state->term = reader.U64();
-  state->vote = reader.U64();
+  state->vote = reader.Raw64();  // A replica id may be above 2^53.
   state->commit = reader.U64();
   return !reader.failed() && reader.remaining() == 0 && format == kRecordFormat;
 }

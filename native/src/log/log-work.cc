@@ -29,7 +29,7 @@ LogChange DecodeChange(ByteReader* reader, const std::vector<Slice>& payloads, s
       break;
     case LogChange::kHardState:
       change.hard_state.term = reader->U64();
-      change.hard_state.vote = reader->U64();
+      change.hard_state.vote = reader->Raw64();  // A replica id may be above 2^53.
       change.hard_state.commit = reader->U64();
       break;
     case LogChange::kCutSuffix:

@@ -213,7 +213,7 @@ function decodeGroup(id: number, reader: ByteReader): ShardGroup {
 function decodeIds(reader: ByteReader): number[] {
   const count = reader.u16();
   demand(reader.remaining >= count * 8);
-  return Array.from({ length: count }, () => reader.u64());
+  return Array.from({ length: count }, () => reader.replicaId());
 }
 
 function decodeRoute(id: number, reader: ByteReader): Route {

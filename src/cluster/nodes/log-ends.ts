@@ -120,7 +120,7 @@ export function decodeLogEnds(row: ByteString): LogEnd[] {
     );
   }
   return Array.from({ length: count }, () => {
-    const [node, incarnation, index] = [reader.u64(), reader.u64(), reader.u64()];
+    const [node, incarnation, index] = [reader.replicaId(), reader.u64(), reader.u64()];
     return { node, incarnation, index };
   });
 }

@@ -1,7 +1,7 @@
 // Decides how a node starts: alone, as a member of its cluster, or as a node that has to found or join one first.
 //
 // The data directory decides. --cluster and --join only matter while it belongs to no cluster.
-import { BasaltError, HIGHEST_LEVEL, isReservedForReplicas } from "../../base/index";
+import { BasaltError, HIGHEST_LEVEL } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
@@ -54,9 +54,6 @@ export async function clusterStart(
 ): Promise<ClusterStart> {
   const { nodeId, cluster, join } = config;
   const { storage } = surroundings;
-  if (isReservedForReplicas(nodeId)) {
-    throw badOption(`--node-id ${nodeId} is reserved for the ids of replicas. Choose a number below 2^32.`);
-  }
   const isUsed = storage.groups().length > 0;
   const row = storage.readMetadata(RECORD);
   const record = row === undefined ? undefined : decodeClusterRecord(row);

@@ -2,7 +2,7 @@
 //
 // `settings` checks the options once and fills in defaults. In production there is no log sink. Every log line is
 // written as `sink?.info(...)`, so its text is not even built then.
-import { BasaltError } from "../../base/index";
+import { BasaltError, MAX_REPLICA_ID } from "../../base/index";
 import type { RaftStorage } from "./log/storage";
 import type { LogIndex, NodeId } from "./types";
 
@@ -104,7 +104,8 @@ export function settings(config: RaftConfig): RaftSettings {
 }
 
 function problemOf(filled: RaftSettings): string | null {
-  if (!Number.isSafeInteger(filled.id) || filled.id <= 0) return "its id must be a positive integer";
+  if (!Number.isInteger(filled.id) || filled.id <= 0 || filled.id > MAX_REPLICA_ID)
+    return "its id must be a positive integer";
   if (filled.heartbeatTicks <= 0) return "the heartbeat must be at least one tick";
   if (filled.electionTicks <= filled.heartbeatTicks) return "the election timeout must exceed the heartbeat";
   if (filled.maxInflightMessages <= 0) return "at least one message must be allowed in flight";

@@ -37,7 +37,8 @@ export function decodeConfiguration(bytes: Uint8Array): StoredConfiguration {
   const format = reader.u8();
   const autoLeave = reader.u8();
   const index = format === FIRST_FORMAT ? 0 : reader.u64();
-  const list = (): number[] => Array.from({ length: reader.failed ? 0 : reader.u16() }, () => reader.u64());
+  const list = (): number[] =>
+    Array.from({ length: reader.failed ? 0 : reader.u16() }, () => reader.replicaId());
   const [voters, votersOutgoing, learners, learnersNext] = [list(), list(), list(), list()];
   const known = format === FORMAT || format === FIRST_FORMAT;
   if (reader.failed || reader.remaining !== 0 || !known || autoLeave > 1) {

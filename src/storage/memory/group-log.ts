@@ -69,7 +69,7 @@ export function decodeLogBatch(batch: LogBatch): LogChange[] {
       case LogRecord.hardState: {
         const hardState = {
           term: readU64(control, at, "a term"),
-          vote: readU64(control, at + 8, "a vote"),
+          vote: getU64(control, at + 8),
           commit: readU64(control, at + 16, "a commit index"),
         };
         changes.push({ kind, group, hardState });

@@ -14,6 +14,7 @@ function changed(set: ReplicaSet, ...voters: number[]): ReplicaSet {
 test.each([
   [7, 0],
   [Number.MAX_SAFE_INTEGER, 0],
+  [2 ** 52 + 2 ** 32 + 1, 0],
   [1, 1],
   [2 ** 32 - 1, MAX_GENERATION],
 ])("a replica id tells its node %d and its generation %d", (node, generation) => {

@@ -161,7 +161,7 @@ function decodeV1(reader: ByteReader): ConfChange {
     const key = reader.varint();
     if (key === tag(1, VARINT)) reader.varint();
     else if (key === tag(2, VARINT)) type = reader.varint();
-    else if (key === tag(3, VARINT)) nodeId = reader.varint();
+    else if (key === tag(3, VARINT)) nodeId = reader.replicaIdVarint();
     else if (key === tag(4, BYTES)) context = bytesField(reader);
     else reader.failed = true;
   }
@@ -193,7 +193,7 @@ function decodeSingle(reader: ByteReader): ConfChangeSingle {
   while (reader.at < end && !reader.failed) {
     const key = reader.varint();
     if (key === tag(1, VARINT)) type = reader.varint();
-    else if (key === tag(2, VARINT)) nodeId = reader.varint();
+    else if (key === tag(2, VARINT)) nodeId = reader.replicaIdVarint();
     else reader.failed = true;
   }
   if (reader.at !== end) reader.failed = true;

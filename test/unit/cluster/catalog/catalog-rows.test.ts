@@ -120,14 +120,14 @@ test("the replica set of a group follows its founders", () => {
   const replicas = {
     epoch: 3,
     settledEpoch: 2,
-    voters: [1, 2 ** 52 + 3 * 2 ** 32 + 4],
+    voters: [1, 2 ** 53 + 2 * (3 * 2 ** 32 + 4)],
     learners: [],
     leaving: [258],
   };
   const catalog = { ...CATALOG, groups: CATALOG.groups.with(1, { ...CATALOG.groups[1]!, replicas }) };
   const rows = rowsOfCatalog(catalog);
   const founders = "0002 0000000000000001 0000000000000102";
-  const set = "00000003 00000002 0002 0000000000000001 0010000300000004 0000 0001 0000000000000102";
+  const set = "00000003 00000002 0002 0000000000000001 0020000600000008 0000 0001 0000000000000102";
   expect(hex(rows[2]![1]!)).toBe(`01 02 ${founders} ${set}`.replaceAll(" ", ""));
   const [keys, values] = [rows.map(([key]) => key), rows.map(([, value]) => value!)];
   expect(decodeCatalog(keys, values)).toEqual(catalog);
