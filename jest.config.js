@@ -5,6 +5,9 @@ const { readFileSync } = require("node:fs");
 // Many servers of tests run at once. None of them opens the default port for ordered keys unless its test asks for it.
 process.env.BASALT_KV_PORT = "off";
 process.env.BASALT_DYNAMODB_PORT = "off";
+process.env.BASALT_ROUTER_PORT = "off";
+process.env.BASALT_MANAGER_PORT = "off";
+process.env.BASALT_MANAGER_METRICS_PORT = "off";
 // AWS's SDK must never look for credentials on the network.
 process.env.AWS_EC2_METADATA_DISABLED = "true";
 // It would print a note about future versions of Node in every test.

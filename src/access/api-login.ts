@@ -6,6 +6,8 @@
 // A request that needs no password must come from this machine. A web page in the operator's browser does, too. So its `Host` must
 // name this machine, which defeats DNS rebinding, and its `Origin` must be absent or the port itself.
 import type { ByteString } from "../base/index";
+import { grants, rolesWith } from "./roles";
+import type { Right } from "./roles";
 import { DEFAULT_USER } from "./user";
 import type { User } from "./user";
 import type { Users } from "./users";
@@ -25,15 +27,17 @@ export interface ApiAccess {
 
 export interface LoginHeaders {
   /** `Host`, or `:authority` in HTTP/2. */
-  readonly host: string | undefined;
-  readonly origin: string | undefined;
-  readonly authorization: string | undefined;
+  readonly host?: string | undefined;
+  readonly origin?: string | undefined;
+  readonly authorization?: string | undefined;
 }
 
 export interface LoginFailure {
   /** `unauthenticated`: a right password would help. */
-  readonly failure: "unauthenticated" | "forbidden";
+  readonly failure: "unauthenticated" | "forbidden" | "unavailable";
   readonly message: string;
+  /** The password was not checked, because too many wrong ones came before it. */
+  readonly retryAfterMs?: number;
 }
 
 const NO_PASSWORD: LoginFailure = {
@@ -76,7 +80,7 @@ export class ApiLogin {
   constructor(
     private readonly access: ApiAccess,
     /** Without a port. */
-    private readonly remoteAddress: string,
+    readonly remoteAddress: string,
     private readonly becameKnown: () => void,
   ) {
     this.isLocal = LOOPBACK_ADDRESS.test(remoteAddress);
@@ -96,6 +100,13 @@ export class ApiLogin {
       if (!this.namesThisMachine(headers)) return FOREIGN_NAME;
     }
     return this.welcome(user);
+  }
+
+  /** The caller of an HTTP API, if it has this right. */
+  authorize(headers: LoginHeaders, right: Right): User | LoginFailure | Promise<User | LoginFailure> {
+    const user = this.identify(headers);
+    if (right === "login" || "failure" in user || grants(user.roles, right)) return user;
+    return { failure: "forbidden", message: `This call needs the role ${rolesWith(right).join(" or ")}.` };
   }
 
   /** If not, `identify` takes a request without credentials for one of the user `default`. */

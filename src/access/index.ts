@@ -13,7 +13,7 @@ export { DEFAULT_USER, User } from "./user";
 export { Users } from "./users";
 export type { UsersListener } from "./users";
 export { ApiLogin } from "./api-login";
-export type { ApiAccess, DeniedCall, LoginFailure } from "./api-login";
+export type { ApiAccess, DeniedCall, LoginFailure, LoginHeaders } from "./api-login";
 export { denialOfKey, denialOfRange } from "./api-rights";
 export {
   ACCESS_KEY_PAGE,
@@ -23,3 +23,5 @@ export {
   encodeAccessKey,
 } from "./access-key-rows";
 export type { AccessKey } from "./access-key-rows";
+export { RIGHTS, ROLES, grants, rolesWith } from "./roles";
+export type { Right, Role } from "./roles";

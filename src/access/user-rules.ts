@@ -3,6 +3,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { ByteString } from "../base/index";
 import type { CommandCatalog } from "./command-catalog";
+import type { Role } from "./roles";
 import { RULE_NO_PASSWORD, RULE_PASSWORD_HASH } from "./rule-errors";
 import { Selector } from "./selector";
 
@@ -28,6 +29,8 @@ export class UserRules {
   passwords: readonly string[] = [];
   /** The password is that of the parameter `requirepass`. Only the default user begins so. */
   usesServerPassword = false;
+  /** No rule changes them, not even `reset`. */
+  roles: readonly Role[] = [];
   /** The first one is the root selector. */
   selectors: readonly Selector[];
   /** The result of `describe`, until a rule is applied. It takes a while to find, so it is kept with a stored user, too. */
@@ -59,8 +62,8 @@ export class UserRules {
 
   copy(defaults = this.defaults): UserRules {
     const copy = new UserRules(defaults);
-    const { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword } = this;
-    Object.assign(copy, { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword });
+    const { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword, roles } = this;
+    Object.assign(copy, { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword, roles });
     copy.selectors = this.selectors.map((selector) => selector.copy());
     copy.description = this.description;
     return copy;

@@ -1,6 +1,7 @@
 // A user as connections know it. The object stays the same while the user exists, so a change of its rules applies to all
 // its connections immediately.
 import type { ByteString } from "../base/index";
+import type { Role } from "./roles";
 import type { UserRules } from "./user-rules";
 
 export const DEFAULT_USER = "default";
@@ -16,6 +17,10 @@ export class User {
   ) {
     this.present = rules;
     this.allowsAll = rules.allowsAll;
+  }
+
+  get roles(): readonly Role[] {
+    return this.name === DEFAULT_USER ? ["admin"] : this.present.roles;
   }
 
   get rules(): UserRules {

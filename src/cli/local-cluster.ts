@@ -8,6 +8,9 @@ import { BasaltError } from "../base/index";
 import {
   DEFAULT_DYNAMODB_PORT,
   DEFAULT_KV_PORT,
+  DEFAULT_MANAGER_METRICS_PORT,
+  DEFAULT_MANAGER_PORT,
+  DEFAULT_ROUTER_PORT,
   loadOptions,
   localClusterOptions,
   optionName,
@@ -28,16 +31,19 @@ type Options = Exclude<ReturnType<typeof readOptions>, "help">;
 
 /** The ports of the APIs other than Redis. */
 const API_PORTS = [
-  { key: "kvPort", purpose: "ordered keys" },
-  { key: "dynamodbPort", purpose: "DynamoDB" },
+  { key: "kvPort", purpose: "ordered keys", first: DEFAULT_KV_PORT },
+  { key: "dynamodbPort", purpose: "DynamoDB", first: DEFAULT_DYNAMODB_PORT },
+  { key: "routerPort", purpose: "the router", first: DEFAULT_ROUTER_PORT },
+  { key: "managerPort", purpose: "the manager", first: DEFAULT_MANAGER_PORT },
+  { key: "managerMetricsPort", purpose: "the manager's metrics", first: DEFAULT_MANAGER_METRICS_PORT },
 ] as const;
 
-interface LocalNode {
+type ApiPorts = Readonly<Record<(typeof API_PORTS)[number]["key"], PortSetting>>;
+
+interface LocalNode extends ApiPorts {
   readonly id: number;
   readonly redisPort: number;
   readonly grpcPort: number;
-  readonly kvPort: PortSetting;
-  readonly dynamodbPort: PortSetting;
   readonly metricsPort: number;
   readonly dataDir: string;
   readonly logFile: string;
@@ -91,17 +97,19 @@ ${optionsHelp(localClusterOptions)}`;
 
 function nodesOf(options: Options): LocalNode[] {
   const { nodes, shards = nodes, clusterMode, dataDir, redisPort, grpcPort, routerMetricsPort } = options;
-  const {
-    memory = defaultMemory(nodes),
-    kvPort = DEFAULT_KV_PORT,
-    dynamodbPort = DEFAULT_DYNAMODB_PORT,
-  } = options;
+  const { memory = defaultMemory(nodes) } = options;
+  const apiPortsOf = (at: number): ApiPorts =>
+    Object.fromEntries(
+      API_PORTS.map(({ key, first }) => {
+        const port = options[key] ?? first;
+        return [key, port === "off" ? port : port + at * PORT_DISTANCE];
+      }),
+    ) as ApiPorts;
   return Array.from({ length: nodes }, (_, at) => ({
     id: at + 1,
     redisPort: redisPort + at * PORT_DISTANCE,
     grpcPort: grpcPort + at * PORT_DISTANCE,
-    kvPort: kvPort === "off" ? kvPort : kvPort + at * PORT_DISTANCE,
-    dynamodbPort: dynamodbPort === "off" ? dynamodbPort : dynamodbPort + at * PORT_DISTANCE,
+    ...apiPortsOf(at),
     metricsPort: routerMetricsPort + at * PORT_DISTANCE,
     dataDir: join(dataDir, `n${at + 1}`),
     logFile: join(dataDir, `n${at + 1}.log`),
@@ -138,10 +146,15 @@ async function withFreePorts(
 
 function introduction(nodes: readonly LocalNode[]): string {
   const address = (port: PortSetting): string => (port === "off" ? port : `${HOST}:${port}`).padEnd(16);
-  const rows = nodes.map(({ id, redisPort, grpcPort, kvPort, dynamodbPort, logFile }) =>
-    [String(id).padEnd(5), ...[redisPort, grpcPort, kvPort, dynamodbPort].map(address), logFile].join(" "),
+  const rows = nodes.map(
+    ({ id, redisPort, grpcPort, kvPort, dynamodbPort, routerPort, managerPort, logFile }) =>
+      [
+        String(id).padEnd(5),
+        ...[redisPort, grpcPort, kvPort, dynamodbPort, routerPort, managerPort].map(address),
+        logFile,
+      ].join(" "),
   );
-  return `node  Redis            gRPC             ordered keys     DynamoDB         log\n${rows.join("\n")}\n\n`;
+  return `node  Redis            gRPC             ordered keys     DynamoDB         router           manager          log\n${rows.join("\n")}\n\n`;
 }
 
 class LocalCluster {
@@ -222,7 +235,7 @@ class LocalCluster {
       "--cluster",
       members,
       ...ports,
-      ...["--kv-port", node.kvPort, "--dynamodb-port", node.dynamodbPort],
+      ...API_PORTS.flatMap(({ key }) => [`--${optionName(key)}`, node[key]]),
       ...(shards > 1 ? ["--shards", shards] : []),
       ...(clusterMode === "yes" ? ["--cluster-mode", clusterMode] : []),
       "--memory",

@@ -19,12 +19,7 @@ Sizes can have units, such as 64MB or 64MiB. A port that is set to off stays clo
 /** One option per line, with its default in brackets. */
 export function optionsHelp(table: OptionTable): string {
   const lines = Object.entries(table).map(([key, option]) => {
-    const served = option.notServed === undefined ? "" : " (not available yet)";
-    return line(
-      `--${optionName(key)} ${option.kind.placeholder}`,
-      option.meaning + served,
-      defaultOf(option),
-    );
+    return line(`--${optionName(key)} ${option.kind.placeholder}`, option.meaning, defaultOf(option));
   });
   return lines.join("\n");
 }

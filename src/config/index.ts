@@ -14,7 +14,14 @@ export { withoutSecrets } from "./secrets";
 export { nearest } from "./nearest-name";
 export { environmentName, optionName } from "./option-table";
 export type { Option, OptionOwner, OptionTable, ValuesOf } from "./option-table";
-export { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, serverOptions } from "./server-options";
+export {
+  DEFAULT_DYNAMODB_PORT,
+  DEFAULT_KV_PORT,
+  DEFAULT_MANAGER_METRICS_PORT,
+  DEFAULT_MANAGER_PORT,
+  DEFAULT_ROUTER_PORT,
+  serverOptions,
+} from "./server-options";
 export type { LogLevel } from "./server-options";
 export { membersKind } from "./option-kinds";
 export type { PortSetting } from "./option-kinds";

@@ -3,7 +3,13 @@ import { bytesKind, integerKind, portKind, textKind, wordKind } from "./option-k
 import type { PortSetting } from "./option-kinds";
 import { option } from "./option-table";
 import type { Option } from "./option-table";
-import { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT } from "./server-options";
+import {
+  DEFAULT_DYNAMODB_PORT,
+  DEFAULT_KV_PORT,
+  DEFAULT_MANAGER_METRICS_PORT,
+  DEFAULT_MANAGER_PORT,
+  DEFAULT_ROUTER_PORT,
+} from "./server-options";
 
 /** The ports of the last node must exist, too. */
 const HIGHEST_FIRST_PORT = 65_400;
@@ -66,5 +72,11 @@ export const localClusterOptions = {
   grpcPort: firstPort(7379, "gRPC port of node 1"),
   kvPort: firstApiPort(DEFAULT_KV_PORT, "port of node 1 for gRPC clients of ordered keys, or off"),
   dynamodbPort: firstApiPort(DEFAULT_DYNAMODB_PORT, "port of node 1 for DynamoDB clients, or off"),
+  routerPort: firstApiPort(DEFAULT_ROUTER_PORT, "port of node 1 for the router's HTTP API, or off"),
+  managerPort: firstApiPort(DEFAULT_MANAGER_PORT, "port of node 1 for the manager and the console, or off"),
   routerMetricsPort: firstPort(9090, "metrics port of node 1"),
+  managerMetricsPort: firstApiPort(
+    DEFAULT_MANAGER_METRICS_PORT,
+    "port of node 1 for the manager's metrics, or off",
+  ),
 };

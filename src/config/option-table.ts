@@ -14,10 +14,6 @@ export interface Option<T> {
   readonly default: { readonly value: T } | { readonly sameAs: string };
   readonly meaning: string;
   readonly owner: OptionOwner;
-  /** Set while this version does not support the option. Completes the error "--name is not available yet: …". */
-  readonly notServed?: string;
-  /** The one value that is accepted although the option is not supported: `off` for a port. */
-  readonly acceptedUnserved?: T;
   /** The default that the help shows. Without it, the help shows `default`. */
   readonly shownDefault?: string;
   /** The key of a secret option. This option names a file that has its value. */

@@ -16,9 +16,6 @@ export function resolveOptions(table: OptionTable, given: readonly GivenValue[])
       const shown = option.kind.isSecret === true ? "" : ` \`${text}\``;
       throw badOption(`Invalid value${shown} for ${place}: expected ${parsed.expected}.`);
     }
-    if (option.notServed !== undefined && parsed.value !== option.acceptedUnserved) {
-      throw badOption(`${place} is not available yet: ${option.notServed}.`);
-    }
     values.set(key, parsed.value);
   }
   const valueOf = (key: string): unknown => {

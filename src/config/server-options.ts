@@ -1,7 +1,6 @@
 // The table of all options of `serve`. Flags, environment, file, help and the type ServerConfig are derived from it.
 //
-// To add an option, add an entry. An entry with `notServed` is planned but refused; remove that
-// line when you implement it.
+// To add an option, add an entry.
 import {
   addressKind,
   bytesKind,
@@ -29,27 +28,22 @@ const PART_OF_MEMORY = "a part of --memory";
 
 export const DEFAULT_KV_PORT = 50051;
 export const DEFAULT_DYNAMODB_PORT = 8000;
+export const DEFAULT_ROUTER_PORT = 8080;
+export const DEFAULT_MANAGER_PORT = 8081;
+export const DEFAULT_MANAGER_METRICS_PORT = 9091;
 
 function servedPort(owner: OptionOwner, defaultPort: number, meaning: string): Option<PortSetting> {
   return { kind: portKind, default: { value: defaultPort }, meaning, owner };
 }
 
-/** A port that this version never opens. Only `off` is accepted, and the configuration says "off". */
-function unservedPort(
+/** A port that stays closed if its default is taken. */
+function optionalPort(
   owner: OptionOwner,
-  plannedPort: number,
+  defaultPort: number,
   meaning: string,
-  what: string,
-): Option<PortSetting> {
-  return {
-    kind: portKind,
-    default: { value: "off" },
-    meaning,
-    owner,
-    notServed: `this version does not serve ${what}; remove the option, or set it to off`,
-    acceptedUnserved: "off",
-    shownDefault: String(plannedPort),
-  };
+): Option<PortSetting | undefined> {
+  const shownDefault = `${defaultPort}, if it is free`;
+  return { kind: portKind, default: { value: undefined }, shownDefault, meaning, owner };
 }
 
 export const serverOptions = {
@@ -86,20 +80,8 @@ export const serverOptions = {
     meaning: "port for other nodes and administration",
     owner: "grpc",
   }),
-  kvPort: option<PortSetting | undefined>({
-    kind: portKind,
-    default: { value: undefined },
-    shownDefault: `${DEFAULT_KV_PORT}, if it is free`,
-    meaning: "port for gRPC clients of ordered keys",
-    owner: "grpc",
-  }),
-  dynamodbPort: option<PortSetting | undefined>({
-    kind: portKind,
-    default: { value: undefined },
-    shownDefault: `${DEFAULT_DYNAMODB_PORT}, if it is free`,
-    meaning: "port for DynamoDB clients",
-    owner: "dynamodb",
-  }),
+  kvPort: optionalPort("grpc", DEFAULT_KV_PORT, "port for gRPC clients of ordered keys"),
+  dynamodbPort: optionalPort("dynamodb", DEFAULT_DYNAMODB_PORT, "port for DynamoDB clients"),
   apiTls: option<"yes" | "no" | undefined>({
     kind: wordKind("yes", "no"),
     default: { value: undefined },
@@ -198,14 +180,13 @@ export const serverOptions = {
     meaning: "ask the cluster of this node to add the one that starts",
     owner: "raft",
   }),
-  routerPort: unservedPort("http", 8080, "port for the router's HTTP API", "the router's HTTP API"),
-  managerPort: unservedPort("http", 8081, "port for the manager's HTTP API", "the manager's HTTP API"),
+  routerPort: optionalPort("http", DEFAULT_ROUTER_PORT, "port for the router's HTTP API"),
+  managerPort: optionalPort("http", DEFAULT_MANAGER_PORT, "port for the manager's HTTP API and the console"),
   routerMetricsPort: servedPort("observability", 9090, "port for Prometheus metrics, /health and /ready"),
-  managerMetricsPort: unservedPort(
-    "observability",
-    9091,
+  managerMetricsPort: optionalPort(
+    "http",
+    DEFAULT_MANAGER_METRICS_PORT,
     "port for the manager's Prometheus metrics",
-    "the manager's metrics",
   ),
   fsync: option<"always" | "never">({
     kind: wordKind("always", "never"),

@@ -14,12 +14,16 @@ type StartAlone = (config: ServerConfig) => Promise<{ stop(): Promise<void> }>;
 export async function checkBeforeJoining(config: ServerConfig, startAlone: StartAlone): Promise<void> {
   checkProtection(config);
   const { redisPort, redisTlsPort, routerMetricsPort, kvPort = "off", dynamodbPort = "off" } = config;
+  const { routerPort = "off", managerPort = "off", managerMetricsPort = "off" } = config;
   const ports = {
     redisPort,
     redisTlsPort,
     routerMetricsPort,
     kvPort,
     dynamodbPort,
+    routerPort,
+    managerPort,
+    managerMetricsPort,
     grpcPort: grpcPortOf(config, false),
   };
   for (const [key, port] of Object.entries(ports)) {
@@ -51,6 +55,9 @@ async function checkRedisSettings(config: ServerConfig, startAlone: StartAlone):
     grpcPort: "off",
     kvPort: "off",
     dynamodbPort: "off",
+    routerPort: "off",
+    managerPort: "off",
+    managerMetricsPort: "off",
   } as const;
   await rm(dataDir, { recursive: true, force: true });
   try {

@@ -20,7 +20,7 @@ prints() { [[ $2 == "$1" ]] || { echo "expected: $1, printed: $2"; exit 1; }; }
 
 function basaltWrapper(entry: string): string {
   return `case $1 in
-  serve) export BASALT_REDIS_PORT=6379 BASALT_ROUTER_METRICS_PORT=9090 BASALT_KV_PORT=off BASALT_DYNAMODB_PORT=off ;;
+  serve) export BASALT_REDIS_PORT=6379 BASALT_ROUTER_METRICS_PORT=9090 BASALT_KV_PORT=off BASALT_DYNAMODB_PORT=off BASALT_ROUTER_PORT=off BASALT_MANAGER_PORT=off BASALT_MANAGER_METRICS_PORT=off ;;
   import | export) export BASALT_SERVER=127.0.0.1:6379 BASALT_ENDPOINT=http://127.0.0.1:8000 ;;
   access-keys) export BASALT_ENDPOINT=http://127.0.0.1:8000 ;;
   *) export BASALT_ADDRESS=127.0.0.1:7379 ;;

@@ -60,13 +60,11 @@ export function differencesTable(): string {
 /** Leaves out the options that are refused. */
 export function optionsTable(): string {
   const options: OptionTable = serverOptions;
-  const rows = Object.entries(options)
-    .filter(([, option]) => option.notServed === undefined)
-    .map(([key, option]) => [
-      code(`--${optionName(key)} ${option.kind.placeholder}`),
-      defaultOf(option) ?? "",
-      option.meaning,
-    ]);
+  const rows = Object.entries(options).map(([key, option]) => [
+    code(`--${optionName(key)} ${option.kind.placeholder}`),
+    defaultOf(option) ?? "",
+    option.meaning,
+  ]);
   return table(["option", "default", "meaning"], rows);
 }
 

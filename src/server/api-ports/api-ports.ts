@@ -4,7 +4,13 @@ import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { notLeading } from "../../cluster/index";
-import { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, optionName } from "../../config/index";
+import {
+  DEFAULT_DYNAMODB_PORT,
+  DEFAULT_KV_PORT,
+  DEFAULT_MANAGER_PORT,
+  DEFAULT_ROUTER_PORT,
+  optionName,
+} from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Node } from "../../node/index";
 import { CallStatistics } from "../../observability/index";
@@ -14,7 +20,7 @@ import type { ApiProtocol } from "./api-port";
 
 interface Api {
   /** In the log, and in metrics. */
-  readonly name: "kv" | "dynamodb";
+  readonly name: "kv" | "dynamodb" | "router" | "manager";
   /** undefined: the user has not chosen one. */
   readonly port: PortSetting | undefined;
   readonly defaultPort: number;
@@ -33,6 +39,7 @@ export interface ApiPortsOptions {
 }
 
 function apisOf(node: Node, { config, logger, clock }: ApiPortsOptions): readonly Api[] {
+  const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
   return [
     {
       name: "kv",
@@ -56,6 +63,26 @@ function apisOf(node: Node, { config, logger, clock }: ApiPortsOptions): readonl
       async load(statistics) {
         const { DynamoDbServer } = await import("../../adapters/dynamodb/index.js");
         return new DynamoDbServer({ store: node.tables.scope, statistics, logger });
+      },
+    },
+    {
+      name: "router",
+      port: config.routerPort,
+      defaultPort: DEFAULT_ROUTER_PORT,
+      alpn: ["http/1.1"],
+      async load(statistics) {
+        const { routerServer } = await import("../../adapters/http/index.js");
+        return routerServer({ whyUnhealthy, whyNotReady: () => node.whyNotReady(), statistics, logger });
+      },
+    },
+    {
+      name: "manager",
+      port: config.managerPort,
+      defaultPort: DEFAULT_MANAGER_PORT,
+      alpn: ["http/1.1"],
+      async load(statistics) {
+        const { managerServer } = await import("../../adapters/http/index.js");
+        return managerServer({ whyUnhealthy, statistics, logger });
       },
     },
   ];

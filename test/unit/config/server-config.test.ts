@@ -53,14 +53,14 @@ describe("defaults", () => {
       tlsKey: undefined,
       tlsCa: undefined,
       join: undefined,
-      routerPort: "off",
+      routerPort: undefined,
       kvPort: undefined,
       dynamodbPort: undefined,
       apiTls: undefined,
       versionRetention: 1800,
-      managerPort: "off",
+      managerPort: undefined,
       routerMetricsPort: 9090,
-      managerMetricsPort: "off",
+      managerMetricsPort: undefined,
       fsync: "always",
       memory: undefined,
       cacheBytes: undefined,
@@ -181,10 +181,6 @@ describe("flags", () => {
     ],
     [["--join", "a"], "Invalid value `a` for --join: expected a host and a port, such as host1:7379."],
     [
-      ["--manager-metrics-port", "9091"],
-      "--manager-metrics-port is not available yet: this version does not serve the manager's metrics; remove the option, or set it to off.",
-    ],
-    [
       ["--redis-port", "9090"],
       "--redis-port and --router-metrics-port are both 9090: each needs its own port.",
     ],
@@ -269,10 +265,6 @@ describe("environment and file", () => {
     ],
     ["max-clients = 1.5", "Invalid value `1.5` for max-clients in FILE: expected a whole number"],
     ["host = \nx", "The file FILE is not valid TOML at line 1, column"],
-    [
-      "manager-metrics-port = 9091",
-      "manager-metrics-port in FILE is not available yet: this version does not serve",
-    ],
   ])("%j is refused with a sentence that names the file", (content, sentence) => {
     const path = file(content);
     expect(refusal(["--config", path])).toContain(sentence.replaceAll("FILE", path));
@@ -298,7 +290,7 @@ describe("help", () => {
     expect(help).toContain("--redis-port PORT");
     expect(help).toContain("[6379]");
     expect(help).toContain("[32MiB]");
-    expect(help).toMatch(/--manager-metrics-port PORT.*\(not available yet\) \[9091\]/);
+    expect(help).toMatch(/--manager-metrics-port PORT.*\[9091, if it is free\]/);
     expect(help).toMatch(/--grpc-port PORT.*\[7379 in a cluster, else off\]/);
     for (const line of help.split("\n")) expect(line.length).toBeLessThanOrEqual(132);
   });

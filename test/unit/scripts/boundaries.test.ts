@@ -67,5 +67,6 @@ test("every room stands once in the table, and all protocol adapters share one l
     "adapters/redis",
     "adapters/grpc",
     "adapters/dynamodb",
+    "adapters/http",
   ]);
 });

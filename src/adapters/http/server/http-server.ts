@@ -1,0 +1,292 @@
+// The HTTP server behind the router's and the manager's port. It gets its connections from a port (server/api-ports/).
+//
+//   headers ──▶ route ──▶ caller and right ──▶ room for the body ──▶ body ──▶ schemas ──▶ handler
+//
+// No step waits for a promise, except the first request of a connection with a new token.
+import { createServer } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Type } from "@sinclair/typebox";
+import Fastify from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { RIGHTS } from "../../../access/index";
+import type { LoginFailure, User } from "../../../access/index";
+import { assert } from "../../../base/index";
+import type { CallStatistics, Logger } from "../../../observability/index";
+import { Call } from "./call";
+import type { CallListener, HttpLogin } from "./call";
+import { Connections, HTTP_LIMITS } from "./connections";
+import type { HttpLimits } from "./connections";
+import { HttpError, badRequest, forbidden, notFound, tooLarge } from "./http-error";
+import { tooManyRequests, unauthenticated, unavailable } from "./http-error";
+import { parseBody } from "./json-body";
+import { openApiOf } from "./openapi";
+import { callbackRoute, route } from "./route";
+import type { Route } from "./route";
+import { checkerOf } from "./schemas";
+
+export interface HttpServerOptions<U> {
+  /** Of the OpenAPI description. */
+  readonly title: string;
+  /** `/health` and `/openapi.json` are added. */
+  readonly routes: readonly Route<U>[];
+  /** Why this process should be replaced, for `/health`. */
+  readonly whyUnhealthy: () => string | undefined;
+  readonly logger: Logger;
+  /** Counts the calls by the names of their routes. */
+  readonly statistics?: CallStatistics;
+  /** Gets a GET or HEAD that no route has, without a login. Returns false if it has no such file. */
+  readonly files?: (request: IncomingMessage, response: ServerResponse) => boolean;
+  /** Hears of a request that has not reached its handler. */
+  readonly refused?: (route: Route<U>, call: Call<U>, error: HttpError) => void;
+  readonly limits?: HttpLimits;
+}
+
+type Request<U> = FastifyRequest & { call: Call<U> | null };
+
+const BODY_BYTES = { public: 4096, known: 64 * 1024 } as const;
+/** Longer than the idle time of common load balancers, so that they close first. */
+const KEEP_ALIVE_MS = 620_000;
+/** How long open requests may take when the server stops. */
+const STOP_MS = 2000;
+const STOP_POLL_MS = 10;
+
+export function errorOfLogin({ failure, message, retryAfterMs }: LoginFailure): HttpError {
+  if (retryAfterMs !== undefined) return tooManyRequests(message, retryAfterMs);
+  if (failure === "unavailable") return unavailable(message);
+  return failure === "forbidden" ? forbidden(message) : unauthenticated(message);
+}
+
+export class HttpServer<U extends object = User> {
+  private readonly connections: Connections<U>;
+  private readonly app: FastifyInstance;
+  private isStopping = false;
+
+  /** Rejects if a route declares no right. */
+  static async create<U extends object = User>(options: HttpServerOptions<U>): Promise<HttpServer<U>> {
+    const server = new HttpServer(options);
+    await server.app.ready();
+    // Node enforces its time limits only from this event on.
+    server.app.server.emit("listening");
+    return server;
+  }
+
+  private constructor(private readonly options: HttpServerOptions<U>) {
+    const { limits = HTTP_LIMITS } = options;
+    this.connections = new Connections(limits);
+    const unused = () => (): never => assert(false, "Fastify is given no schemas") as never;
+    this.app = Fastify({
+      serverFactory: (handle) => this.httpServer(handle, limits),
+      // `checkerOf` checks the requests. This keeps Fastify from loading compilers of its own.
+      schemaController: { compilersFactory: { buildValidator: unused, buildSerializer: unused } },
+      routerOptions: { maxParamLength: 1024 },
+      frameworkErrors: (_, request, reply) =>
+        this.refuse(request, reply, badRequest("The URL is malformed.")),
+      clientErrorHandler: refuseMalformed,
+    });
+    const { app } = this;
+    app.decorateRequest("call", null);
+    app.removeAllContentTypeParsers();
+    for (const type of ["application/json", "*"])
+      app.addContentTypeParser(type, { parseAs: "buffer" }, (_, bytes, done) => done(null, bytes));
+    const routes = [...options.routes, ...this.commonRoutes(() => routes)] as readonly Route<U>[];
+    for (const each of routes) this.register(each);
+    // An unknown path is answered before its body is read.
+    app.addHook("onRequest", (request, reply, next) =>
+      request.is404 ? this.serveUnknown(request, reply, routes) : next(),
+    );
+  }
+
+  serve(socket: Socket, login: HttpLogin<U>): void {
+    this.connections.add(socket, login);
+    this.app.server.emit("connection", socket);
+    socket.resume();
+  }
+
+  /** Lets open requests finish for a moment. */
+  async close(): Promise<void> {
+    this.isStopping = true;
+    this.connections.stop();
+    for (let ms = 0; ms < STOP_MS && !this.connections.areIdle; ms += STOP_POLL_MS) await sleep(STOP_POLL_MS);
+    this.app.server.close();
+  }
+
+  private httpServer(
+    handle: (request: IncomingMessage, response: ServerResponse) => void,
+    { stallMs }: HttpLimits,
+  ): Server {
+    const times = {
+      keepAliveTimeout: KEEP_ALIVE_MS,
+      requestTimeout: stallMs,
+      headersTimeout: stallMs,
+      connectionsCheckingInterval: Math.ceil(stallMs / 4),
+    };
+    return createServer(times, (request, response) => {
+      if (this.connections.begin(request, response)) handle(request, response);
+    });
+  }
+
+  private commonRoutes(all: () => readonly Route<U>[]): Route<U>[] {
+    const { title, whyUnhealthy } = this.options;
+    const common = { method: "GET", right: "public" } as const;
+    const health = { ...common, path: "/health", name: "getLiveness", summary: "Whether this process works" };
+    const openApi = { ...common, path: "/openapi.json", name: "getOpenApi", summary: "This description" };
+    let description: string | undefined;
+    return [
+      route({ ...health, reply: Type.Object({ status: Type.Literal("ok") }) }, (_: Call<U>) => {
+        const why = whyUnhealthy();
+        if (why !== undefined) throw unavailable(why);
+        return { status: "ok" as const };
+      }),
+      callbackRoute({ ...openApi, reply: Type.Object({}) }, (call: Call<U>) =>
+        call.send(200, (description ??= JSON.stringify(openApiOf(title, all())))),
+      ),
+    ];
+  }
+
+  private register(route: Route<U>): void {
+    const { method, path, right, params, query, body } = route;
+    assert(right === "public" || RIGHTS.includes(right), `the route ${method} ${path} declares a right`);
+    const bodyLimit = route.maxBodyBytes ?? BODY_BYTES[right === "public" ? "public" : "known"];
+    const checkParams = params && checkerOf(params, "path");
+    const checkQuery = query && checkerOf(query, "query");
+    const checkBody = body && checkerOf(body, "body");
+    const refuse = (call: Call<U>, error: unknown): void => {
+      if (error instanceof HttpError) this.options.refused?.(route, call, error);
+      call.fail(error);
+    };
+    this.app.route({
+      method,
+      url: path.replaceAll(/\{(\w+)\}/g, ":$1"),
+      bodyLimit,
+      onRequest: (request, reply, next) => {
+        const call = this.callOf(request, reply, route.name);
+        if (call === undefined) return;
+        (request as Request<U>).call = call;
+        this.admit(route, call, bodyLimit, next, refuse);
+      },
+      handler: (request) => {
+        const call = (request as Request<U>).call!;
+        try {
+          checkParams?.(call.params);
+          checkQuery?.((call.query = request.query));
+          if (checkBody !== undefined) {
+            const parsed = request.body === undefined ? undefined : parseBody(request.body as Buffer);
+            checkBody((call.body = parsed === undefined ? {} : parsed));
+          }
+        } catch (error) {
+          return refuse(call, error);
+        }
+        try {
+          route.serve(call);
+        } catch (error) {
+          call.fail(error);
+        }
+      },
+      errorHandler: ({ statusCode = 500, message }, request) => {
+        const call = (request as Request<U>).call!;
+        if (statusCode === 413) refuse(call, bodyTooLarge(bodyLimit));
+        else refuse(call, badRequest(`The body cannot be read: ${message}.`));
+      },
+    });
+  }
+
+  /** Judges the headers, and calls `next` if the body may be read. */
+  private admit(
+    { right }: Route<U>,
+    call: Call<U>,
+    bodyLimit: number,
+    next: () => void,
+    refuse: (call: Call<U>, error: unknown) => void,
+  ): void {
+    const { request, response, login } = call;
+    const proceed = (user: U | LoginFailure | undefined): void => {
+      if (user !== undefined && "failure" in user) return refuse(call, errorOfLogin(user));
+      call.user = user!;
+      const connection = this.connections.of(request);
+      if (connection === undefined) return;
+      const { "content-length": length = 0, "transfer-encoding": encoding } = request.headers;
+      const bytes = encoding === undefined ? Number(length) : bodyLimit;
+      if (bytes > bodyLimit) return refuse(call, bodyTooLarge(bodyLimit));
+      if (this.connections.reserve(connection, response, bytes)) return next();
+      refuse(call, unavailable("This port holds too many large requests. Try again."));
+    };
+    if (this.isStopping) return call.fail(unavailable("This process is stopping."));
+    if (right === "public") {
+      closeIfStranger(call);
+      return proceed(undefined);
+    }
+    const user = login.authorize(request.headers, right);
+    if (user instanceof Promise) user.then(proceed).catch((error: unknown) => call.fail(error));
+    else proceed(user);
+  }
+
+  /** undefined if the connection has closed. */
+  private callOf(request: FastifyRequest, reply: FastifyReply, name: string): Call<U> | undefined {
+    const login = this.connections.of(request.raw)?.login;
+    if (login === undefined) return undefined;
+    const call = new Call(request.raw, reply.raw, login, new CallRecord(name, this.options));
+    call.params = request.params;
+    return call;
+  }
+
+  private refuse(request: FastifyRequest, reply: FastifyReply, error: HttpError): void {
+    this.callOf(request, reply, "unknown")?.fail(error);
+  }
+
+  private serveUnknown(request: FastifyRequest, reply: FastifyReply, routes: readonly Route<U>[]): void {
+    const { method, url, raw } = request;
+    const call = this.callOf(request, reply, "unknown");
+    if (call === undefined) return;
+    closeIfStranger(call);
+    if ((method === "GET" || method === "HEAD") && this.options.files?.(raw, reply.raw) === true) return;
+    const methods = [...new Set(routes.map((each) => each.method))];
+    const allow = methods.filter((each) => this.app.findRoute({ method: each, url }) !== null).join(", ");
+    if (allow === "") return call.fail(notFound("There is no such call. /openapi.json lists all calls."));
+    call.fail(new HttpError(405, "METHOD_NOT_ALLOWED", `This path takes only ${allow}.`, { allow }));
+  }
+}
+
+class CallRecord implements CallListener {
+  private readonly startMs: number;
+
+  constructor(
+    private readonly name: string,
+    private readonly options: Pick<HttpServerOptions<never>, "logger" | "statistics">,
+  ) {
+    this.startMs = options.statistics === undefined ? 0 : performance.now();
+  }
+
+  unexpected(err: unknown): HttpError {
+    this.options.logger.error({ err, call: this.name }, "an HTTP request has failed");
+    return new HttpError(500, "INTERNAL", "The request has failed unexpectedly. The server's log says why.");
+  }
+
+  answered(_status: number, error: HttpError | undefined): void {
+    this.options.statistics?.record(this.name, error?.code ?? "OK", performance.now() - this.startMs);
+  }
+}
+
+/** The port closes a stranger's connection after a few seconds, which could cross its next request. */
+function closeIfStranger<U>({ login, response }: Call<U>): void {
+  if (!login.isKnown) response.shouldKeepAlive = false;
+}
+
+function bodyTooLarge(limit: number): HttpError {
+  return tooLarge(`The body of this call may have ${limit} bytes at most.`);
+}
+
+function refuseMalformed({ code }: NodeJS.ErrnoException, socket: Duplex): void {
+  const [status, name, message] =
+    code === "HPE_HEADER_OVERFLOW"
+      ? ["431 Request Header Fields Too Large", "TOO_LARGE", "The URL or the headers are too large."]
+      : code === "ERR_HTTP_REQUEST_TIMEOUT"
+        ? ["408 Request Timeout", "TIMEOUT", "The request has taken too long to arrive."]
+        : ["400 Bad Request", "BAD_REQUEST", "The request is not valid HTTP."];
+  const body = JSON.stringify({ error: { code: name, message } });
+  const headers = `connection: close\r\ncontent-type: application/json\r\ncontent-length: ${body.length}`;
+  if (socket.writable) socket.write(`HTTP/1.1 ${status}\r\n${headers}\r\n\r\n${body}`);
+  socket.destroy();
+}

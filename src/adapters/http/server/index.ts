@@ -1,0 +1,10 @@
+// What the router and the manager share.
+export { Call } from "./call";
+export type { HttpLogin } from "./call";
+export { HTTP_LIMITS } from "./connections";
+export * from "./http-error";
+export { HttpServer, errorOfLogin } from "./http-server";
+export type { HttpServerOptions } from "./http-server";
+export { callbackRoute, route } from "./route";
+export type { Route, RouteDescription, RouteRight } from "./route";
+export { exactly, oneOf, orNull } from "./schemas";
