@@ -145,6 +145,10 @@ export class Membership implements MemberDirectory {
 
   async leave(node: number): Promise<Refused | undefined> {
     const { directory, replicas, upkeep, placed } = this.options;
+    // The row of a first member is written after the first election. Written after the removal, it would keep the id taken.
+    if (!directory.nodes.has(node) && isMember(this.first.configuration, node))
+      await this.soon(() => directory.nodes.has(node), READ_TIMEOUT_MS);
+    if (this.first.failed) return STOPPED;
     const known = directory.nodes.get(node);
     if (known === undefined || known.isRemoved) return undefined;
     const row = { ...known, isLeaving: true };

@@ -142,3 +142,23 @@ test("a removal stops polling the storage when that has failed", async () => {
   expect(await answer).toMatchObject({ refusal: { status: "UNKNOWN" } });
   expect(hasLeftOthers).toHaveBeenCalledTimes(1);
 });
+
+test("the removal of a member whose row is not written yet waits for the row, and marks it", async () => {
+  const cluster = new JoinedCluster();
+  const { group } = cluster.lead(1);
+  const { directory } = cluster;
+  const scheduler = new ManualTime();
+  const answer = new Membership({
+    replicas: [replicaOf(group)],
+    scheduler,
+    directory,
+    placed: NO_PLACED_GROUPS,
+    upkeep: { hasLeftOthers: () => true, isPromoting: false },
+    logger: createLogger("silent"),
+  }).leave(3);
+  await new Promise(setImmediate);
+  directory.tell({ ...NEWCOMER, node: 3 });
+  scheduler.pass(100);
+  expect(await answer).toBeUndefined();
+  expect(directory.nodes.get(3)).toMatchObject({ isLeaving: true });
+});
