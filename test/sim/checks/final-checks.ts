@@ -83,7 +83,8 @@ export function stateOfRows(rows: ReadonlyMap<ByteString, ByteString>, nowMs: nu
   left.delete(metaKey(MetaField.replicaEpoch));
   left.delete(metaKey(MetaField.failovers));
   for (const key of rows.keys()) {
-    if (key.startsWith(metaKey(MetaField.node)) || key.charCodeAt(0) === Space.receipt) left.delete(key);
+    const isOfNode = key.startsWith(metaKey(MetaField.node)) || key.startsWith(metaKey(MetaField.departure));
+    if (isOfNode || key.charCodeAt(0) === Space.receipt) left.delete(key);
   }
   for (const [key, row] of rows) {
     if (key.charCodeAt(0) !== Space.header) continue;
