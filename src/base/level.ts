@@ -27,6 +27,8 @@ export const Level = {
   reports: 4,
   /** Backups of the whole cluster. */
   backups: 4,
+  /** Transactions that are rolled back if one of their commands fails. */
+  allOrNothing: 4,
 } as const;
 
 /** The highest level that this release can run. */

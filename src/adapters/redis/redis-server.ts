@@ -154,7 +154,7 @@ export class RedisServer implements ConnectionServer {
   readonly protocolErrors = placeholderCommand("protocol-error");
   /** Stands for AWAIT, which only nodes send. */
   readonly awaits = placeholderCommand("await");
-  private readonly pool: OutputBlockPool;
+  readonly pool: OutputBlockPool;
   readonly allocator: string;
   private readonly ports: Ports;
   private readonly connections = new Map<number, Connection>();
@@ -420,8 +420,28 @@ export class RedisServer implements ConnectionServer {
     return connection;
   }
 
-  private get freePlaces(): number {
+  get freePlaces(): number {
     return this.maxClients - (this.connections.size - this.standInCount);
+  }
+
+  /** Creates a connection for requests/. It is a client only from `enlist` to `unlist`. */
+  newRequestConnection(socket: ClientSocket): Connection {
+    const connection = new Connection(this, this.newClientId(), socket, this.pool);
+    connection.isRequest = connection.authenticated = true;
+    return connection;
+  }
+
+  newClientId(): number {
+    return ++this.lastId;
+  }
+
+  enlist(connection: Connection): void {
+    connection.parser.setLimits(this.parserLimits);
+    this.connections.set(connection.id, connection);
+  }
+
+  unlist({ id }: Connection): void {
+    this.connections.delete(id);
   }
 
   /** Creates a stand-in for a client of another node, which has accepted it already. */
@@ -452,12 +472,12 @@ export class RedisServer implements ConnectionServer {
     retries: Retries,
     done: (replies: readonly Buffer[]) => void,
   ): Repetition {
-    const { author, database, protocol, user } = commands[0]!;
+    const { author, database, isRequest, protocol, user } = commands[0]!;
     return new Repetition(commands, this.pool, done, (socket) => {
       const connection = new Connection(this, ++this.lastId, socket, this.pool);
       connection.reply.protocol = protocol;
       connection.execution.forwarding.ownRetries = retries;
-      return Object.assign(connection, { author, database, user, authenticated: true });
+      return Object.assign(connection, { author, database, isRequest, user, authenticated: true });
     });
   }
 

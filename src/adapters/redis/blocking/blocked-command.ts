@@ -44,7 +44,8 @@ export class BlockedCommand implements KeyWaiter {
   constructor(client: ClientContext, timeoutMs: number) {
     this.client = client;
     this.database = client.database;
-    this.endMs = timeoutMs === 0 ? Infinity : client.server.clock.monotonicMs() + timeoutMs;
+    const endMs = timeoutMs === 0 ? Infinity : client.server.clock.monotonicMs() + timeoutMs;
+    this.endMs = Math.min(endMs, client.waitsUntilMs);
     this.watchTheTime();
     client.unblock = (withError) => this.giveUp(withError ? "error" : "timeout");
   }

@@ -19,6 +19,10 @@ export class ClientState {
   isMonitor = false;
   /** True if this connection represents a client of another node. Its commands are never forwarded again. */
   isStandIn = false;
+  /** True if this connection runs requests from HTTP (requests/). They see one database, also in cluster mode. */
+  isRequest = false;
+  /** No command waits for data beyond this time; monotonic. */
+  waitsUntilMs = Infinity;
   /** For a stand-in: the node to which its client is connected. */
   homeNode: number | undefined;
   /** The present command has told the other nodes of a change. Its reply waits until they know it. */

@@ -10,6 +10,7 @@ import { mayWrite } from "../clients/client-pause";
 import { findNoWritesFlags, scriptsThatMayWrite } from "../scripting/no-writes";
 import type { ScriptCall } from "../scripting/no-writes";
 import { redirectionOf } from "../cluster/redirection";
+import { ALL_OR_NOTHING } from "../commands/transactions/all-or-nothing";
 import { speaksHttp, unknownCommand } from "../dispatch-errors";
 import { execAborted } from "../errors";
 import type { Pipeline } from "../forwarding/pipeline";
@@ -47,6 +48,8 @@ export class CommandIntake {
     if (command === undefined) {
       if (client.isStandIn && args.isWord(0, "AWAIT")) return execution.waits.awaitData(server.awaits);
       if (client.isStandIn && args.isWord(0, READPOINT)) return execution.run(READPOINT_COMMAND);
+      if ((client.isStandIn || client.isRequest) && args.isWord(0, ALL_OR_NOTHING.word))
+        return this.admit(ALL_OR_NOTHING);
       if (speaksHttp(args)) return client.closeAfterReply();
       return this.refuse(server.unknownCommands, unknownCommand(args));
     }
@@ -57,7 +60,7 @@ export class CommandIntake {
       if (!client.user.allowsAll) noteRefusal(client, command, args, refusal);
       return this.refuse(command, refusal, server.rejectedCommands);
     }
-    if (server.settings.clusterMode && !client.isStandIn) {
+    if (server.settings.clusterMode && !client.isStandIn && !client.isRequest) {
       const redirection = redirectionOf(client, command, args);
       if (redirection !== undefined) return this.redirect(command, redirection);
     }

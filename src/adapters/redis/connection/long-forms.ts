@@ -76,7 +76,7 @@ export function readOverGroups(client: ExecutingClient, command: Command, done: 
     isComplete = yield* groupReads.run(
       client,
       (views) => runOverGroups(client, views),
-      settings.clusterMode ? "led" : "all",
+      settings.clusterMode && !client.isRequest ? "led" : "all",
     );
   };
   runLocally(client, steps(), () => done(isComplete || client.hasLeft ? 0 : effectsNotProposed));

@@ -216,6 +216,10 @@ export interface ClientContext extends CommandContext, LongReadClient {
   readonly mustAuthenticate: boolean;
   /** Runs commands for a client of another node. */
   readonly isStandIn: boolean;
+  /** Runs requests from HTTP. They see one database, also in cluster mode. */
+  readonly isRequest: boolean;
+  /** No command waits for data beyond this time, on the monotonic clock. */
+  readonly waitsUntilMs: number;
   /** For a stand-in: the node to which its client is connected. */
   readonly homeNode: number | undefined;
   /** Set by a command that has told the other nodes of a change. Its reply then waits until they know it. */

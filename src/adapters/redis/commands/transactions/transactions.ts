@@ -1,7 +1,7 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. EXEC is one evaluation: its commands see one another's effects. Other
 // clients see all effects or none, because they are logged in one batch.
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Steps, WatchedKey } from "../../../../kv/index";
+import type { NotReady, Savepoint, Steps, WatchedKey } from "../../../../kv/index";
 import { hasElementRows } from "../../../../storage/index";
 import {
   ERR_DISCARD_WITHOUT_MULTI,
@@ -13,6 +13,9 @@ import {
 import { innerDenial } from "../../clients/denials";
 import type { Command, CommandContext, CommandSpec } from "../../table/context";
 import { innerSteps } from "../inner-steps";
+import { ALL_OR_NOTHING, rolledBack } from "./all-or-nothing";
+
+const MINUS = 0x2d;
 
 function multi({ connection, reply }: CommandContext): void {
   if (connection.transaction.isOpen) return reply.error(ERR_NESTED_MULTI);
@@ -110,6 +113,7 @@ function* exec(context: CommandContext): Steps {
   transaction.isRunning = true;
   try {
     const { queued } = transaction;
+    const start = queued[0]?.command === ALL_OR_NOTHING ? connection.session.savepoint() : undefined;
     reply.array(queued.length);
     for (let i = 0; i < queued.length; i++) {
       const { command, args: words } = queued[i]!;
@@ -117,7 +121,8 @@ function* exec(context: CommandContext): Steps {
       const place = placeOf(context);
       const denial = innerDenial(connection, command, words, "exec");
       if (denial !== undefined) reply.error(denial);
-      else yield* innerSteps(connection, command, !connection.session.hasWritten);
+      else yield* innerSteps(connection, command, start === undefined && !connection.session.hasWritten);
+      if (start !== undefined && rollsBack(context, start, place, i - 1)) break;
       tellOf(context, command, place);
       if (i + 1 < queued.length) yield "pause";
     }
@@ -129,6 +134,20 @@ function* exec(context: CommandContext): Steps {
   // The transaction will run again.
   if (connection.reachesFar) connection.database = database;
   else transaction.discard();
+}
+
+/** If the command at `place` has failed, takes the whole transaction back, and replaces its reply. */
+function rollsBack({ connection, reply }: CommandContext, start: Savepoint, place: Place, at: number): boolean {
+  const { replies, session } = connection;
+  const errorAt = replies.replyAt + place.replyBytes;
+  if (reply.byteAt(errorAt) !== MINUS) return false;
+  const error = reply.written.toString("latin1", errorAt + 1, reply.length - "\r\n".length);
+  session.rollbackTo(start);
+  // The error may follow from writes of other clients that are not committed yet.
+  session.observeAll();
+  reply.rollback(replies.replyAt);
+  reply.error(rolledBack(at, error));
+  return true;
 }
 
 /** When a queued command began, and where its reply begins within the reply of EXEC. */

@@ -47,7 +47,7 @@ export class CommandKeeper {
   }
 
   private copy(mayBlock: boolean): KeptCommand | undefined {
-    const { args, author, database, protocol, site, user } = this.client;
+    const { args, author, database, isRequest, protocol, site, user } = this.client;
     if (args.end(args.count - 1) - args.start(0) > MAX_BYTES) return undefined;
     const bytes = encodeArguments(args);
     return {
@@ -60,6 +60,7 @@ export class CommandKeeper {
       protocol,
       user,
       author,
+      isRequest,
       start: 0,
       end: 0,
     };

@@ -43,6 +43,7 @@ export interface KeptCommand {
   readonly database: number;
   readonly protocol: 2 | 3;
   readonly user: User;
+  readonly isRequest: boolean;
   readonly author: ByteString | undefined;
   /** The offsets of its reply from the start of the gate. */
   start: number;

@@ -1,0 +1,219 @@
+// The socket of an ordinary Connection, with requests in place of the network. It runs one request at a time.
+//
+// A connection is used again only after a complete reply. No command that changes a client is let in (parsed-command.ts), and user,
+// database and consistency are set for each request. So nothing passes from one request to the next.
+import type { ByteString } from "../../../base/index";
+import type { User } from "../../../access/index";
+import { ReplyError, ReplyParser, encodeCommand } from "../../../resp/index";
+import type { OutputBlock, OutputBlockPool, Reply } from "../../../resp/index";
+import { denialText } from "../clients/denials";
+import { ALL_OR_NOTHING } from "../commands/transactions/all-or-nothing";
+import type { Connection } from "../connection/connection";
+import type { ClientSocket } from "../sockets/socket-layer";
+import { ParsedCommand } from "./parsed-command";
+import { failure, outcomeOfCommand, outcomeOfTransaction } from "./request-outcome";
+import type { RequestOutcome } from "./request-outcome";
+
+export interface CommandRequest {
+  /** One, unless it is a transaction. */
+  readonly commands: readonly ParsedCommand[];
+  readonly isTransaction: boolean;
+  readonly user: User;
+  /** Without a port. */
+  readonly remoteAddress: string;
+  readonly database: number;
+  /** A node whose replica may answer this read. Absent: the leader does. */
+  readonly replica?: number | undefined;
+  /** A blocking command stops waiting for data after this time. Any other request is given up. */
+  readonly timeoutMs: number;
+}
+
+/** The state that the sockets of a server share. */
+export interface RequestScope {
+  readonly pool: OutputBlockPool;
+  /** Of replies that are not complete. */
+  heldBytes: number;
+  /** Creates a connection that is not yet in the server's list of clients. */
+  connect(socket: ClientSocket): Connection;
+  newClientId(): number;
+  /** The request has ended. */
+  ended(socket: RequestSocket, isReusable: boolean): void;
+}
+
+export const MAX_REPLY_BYTES = 16 * 1024 * 1024;
+/** Beyond this, only small replies are accepted. */
+const MAX_HELD_BYTES = 256 * 1024 * 1024;
+/** A connection that has seen more is not used again, because its parsers would keep their buffers. */
+const SMALL_BYTES = 64 * 1024;
+/** When the time of a blocking command is over, its last try may still be under way. */
+const LAST_TRY_MS = 1000;
+
+const [MARK, EXEC, READONLY] = [ALL_OR_NOTHING.word, "EXEC", "READONLY"].map((word) => encodeCommand([word]));
+
+export class RequestSocket implements ClientSocket {
+  remoteAddress = "";
+  readonly localAddress = "";
+  readonly fileDescriptor = -1;
+  readonly bufferedBytes = 0;
+  readonly connection: Connection;
+  private readonly parser = new ReplyParser({ buffers: true });
+  private request: CommandRequest | undefined;
+  private done: ((outcome: RequestOutcome) => void) | undefined;
+  private replies: Reply[] = [];
+  private replyBytes = 0;
+  private isLarge = false;
+  private cancelTimer: (() => void) | undefined;
+  /** The stand-ins that read from replicas stay in READONLY mode, so they have a client id of their own. */
+  private replicaClientId = 0;
+  private isClosed = false;
+
+  constructor(private readonly scope: RequestScope) {
+    this.connection = scope.connect(this);
+  }
+
+  /** `done` is called once, possibly within this call. */
+  run(request: CommandRequest, done: (outcome: RequestOutcome) => void): void {
+    const { connection } = this;
+    const { clock, nodeId, scheduler } = connection.server;
+    const { commands, isTransaction, remoteAddress, replica, timeoutMs } = request;
+    const mayBlock = !isTransaction && commands[0]!.mayBlock;
+    this.request = request;
+    this.done = done;
+    this.remoteAddress = remoteAddress.includes(":") ? `[${remoteAddress}]:0` : `${remoteAddress}:0`;
+    connection.user = request.user;
+    connection.database = request.database;
+    connection.acceptsStaleReads = replica === nodeId;
+    connection.waitsUntilMs = mayBlock ? clock.monotonicMs() + timeoutMs : Infinity;
+    if (isTransaction) this.runTransaction(commands);
+    else if (replica === undefined || replica === nodeId) this.send(commands[0]!.args.buffer);
+    else this.askReplica(replica, request);
+    if (this.request !== request || timeoutMs === Infinity) return;
+    this.cancelTimer = scheduler.after(timeoutMs + (mayBlock ? LAST_TRY_MS : 0), () =>
+      this.giveUp("TIMEOUT The time of the request is over.", connection.isHeld),
+    );
+  }
+
+  /** The caller has left. A blocking command must not take data for it. */
+  cancel(request: CommandRequest): void {
+    if (this.request === request) this.destroy();
+  }
+
+  private send(bytes: Buffer): void {
+    this.isLarge = bytes.length > SMALL_BYTES;
+    this.connection.chunk(bytes);
+  }
+
+  private runTransaction(commands: readonly ParsedCommand[]): void {
+    const { connection } = this;
+    // MULTI is not sent: if it were refused, the commands after it would run one by one.
+    const multi = new ParsedCommand(connection.server.table, ["MULTI"]);
+    const denial = denialText(connection, multi.command!, multi.args);
+    if (denial !== undefined) return this.finish(failure("forbidden", denial));
+    connection.transaction.open();
+    this.send(Buffer.concat([MARK!, ...commands.map(({ args }) => args.buffer), EXEC!]));
+  }
+
+  /** If the replica has no answer, the leader is asked. So it is after an error, which then counts on this node, too. */
+  private askReplica(node: number, request: CommandRequest): void {
+    const { database, user, server } = this.connection;
+    const { buffer } = request.commands[0]!.args;
+    const id = (this.replicaClientId ||= this.scope.newClientId());
+    const client = { id, database, user, protocol: 2, author: undefined, readyKey: undefined, hasWaited: false } as const;
+    server.forwarder!.ask(node, client, { command: Buffer.concat([READONLY!, buffer]), count: 2 }, (bytes) => {
+      if (this.request !== request) return;
+      const parser = new ReplyParser({ buffers: true });
+      if (bytes !== undefined && bytes.length <= MAX_REPLY_BYTES) parser.push(bytes);
+      const [, reply] = [parser.next(), parser.next()];
+      if (reply === undefined || reply instanceof ReplyError) this.send(buffer);
+      else this.finish(outcomeOfCommand(reply));
+    });
+  }
+
+  write(block: OutputBlock): void {
+    const { request, scope } = this;
+    const bytes = request && Buffer.from(block.filled());
+    scope.pool.release(block);
+    if (request === undefined || bytes === undefined) return;
+    this.replyBytes += bytes.length;
+    scope.heldBytes += bytes.length;
+    this.isLarge ||= this.replyBytes > SMALL_BYTES;
+    if (this.replyBytes > MAX_REPLY_BYTES || (this.replyBytes > SMALL_BYTES && scope.heldBytes > MAX_HELD_BYTES))
+      return this.dropReply(request);
+    this.parser.push(bytes);
+    for (let reply = this.parser.next(); reply !== undefined; reply = this.parser.next()) {
+      if (!request.isTransaction) return this.finish(outcomeOfCommand(reply));
+      if (this.replies.push(reply) === request.commands.length + 2)
+        return this.finish(outcomeOfTransaction(this.replies.splice(0)));
+    }
+  }
+
+  /** A reply leaves its connection only after the commit, so a write has taken effect. */
+  private dropReply(request: CommandRequest): void {
+    const isTooLarge = this.replyBytes > MAX_REPLY_BYTES;
+    const why = isTooLarge ? "The reply exceeds 16 MiB." : "The node holds too many large replies.";
+    this.finish(
+      isRead(request)
+        ? failure(isTooLarge ? "tooLarge" : "overloaded", `TOOLARGE ${why} Read it in parts, or use the Redis port.`)
+        : failure("unknown", `TOOLARGE ${why} The request has taken effect. Do not send it again.`),
+      false,
+    );
+  }
+
+  /** Ends a request that has no reply. */
+  private giveUp(why: ByteString, hasNotBegun = false): void {
+    const { request } = this;
+    if (request === undefined) return this.close();
+    this.finish(
+      hasNotBegun || isRead(request)
+        ? failure("notRun", `${why} It has changed nothing, so send it again.`)
+        : failure("unknown", `${why} It may or may not take effect, so check the data before you send it again.`),
+      false,
+    );
+  }
+
+  private finish(outcome: RequestOutcome, isComplete = true): void {
+    const { done, scope } = this;
+    this.cancelTimer?.();
+    scope.heldBytes -= this.replyBytes;
+    this.replyBytes = 0;
+    this.request = this.done = this.cancelTimer = undefined;
+    // This may be within a call of the connection, so `done` must not get the same socket for another request.
+    done!(outcome);
+    scope.ended(this, isComplete && !this.isLarge && !this.connection.isClosing);
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    const { connection } = this;
+    // A handler must not be called from inside a call that it has made.
+    connection.cutOff();
+    connection.server.scheduler.atTurnEnd("evaluate", () => connection.closed());
+    if (this.replicaClientId !== 0) connection.server.forwarder!.release(this.replicaClientId);
+  }
+
+  pause(): void {
+    // The whole request has arrived already.
+  }
+
+  resume(): void {
+    // `pause` has stopped nothing.
+  }
+
+  /** The connection has ended without a reply: the node stops, or the client was killed. A wait for data ends without effects. */
+  end(): void {
+    const { request, connection } = this;
+    const hasWaited = request?.isTransaction === false && request.commands[0]!.mayBlock;
+    this.giveUp(ENDED, hasWaited && connection.recovery === undefined);
+  }
+
+  destroy(): void {
+    if (!this.isClosed) this.giveUp(ENDED);
+  }
+}
+
+const ENDED = "CLOSED The node has ended the request.";
+
+function isRead({ commands }: CommandRequest): boolean {
+  return commands.every((command) => command.isRead);
+}
