@@ -6,6 +6,8 @@
 // A request that needs no password must come from this machine. A web page in the operator's browser does, too. So its `Host` must
 // name this machine, which defeats DNS rebinding, and its `Origin` must be absent or the port itself.
 import type { ByteString } from "../base/index";
+import { callerAddress, isLoopbackAddress } from "./forwarded";
+import type { ForwardedHeaders } from "./forwarded";
 import { grants, rolesWith } from "./roles";
 import type { Right } from "./roles";
 import { DEFAULT_USER } from "./user";
@@ -25,9 +27,7 @@ export interface ApiAccess {
   denied(call: DeniedCall, remoteAddress: string): void;
 }
 
-export interface LoginHeaders {
-  /** `Host`, or `:authority` in HTTP/2. */
-  readonly host?: string | undefined;
+export interface LoginHeaders extends ForwardedHeaders {
   readonly origin?: string | undefined;
   readonly authorization?: string | undefined;
 }
@@ -58,7 +58,6 @@ const FOREIGN_NAME: LoginFailure = {
     "Without a password, this port must be called as localhost or by a loopback address, and not by a web page.",
 };
 
-const LOOPBACK_ADDRESS = /^(?:127\.|::1$|::ffff:127\.)/;
 /** Go's gRPC leaves out the name for a target such as ":50051". */
 const LOCAL_HOST =
   /^(?:localhost\.?|127(?:\.\d{1,3}){3}|0\.0\.0\.0|\[::1?\]|\[::ffff:127(?:\.\d{1,3}){3}\]|)(?::\d{1,5})?$/i;
@@ -73,7 +72,6 @@ interface Accepted {
 export class ApiLogin {
   private readonly isLocal: boolean;
   private accepted: Accepted | undefined;
-  private localHost: string | undefined;
   /** Some request on this connection has succeeded in logging in. */
   isKnown = false;
 
@@ -83,21 +81,22 @@ export class ApiLogin {
     readonly remoteAddress: string,
     private readonly becameKnown: () => void,
   ) {
-    this.isLocal = LOOPBACK_ADDRESS.test(remoteAddress);
+    this.isLocal = isLoopbackAddress(remoteAddress);
     if (this.isLocal && access.users.areOptional) this.isKnown = true;
   }
 
   identify(headers: LoginHeaders): User | LoginFailure {
     const { users } = this.access;
+    const isLocal = this.isLocal && callerAddress(this.remoteAddress, headers) === this.remoteAddress;
     // As on the Redis port, no other user's password opens a server whose default user has none.
-    if (!this.isLocal && users.areOptional) return OTHER_MACHINE;
+    if (!isLocal && users.areOptional) return OTHER_MACHINE;
     const { authorization } = headers;
     if (authorization === undefined && !users.areOptional) return NO_PASSWORD;
     const user = authorization === undefined ? users.get(DEFAULT_USER)! : this.userOf(authorization);
     if ("failure" in user) return user;
     if (user.rules.needsNoPassword) {
-      if (!this.isLocal) return OTHER_MACHINE;
-      if (!this.namesThisMachine(headers)) return FOREIGN_NAME;
+      if (!isLocal) return OTHER_MACHINE;
+      if (!namesThisMachine(headers)) return FOREIGN_NAME;
     }
     return this.welcome(user);
   }
@@ -161,10 +160,12 @@ export class ApiLogin {
     this.accepted = { authorization, name, passwords: user.rules.passwords };
     return user;
   }
+}
 
-  private namesThisMachine({ host = "", origin }: LoginHeaders): boolean {
-    if (host !== this.localHost && !LOCAL_HOST.test(host)) return false;
-    this.localHost = host;
-    return origin === undefined || origin === `http://${host}` || origin === `https://${host}`;
-  }
+/** Whether a request calls this machine by a local name, and comes from no foreign web page. */
+export function namesThisMachine({ host = "", origin }: LoginHeaders): boolean {
+  return (
+    LOCAL_HOST.test(host) &&
+    (origin === undefined || origin === `http://${host}` || origin === `https://${host}`)
+  );
 }

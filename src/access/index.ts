@@ -12,7 +12,8 @@ export { UserRules, joinSelectors } from "./user-rules";
 export { DEFAULT_USER, User } from "./user";
 export { Users } from "./users";
 export type { UsersListener } from "./users";
-export { ApiLogin } from "./api-login";
+export { ApiLogin, namesThisMachine } from "./api-login";
+export { callerAddress } from "./forwarded";
 export type { ApiAccess, DeniedCall, LoginFailure, LoginHeaders } from "./api-login";
 export { denialOfKey, denialOfRange } from "./api-rights";
 export {

@@ -136,6 +136,12 @@ export const serverOptions = {
       "nodes that may fail together, such as a machine or a rack; copies of a shard go to different zones",
     owner: "raft",
   }),
+  maxReplicaLag: option<number>({
+    kind: secondsKind(2, 86_400),
+    default: { value: 5 },
+    meaning: "a replica that lags this much answers no eventual reads of the router",
+    owner: "http",
+  }),
   replaceAfter: option<number>({
     kind: secondsKind(5, 365 * 86_400),
     default: { value: 5 * 60 },

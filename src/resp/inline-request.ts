@@ -30,7 +30,13 @@ import {
  * Splits the line [from, to) into `args`, which must be empty. Returns false if the quotes are unbalanced. `withQuotes` receives the
  * positions of the arguments that have quotes.
  */
-export function splitInline(line: Buffer, from: number, to: number, args: Arguments, withQuotes?: Set<number>): boolean {
+export function splitInline(
+  line: Buffer,
+  from: number,
+  to: number,
+  args: Arguments,
+  withQuotes?: Set<number>,
+): boolean {
   for (let at = from; at < to; at++) {
     const byte = line[at]!;
     if (byte === DOUBLE_QUOTE || byte === SINGLE_QUOTE) return splitQuoted(line, from, to, args, withQuotes);
@@ -47,7 +53,13 @@ export function splitInline(line: Buffer, from: number, to: number, args: Argume
 }
 
 /** Copies the arguments without quotes and escapes into a new buffer. They are never longer than the line. */
-function splitQuoted(line: Buffer, from: number, to: number, args: Arguments, withQuotes?: Set<number>): boolean {
+function splitQuoted(
+  line: Buffer,
+  from: number,
+  to: number,
+  args: Arguments,
+  withQuotes?: Set<number>,
+): boolean {
   const target = Buffer.allocUnsafeSlow(to - from);
   args.buffer = target;
   let written = 0;

@@ -28,6 +28,7 @@ import { nodeMetrics } from "./metrics/node-metrics";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
+import { NodeRouter } from "./router/node-router";
 
 export interface RunningServer {
   /** Open ports by name. */
@@ -67,8 +68,10 @@ export async function startServer(
   const { redis, cluster } = node;
 
   const ports: Record<string, number> = {};
+  const router = new NodeRouter(node, surroundings);
   const apis = new ApiPorts(node, {
     ...surroundings,
+    router,
     certificates: apisUseTls(config) ? certificates : undefined,
     maxConnections: apiConnectionsWithin(openFilesLimit(), tablesIn(config.dataDir), config.maxClients),
   });
@@ -92,6 +95,7 @@ export async function startServer(
     await node.listen({ plain: ports["redis"], tls: ports["redisTls"] });
     if (cluster !== undefined) ports["grpc"] = cluster.port;
     Object.assign(ports, await apis.listen());
+    router.cluster.announce(ports["router"] ?? 0);
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.
     await stop().catch(() => undefined);

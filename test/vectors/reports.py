@@ -23,11 +23,15 @@ def group(id, term, size, rows, leaderless, *replicas):
     return varints(id, term, size, rows, leaderless, len(replicas)) + b"".join(each[0] for each in replicas), value
 
 
-def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups):
-    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping, disk, free, busy, cores, multi, uptime, len(groups))
+def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0):
+    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0), disk, free, busy, cores, multi, uptime, len(groups))
     value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "diskBytes": disk, "freeBytes": free}
     value |= {"busyPercent": busy, "spareCores": cores, "multiKeyPercent": multi, "uptimeSeconds": uptime, "groups": [each[1] for each in groups]}
-    return {"message": (message + b"".join(each[0] for each in groups)).hex(), "report": value}
+    message += b"".join(each[0] for each in groups)
+    if router:
+        message += varint(router)
+        value["routerPort"] = router
+    return {"message": message.hex(), "report": value}
 
 
 print(json.dumps([
@@ -35,4 +39,5 @@ print(json.dumps([
     report(300, "eu-west-1a", True, False, 2**40, 2**29, 100, 14, 3, 86400,
            group(1, 7, 0, 0, 0, replica(300, True, True, 0)),
            group(4000, 2**33, 17 * 2**30, 250000, 730, replica(300, True, True, 0), replica(2, True, False, 61000), replica(9, False, True, 1000))),
+    report(2, "b", False, False, 0, 0, 0, 0, 0, 5, router=8080),
 ], indent=2))

@@ -4,6 +4,8 @@ import type { NamedAction } from "./actions/all-actions";
 import { Call, StaleTable } from "./actions/call";
 import type { CallScope, Caller } from "./actions/call";
 import { Sizes } from "./actions/sizes";
+import { slotOfStatement } from "./actions/statements/statement-slots";
+import { statementsIn } from "./actions/statements/statements";
 import type { Json } from "./requests/shapes";
 import { DynamoError, belowLevel, outcomeUnknown, unavailable } from "./store/index";
 import type { Flow, TaskScope } from "./store/index";
@@ -38,6 +40,14 @@ export class DynamoDbApi {
       {},
       500,
     );
+  }
+
+  /** For a request that has succeeded: the slot of the first partition of each PartiQL statement, if it names one. */
+  slotsOfStatements(request: Json): readonly (number | undefined)[] {
+    return statementsIn(request).map((statement) => {
+      const table = this.scope.knownTables.get(statement.table);
+      return table && slotOfStatement(statement, table);
+    });
   }
 
   stop(): void {

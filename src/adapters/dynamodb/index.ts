@@ -3,3 +3,4 @@ export { ACTIONS } from "./actions/all-actions";
 export type { Access, Caller } from "./actions/call";
 export { DynamoDbApi } from "./dynamodb-api";
 export { DynamoDbServer } from "./http/dynamodb-server";
+export { callerFor } from "./http/callers";

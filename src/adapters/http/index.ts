@@ -1,4 +1,7 @@
 // The door of adapters/http/: the router's and the manager's API.
 export { managerServer } from "./manager/manager-server";
-export { routerServer } from "./router/router-server";
+export type { RouterBackend } from "./router/backend";
+export { DEFAULT_TIMEOUT_MS } from "./router/calls";
+export { routerRoutes, routerServer } from "./router/router-server";
+export type { Routes } from "./router/routes";
 export * from "./server/index";

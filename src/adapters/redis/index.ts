@@ -30,5 +30,5 @@ export { listenFailure } from "./sockets/listen-failure";
 export { SETTINGS_KEY, decodeSettings, encodeSettings } from "./parameters/stored-settings";
 export { CommandRequests } from "./requests/command-requests";
 export { ParsedCommand } from "./requests/parsed-command";
-export type { RequestOutcome } from "./requests/request-outcome";
+export type { RequestFailure, RequestOutcome } from "./requests/request-outcome";
 export type { CommandRequest } from "./requests/request-socket";

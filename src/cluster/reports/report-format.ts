@@ -7,6 +7,7 @@ const FORMAT = 1;
 enum NodeFlag {
   isShort = 1,
   isStopping = 2,
+  hasRouter = 4,
 }
 
 enum ReplicaFlag {
@@ -55,12 +56,17 @@ export interface NodeReport {
   readonly multiKeyPercent: number;
   readonly uptimeSeconds: number;
   readonly groups: readonly LedGroup[];
+  /** Absent or 0 if it is closed. */
+  readonly routerPort?: number;
 }
 
 export function encodeReport(report: NodeReport): Buffer {
   const { node, diskBytes, freeBytes, busyPercent, spareCores, multiKeyPercent, uptimeSeconds, groups } =
     report;
-  const flags = (report.isShort ? NodeFlag.isShort : 0) | (report.isStopping ? NodeFlag.isStopping : 0);
+  const flags =
+    (report.isShort ? NodeFlag.isShort : 0) |
+    (report.isStopping ? NodeFlag.isStopping : 0) |
+    (report.routerPort ? NodeFlag.hasRouter : 0);
   const zone = Buffer.from(report.zone);
   const numbers = [
     node,
@@ -83,6 +89,7 @@ export function encodeReport(report: NodeReport): Buffer {
       );
     }
   }
+  if (report.routerPort) numbers.push(report.routerPort);
   const message = Buffer.alloc(numbers.reduce((sum, number) => sum + varintLength(number), 3 + zone.length));
   message.set([KIND, FORMAT, zone.length, ...zone]);
   numbers.reduce((at, number) => putVarint(message, at, number), 3 + zone.length);
@@ -93,7 +100,7 @@ export function isReport(message: Buffer): boolean {
   return message[0] === KIND;
 }
 
-/** Returns undefined if the message is cut short or has a later format. Bytes after the last group are skipped. */
+/** Returns undefined if the message is cut short or has a later format. Bytes after the last field are skipped. */
 export function decodeReport(message: Buffer): NodeReport | undefined {
   if (!isReport(message) || message[1] !== FORMAT) return undefined;
   const zoneEnd = 3 + (message[2] ?? 0);
@@ -112,6 +119,7 @@ export function decodeReport(message: Buffer): NodeReport | undefined {
     multiKeyPercent: reader.varint(),
     uptimeSeconds: reader.varint(),
     groups: listOf(reader, readGroup),
+    ...((flags & NodeFlag.hasRouter) !== 0 && { routerPort: reader.varint() }),
   };
   return reader.failed ? undefined : report;
 }

@@ -45,6 +45,7 @@ export class Reporter {
   private totals = { atMs: 0, busyMs: 0, all: 0, multiKey: 0 };
   private shares = { busyPercent: 0, multiKeyPercent: 0 };
   private isStopping = false;
+  private routerPort = 0;
 
   constructor(private readonly options: ReporterOptions) {}
 
@@ -74,6 +75,12 @@ export class Reporter {
   /** Tells the balancer to give this node no leadership. */
   announceStop(): void {
     this.isStopping = true;
+    this.soon();
+  }
+
+  /** Tells the other nodes where this one serves the HTTP router. */
+  announceRouter(port: number): void {
+    this.routerPort = port;
     this.soon();
   }
 
@@ -131,6 +138,7 @@ export class Reporter {
       spareCores: processor.spareCores(),
       uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
       groups: [...this.meters.values()].map((meter) => meter.report()),
+      routerPort: this.routerPort,
     };
     reports.add(report);
     tell(encodeReport(report));

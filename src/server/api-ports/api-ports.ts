@@ -15,6 +15,7 @@ import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Node } from "../../node/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
+import type { NodeRouter } from "../router/node-router";
 import { ApiPort, STRANGER_LIMITS } from "./api-port";
 import type { ApiProtocol } from "./api-port";
 
@@ -32,13 +33,14 @@ export interface ApiPortsOptions {
   readonly config: ServerConfig;
   readonly logger: Logger;
   readonly clock: Clock;
+  readonly router: NodeRouter;
   /** undefined unless these ports use TLS. */
   readonly certificates: TlsCertificates | undefined;
   /** For each port. */
   readonly maxConnections: number;
 }
 
-function apisOf(node: Node, { config, logger, clock }: ApiPortsOptions): readonly Api[] {
+function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions): readonly Api[] {
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
   return [
     {
@@ -72,7 +74,12 @@ function apisOf(node: Node, { config, logger, clock }: ApiPortsOptions): readonl
       alpn: ["http/1.1"],
       async load(statistics) {
         const { routerServer } = await import("../../adapters/http/index.js");
-        return routerServer({ whyUnhealthy, whyNotReady: () => node.whyNotReady(), statistics, logger });
+        return routerServer({
+          routes: await router.routes(accessOf(node, clock)),
+          whyUnhealthy,
+          statistics,
+          logger,
+        });
       },
     },
     {
@@ -82,7 +89,8 @@ function apisOf(node: Node, { config, logger, clock }: ApiPortsOptions): readonl
       alpn: ["http/1.1"],
       async load(statistics) {
         const { managerServer } = await import("../../adapters/http/index.js");
-        return managerServer({ whyUnhealthy, statistics, logger });
+        const dataRoutes = await router.routes(accessOf(node, clock));
+        return managerServer({ dataRoutes, whyUnhealthy, statistics, logger });
       },
     },
   ];

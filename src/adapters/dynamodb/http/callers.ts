@@ -65,7 +65,7 @@ function* signerOf(
  * A table counts as the key `dynamodb:NAME`. Reading needs the right to GET it, and all else the right to SET it. A key gives all rights
  * of its user, so administering keys needs the right to `ACL SETUSER`.
  */
-function callerFor(user: User, login: ApiLogin, endpoint: string): Caller {
+export function callerFor(user: User, login: Pick<ApiLogin, "hasUser" | "denied">, endpoint: string): Caller {
   return {
     endpoint,
     hasUser: (name) => login.hasUser(utf8Bytes(name)),

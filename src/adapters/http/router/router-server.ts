@@ -1,30 +1,88 @@
 // The server of `--router-port`.
-import { Type } from "@sinclair/typebox";
+import { bytesOf, slotOfString } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
-import { HttpServer, route, unavailable } from "../server/index";
+import { HttpServer, callbackRoute, route, unavailable } from "../server/index";
+import type { Call, Route } from "../server/index";
+import type { Json, RouterBackend, TableRequest } from "./backend";
+import { bytesOfBase64, bytesOfText, jsonOfBytes } from "./bytes";
+import { DESCRIBE_TABLE, EXECUTE, GET_ROUTES, HEALTH, LIST_TABLES } from "./calls";
+import { SCAN_ORDERED, SHARD_FOR_KEY, TRANSACTION } from "./calls";
+import { Queries, callerOf, unlessFailed } from "./queries";
+import { Replies } from "./replies";
 
 export interface RouterOptions {
+  readonly routes: readonly Route[];
   readonly whyUnhealthy: () => string | undefined;
-  readonly whyNotReady: () => string | undefined;
   readonly statistics: CallStatistics;
   readonly logger: Logger;
 }
 
+export const ROUTER_TITLE = "Basalt router";
+
 export function routerServer(options: RouterOptions): Promise<HttpServer> {
-  const health = route(
-    {
-      method: "GET",
-      path: "/v1/health",
-      name: "getRouterHealth",
-      summary: "Whether this router can serve requests",
-      right: "public",
-      reply: Type.Object({ status: Type.String() }),
-    },
-    () => {
-      const why = options.whyUnhealthy() ?? options.whyNotReady();
+  return HttpServer.create({ ...options, title: ROUTER_TITLE });
+}
+
+export function routerRoutes(backend: RouterBackend): Route[] {
+  const replies = new Replies();
+  const queries = new Queries(backend, replies);
+  return [
+    callbackRoute(EXECUTE, (call) => queries.execute(call)),
+    callbackRoute(TRANSACTION, (call) => queries.transact(call)),
+    route(SHARD_FOR_KEY, ({ query }) => {
+      const slot = slotOfString(bytesOfText(query.key, query.encoding, "key"));
+      const { id, leader, replicas } = backend.shardOf(slot);
+      return { shard_id: id, slot, leader, replicas };
+    }),
+    callbackRoute(GET_ROUTES, (call) => replies.send(call, JSON.stringify(backend.routes()), true)),
+    ...tableRoutes(backend),
+    orderedRoute(backend, replies),
+    route(HEALTH, () => {
+      const why = backend.whyNotReady();
       if (why !== undefined) throw unavailable(why);
-      return { status: "healthy" };
-    },
-  );
-  return HttpServer.create({ ...options, title: "Basalt router", routes: [health] });
+      return { status: "healthy" as const };
+    }),
+  ];
+}
+
+function tableRoutes(backend: RouterBackend): Route[] {
+  const ask = (call: Call, action: TableRequest["action"], body: Json, shown: (reply: Json) => Json): void =>
+    backend.runOnTables(
+      { ...callerOf(call), action, body, timeoutMs: undefined },
+      unlessFailed(call, ({ reply }) => call.send(200, JSON.stringify(shown(reply)))),
+    );
+  return [
+    callbackRoute(LIST_TABLES, (call) =>
+      ask(call, "ListTables", { ExclusiveStartTableName: call.query.after }, (reply) => ({
+        tables: reply["TableNames"],
+        next: reply["LastEvaluatedTableName"] ?? null,
+      })),
+    ),
+    callbackRoute(DESCRIBE_TABLE, (call) =>
+      ask(call, "DescribeTable", { TableName: call.params.name }, ({ Table }) => ({ table: Table })),
+    ),
+  ];
+}
+
+/** A token is the first key of the next page. */
+function orderedRoute(backend: RouterBackend, replies: Replies): Route {
+  return callbackRoute(SCAN_ORDERED, (call) => {
+    const { encoding, limit = 100, keys_only: keysOnly = false, next_token: token } = call.query;
+    const first = bytesOfText(call.query.start ?? "", encoding, "start");
+    const start = token === undefined ? first : bytesOfBase64(token, "next_token");
+    const end = bytesOfText(call.query.end ?? "", encoding, "end");
+    const shown = (bytes: string): unknown => jsonOfBytes(bytesOf(bytes), encoding);
+    replies.admit();
+    backend.scanOrdered(
+      { ...callerOf(call), start, end, limit, keysOnly },
+      unlessFailed(call, (entries) => {
+        const rows = entries.map(({ key, value }) => ({
+          key: shown(key),
+          value: keysOnly ? undefined : shown(value),
+        }));
+        const next = entries.length < limit ? null : bytesOf(`${entries.at(-1)!.key}\0`).toString("base64");
+        replies.send(call, JSON.stringify({ rows, next_token: next }), true);
+      }),
+    );
+  });
 }

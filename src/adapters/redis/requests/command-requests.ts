@@ -53,7 +53,7 @@ export class CommandRequests {
     if (database !== 0 && server.settings.clusterMode) return failure("invalid", ERR_SELECT_IN_CLUSTER);
     if (server.isStopped) return failure("notRun", ERR_NOT_PROPOSED);
     if (isTransaction && !server.level.understands(Level.allOrNothing))
-      return failure("notRun", "TRYAGAIN Transactions over HTTP need cluster level 4. See `basalt upgrade`.");
+      return failure("notRun", "Transactions over HTTP need cluster level 4. See `basalt upgrade`.");
     return server.freePlaces > 0 ? undefined : failure("overloaded", ERR_MAX_CLIENTS);
   }
 }

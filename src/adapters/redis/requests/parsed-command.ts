@@ -52,10 +52,10 @@ export class ParsedCommand {
     if (command === undefined) return unknownCommand(this.args);
     if (command.changesClient || ADVICE.has(command.name)) {
       const advice = ADVICE.get(command.name) ?? USE_REDIS;
-      return `NOCONNECTION ${nameOf(command)} needs a connection, and a request has none. ${advice}`;
+      return `${nameOf(command)} needs a connection, and a request has none. ${advice}`;
     }
     if (!isInTransaction || !command.isAdministrative) return undefined;
-    return `ERR ${nameOf(command)} cannot be rolled back, so it cannot be part of a transaction.`;
+    return `${nameOf(command)} cannot be rolled back, so it cannot be part of a transaction.`;
   }
 }
 

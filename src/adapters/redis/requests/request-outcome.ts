@@ -18,7 +18,7 @@ export type FailureReason = "invalid" | "forbidden" | "tooLarge" | "overloaded" 
 export interface RequestFailure {
   readonly kind: "failed";
   readonly reason: FailureReason;
-  /** In Redis's form: the first word is a code. */
+  /** An error of Redis, or a sentence about the request. */
   readonly error: ByteString;
   /** The command of a transaction that has failed. */
   readonly at?: number | undefined;

@@ -89,7 +89,7 @@ export class RequestSocket implements ClientSocket {
     else this.askReplica(replica, request);
     if (this.request !== request || timeoutMs === Infinity) return;
     this.cancelTimer = scheduler.after(timeoutMs + (mayBlock ? LAST_TRY_MS : 0), () =>
-      this.giveUp("TIMEOUT The time of the request is over.", connection.isHeld),
+      this.giveUp("The time of the request is over.", connection.isHeld),
     );
   }
 
@@ -118,15 +118,28 @@ export class RequestSocket implements ClientSocket {
     const { database, user, server } = this.connection;
     const { buffer } = request.commands[0]!.args;
     const id = (this.replicaClientId ||= this.scope.newClientId());
-    const client = { id, database, user, protocol: 2, author: undefined, readyKey: undefined, hasWaited: false } as const;
-    server.forwarder!.ask(node, client, { command: Buffer.concat([READONLY!, buffer]), count: 2 }, (bytes) => {
-      if (this.request !== request) return;
-      const parser = new ReplyParser({ buffers: true });
-      if (bytes !== undefined && bytes.length <= MAX_REPLY_BYTES) parser.push(bytes);
-      const [, reply] = [parser.next(), parser.next()];
-      if (reply === undefined || reply instanceof ReplyError) this.send(buffer);
-      else this.finish(outcomeOfCommand(reply));
-    });
+    const client = {
+      id,
+      database,
+      user,
+      protocol: 2,
+      author: undefined,
+      readyKey: undefined,
+      hasWaited: false,
+    } as const;
+    server.forwarder!.ask(
+      node,
+      client,
+      { command: Buffer.concat([READONLY!, buffer]), count: 2 },
+      (bytes) => {
+        if (this.request !== request) return;
+        const parser = new ReplyParser({ buffers: true });
+        if (bytes !== undefined && bytes.length <= MAX_REPLY_BYTES) parser.push(bytes);
+        const [, reply] = [parser.next(), parser.next()];
+        if (reply === undefined || reply instanceof ReplyError) this.send(buffer);
+        else this.finish(outcomeOfCommand(reply));
+      },
+    );
   }
 
   write(block: OutputBlock): void {
@@ -137,11 +150,15 @@ export class RequestSocket implements ClientSocket {
     this.replyBytes += bytes.length;
     scope.heldBytes += bytes.length;
     this.isLarge ||= this.replyBytes > SMALL_BYTES;
-    if (this.replyBytes > MAX_REPLY_BYTES || (this.replyBytes > SMALL_BYTES && scope.heldBytes > MAX_HELD_BYTES))
+    if (
+      this.replyBytes > MAX_REPLY_BYTES ||
+      (this.replyBytes > SMALL_BYTES && scope.heldBytes > MAX_HELD_BYTES)
+    )
       return this.dropReply(request);
     this.parser.push(bytes);
     for (let reply = this.parser.next(); reply !== undefined; reply = this.parser.next()) {
-      if (!request.isTransaction) return this.finish(outcomeOfCommand(reply));
+      // After a protocol error, such as a word above proto-max-bulk-len, the connection reads no further command.
+      if (!request.isTransaction || isProtocolError(reply)) return this.finish(outcomeOfCommand(reply));
       if (this.replies.push(reply) === request.commands.length + 2)
         return this.finish(outcomeOfTransaction(this.replies.splice(0)));
     }
@@ -153,8 +170,8 @@ export class RequestSocket implements ClientSocket {
     const why = isTooLarge ? "The reply exceeds 16 MiB." : "The node holds too many large replies.";
     this.finish(
       isRead(request)
-        ? failure(isTooLarge ? "tooLarge" : "overloaded", `TOOLARGE ${why} Read it in parts, or use the Redis port.`)
-        : failure("unknown", `TOOLARGE ${why} The request has taken effect. Do not send it again.`),
+        ? failure(isTooLarge ? "tooLarge" : "overloaded", `${why} Read it in parts, or use the Redis port.`)
+        : failure("unknown", `${why} The request has taken effect. Do not send it again.`),
       false,
     );
   }
@@ -166,7 +183,10 @@ export class RequestSocket implements ClientSocket {
     this.finish(
       hasNotBegun || isRead(request)
         ? failure("notRun", `${why} It has changed nothing, so send it again.`)
-        : failure("unknown", `${why} It may or may not take effect, so check the data before you send it again.`),
+        : failure(
+            "unknown",
+            `${why} It may or may not take effect, so check the data before you send it again.`,
+          ),
       false,
     );
   }
@@ -212,8 +232,12 @@ export class RequestSocket implements ClientSocket {
   }
 }
 
-const ENDED = "CLOSED The node has ended the request.";
+const ENDED = "The node has ended the request.";
 
 function isRead({ commands }: CommandRequest): boolean {
   return commands.every((command) => command.isRead);
+}
+
+function isProtocolError(reply: Reply): boolean {
+  return reply instanceof ReplyError && reply.message.startsWith("ERR Protocol error");
 }

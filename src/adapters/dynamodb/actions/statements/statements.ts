@@ -56,6 +56,12 @@ function statementOf(given: Given): Statement {
   return parseStatement(given.Statement, parametersOf(given));
 }
 
+/** The statements of an ExecuteStatement or ExecuteTransaction. Other requests have none. */
+export function statementsIn(body: Json): readonly Statement[] {
+  if ("Statement" in body) return [statementOf(checked(SINGLE, body))];
+  return "TransactStatements" in body ? checked(TRANSACTION, body).TransactStatements.map(statementOf) : [];
+}
+
 function outsideTransaction(statement: Statement): Statement {
   if (statement.kind === "EXISTS")
     throw invalid("EXISTS can only be used in ExecuteTransaction write requests.");

@@ -28,7 +28,9 @@ export function rolledBack(at: number, error: ByteString): ByteString {
 }
 
 /** undefined if the reply is another error. */
-export function rollbackOf(reply: ByteString): { readonly at: number; readonly error: ByteString } | undefined {
+export function rollbackOf(
+  reply: ByteString,
+): { readonly at: number; readonly error: ByteString } | undefined {
   const [word, at, ...error] = reply.split(" ");
   return word === ROLLED_BACK ? { at: Number(at), error: error.join(" ") } : undefined;
 }

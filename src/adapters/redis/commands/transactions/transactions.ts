@@ -137,11 +137,18 @@ function* exec(context: CommandContext): Steps {
 }
 
 /** If the command at `place` has failed, takes the whole transaction back, and replaces its reply. */
-function rollsBack({ connection, reply }: CommandContext, start: Savepoint, place: Place, at: number): boolean {
+function rollsBack(
+  { connection, reply }: CommandContext,
+  start: Savepoint,
+  place: Place,
+  at: number,
+): boolean {
   const { replies, session } = connection;
   const errorAt = replies.replyAt + place.replyBytes;
   if (reply.byteAt(errorAt) !== MINUS) return false;
-  const error = reply.written.toString("latin1", errorAt + 1, reply.length - "\r\n".length);
+  const error = Buffer.from(reply.written.subarray(errorAt + 1, reply.length - "\r\n".length)).toString(
+    "latin1",
+  );
   session.rollbackTo(start);
   // The error may follow from writes of other clients that are not committed yet.
   session.observeAll();

@@ -1,0 +1,32 @@
+// The routes of a cluster as JSON. Nodes serve them, `basalt router` caches them, and a catalog mirror publishes them. Fields may be
+// added. Any other change needs another `format`.
+import { Type } from "@sinclair/typebox";
+import type { Static } from "@sinclair/typebox";
+import { orNull } from "../server/index";
+
+const ID = Type.String();
+
+export const ROUTES = Type.Object(
+  {
+    format: Type.Literal(1),
+    cluster_id: Type.String(),
+    version: Type.Integer({ description: "Of the catalog. Leaders and nodes change without it" }),
+    slots: Type.Array(Type.Object({ first: Type.Integer(), last: Type.Integer(), shard_id: ID })),
+    ordered_keys: Type.Array(Type.Object({ start: Type.String(), end: Type.String(), shard_id: ID }), {
+      description: "The borders are base64. An empty end stands for none",
+    }),
+    shards: Type.Array(
+      Type.Object({
+        id: ID,
+        leader: orNull(ID),
+        replicas: Type.Array(ID),
+        current_replicas: Type.Array(ID, { description: "Those that lag less than --max-replica-lag" }),
+      }),
+    ),
+    nodes: Type.Array(Type.Object({ id: ID, zone: Type.String(), router_url: orNull(Type.String()) })),
+    served_by: Type.String({ description: "The node that has described the cluster" }),
+  },
+  { title: "Routes" },
+);
+
+export type Routes = Static<typeof ROUTES>;

@@ -1,0 +1,35 @@
+// The router of a node. Its routes are served on the router's port, and also on the manager's, because the console may only call its
+// own origin. Their code is loaded for the first connection.
+import type { ApiAccess } from "../../access/index";
+import type { Route } from "../../adapters/http/index";
+import type { Clock } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import type { Node } from "../../node/index";
+import type { Logger } from "../../observability/index";
+import { ClusterRoutes } from "./cluster-routes";
+
+export class NodeRouter {
+  readonly cluster: ClusterRoutes;
+  private loaded: Promise<readonly Route[]> | undefined;
+
+  constructor(
+    private readonly node: Node,
+    private readonly options: {
+      readonly config: ServerConfig;
+      readonly clock: Clock;
+      readonly logger: Logger;
+    },
+  ) {
+    this.cluster = new ClusterRoutes(node, options.config, options.clock);
+  }
+
+  routes(access: ApiAccess): Promise<readonly Route[]> {
+    return (this.loaded ??= this.load(access));
+  }
+
+  private async load(access: ApiAccess): Promise<readonly Route[]> {
+    const { routerRoutes } = await import("../../adapters/http/index.js");
+    const { nodeBackend } = await import("./node-backend.js");
+    return routerRoutes(nodeBackend(this.node, this.cluster, access, this.options.logger));
+  }
+}
