@@ -84,7 +84,18 @@ const TABLE: readonly Line[] = [
     ],
   },
   { rooms: [room("node", "deterministic")] },
-  { rooms: [room("server", "free", "node:*")] },
+  {
+    rooms: [
+      room(
+        "server",
+        "free",
+        "node:*",
+        ...["api", "core", "exporter-trace-otlp-http", "resources", "sdk-trace"].map(
+          (name) => `@opentelemetry/${name}`,
+        ),
+      ),
+    ],
+  },
   { rooms: [room("cli", "free", "node:*")] },
 ];
 

@@ -51,3 +51,5 @@ export {
   nodeOfReplica,
   replicaIdOf,
 } from "./replica-id";
+export { spanOfRequest, waiting, within } from "./trace";
+export type { Span, SpanFacts, Tracer } from "./trace";

@@ -39,6 +39,17 @@ export const portKind: OptionKind<PortSetting> = {
   show: String,
 };
 
+/** A password would show in the process list and in CONFIG, so the URL must have none. */
+export const httpUrlKind: OptionKind<string> = {
+  placeholder: "URL",
+  takesNumber: false,
+  parse: (text) =>
+    /^https?:\/\/[^@]+$/.test(text) && URL.canParse(text)
+      ? { value: text }
+      : { expected: "a URL without a password, such as http://localhost:4318" },
+  show: (value) => value,
+};
+
 /** Any text of at least one character. */
 export function textKind(placeholder: string): OptionKind<string> {
   return {

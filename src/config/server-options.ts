@@ -5,6 +5,7 @@ import {
   addressKind,
   bytesKind,
   hostKind,
+  httpUrlKind,
   integerKind,
   membersKind,
   passwordKind,
@@ -294,6 +295,19 @@ export const serverOptions = {
     default: { value: "yes" },
     meaning: "if no password is set, refuse Redis clients from other machines",
     owner: "redis",
+  }),
+  otlpEndpoint: option<string | undefined>({
+    kind: httpUrlKind,
+    default: { value: undefined },
+    shownDefault: "no traces",
+    meaning: "send traces to this receiver of OTLP over HTTP",
+    owner: "observability",
+  }),
+  traceOneIn: option<number>({
+    kind: integerKind(0, 1e9),
+    default: { value: 1000 },
+    meaning: "trace one request in this many; 0: only those with a traceparent",
+    owner: "observability",
   }),
   logLevel: option<LogLevel>({
     kind: wordKind("trace", "debug", "info", "warn", "error", "fatal", "silent"),

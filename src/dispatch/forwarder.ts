@@ -10,10 +10,12 @@
 //
 // So the forwarder never sends a request twice. Its caller repeats what has not run, as a new request, wherever the keys are by then.
 import { Level } from "../base/index";
+import type { Span } from "../base/index";
 import type { Site } from "../kv/index";
 import { plainRequest } from "./forwarding";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
 import type { LeaderWaits } from "./leader-waits";
+import { failureOf } from "./outcome";
 import type { Outcome } from "./outcome";
 import { Pending, PendingList } from "./pending";
 
@@ -86,7 +88,14 @@ export class Forwarder {
     request: ForwardedRequest,
     done: (outcome: ForwardOutcome) => void,
     oldest?: Ticket,
+    span?: Span,
   ): void {
+    if (span !== undefined)
+      done = traced(
+        span.child("forward", { "basalt.shard": site.group, "basalt.node": node }),
+        request,
+        done,
+      );
     if (!this.hasReceipts) return this.ask(node, request, done);
     const { group } = site;
     let queue = this.pending.get(group);
@@ -160,6 +169,14 @@ export class Forwarder {
       else this.isPolling = false;
     });
   }
+}
+
+function traced(span: Span, request: ForwardedRequest, done: (outcome: ForwardOutcome) => void): typeof done {
+  request.traceparent = span.traceparent;
+  return (outcome) => {
+    span.end(failureOf(outcome));
+    done(outcome);
+  };
 }
 
 function outcomeOf(answer: ForwardAnswer): ForwardOutcome {

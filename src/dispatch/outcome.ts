@@ -21,3 +21,9 @@ export type Outcome<Value, Reason = NotRunReason> =
   | { readonly kind: "notRun"; readonly reason: Reason }
   /** The request may have run, or may still run. */
   | { readonly kind: "unknown" };
+
+/** For a span. undefined if the request is done. */
+export function failureOf(outcome: Outcome<unknown, string>): string | undefined {
+  if (outcome.kind === "done") return undefined;
+  return outcome.kind === "notRun" ? `not run: ${outcome.reason}` : "unknown";
+}

@@ -1,4 +1,6 @@
 // The receiving side of forwarding: passes each request of another node to the part that serves it.
+import { within } from "../base/index";
+import type { Tracer } from "../base/index";
 import type { ForwardAnswer, ForwardedRequest } from "./forwarding";
 import type { NodeReceipts } from "./receipts/node-receipts";
 
@@ -14,7 +16,10 @@ export class Receiver implements RequestServer {
   /** Parts of the control plane, by the name that stands in place of an operation. */
   readonly services = new Map<string, RequestServer>();
 
-  constructor(readonly receipts: NodeReceipts) {}
+  constructor(
+    readonly receipts: NodeReceipts,
+    private readonly tracer?: Tracer,
+  ) {}
 
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
     const { client, ticket } = request;
@@ -25,6 +30,22 @@ export class Receiver implements RequestServer {
         ? this.commands
         : (this.services.get(request.operation) ?? this.operations);
     if (server === undefined) done({ kind: "notSent" });
-    else server.serve(request, done);
+    else if (request.traceparent === undefined || this.tracer === undefined) server.serve(request, done);
+    else serveTraced(this.tracer, server, request, done);
   }
+}
+
+function serveTraced(
+  tracer: Tracer,
+  server: RequestServer,
+  request: ForwardedRequest,
+  done: (answer: ForwardAnswer) => void,
+): void {
+  const span = tracer.join("serve", request.traceparent!, { "basalt.from": request.client.node });
+  if (span === undefined) return server.serve(request, done);
+  const answered = (answer: ForwardAnswer): void => {
+    span.end(answer.kind === "answered" ? undefined : answer.kind);
+    done(answer);
+  };
+  within(tracer, span, () => server.serve(request, answered));
 }

@@ -20,7 +20,7 @@ export { NodeMemory } from "./node-memory";
 export { LOGICAL_DATABASES, PLAIN_DATABASE, PLAIN_PHYSICAL } from "./databases";
 export { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 export type { HeldValue, RowWriter } from "./batches/held-value";
-export { isReleased, laterOf, whenCommitted } from "./batches/release";
+export { isReleased, laterOf, traceCommit, whenCommitted } from "./batches/release";
 export { awaitVerdict } from "./batches/doubt";
 export type { AwaitedBatch, ReleaseSource, ReleaseWaiter, Verdict } from "./batches/release";
 export type { ScanLimits, ScanResult } from "./rows/scan";

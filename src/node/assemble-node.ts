@@ -133,22 +133,25 @@ function newDiskMonitor(
   });
 }
 
-function newDispatch({ placement }: NodeShards, { config, clock, scheduler, disk }: NodeOptions): Dispatch {
+function newDispatch(
+  { placement }: NodeShards,
+  { config, clock, scheduler, disk, tracer }: NodeOptions,
+): Dispatch {
   return {
     leaderWaits: new LeaderWaits({ nodeId: config.nodeId, clock, scheduler, level: disk.level, placement }),
-    receiver: new Receiver(new NodeReceipts({ placement, storage: disk.storage, scheduler })),
+    receiver: new Receiver(new NodeReceipts({ placement, storage: disk.storage, scheduler }), tracer),
   };
 }
 
 function newCluster(
   { host, groups, placement, foundedCount, catalog, offers, moves, reports, transactions }: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
-  { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning }: NodeOptions,
+  { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning, tracer }: NodeOptions,
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
   return new Cluster({
-    ...{ config, logger, clock, scheduler, processNumber },
+    ...{ config, logger, clock, scheduler, processNumber, tracer },
     ...disk,
     ...network,
     host,
@@ -180,7 +183,7 @@ function newRedis(
     diskSpace,
     leaderWaits,
   }: Dispatch & { readonly settings: LiveSettings; readonly diskSpace: DiskSpace },
-  { config, logger, clock, scheduler, random, processNumber, disk, pool, redis, tuning }: NodeOptions,
+  { config, logger, clock, scheduler, random, processNumber, disk, pool, redis, tuning, tracer }: NodeOptions,
 ): RedisServer {
   return new RedisServer({
     ...redis,
@@ -189,6 +192,7 @@ function newRedis(
     transactions: { processNumber, transport: transactions.router },
     level: disk.level,
     leaderWaits,
+    tracer,
     storage: disk.storage,
     clock,
     scheduler,
@@ -213,11 +217,19 @@ function newOperations(
   { placement }: NodeShards,
   { coordinator, diskSpace: disks, forwarder, leaderWaits }: RedisServer,
   receiver: Receiver,
-  { clock, scheduler }: NodeOptions,
+  { clock, scheduler, tracer }: NodeOptions,
 ): Operations {
   assert(coordinator !== undefined, "a node coordinates transactions");
   const forwarding = { leaderWaits, receipts: receiver.receipts, forwarder: forwarder?.nodes };
-  const operations = new Operations({ placement, coordinator, clock, scheduler, disks, ...forwarding });
+  const operations = new Operations({
+    placement,
+    coordinator,
+    clock,
+    scheduler,
+    disks,
+    tracer,
+    ...forwarding,
+  });
   receiver.operations = operations;
   return operations;
 }

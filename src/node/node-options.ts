@@ -1,6 +1,6 @@
 // Everything that a node gets from outside.
 import type { CommandSpec, RedisServerOptions } from "../adapters/redis/index";
-import type { Clock, Scheduler, SeededRandom } from "../base/index";
+import type { Clock, Scheduler, SeededRandom, Tracer } from "../base/index";
 import type {
   BalancerTuning,
   ClusterStart,
@@ -27,6 +27,7 @@ export interface NodeOptions {
   readonly processNumber: number;
   /** Without it, the node counts as idle, and its machine as busy. */
   readonly processor?: Processor;
+  readonly tracer?: Tracer | undefined;
   readonly disk: NodeDisk;
   /** Absent if the node is alone and listens for no others. */
   readonly network: NodeNetwork | undefined;

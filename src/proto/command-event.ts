@@ -30,6 +30,7 @@ export interface Request {
   readonly ticket?: Ticket | undefined;
   readonly isInquiry?: boolean | undefined;
   readonly operation?: string | undefined;
+  readonly traceparent?: string | undefined;
   readonly client: Client;
   readonly database: number;
   readonly protocol: 2 | 3;
@@ -94,6 +95,7 @@ const REQUEST = {
   ticket: bytes(15),
   isInquiry: varint(16),
   operation: bytes(17),
+  traceparent: bytes(18),
 } as const;
 const TICKET = {
   group: varint(1),
@@ -176,6 +178,7 @@ function writeRequest(writer: Writer, request: Request): void {
   if (request.ticket !== undefined) writeTicket(writer, request.ticket);
   if (request.isInquiry === true) putInteger(writer, REQUEST.isInquiry, 1);
   if (request.operation !== undefined) writeTextField(writer, REQUEST.operation, request.operation);
+  if (request.traceparent !== undefined) writeTextField(writer, REQUEST.traceparent, request.traceparent);
 }
 
 function writeTicket(writer: Writer, ticket: Ticket): void {
@@ -268,6 +271,7 @@ function readRequest(reader: Reader): Request {
   let ticket: Ticket | undefined;
   let isInquiry: boolean | undefined;
   let operation: string | undefined;
+  let traceparent: string | undefined;
   let client = NO_CLIENT;
   let database = 0;
   let protocol = 0;
@@ -336,6 +340,9 @@ function readRequest(reader: Reader): Request {
       case REQUEST.operation:
         operation = readText(reader);
         break;
+      case REQUEST.traceparent:
+        traceparent = readText(reader);
+        break;
       default:
         reader.skipType(tag & 7);
     }
@@ -359,6 +366,7 @@ function readRequest(reader: Reader): Request {
     ticket,
     isInquiry,
     operation,
+    traceparent,
   };
 }
 

@@ -6,7 +6,7 @@ import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
 import { loadAddon } from "../addon/index";
 import { SeededRandom, assert } from "../base/index";
-import type { Clock, Scheduler } from "../base/index";
+import type { Clock, Scheduler, Tracer } from "../base/index";
 import { NodeLevel, clusterStart, routesPage } from "../cluster/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
@@ -29,6 +29,7 @@ import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 import { NodeRouter } from "./router/node-router";
+import type { OtlpTracer } from "./traces/otlp-tracer";
 
 export interface RunningServer {
   /** Open ports by name. */
@@ -51,6 +52,7 @@ interface Surroundings {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly tracer: Tracer | undefined;
 }
 
 /** Tests pass `openStorage` to replace RocksDB. */
@@ -60,7 +62,14 @@ export async function startServer(
   openStorage: OpenStorage = openNativeStorage,
 ): Promise<RunningServer> {
   const config = { ...given, maxClients: clientsThatFit(given, logger) };
-  const surroundings = { config, logger, clock: new SystemClock(), scheduler: new EventLoopScheduler() };
+  const tracer = await loadTracer(config, logger);
+  const surroundings = {
+    config,
+    logger,
+    tracer,
+    clock: new SystemClock(),
+    scheduler: new EventLoopScheduler(),
+  };
   const certificates = redisCertificates(config, surroundings.clock, logger);
   let requestStop = (): void => undefined;
   const stopRequested = new Promise<void>((resolve) => (requestStop = resolve));
@@ -79,7 +88,7 @@ export async function startServer(
   const stop = async (): Promise<void> => {
     await metricsServer?.close();
     await apis.close();
-    await node.stop();
+    await node.stop().finally(() => tracer?.stop());
   };
   try {
     await node.start();
@@ -102,6 +111,21 @@ export async function startServer(
     throw error;
   }
   return { ports, stop, failed: node.failed, stopRequested };
+}
+
+async function loadTracer(
+  { otlpEndpoint, traceOneIn: oneIn, nodeId }: ServerConfig,
+  logger: Logger,
+): Promise<OtlpTracer | undefined> {
+  if (otlpEndpoint === undefined) return undefined;
+  const { OtlpTracer } = await import("./traces/otlp-tracer.js");
+  return new OtlpTracer({
+    endpoint: new URL(otlpEndpoint),
+    oneIn,
+    nodeId,
+    version: packageVersion(),
+    logger,
+  });
 }
 
 /** Opens the data directory, and assembles a node on it. */

@@ -1,5 +1,5 @@
 // Everything that a Redis server is made of.
-import type { Clock, ClusterLevel, Scheduler, SeededRandom } from "../../base/index";
+import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import { SinglePlacement } from "../../kv/index";
 import type { CoordinatorOptions } from "../../transactions/index";
 import type { Evaluator, Placement } from "../../kv/index";
@@ -52,6 +52,7 @@ export interface RedisServerOptions {
   readonly forwarder?: Forwarder;
   /** Default: waits that no other adapter shares. */
   readonly leaderWaits?: LeaderWaits;
+  readonly tracer?: Tracer | undefined;
   /** What this node knows about its cluster. Default: a cluster of this node alone. */
   readonly cluster?: ClusterView;
   /** Decides which rows and messages are allowed. Default: the highest level. */

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
 import { LeaderWaits } from "../../dispatch/index";
 import type { Retries, Receiver } from "../../dispatch/index";
-import type { Clock, ClusterLevel, Scheduler, SeededRandom } from "../../base/index";
+import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import { Coordinator } from "../../transactions/index";
 import { SinglePlacement } from "../../kv/index";
 import type { ClientName } from "../../dispatch/index";
@@ -128,6 +128,7 @@ export class RedisServer implements ConnectionServer {
   readonly forwarder: CommandForwarder | undefined;
   readonly coordinator: Coordinator | undefined;
   readonly leaderWaits: LeaderWaits;
+  readonly tracer: Tracer | undefined;
   readonly startedAtMs: number;
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();
@@ -247,6 +248,7 @@ export class RedisServer implements ConnectionServer {
     this.placement = options.placement ?? placementOfOneGroup(options);
     const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement);
     this.forwarder = forwarder;
+    this.tracer = options.tracer;
     this.leaderWaits =
       options.leaderWaits ?? new LeaderWaits({ nodeId, clock, scheduler, level: this.level });
     this.coordinator =

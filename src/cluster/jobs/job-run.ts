@@ -3,7 +3,7 @@
 //
 //   add the group ──▶ plan a move ──▶ its source drives it ──▶ switch the routes ──▶ tell the source ──▶ remove an empty group
 //                          ▲──────────────────────────────────────────────────────────────┘
-import type { Clock } from "../../base/index";
+import type { Clock, Span, SpanFacts, Tracer } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { KeySet, moveRoutes } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
@@ -30,6 +30,7 @@ export interface JobRunScope {
   readonly isShort: (group: number) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly tracer?: Tracer | undefined;
   /** About this much goes in one move. */
   readonly moveBytes?: number | undefined;
 }
@@ -44,6 +45,9 @@ export class JobRun {
   status: MoveStatus | undefined;
   /** The target of the current move has no room, so the move is paused. */
   isShort = false;
+  /** Every job is traced, on each leader that works on it. */
+  private span: Span | undefined;
+  private step: { readonly name: string; readonly span: Span } | undefined;
 
   constructor(
     private readonly scope: JobRunScope,
@@ -60,13 +64,34 @@ export class JobRun {
   }
 
   async run(): Promise<void> {
+    this.span = this.scope.tracer?.begin(`job ${this.job.request.kind}`, { "basalt.job": this.id });
+    let failure: string | undefined = "the leadership was lost";
+    try {
+      await this.runSteps();
+      failure = this.job.failure;
+    } finally {
+      this.step?.span.end(failure);
+      this.span?.end(failure);
+    }
+  }
+
+  /** Ends the span of the step before. */
+  private enter(name: string, facts?: SpanFacts): void {
+    if (this.span === undefined || name === this.step?.name) return;
+    this.step?.span.end();
+    this.step = { name, span: this.span.child(name, facts) };
+  }
+
+  private async runSteps(): Promise<void> {
     const { table, id, scope } = this;
     const { adds } = this.job;
-    if (adds !== undefined)
+    if (adds !== undefined) {
+      this.enter("add shard", { "basalt.shard": adds });
       await this.until(
         () => this.catalog.nextGroup > adds,
         () => scope.groups.add(adds),
       );
+    }
     for (let { job } = this; job.current !== undefined || this.goesOn; { job } = this) {
       if (job.current !== undefined) await this.finishMove(job.current);
       else if (job.wish === "pause") await table.tenure.sleep(4 * POLL_MS);
@@ -75,11 +100,13 @@ export class JobRun {
     const isComplete = this.job.legs.length === 0;
     // A group that was added in vain goes, too.
     const removes = isComplete ? this.job.removes : adds;
-    if (removes !== undefined && KeySet.ofGroup(this.catalog, removes).isEmpty)
+    if (removes !== undefined && KeySet.ofGroup(this.catalog, removes).isEmpty) {
+      this.enter("remove shard", { "basalt.shard": removes });
       await this.until(
         () => !presentGroups(this.catalog).includes(removes),
         () => scope.groups.remove(removes),
       );
+    }
     const { state, failure, movedBytes } = await table.update(id, (job, { balancerGroups }) => ({
       state: isComplete ? "done" : job.failure === undefined ? "cancelled" : "failed",
       endedMs: scope.clock.wallMs(),
@@ -184,11 +211,13 @@ export class JobRun {
       });
       if (status !== null && status.kind !== "running") return status;
       this.status = status ?? this.status;
+      if (status !== null) this.enter(status.phase, { "basalt.shard": source, "basalt.target": target });
     }
   }
 
   private switchRoutes({ keys, target }: Leg): Promise<void> {
     const { writer } = this.scope.catalog;
+    this.enter("switch routes");
     return this.until(
       () => KeySet.ofGroup(this.catalog, target).covers(keys),
       () =>

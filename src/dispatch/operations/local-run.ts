@@ -7,8 +7,16 @@
 //      ├─ a time is not closed ──▶ log it ───────────────────┘
 //      ├─ this node does not lead, or a target has moved ──▶ notRun: noLeader
 //      └─ it reaches for a row of another group ───────────▶ spansGroups
-import { assert } from "../../base/index";
-import { awaitVerdict, effectsNotProposed, effectsTooLarge, notReady, whenCommitted } from "../../kv/index";
+import { assert, waiting } from "../../base/index";
+import type { Span } from "../../base/index";
+import {
+  awaitVerdict,
+  effectsNotProposed,
+  effectsTooLarge,
+  notReady,
+  traceCommit,
+  whenCommitted,
+} from "../../kv/index";
 import type { Evaluator, NotReady, Placement } from "../../kv/index";
 import type { NotRunReason, Outcome } from "../outcome";
 import type { Operation, RunOptions } from "./operation";
@@ -27,6 +35,7 @@ export interface OperationRequest<In, Out> {
   readonly operation: Operation<In, Out>;
   readonly input: In;
   readonly consistency: RunOptions["consistency"];
+  readonly span?: Span | undefined;
 }
 
 /** `spansGroups`: the operation has not run, and needs a transaction. */
@@ -79,14 +88,21 @@ export class LocalRun<In, Out> implements Run {
     if (kind === "write" && lacksSpace(place.disks, place.group)) return this.refuse("noSpace");
     const needsLease = kind !== "read" || request.consistency === "strong";
     if (needsLease && !this.isConfirmed && !evaluator.isCurrent) return this.confirm();
-    if (kind !== "read" && evaluator.busy) return evaluator.whenIdle(this.start);
-    if (kind !== "read" && evaluator.congested) return evaluator.whenRelieved(this.start);
+    if (kind !== "read" && evaluator.busy)
+      return evaluator.whenIdle(waiting(this.span, "wait for long write", this.start));
+    if (kind !== "read" && evaluator.congested)
+      return evaluator.whenRelieved(waiting(this.span, "wait for disk", this.start));
     this.evaluate();
   };
 
   cancel(): boolean {
     this.hasEnded = true;
     return this.hasEffects;
+  }
+
+  /** A transaction has spans of its own: its evaluator only stands in for those of the groups. */
+  private get span(): Span | undefined {
+    return this.place.group === undefined ? undefined : this.request.span;
   }
 
   private ownsTargets(): boolean {
@@ -96,11 +112,13 @@ export class LocalRun<In, Out> implements Run {
   }
 
   private confirm(): void {
-    this.evaluator.confirm((isConfirmed) => {
-      this.isConfirmed = isConfirmed;
-      if (isConfirmed) this.start();
-      else this.refuse("noLeader");
-    });
+    this.evaluator.confirm(
+      waiting(this.span, "confirm leadership", (isConfirmed: boolean) => {
+        this.isConfirmed = isConfirmed;
+        if (isConfirmed) this.start();
+        else this.refuse("noLeader");
+      }),
+    );
   }
 
   private evaluate(): void {
@@ -120,10 +138,13 @@ export class LocalRun<In, Out> implements Run {
     } else if (value === notReady || session.awaitedLock !== undefined) {
       if (session.awaitedLock === undefined) this.loads++;
       const waited = rows.lockedRow === undefined ? undefined : evaluator.locks.want(rows.lockedRow);
-      evaluator.loadThen(() => {
-        waited?.();
-        this.start();
-      });
+      const name = session.awaitedLock === undefined ? "read from disk" : "wait for lock";
+      evaluator.loadThen(
+        waiting(this.span, name, () => {
+          waited?.();
+          this.start();
+        }),
+      );
     } else {
       this.hasEffects = session.hasWritten;
       if (this.hasEffects && session.fits) this.hooks?.wrote(value);
@@ -159,6 +180,7 @@ export class LocalRun<In, Out> implements Run {
     if (sequence === effectsTooLarge) return this.refuse("tooLarge");
     if (sequence === effectsNotProposed) return this.refuse("noLeader");
     const batch = { source: evaluator, sequence };
+    if (this.span !== undefined) traceCommit(this.span, batch, this.place.group!);
     if (!this.hasEffects)
       return whenCommitted(batch, evaluator.scheduler, committed, () => this.refuse("noLeader"));
     // If leadership is lost, the log of the next leader shows whether the effects have survived.

@@ -1,5 +1,5 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
-import type { ByteString } from "../../base/index";
+import type { ByteString, Span, Tracer } from "../../base/index";
 import type { Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { Outcome } from "../outcome";
@@ -66,9 +66,13 @@ export interface RunOptions {
   readonly consistency: "strong" | "eventual";
   /** Monotonic. */
   readonly deadlineMs: number;
+  /** That of the client's request, if it is traced. */
+  readonly span?: Span | undefined;
 }
 
 export interface OperationRunner {
+  /** A request takes its `active` span when it begins. */
+  readonly tracer?: Tracer | undefined;
   /** Calls `done` once, unless the run is cancelled. That may happen before this call returns. */
   run<In, Out>(
     operation: Operation<In, Out>,

@@ -4,8 +4,8 @@
 //     ├───── one group, led by another ────▶ remote-run.ts
 //     ├───── one group without a leader ───▶ wait, and route again
 //     └───── several groups ───────────────▶ spanning-run.ts
-import { assert } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
+import { assert, waiting } from "../../base/index";
+import type { Clock, Scheduler, Tracer } from "../../base/index";
 import type { Placement, Site } from "../../kv/index";
 import type { Coordinator } from "../../transactions/index";
 import type { Forwarder } from "../forwarder";
@@ -29,6 +29,7 @@ export interface OperationsOptions {
   readonly receipts: NodeReceipts;
   /** Absent if there is no other node. */
   readonly forwarder?: Forwarder | undefined;
+  readonly tracer?: Tracer | undefined;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Whether this node, or another leader, refuses operations that add data. */
@@ -49,8 +50,11 @@ export class Operations implements OperationRunner, RequestServer {
   /** Those of this node, and those that it has served for others. */
   requestsTotal = 0;
   private readonly registered = new Map<string, Operation<unknown, unknown>>();
+  readonly tracer: Tracer | undefined;
 
-  constructor(private readonly options: OperationsOptions) {}
+  constructor(private readonly options: OperationsOptions) {
+    this.tracer = options.tracer;
+  }
 
   /** Lets this node run an operation for other nodes. Every node registers all operations, whichever ports it opens. */
   register<In, Out>(operation: Operation<In, Out>): void {
@@ -70,19 +74,30 @@ export class Operations implements OperationRunner, RequestServer {
     const evaluator = siteOf(placement, group)?.evaluator;
     if (evaluator === undefined) return done({ kind: "notSent" });
     const place = { evaluator, group, routes: placement, disks };
-    serveOperation(place, { operation, input, consistency: "strong" }, request, receipts, done);
+    serveOperation(
+      place,
+      { operation, input, consistency: "strong", span: this.tracer?.active },
+      request,
+      receipts,
+      done,
+    );
   }
 
   run<In, Out>(
     operation: Operation<In, Out>,
     input: In,
-    { consistency, deadlineMs }: RunOptions,
+    { consistency, deadlineMs, span }: RunOptions,
     done: (outcome: Outcome<Out>) => void,
   ): { cancel(): void } {
     this.requestsTotal++;
     let counts = this.counts.get(operation.name);
     if (counts === undefined) this.counts.set(operation.name, (counts = new Map<Ending, number>()));
-    const routed = new RoutedRun(this.options, { operation, input, consistency }, counts, done);
+    const routed = new RoutedRun(
+      this.options,
+      { operation, input, consistency, span: span?.child(operation.name) },
+      counts,
+      done,
+    );
     routed.start(deadlineMs);
     return routed;
   }
@@ -156,7 +171,8 @@ class RoutedRun<In, Out> {
     this.retries ??= new Retries(this.options.leaderWaits);
     const wait = this.retries.next(site, startedMs);
     if (wait === undefined) this.end({ kind: "notRun", reason: "noLeader" });
-    else wait(() => (this.hasEnded ? undefined : this.route()));
+    else
+      wait(waiting(this.request.span, "wait for leader", () => (this.hasEnded ? undefined : this.route())));
   }
 
   private transact(): void {
@@ -186,6 +202,7 @@ class RoutedRun<In, Out> {
     assert(!this.hasEnded, "an operation ends once");
     this.hasEnded = true;
     this.cancelTimer?.();
+    this.request.span?.end(counted === "done" ? undefined : counted);
     this.counts.set(counted, (this.counts.get(counted) ?? 0) + 1);
   }
 }

@@ -19,7 +19,7 @@ const NOTHING = Buffer.alloc(0);
 export function runRemotely<In, Out>(
   forwarder: Forwarder,
   site: Site,
-  { operation, input }: OperationRequest<In, Out>,
+  { operation, input, span }: OperationRequest<In, Out>,
   done: (outcome: LocalOutcome<Out>) => void,
 ): Run {
   const request = plainRequest(forwarder.clientOf(0), operation.codec.encodeInput(input), operation.name);
@@ -29,7 +29,7 @@ export function runRemotely<In, Out>(
     if (isWanted) done(outcomeOf(outcome, operation));
   };
   // A read logs no receipt. Its ticket only keeps it from waiting for a leader that has fallen silent.
-  forwarder.send(site.leader, site, request, answered);
+  forwarder.send(site.leader, site, request, answered, undefined, span);
   return {
     cancel: () => {
       isWanted = false;

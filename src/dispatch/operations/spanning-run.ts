@@ -1,6 +1,7 @@
 // Runs an operation whose rows lie in several groups, as a transaction. The unchanged operation is evaluated on the transaction's
 // scratch evaluator, once for each try (transactions/README.md).
 import { assert } from "../../base/index";
+import type { Span } from "../../base/index";
 import type { Evaluator, Placement } from "../../kv/index";
 import { keyOfRow } from "../../transactions/index";
 import type {
@@ -41,6 +42,10 @@ export class SpanningRun<In, Out> implements Run, TransactionCommand {
       target !== "allGroups" && "row" in target ? (keyOfRow(target.row) ?? []) : [],
     );
     this.locksAllKeys = targets.includes("allGroups");
+  }
+
+  get span(): Span | undefined {
+    return this.request.span;
   }
 
   start(coordinator: Pick<Coordinator, "run">): void {

@@ -1,6 +1,6 @@
 // Waiting for a batch to be committed. Each group numbers its batches itself, so a batch is named by its source and its
 // sequence.
-import type { Scheduler } from "../../base/index";
+import type { Scheduler, Span } from "../../base/index";
 
 /** Waits for the outcome of a batch. One of its methods is called, once. */
 export interface ReleaseWaiter {
@@ -64,4 +64,20 @@ export function laterOf(
 ): AwaitedBatch | undefined {
   if (one === undefined) return other;
   return one.source === other?.source && other.sequence > one.sequence ? other : one;
+}
+
+/** Gives the wait for a batch a span, unless it is committed already. `ended` hears why it is not, or undefined. */
+export function traceCommit(
+  parent: Span,
+  { source, sequence }: AwaitedBatch,
+  shard: number,
+  ended?: (failure?: string) => void,
+): void {
+  if (sequence <= source.releasedSequence) return ended?.();
+  const span = parent.child("commit", { "basalt.shard": shard });
+  const end = (failure?: string): void => {
+    span.end(failure);
+    ended?.(failure);
+  };
+  source.waitFor(sequence, { released: () => end(), lost: () => end("the leadership was lost") });
 }

@@ -1,5 +1,6 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
 import { BasaltError } from "../../base/index";
+import type { Tracer } from "../../base/index";
 import {
   Backups,
   Balancing,
@@ -71,6 +72,7 @@ export interface ClusterOptions
   readonly newLock: () => AllKeysLock;
   readonly balancerTuning?: BalancerTuning | undefined;
   readonly leaderWaits: LeaderWaits;
+  readonly tracer: Tracer | undefined;
   /** The catalog of the groups and their slots. */
   readonly catalog: ShardCatalog;
   readonly offers: Pick<SlotOffers, "areSettled">;

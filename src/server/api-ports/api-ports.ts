@@ -41,6 +41,7 @@ export interface ApiPortsOptions {
 }
 
 function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions): readonly Api[] {
+  const { tracer } = node.operations;
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
   return [
     {
@@ -54,7 +55,7 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
         // Nodes do not know one another's kv ports, so the refusal names the leader only by its id.
         const whyNotLeading = () => notLeading(first.raft.report(), () => "").refusal;
         const distribution = { catalog, level: node.redis.level, whyNotLeading };
-        return kvServer({ keys: node.ordered.keys, distribution, clock, statistics });
+        return kvServer({ keys: node.ordered.keys, distribution, clock, statistics, tracer });
       },
     },
     {
@@ -79,6 +80,7 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
           whyUnhealthy,
           statistics,
           logger,
+          tracer,
         });
       },
     },
@@ -90,7 +92,7 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
       async load(statistics) {
         const { managerServer } = await import("../../adapters/http/index.js");
         const dataRoutes = await router.routes(accessOf(node, clock));
-        return managerServer({ dataRoutes, whyUnhealthy, statistics, logger });
+        return managerServer({ dataRoutes, whyUnhealthy, statistics, logger, tracer });
       },
     },
   ];

@@ -4,7 +4,7 @@
 // once. Its start lies above the floors that the refusals have named. It keeps the age of the first attempt, so it wins
 // against younger transactions in the end. After two refusals, it locks its keys before it reads them.
 import { Level } from "../../base/index";
-import type { ByteString, Clock, ClusterLevel, Scheduler } from "../../base/index";
+import type { ByteString, Clock, ClusterLevel, Scheduler, Span } from "../../base/index";
 import { FIRST_MOMENT, isLater, laterMoment } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
@@ -150,9 +150,15 @@ export class Transaction {
     this.age = attempt.age;
     const locks = this.refusals >= REFUSALS_BEFORE_LOCKS ? "keys" : "nothing";
     const firstLocks = this.needsAllKeys ? "allKeys" : locks;
-    this.current = new TransactionAttempt(scope.attemptScope, attempt, firstLocks, (end) =>
-      this.attemptEnded(end),
-    );
+    const span = command.span?.child("transaction", {
+      "basalt.refusals": this.refusals,
+      "basalt.locks": firstLocks,
+    });
+    const attemptScope = span === undefined ? scope.attemptScope : tracedScope(scope.attemptScope, span);
+    this.current = new TransactionAttempt(attemptScope, attempt, firstLocks, (end) => {
+      span?.end(end.kind === "committed" || end.kind === "waiting" ? undefined : end.kind);
+      this.attemptEnded(end);
+    });
     this.current.run(command, this.known);
   }
 
@@ -210,4 +216,18 @@ export class Transaction {
     if (wait === undefined) this.end("leaderless");
     else wait((hasLeader) => (hasLeader ? this.begin() : this.end("leaderless")));
   }
+}
+
+/** Each message of the attempt gets a span, from its sending to its answer. That includes the group's wait for locks, and its commit. */
+function tracedScope(scope: AttemptScope, attempt: Span): AttemptScope {
+  return {
+    ...scope,
+    send: (group, request, done) => {
+      const span = attempt.child(request.kind, { "basalt.shard": group });
+      scope.send(group, request, (outcome) => {
+        span.end(["refused", "notSent", "unknown"].includes(outcome.kind) ? outcome.kind : undefined);
+        done(outcome);
+      });
+    },
+  };
 }

@@ -1,4 +1,5 @@
 // A client's command, as the coordinator of its transaction runs it. `adapters/redis/` implements it.
+import type { Span } from "../../base/index";
 import type { ValueHeader } from "../../storage/index";
 import type { Evaluator } from "../../kv/index";
 import type { Effect } from "../effects";
@@ -27,4 +28,6 @@ export interface TransactionCommand {
   readonly mustWait: boolean;
   /** Whether `mustWait` can be true. */
   readonly mayWait: boolean;
+  /** Present if the command is traced. */
+  readonly span?: Span | undefined;
 }

@@ -33,6 +33,7 @@ export interface KvClientOptions {
   readonly login?: string;
   readonly tls?: ChannelCredentials;
   readonly timeoutMs?: number;
+  readonly traceparent?: string;
 }
 
 export class KvClient {
@@ -50,6 +51,7 @@ export class KvClient {
       "grpc.enable_http_proxy": 0,
       ...(tls && { "grpc.ssl_target_name_override": "localhost" }),
     });
+    if (options.traceparent !== undefined) this.metadata.set("traceparent", options.traceparent);
     if (login !== undefined)
       this.metadata.set("authorization", `Basic ${Buffer.from(login).toString("base64")}`);
   }

@@ -30,6 +30,14 @@ const SOURCES = {
     path: "venv/bin/kubernetes-validate",
     fetch: "python3 -m venv venv && venv/bin/pip install kubernetes-validate==1.37.0",
   },
+  "otlp-receiver": {
+    path: "otlp/receiver",
+    fetch: [
+      `rm -rf otlp && mkdir otlp && cd otlp && cp '${REPOSITORY}/test/long/traces/receiver.go' . && go mod init receiver`,
+      "go get go.opentelemetry.io/collector/receiver/otlpreceiver@v0.165.0 go.opentelemetry.io/collector/receiver/receivertest@v0.165.0 go.opentelemetry.io/collector/component/componenttest@v0.165.0",
+      "go get . && go build",
+    ].join(" && "),
+  },
   celery: {
     path: "celery/bin/celery",
     fetch:

@@ -58,6 +58,7 @@ describe("defaults", () => {
       kvPort: undefined,
       dynamodbPort: undefined,
       apiTls: undefined,
+      traceOneIn: 1000,
       versionRetention: 1800,
       managerPort: undefined,
       routerMetricsPort: 9090,

@@ -5,7 +5,8 @@
 //
 // A signed request is verified when it begins to run, before its JSON is parsed.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { ByteString, Clock } from "../../../base/index";
+import { spanOfRequest, within } from "../../../base/index";
+import type { ByteString, Clock, Span } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { NamedAction } from "../actions/all-actions";
 import type { Call, Caller } from "../actions/call";
@@ -48,6 +49,7 @@ export interface ExchangeScope {
 /** Strangers can take this share of `heldBytes`. A small request passes anyway, so they cannot keep a new client out. */
 const STRANGER_SHARE = 1 / 4;
 const SMALL_BYTES = 64 * 1024;
+const SPAN_FACTS = { "db.system.name": "aws.dynamodb" } as const;
 
 function sendAll(unsent: (() => void)[]): void {
   for (const write of unsent.splice(0)) write();
@@ -71,6 +73,7 @@ export class Exchange {
   private chunks: Buffer[] = [];
   private heldBytes = 0;
   private running: Call | undefined;
+  private span: Span | undefined;
   private verification: Task | undefined;
 
   constructor(
@@ -122,6 +125,7 @@ export class Exchange {
     }
     const nowMs = scope.clock.monotonicMs();
     scope.statistics.record(this.action?.name ?? "other", isError ? reply.type : "OK", nowMs - this.startMs);
+    this.span?.end(isError ? reply.type : undefined);
     if (this.phase === "closed") return;
     this.phase = "replying";
     this.phaseMs = nowMs;
@@ -192,7 +196,12 @@ export class Exchange {
     if (this.phase !== "running") return release();
     const isLate = scope.clock.monotonicMs() - this.startMs >= scope.limits.stallMs;
     if (isLate || scope.heldBytes > scope.limits.heldBytes) return done(overloaded());
-    this.running = scope.api.call(action, body, caller, done);
+    const { tracer } = scope.store.runner;
+    const span =
+      tracer && spanOfRequest(tracer, action.name, this.request.headers["traceparent"], SPAN_FACTS);
+    if (span === undefined) return void (this.running = scope.api.call(action, body, caller, done));
+    this.span = span;
+    this.running = within(tracer!, span, () => scope.api.call(action, body, caller, done));
   }
 
   private finish(reply: Json | DynamoError): void {

@@ -1,6 +1,6 @@
 // A task is the work for one request or one background job: a generator that runs operations, and waits for their outcomes.
 // It uses no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
-import type { Clock, ClusterLevel, Scheduler } from "../../../base/index";
+import type { Clock, ClusterLevel, Scheduler, Span } from "../../../base/index";
 import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
 import { errorOfOutcome, unavailable } from "./errors";
 import type { TableOperations } from "./operations/all-operations";
@@ -35,12 +35,14 @@ export class Task {
   readonly operations: TableOperations;
   /** An operation that writes was started. */
   mayHaveWritten = false;
+  private readonly span: Span | undefined;
   private deadlineMs = 0;
   private waits: readonly { cancel(): void }[] = [];
   private isCancelled = false;
 
   constructor(readonly scope: TaskScope) {
     this.operations = scope.operations;
+    this.span = scope.runner.tracer?.active;
     this.renewDeadline();
   }
 
@@ -82,7 +84,7 @@ export class Task {
   /** Runs the operation for all inputs at once. The outcomes are in their order. */
   *outcomes<In, Out>(operation: Operation<In, Out>, inputs: readonly In[]): Flow<readonly Outcome<Out>[]> {
     const outcomes = new Array<Outcome<Out>>(inputs.length);
-    const options = { consistency: "strong", deadlineMs: this.deadlineMs } as const;
+    const options = { consistency: "strong", deadlineMs: this.deadlineMs, span: this.span } as const;
     let open = inputs.length;
     if (open === 0) return outcomes;
     if (operation.kind !== "read") this.mayHaveWritten = true;

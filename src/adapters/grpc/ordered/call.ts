@@ -1,5 +1,5 @@
 // One request of a client. It runs one operation or several, and ends with the first that is not done.
-import type { Scheduler } from "../../../base/index";
+import type { Scheduler, Span } from "../../../base/index";
 import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
 
 /** Why a request was refused. It has changed nothing. */
@@ -38,17 +38,20 @@ export function refusal(reason: RefusalReason, message: string): Refusal {
 
 export class Call<Value> implements Cancellable {
   private running: Cancellable[] = [];
+  private readonly span: Span | undefined;
   isOver = false;
 
   constructor(
     private readonly runner: OperationRunner,
     private readonly deadlineMs: number,
     private readonly done: Done<Value>,
-  ) {}
+  ) {
+    this.span = runner.tracer?.active;
+  }
 
   run<In, Out>(operation: Operation<In, Out>, input: In, then: (output: Out, index: number) => void): void {
     if (this.isOver) return;
-    const options = { consistency: "strong", deadlineMs: this.deadlineMs } as const;
+    const options = { consistency: "strong", deadlineMs: this.deadlineMs, span: this.span } as const;
     const run = this.runner.run(operation, input, options, (outcome) => {
       if (this.isOver) return;
       if (outcome.kind === "done") then(outcome.value, outcome.index);

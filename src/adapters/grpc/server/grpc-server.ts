@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiLogin } from "../../../access/index";
 import { assert } from "../../../base/index";
-import type { Clock } from "../../../base/index";
+import type { Clock, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Method, StatusName } from "./method";
 import { ServerCall, respondWithStatus } from "./server-call";
@@ -41,6 +41,7 @@ export interface GrpcServerOptions {
   readonly clock: Clock;
   readonly statistics: CallStatistics;
   readonly limits?: CallLimits;
+  readonly tracer?: Tracer | undefined;
 }
 
 interface Connection {
@@ -61,9 +62,12 @@ export class GrpcServer {
     maxSessionMemory: (2 * CALL_LIMITS.heldBytes) / MiB,
   });
 
-  constructor(methods: readonly Method[], { clock, statistics, limits = CALL_LIMITS }: GrpcServerOptions) {
+  constructor(
+    methods: readonly Method[],
+    { clock, statistics, tracer, limits = CALL_LIMITS }: GrpcServerOptions,
+  ) {
     this.methods = new Map(methods.map((method) => [method.path, method]));
-    this.scope = { limits, clock, statistics, calls: new Set(), heldBytes: 0 };
+    this.scope = { limits, clock, statistics, tracer, calls: new Set(), heldBytes: 0 };
     const checkStalls = (): void => {
       const nowMs = clock.monotonicMs();
       for (const call of this.scope.calls) call.checkStall(nowMs);
@@ -138,7 +142,7 @@ export class GrpcServer {
       session.settings({ initialWindowSize: WINDOW_BYTES });
       session.setLocalWindowSize(WINDOW_BYTES);
     }
-    new ServerCall(scope, stream, method, login, user, timeoutMs);
+    new ServerCall(scope, stream, method, login, user, timeoutMs, headers["traceparent"]);
   }
 
   /** Nobody reads the stream, so Node resets it after the status. */

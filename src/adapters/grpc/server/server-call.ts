@@ -3,8 +3,8 @@ import { constants } from "node:http2";
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { status as Status } from "@grpc/grpc-js";
 import type { ApiLogin, DeniedCall, User } from "../../../access/index";
-import { putU32 } from "../../../base/index";
-import type { Clock } from "../../../base/index";
+import { putU32, spanOfRequest, within } from "../../../base/index";
+import type { Clock, Span, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Call, Method, StatusName } from "./method";
 import { PREFIX_BYTES, RequestReader } from "./request-reader";
@@ -23,6 +23,7 @@ export interface CallScope {
   readonly limits: CallLimits;
   readonly clock: Clock;
   readonly statistics: CallStatistics;
+  readonly tracer: Tracer | undefined;
   /** The calls whose streams are open. */
   readonly calls: Set<ServerCall>;
   heldBytes: number;
@@ -40,6 +41,7 @@ const MAX_STREAMED_REQUESTS = 256;
 /** The longest delay of a timer. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
+const SPAN_FACTS = { "rpc.system": "grpc" } as const;
 const HEADERS: OutgoingHttpHeaders = { ":status": 200, "content-type": "application/grpc" };
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const ONLY_TRAILERS = { endStream: true, sendDate: false };
@@ -71,6 +73,7 @@ export class ServerCall implements Call {
   private timer: NodeJS.Timeout | undefined;
   private heldBytes = 0;
   private requests = 0;
+  private span: Span | undefined;
 
   constructor(
     private readonly scope: CallScope,
@@ -79,6 +82,7 @@ export class ServerCall implements Call {
     private readonly login: ApiLogin,
     readonly user: User,
     private readonly timeoutMs: number | undefined,
+    private readonly traceparent: unknown,
   ) {
     this.beganMs = this.waitsSinceMs = scope.clock.monotonicMs();
     this.reader = new RequestReader(this, method.maxRequestBytes, (request) => this.received(request));
@@ -197,7 +201,10 @@ export class ServerCall implements Call {
     if (this.waitsSinceMs - this.beganMs >= (this.timeoutMs ?? Infinity)) return this.expire();
     this.phase = "serving";
     this.request = undefined;
-    this.method.serve(this, request);
+    const { tracer } = this.scope;
+    this.span = tracer && spanOfRequest(tracer, this.method.path.slice(1), this.traceparent, SPAN_FACTS);
+    if (this.span === undefined) this.method.serve(this, request);
+    else within(tracer!, this.span, () => this.method.serve(this, request));
   }
 
   private expire(): void {
@@ -218,6 +225,7 @@ export class ServerCall implements Call {
     this.waitsSinceMs = clock.monotonicMs();
     if (this.timer !== undefined) clearTimeout(this.timer);
     this.work?.cancel();
+    this.span?.end(status === "OK" ? undefined : status);
     this.reader.clear();
     this.request = this.work = undefined;
     statistics.record(this.method.path, status, this.waitsSinceMs - this.beganMs);

@@ -1,4 +1,5 @@
 // The server of `--manager-port`.
+import type { Tracer } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
 import { HttpServer } from "../server/index";
 import type { Route } from "../server/index";
@@ -9,6 +10,7 @@ export interface ManagerOptions {
   readonly whyUnhealthy: () => string | undefined;
   readonly statistics: CallStatistics;
   readonly logger: Logger;
+  readonly tracer?: Tracer | undefined;
 }
 
 export function managerServer(options: ManagerOptions): Promise<HttpServer> {

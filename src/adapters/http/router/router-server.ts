@@ -1,5 +1,6 @@
 // The server of `--router-port`.
 import { bytesOf, slotOfString } from "../../../base/index";
+import type { Tracer } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
 import { HttpServer, callbackRoute, route, unavailable } from "../server/index";
 import type { Call, Route } from "../server/index";
@@ -15,6 +16,7 @@ export interface RouterOptions {
   readonly whyUnhealthy: () => string | undefined;
   readonly statistics: CallStatistics;
   readonly logger: Logger;
+  readonly tracer?: Tracer | undefined;
 }
 
 export const ROUTER_TITLE = "Basalt router";

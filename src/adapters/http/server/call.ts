@@ -1,5 +1,6 @@
 // One request, from its headers to its reply.
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Span } from "../../../base/index";
 import type { LoginFailure, LoginHeaders, Right, User } from "../../../access/index";
 import { HttpError } from "./http-error";
 
@@ -26,6 +27,7 @@ export class Call<U = User, P = unknown, Q = unknown, B = unknown> {
   params!: P;
   query!: Q;
   body!: B;
+  span: Span | undefined = undefined;
   private isAnswered = false;
 
   constructor(
@@ -53,6 +55,7 @@ export class Call<U = User, P = unknown, Q = unknown, B = unknown> {
 
   private write(status: number, json: string | Buffer): void {
     this.isAnswered = true;
+    this.span?.end(status < 400 ? undefined : `status ${status}`);
     const headers =
       status === 204 ? [] : ["content-type", JSON_TYPE, "content-length", String(Buffer.byteLength(json))];
     this.response.writeHead(status, headers).end(json);

@@ -13,7 +13,8 @@ import Fastify from "fastify";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { RIGHTS } from "../../../access/index";
 import type { LoginFailure, User } from "../../../access/index";
-import { assert } from "../../../base/index";
+import { assert, spanOfRequest, within } from "../../../base/index";
+import type { Tracer } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
 import { Call } from "./call";
 import type { CallListener, HttpLogin } from "./call";
@@ -42,6 +43,7 @@ export interface HttpServerOptions<U> {
   /** Hears of a request that has not reached its handler. */
   readonly refused?: (route: Route<U>, call: Call<U>, error: HttpError) => void;
   readonly limits?: HttpLimits;
+  readonly tracer?: Tracer | undefined;
 }
 
 type Request<U> = FastifyRequest & { call: Call<U> | null };
@@ -150,6 +152,7 @@ export class HttpServer<U extends object = User> {
     const { method, path, right, params, query, body } = route;
     assert(right === "public" || RIGHTS.includes(right), `the route ${method} ${path} declares a right`);
     const bodyLimit = route.maxBodyBytes ?? BODY_BYTES[right === "public" ? "public" : "known"];
+    const { tracer } = this.options;
     const checkParams = params && checkerOf(params, "path");
     const checkQuery = query && checkerOf(query, "query");
     const checkBody = body && checkerOf(body, "body");
@@ -180,7 +183,8 @@ export class HttpServer<U extends object = User> {
           return refuse(call, error);
         }
         try {
-          route.serve(call);
+          if (tracer === undefined || right === "public") route.serve(call);
+          else serveTraced(tracer, route, call);
         } catch (error) {
           call.fail(error);
         }
@@ -267,6 +271,14 @@ class CallRecord implements CallListener {
   answered(_status: number, error: HttpError | undefined): void {
     this.options.statistics?.record(this.name, error?.code ?? "OK", performance.now() - this.startMs);
   }
+}
+
+function serveTraced<U>(tracer: Tracer, route: Route<U>, call: Call<U>): void {
+  const { method, path } = route;
+  const facts = { "http.request.method": method, "http.route": path };
+  call.span = spanOfRequest(tracer, `${method} ${path}`, call.request.headers["traceparent"], facts);
+  if (call.span === undefined) route.serve(call);
+  else within(tracer, call.span, () => route.serve(call));
 }
 
 /** The port closes a stranger's connection after a few seconds, which could cross its next request. */

@@ -1,9 +1,17 @@
 // The state of a client, as the server keeps it. Commands change it, and CLIENT LIST shows it.
-import type { ByteString } from "../../../base/index";
+import type { ByteString, Span } from "../../../base/index";
 import type { TrackedClient } from "../tracking/tracked-client";
 import type { KeyWait } from "../blocking/key-wait";
 
+/** A command that is traced, until it has its reply. */
+export interface CommandTrace {
+  readonly span: Span;
+  /** Ends the trace if the command has its reply, or if the client has left. */
+  check(): void;
+}
+
 export class ClientState {
+  trace: CommandTrace | undefined = undefined;
   /** The logical database that SELECT has chosen. */
   database = 0;
   name: ByteString = "";

@@ -11,7 +11,7 @@
 //      ├─ another node leads ──▶ forward ────────────────────▶ reply
 //      ├─ the same, and the client accepts stale reads ──▶ long read of this node's data ──▶ reply
 //      └─ no node leads ──▶ wait for an election ──▶ evaluate again
-import { SeededRandom, assert } from "../../../base/index";
+import { SeededRandom, assert, waiting } from "../../../base/index";
 import type { Retries } from "../../../dispatch/index";
 import { effectsTooLarge, notReady, hasUsableReplica } from "../../../kv/index";
 import type { Evaluator, NotReady, Steps } from "../../../kv/index";
@@ -324,7 +324,7 @@ export class CommandExecution {
 
   private evaluateConfirmed(command: Command, attempt: number, evaluator: Evaluator): void {
     this.suspend(
-      (resume) => evaluator.confirm(resume),
+      (resume) => evaluator.confirm(waiting(this.connection.trace?.span, "confirm leadership", resume)),
       () => this.evaluateAgain(command, attempt, evaluator, true),
     );
   }
@@ -336,15 +336,16 @@ export class CommandExecution {
       return this.ended(command, busyWith(kind));
     }
     this.suspend(
-      (resume) => evaluator.whenIdle(resume),
+      (resume) => evaluator.whenIdle(waiting(this.connection.trace?.span, "wait for long write", resume)),
       () => this.evaluateAgain(command, attempt, evaluator),
     );
   }
 
   private evaluateLoaded(command: Command, attempt: number, evaluator: Evaluator): void {
+    const name = evaluator.session.awaitedLock === undefined ? "read from disk" : "wait for lock";
     missKeysAhead(this.connection);
     this.suspend(
-      (resume) => evaluator.loadThen(resume),
+      (resume) => evaluator.loadThen(waiting(this.connection.trace?.span, name, resume)),
       () => this.evaluateAgain(command, attempt, evaluator),
     );
   }

@@ -1,5 +1,6 @@
 // Sends the commands of one connection to the node that leads their group. Most travel in a pipeline (forwarding/pipeline.ts);
 // EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
+import { waiting } from "../../../base/index";
 import { Retries } from "../../../dispatch/index";
 import { ForwardedCommand } from "../forwarding/forwarded-command";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
@@ -104,7 +105,9 @@ export class CommandForwarding {
   private awaitLeader(command: Command, giveUp: () => void, startedMs?: number): void {
     const { connection, execution } = this;
     const wait = this.retries.next(connection.site, startedMs);
-    if (wait !== undefined) execution.suspend(wait, () => execution.runAgain(command));
+    const runAgain = (): void => execution.runAgain(command);
+    if (wait !== undefined)
+      execution.suspend(wait, waiting(connection.trace?.span, "wait for leader", runAgain));
     else if (!execution.waits.outlastsElection(command)) giveUp();
   }
 }

@@ -4,6 +4,7 @@
 //               └──────────┴─▶ error          └─▶ redirection             └─▶ error       └─▶ wait
 //
 // While earlier commands of the client are under way to the leader, the next one joins them, or waits for their replies.
+import { waiting } from "../../../base/index";
 import type { Evaluator, Site } from "../../../kv/index";
 import { noteRefusal } from "../clients/denials";
 import { mayWrite } from "../clients/client-pause";
@@ -18,6 +19,7 @@ import { READPOINT_COMMAND } from "../keyspace/read-point-command";
 import { READPOINT } from "../keyspace/read-points";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
+import type { CommandTrace } from "./client-state";
 import type { CommandExecution } from "./command-execution";
 import { severalGroups, siteOf } from "./command-site";
 import type { ExecutingClient } from "./executing-client";
@@ -25,6 +27,9 @@ import type { ExecutingClient } from "./executing-client";
 export interface IntakeClient extends ExecutingClient {
   readonly execution: CommandExecution;
   lastCommand: string | undefined;
+  trace: CommandTrace | undefined;
+  readonly isRequest: boolean;
+  readonly mustAuthenticate: boolean;
   /** CLIENT PAUSE holds the present command back. */
   isHeld: boolean;
   site: Site;
@@ -136,7 +141,9 @@ export class CommandIntake {
     if (client.isHeld) {
       this.admitAfter(command, (resume) => server.pause.whenOver(resume));
     } else if (!client.spansGroups && mayWrite(command, transaction) && site.evaluator?.congested === true) {
-      this.admitAfter(command, (resume) => site.evaluator?.whenRelieved(resume));
+      this.admitAfter(command, (resume) =>
+        site.evaluator?.whenRelieved(waiting(client.trace?.span, "wait for disk", resume)),
+      );
     } else if (client.isClosing) {
       // The command was held back by CLIENT PAUSE when the server was told to stop. It does not run.
     } else if (transaction.isOpen && transaction.queue(command, client.args, client.reply)) {

@@ -36,6 +36,7 @@ import type { Loss } from "./replies/lost-replies";
 import { OutputPace } from "./replies/output-pace";
 import { ReplyStream } from "./replies/reply-stream";
 import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
+import { TracedIntake } from "./traced-intake";
 import { TransactionState } from "./transaction-state";
 
 /** The most bytes to read from a client that waits for data. */
@@ -124,7 +125,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.session = this.reader = evaluator.session;
     this.transaction = new TransactionState();
     this.execution = new CommandExecution(this);
-    this.intake = new CommandIntake(this);
+    this.intake =
+      server.tracer === undefined ? new CommandIntake(this) : new TracedIntake(this, server.tracer);
     this.createdAtMs = clock.wallMs();
     this.lastInteractionMs = clock.monotonicMs();
     const { users } = server.access;
@@ -280,6 +282,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.transaction.discard();
     this.execution.waits.end();
     this.recovery?.close();
+    this.trace?.check();
     this.server.forget(this);
     this.callOff?.();
     this.pace.resume();
@@ -348,6 +351,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     }
     this.server.accounting.settle(this);
     execution.pipeline?.send();
+    this.trace?.check();
     this.running = replies.held = false;
     // If a command was timed in this run, the clock was read when the last one had its reply.
     this.flush(this.commandStartedMs === startedMs ? undefined : this.commandStartedMs);

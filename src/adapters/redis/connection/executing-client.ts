@@ -1,4 +1,5 @@
 // A connection and its server, as the execution of commands sees them.
+import type { Tracer } from "../../../base/index";
 import type { CommandParser, ParserLimits } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
@@ -19,6 +20,7 @@ export interface ConnectionServer extends ServerContext {
   readonly outputLimitBytes: number;
   readonly forwarder: CommandForwarder | undefined;
   readonly leaderWaits: LeaderWaits;
+  readonly tracer: Tracer | undefined;
   readonly newRepetition: RecoveringClient["server"]["newRepetition"];
   readonly confirmations: Confirmations;
   /** Creates a stand-in whose commands run on this evaluator, whatever their keys. */

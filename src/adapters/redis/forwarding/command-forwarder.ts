@@ -1,6 +1,6 @@
 // Turns the commands of this node's clients into requests for the forwarder (dispatch/forwarder.ts), and knows where each client has a
 // stand-in. Which node watches keys for a client is kept in the client's TransactionState.
-import type { ByteString } from "../../../base/index";
+import type { ByteString, Span } from "../../../base/index";
 import { encodeCommand, roomFor, writeArguments } from "../../../resp/index";
 import type { Arguments } from "../../../resp/index";
 import type { User } from "../../../access/index";
@@ -23,6 +23,7 @@ export interface AskingClient {
   readonly author: ByteString | undefined;
   readonly readyKey: ByteString | undefined;
   readonly hasWaited: boolean;
+  readonly trace?: { readonly span: Span } | undefined;
 }
 
 /** The commands of one request. */
@@ -83,7 +84,7 @@ export class CommandForwarder {
   ): Ticket | undefined {
     const request = this.requestTo(to, client, outgoing);
     // A connection keeps its site while there is only one group.
-    this.nodes.send(to, this.placement.only ?? site, request, done, outgoing.oldest);
+    this.nodes.send(to, this.placement.only ?? site, request, done, outgoing.oldest, client.trace?.span);
     return request.ticket;
   }
 

@@ -112,6 +112,13 @@ export class Pipeline {
     return this.open === undefined && this.sent.length === 0;
   }
 
+  /** The commands that are under way. */
+  get commandCount(): number {
+    let count = this.open?.commands.length ?? 0;
+    for (let at = 0; at < this.sent.length; at++) count += this.sent.at(at)!.commands.length;
+    return count;
+  }
+
   /** Whether a command may follow those that are under way. */
   takes(command: Command): boolean {
     const { client, forwarder } = this.scope;

@@ -2,6 +2,7 @@
 // (transactions/). A stand-in runs it there, as for the command of another node's client. So it can run several times, and
 // the client sees only the last reply.
 import { assert } from "../../../base/index";
+import type { Span } from "../../../base/index";
 import type { Evaluator } from "../../../kv/index";
 import type { ForwardAnswer, ForwardedRequest } from "../../../dispatch/index";
 import type { TransactionCommand, TransactionKey } from "../../../transactions/index";
@@ -73,6 +74,10 @@ export class SpanningCommand implements TransactionCommand {
   /** The keys for which the last run waits. */
   get wait(): RemoteWait | undefined {
     return this.outcome?.kind === "answered" ? waitOfReply(this.outcome.reply) : undefined;
+  }
+
+  get span(): Span | undefined {
+    return this.client.trace?.span;
   }
 
   get mayWait(): boolean {

@@ -1,7 +1,7 @@
 // The parts of the server and of a client that command functions may use. Commands import these interfaces instead of
 // the classes `RedisServer` and `Connection`, which avoids import cycles.
 import type { KeyWait } from "../blocking/key-wait";
-import type { ByteString, Clock, ClusterLevel, Scheduler, SeededRandom } from "../../../base/index";
+import type { ByteString, Clock, ClusterLevel, Scheduler, SeededRandom, Span } from "../../../base/index";
 import type {
   Announcement,
   AwaitedBatch,
@@ -180,6 +180,8 @@ export interface ServerStatistics {
 /** A client, as commands see it: their own, or another one that CLIENT LIST shows or CLIENT KILL ends. */
 export interface ClientContext extends CommandContext, LongReadClient {
   readonly id: number;
+  /** Present while a command is traced. */
+  readonly trace: { readonly span: Span } | undefined;
   readonly socket: ClientAddress;
   readonly createdAtMs: number;
   /** When bytes last came or went, on the monotonic clock. */
