@@ -55,15 +55,23 @@ function evaluating(isReadOnly: boolean, byDigest: boolean): (context: CommandCo
       isReadOnly: isReadOnly || !script.mayWrite,
       ignoresSpace: script.flags.includes("allow-oom"),
     } as const;
-    yield* runScript(context, task, (run) => evaluate(context, run, script, keys));
+    yield* runScript(context, task, (run) => evaluate(context, run, script, keys, byDigest));
   };
 }
 
-function* evaluate(context: CommandContext, run: ScriptRun, script: Script, keys: number): Steps {
+function* evaluate(
+  context: CommandContext,
+  run: ScriptRun,
+  script: Script,
+  keys: number,
+  byDigest: boolean,
+): Steps {
   const { args, reply } = context;
   const error = run.state.compile(script);
   if (error !== "") return reply.error(`ERR Error compiling script (new function): ${error}`);
-  remember(context, script);
+  // A script that EVALSHA has found is stored in every group, or known already. A message about it could arrive after SCRIPT FLUSH.
+  if (byDigest) context.server.scripts.remember(script);
+  else remember(context, script);
   yield* run.untilDone(run.state.run(script.name, args, KEYS_AT, keys, reply.protocol));
   run.state.copyReply(reply);
 }

@@ -500,6 +500,17 @@ test("a script that EVAL has sent to one shard is known to all", () => {
   expect(client.call("EVALSHA", "59b6ab2fbe0ee4b25733de0f62e6cda4899ef8e9", 1, C)).toBe(7);
 });
 
+test("EVALSHA of a stored script tells no other node, so no late message can undo SCRIPT FLUSH", () => {
+  const cluster = newCluster();
+  const client = cluster.connect(2);
+  const digest = client.call("SCRIPT", "LOAD", "return 7") as string;
+  for (const { server } of cluster.nodes.values()) server.scripts.forgetAll();
+  expect(client.call("EVALSHA", digest, 1, A)).toBe(7);
+  expect(NODES.filter((node) => cluster.node(node).server.scripts.known(digest) !== undefined)).toHaveLength(
+    1,
+  );
+});
+
 test("SCRIPT KILL finds a script on the leader of any shard", () => {
   const cluster = newCluster();
   const client = cluster.connect(2);
