@@ -6,6 +6,7 @@ import { RedisClient } from "../integration/support/redis-client";
 import { Alarm } from "./alarm";
 import { BusyClock } from "./busy-clock";
 import { ClusterUnderTest } from "./server/cluster-under-test";
+import { KeyMover } from "./server/key-mover";
 import { CommandGenerator } from "./commands/command-generator";
 import { HammerClient } from "./hammer-client";
 import type { Workshop } from "./hammer-client";
@@ -25,6 +26,8 @@ export interface HammerOptions {
   readonly nodes: number;
   /** The keys are distributed over this many Raft groups. */
   readonly shards: number;
+  /** Keys move between the shards of the cluster. */
+  readonly moves?: boolean;
 }
 
 const EXIT_INTERRUPTED = 130;
@@ -41,7 +44,10 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   const journal = new Journal(clock);
   const alarm = new Alarm();
   const { nodes, shards } = options;
-  const server = nodes === 1 ? new SingleServer(shards, alarm) : new ClusterUnderTest(nodes, shards, alarm);
+  const mover =
+    options.moves === true ? new KeyMover(shards, new SeededRandom(options.seed), alarm) : undefined;
+  const server =
+    nodes === 1 ? new SingleServer(shards, alarm) : new ClusterUnderTest(nodes, shards, alarm, mover);
   const answers = setInterval(() => {
     clock.advance([...server.nodes.map(({ processId }) => processId), process.pid]);
     const entry = journal.overdue(ANSWER_LIMIT_MS);
@@ -57,6 +63,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
     await server.start();
     await play(options, { server, journal, alarm }, say);
     await server.stop();
+    if (mover !== undefined) say(`${mover.doneJobs.size} jobs have moved keys.`);
   } catch (error) {
     say(journal.report());
     for (const { port } of server.nodes)

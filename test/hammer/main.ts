@@ -1,6 +1,7 @@
 // The command line of the hammer.
 import { runProgram, say } from "../../bench/command-line";
 import type { GivenOptions, ProgramHelp } from "../../bench/command-line";
+import { BasaltError } from "../../src/base/index";
 import { HammerFailure } from "./alarm";
 import { hammer } from "./hammer";
 
@@ -21,6 +22,7 @@ const help = {
       placeholder: "N",
       meaning: "over which the keys are distributed; by default one for each node",
     },
+    moves: { meaning: "move keys between the shards of the cluster all the time" },
   },
 } as const satisfies ProgramHelp<string>;
 
@@ -32,10 +34,13 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   const connections = options.integer("connections", 1, 1000);
   const nodes = options.integer("nodes", 1, 9);
   const shards = options.has("shards") ? options.integer("shards", 1, 100) : nodes;
-  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --shards ${shards}`;
+  const moves = options.has("moves");
+  if (moves && (nodes === 1 || shards === 1))
+    throw new BasaltError("USAGE", "--moves needs several nodes and shards.");
+  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --shards ${shards}${moves ? " --moves" : ""}`;
   say(again);
   try {
-    await hammer({ seed, seconds, connections, nodes, shards }, say);
+    await hammer({ seed, seconds, connections, nodes, shards, moves }, say);
     say("Everything was answered, and nothing was lost.");
     return 0;
   } catch (error) {

@@ -7,7 +7,7 @@ const SECONDS = Number(process.env["BASALT_HAMMER_SECONDS"] ?? 3600);
 test.each([1, 3])(
   "with %i nodes, every command of an hour is answered and nothing is lost",
   async (nodes) => {
-    const output = await hammerFor(SECONDS, nodes);
+    const output = await hammerFor(SECONDS, nodes, nodes > 1 ? ["--moves"] : []);
     const file = process.env["BASALT_LONG_REPORT"];
     if (file !== undefined)
       appendFileSync(file, `- hammer: ${SECONDS} s, ${output.split("\n")[0]}, no failure\n`);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ProcessCluster } from "../../cluster/process-cluster";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 import type { Alarm } from "../alarm";
+import type { KeyMover } from "./key-mover";
 import type { ServerUnderTest, ServingNode } from "./server-under-test";
 
 export class ClusterUnderTest implements ServerUnderTest {
@@ -21,6 +22,7 @@ export class ClusterUnderTest implements ServerUnderTest {
     size: number,
     private readonly shards: number,
     private readonly alarm: Alarm,
+    private readonly mover?: KeyMover,
   ) {
     this.ids = Array.from({ length: size }, (_, at) => at + 1);
     for (const node of this.ids) writeFileSync(this.configFileOf(node), "");
@@ -56,6 +58,7 @@ export class ClusterUnderTest implements ServerUnderTest {
   }
 
   async remove(): Promise<void> {
+    this.mover?.close();
     await this.cluster?.close();
     this.directory.remove();
   }
@@ -68,6 +71,7 @@ export class ClusterUnderTest implements ServerUnderTest {
 
   async loseNode(): Promise<void> {
     const node = this.ids[this.losses++ % this.ids.length]!;
+    if (this.cluster !== undefined) await this.mover?.keepMoving(this.cluster);
     this.away.add(node);
     await this.cluster?.kill(node);
     await this.cluster?.start(node);

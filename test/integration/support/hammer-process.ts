@@ -6,13 +6,14 @@ import { REPOSITORY } from "./basalt-process";
 const ENTRY = join(REPOSITORY, "build", "test", "hammer", "main.js");
 
 /** Resolves with the lines it printed; rejects with them if it found something. */
-export async function hammerFor(seconds: number, nodes = 1): Promise<string> {
+export async function hammerFor(seconds: number, nodes = 1, flags: readonly string[] = []): Promise<string> {
   const seed = process.env["BASALT_TEST_SEED"];
   const words = [
     "--seconds",
     String(seconds),
     "--nodes",
     String(nodes),
+    ...flags,
     ...(seed === undefined ? [] : ["--seed", seed]),
   ];
   const child = spawn(process.execPath, ["--enable-source-maps", ENTRY, ...words], {
