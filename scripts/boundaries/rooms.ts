@@ -28,7 +28,8 @@ function room(folder: string, purity: Purity, ...mayImport: string[]): Omit<Room
 }
 
 const TABLE: readonly Line[] = [
-  { rooms: [room("base", "deterministic")] },
+  // The client is a package of its own, so it stands where it can import nothing.
+  { rooms: [room("base", "deterministic"), room("client", "free")] },
   {
     rooms: [
       room("config", "free", "node:buffer", "node:crypto", "node:fs", "node:net", "node:os", "smol-toml"),
