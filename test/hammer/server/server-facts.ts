@@ -1,5 +1,6 @@
 // Facts about the server under test that the generator needs to write commands that succeed. They are read once, over
 // the wire.
+import { eventually } from "../../cluster/deadlines";
 import type { RedisClient } from "../../integration/support/redis-client";
 import { readDocumentation } from "../commands/documentation";
 import type { DocumentedCommand } from "../commands/documentation";
@@ -42,10 +43,12 @@ export async function readServerFacts(client: RedisClient): Promise<ServerFacts>
 }
 
 /** CLUSTER SLOTS answers with ranges: the first and the last slot, the leader (host, port, id …), its replicas. */
-async function idsOfNodes(client: RedisClient): Promise<string[]> {
-  const ranges = await client.send("CLUSTER", "SLOTS");
-  const [range] = Array.isArray(ranges) ? ranges : [];
-  const nodes = Array.isArray(range) ? range.slice(2) : [];
-  if (nodes.length === 0) throw new Error("CLUSTER SLOTS names no node");
-  return nodes.map((node) => String(Array.isArray(node) ? node[2] : node));
+function idsOfNodes(client: RedisClient): Promise<string[]> {
+  // A new cluster learns the addresses of its nodes a moment after its first election.
+  return eventually(10_000, "CLUSTER SLOTS names no node", async () => {
+    const ranges = await client.send("CLUSTER", "SLOTS");
+    const [range] = Array.isArray(ranges) ? ranges : [];
+    const nodes = Array.isArray(range) ? range.slice(2) : [];
+    return nodes.length === 0 ? undefined : nodes.map((node) => String(Array.isArray(node) ? node[2] : node));
+  });
 }
