@@ -77,6 +77,7 @@ const TABLE: readonly Line[] = [
         "free",
         "node:*",
         "fastify",
+        "undici",
         "jose",
         "@sinclair/typebox",
         "@sinclair/typebox/compiler",
@@ -91,6 +92,8 @@ const TABLE: readonly Line[] = [
         "server",
         "free",
         "node:*",
+        "etcd3",
+        "pg",
         ...["api", "core", "exporter-trace-otlp-http", "resources", "sdk-trace"].map(
           (name) => `@opentelemetry/${name}`,
         ),

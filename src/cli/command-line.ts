@@ -4,6 +4,8 @@ import { BasaltError } from "../base/index";
 import { loadServerConfig, nearest, serverOptionsHelp } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { runLocalCluster } from "./local-cluster";
+import { runRouter } from "./router";
+import type { RouterCommandLine } from "./router";
 import { ExitCode } from "./serve";
 
 interface Subcommand {
@@ -18,6 +20,11 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     name: "cluster",
     arguments: "[--nodes N]",
     meaning: "run a cluster on this machine, with one process per node",
+  },
+  {
+    name: "router",
+    arguments: "[OPTIONS]",
+    meaning: "serve the HTTP router's API in a process without data",
   },
   { name: "nodes", arguments: "COMMAND", meaning: "show the nodes and their health; drain a node" },
   { name: "balancer", arguments: "COMMAND", meaning: "show what the balancer does; turn it on or off" },
@@ -49,6 +56,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
 
 const HAVE_HELP: readonly string[] = [
   "cluster",
+  "router",
   "nodes",
   "balancer",
   "raft",
@@ -63,7 +71,7 @@ const HAVE_HELP: readonly string[] = [
   "export",
 ];
 
-export interface CommandLine {
+export interface CommandLine extends RouterCommandLine {
   readonly version: string;
   readonly environment: NodeJS.ProcessEnv;
   /** Whether `print` goes to a terminal. */
@@ -97,6 +105,8 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       return serveWith(rest, line);
     case "cluster":
       return runLocalCluster(rest, line);
+    case "router":
+      return runRouter(rest, line);
     case "nodes":
       return (await import("./nodes.js")).runNodes(rest, line);
     case "replicas":

@@ -6,7 +6,7 @@ import { performance } from "node:perf_hooks";
 import { createLogger, flushLogger } from "../observability/index";
 import { runCommandLine } from "./command-line";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
-import { ExitCode, serve } from "./serve";
+import { ExitCode, run, serve } from "./serve";
 import type { ProcessPort } from "./serve";
 
 const REPOSITORY = join(__dirname, "..", "..", "..");
@@ -39,6 +39,19 @@ async function main(): Promise<number> {
       protectData(config.dataDir, givenMask, logger);
       const { startServer } = await import("../server/index.js");
       const code = await serve({ config, startServer, logger, version, process: processPort });
+      await flushLogger(logger);
+      return code;
+    },
+    async route(config) {
+      const logger = createLogger(config.logLevel);
+      const { startRouter } = await import("../server/index.js");
+      const never = new Promise<never>(() => undefined);
+      const start = async () => ({
+        ...(await startRouter(config, logger)),
+        failed: never,
+        stopRequested: never,
+      });
+      const code = await run(start, { host: config.host }, { logger, version, process: processPort });
       await flushLogger(logger);
       return code;
     },

@@ -28,37 +28,47 @@ export interface ProcessPort {
   monotonicMs(): number;
 }
 
-export interface ServeOptions {
-  readonly config: ServerConfig;
-  readonly startServer: StartServer;
+interface RunOptions {
   readonly logger: Logger;
   readonly version: string;
   readonly process: ProcessPort;
 }
 
+export interface ServeOptions extends RunOptions {
+  readonly config: ServerConfig;
+  readonly startServer: StartServer;
+}
+
 /** Runs a server until it stops and returns the exit code. */
-export async function serve(options: ServeOptions): Promise<number> {
-  const { config, logger, process } = options;
+export function serve(options: ServeOptions): Promise<number> {
+  const { config, logger } = options;
+  for (const warning of startWarnings(config)) logger.warn(warning);
+  return run(() => options.startServer(config, logger), { host: config.host, node: config.nodeId }, options);
+}
+
+/** The same for any process with ports. `details` go into the line that says "ready". */
+export async function run(
+  start: () => Promise<RunningServer>,
+  details: object,
+  options: RunOptions,
+): Promise<number> {
+  const { logger, process } = options;
   process.on("uncaughtException", (error) => {
     logger.fatal({ err: error }, "unexpected error");
     process.complain(`Basalt stopped because of an unexpected error: ${sentenceOf(error)}`);
     process.exit(ExitCode.failed);
   });
   const signalled = firstSignal(options);
-  for (const warning of startWarnings(config)) logger.warn(warning);
 
   let server: RunningServer;
   try {
-    server = await options.startServer(config, logger);
+    server = await start();
   } catch (error) {
     if (!(error instanceof BasaltError)) logger.fatal({ err: error }, "cannot start");
     process.complain(`Basalt cannot start: ${sentenceOf(error)}`);
     return ExitCode.cannotStart;
   }
-  logger.info(
-    { ports: server.ports, host: config.host, node: config.nodeId, version: options.version },
-    "ready",
-  );
+  logger.info({ ports: server.ports, ...details, version: options.version }, "ready");
 
   const shutdown = server.stopRequested.then(() => "SHUTDOWN");
   const failed = server.failed.then((error) => ({ error }));
@@ -91,7 +101,7 @@ const STOP_AFTER_FAILURE_MS = 5000;
  * Resolves with the name of the first signal. A second one ends the process, unless it is the
  * duplicate that npm sends.
  */
-function firstSignal({ process }: ServeOptions): Promise<string> {
+function firstSignal({ process }: RunOptions): Promise<string> {
   return new Promise((resolve) => {
     let firstAtMs: number | undefined;
     const onSignal = (signal: string): void => {
@@ -109,7 +119,7 @@ function firstSignal({ process }: ServeOptions): Promise<string> {
   });
 }
 
-function cannotContinue({ logger, process }: ServeOptions, error: unknown): number {
+function cannotContinue({ logger, process }: RunOptions, error: unknown): number {
   logger.fatal({ err: error }, "cannot continue");
   process.complain(`Basalt cannot continue: ${sentenceOf(error)}`);
   return ExitCode.failed;

@@ -25,3 +25,7 @@ export {
 export type { LogLevel } from "./server-options";
 export { membersKind } from "./option-kinds";
 export type { PortSetting } from "./option-kinds";
+export { mirrorUrlOf } from "./mirror-url";
+export type { MirrorUrl } from "./mirror-url";
+export { DEFAULT_METRICS_PORT, routerOptions } from "./router-options";
+export type { RouterConfig } from "./router-options";

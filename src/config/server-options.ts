@@ -16,6 +16,7 @@ import {
   wordKind,
   zoneKind,
 } from "./option-kinds";
+import { mirrorKind } from "./mirror-url";
 import type { PortSetting } from "./option-kinds";
 import { option, secretFileOption } from "./option-table";
 import type { Option, OptionOwner, OptionTable } from "./option-table";
@@ -137,6 +138,13 @@ export const serverOptions = {
       "nodes that may fail together, such as a machine or a rack; copies of a shard go to different zones",
     owner: "raft",
   }),
+  catalogMirror: option<string>({
+    kind: mirrorKind,
+    default: { value: "" },
+    meaning: "publish the catalog to this etcd or PostgreSQL",
+    owner: "server",
+  }),
+  catalogMirrorFile: secretFileOption("catalogMirror", "server"),
   maxReplicaLag: option<number>({
     kind: secondsKind(2, 86_400),
     default: { value: 5 },

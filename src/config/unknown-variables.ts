@@ -3,6 +3,7 @@ import { clientOptions } from "./client-options";
 import { localClusterOptions } from "./local-cluster-options";
 import { nearest } from "./nearest-name";
 import { environmentName } from "./option-table";
+import { routerOptions } from "./router-options";
 import { serverOptions } from "./server-options";
 import { isServiceLink } from "./sources";
 import { importOptions } from "./transfer-options";
@@ -18,7 +19,12 @@ const MISLEADING = "BASALT_PASSWORD";
 /** One warning for each such variable. None shows the value, which may be a password. */
 export function unknownVariables(environment: NodeJS.ProcessEnv): string[] {
   const ofServer = Object.keys(serverOptions).map(environmentName);
-  const ofOthers = Object.keys({ ...clientOptions, ...localClusterOptions, ...importOptions })
+  const ofOthers = Object.keys({
+    ...clientOptions,
+    ...localClusterOptions,
+    ...importOptions,
+    ...routerOptions,
+  })
     .map(environmentName)
     .filter((name) => name !== MISLEADING);
   const guesses = ofServer.map((name) => name.slice(PREFIX.length));

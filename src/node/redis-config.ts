@@ -44,7 +44,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   warning: "warn",
 };
 const LOG_LEVELS: readonly string[] = ["trace", "debug", "info", "warn", "error", "fatal", "silent"];
-/** Options that `adapters/redis/` already exposes as parameters, and the cluster secret, which no client may read. */
+/** Options that `adapters/redis/` already exposes as parameters, and secrets, which no client may read. */
 const WITH_PARAMETER: ReadonlySet<string> = new Set([
   "maxClients",
   "outputLimitBytes",
@@ -54,6 +54,7 @@ const WITH_PARAMETER: ReadonlySet<string> = new Set([
   "protectedMode",
   "logLevel",
   "clusterSecret",
+  "catalogMirror",
   "configFile",
   "redisParameters",
   "redisUsers",

@@ -2,3 +2,4 @@
 export { defaultMemory } from "./memory-budget";
 export { startServer } from "./start-server";
 export type { RunningServer } from "./start-server";
+export { startRouter } from "./router/start-router";

@@ -53,6 +53,7 @@ async function checkRedisSettings(config: ServerConfig, startAlone: StartAlone):
     redisTlsPort: "off",
     routerMetricsPort: "off",
     grpcPort: "off",
+    catalogMirror: "",
     kvPort: "off",
     dynamodbPort: "off",
     routerPort: "off",

@@ -8,6 +8,7 @@ import { loadAddon } from "../addon/index";
 import { SeededRandom, assert } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
 import { NodeLevel, clusterStart, routesPage } from "../cluster/index";
+import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
 import type { DiskReading, Node, NodeDisk } from "../node/index";
@@ -28,6 +29,9 @@ import { nodeMetrics } from "./metrics/node-metrics";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
+import { addMirrorMetrics } from "./metrics/router-metrics";
+import { CatalogMirror } from "./mirror/catalog-mirror";
+import { openMirror } from "./mirror/open-mirror";
 import { NodeRouter } from "./router/node-router";
 import type { OtlpTracer } from "./traces/otlp-tracer";
 
@@ -84,8 +88,10 @@ export async function startServer(
     certificates: apisUseTls(config) ? certificates : undefined,
     maxConnections: apiConnectionsWithin(openFilesLimit(), tablesIn(config.dataDir), config.maxClients),
   });
+  const mirror = mirrorOf(node, router, surroundings);
   let metricsServer: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
+    mirror?.stop();
     await metricsServer?.close();
     await apis.close();
     await node.stop().finally(() => tracer?.stop());
@@ -94,7 +100,7 @@ export async function startServer(
     await node.start();
     warnOfUnusedAccess(config, redis, logger);
     if (config.routerMetricsPort !== "off") {
-      metricsServer = await listenForMetrics(node, apis, config.host, config.routerMetricsPort);
+      metricsServer = await listenForMetrics(node, apis, mirror, config.host, config.routerMetricsPort);
       ports["routerMetrics"] = metricsServer.port;
     }
     if (config.redisPort !== "off") ports["redis"] = (await redis.listen(config.host, config.redisPort)).port;
@@ -124,6 +130,23 @@ async function loadTracer(
     oneIn,
     nodeId,
     version: packageVersion(),
+    logger,
+  });
+}
+
+function mirrorOf(
+  node: Node,
+  router: NodeRouter,
+  { config, logger }: Surroundings,
+): CatalogMirror | undefined {
+  const url = mirrorUrlOf(config.catalogMirror);
+  if (url === undefined) return undefined;
+  const open = () => openMirror(config.catalogMirror);
+  return new CatalogMirror({
+    open,
+    name: url.name,
+    engine: node.shards.catalog.routes,
+    describer: router.cluster,
     logger,
   });
 }
@@ -192,12 +215,19 @@ export async function readDisk(directory: string): Promise<DiskReading> {
   return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }
 
-function listenForMetrics(node: Node, apis: ApiPorts, host: string, port: number): Promise<MetricsServer> {
+function listenForMetrics(
+  node: Node,
+  apis: ApiPorts,
+  mirror: CatalogMirror | undefined,
+  host: string,
+  port: number,
+): Promise<MetricsServer> {
   const { shards, redis, cluster } = node;
   const { raft: group, evaluator, sweeper } = shards.first;
   const parts = { storage: redis.storage, host: shards.host, shards: shards.groups.all, redis, cluster };
   const metrics = nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations });
   if (cluster !== undefined) addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
+  addMirrorMetrics(metrics, mirror);
   addApiMetrics(metrics, apis, node.ordered);
   return startMetricsServer({
     host,

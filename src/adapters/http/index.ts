@@ -5,3 +5,8 @@ export { DEFAULT_TIMEOUT_MS } from "./router/calls";
 export { routerRoutes, routerServer } from "./router/router-server";
 export type { Routes } from "./router/routes";
 export * from "./server/index";
+export type { RouterProxy } from "./proxy/proxy";
+export type { ProxyLogin } from "./proxy/proxy-login";
+
+/** A node never loads this code, nor its HTTP client. */
+export const loadProxy = () => import("./proxy/proxy.js");

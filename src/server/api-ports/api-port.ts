@@ -4,17 +4,16 @@
 //   └────────────── a stranger: few of them, and not for long ─────────────┘
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
-import { ApiLogin } from "../../access/index";
-import type { ApiAccess } from "../../access/index";
+import type { ApiLogin } from "../../access/index";
 import { listenFailure } from "../../adapters/redis/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
 import { WaitingRoom, errorText } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { TlsHandshakes } from "./tls-handshakes";
 
-export interface ApiProtocol {
+export interface ApiProtocol<Login = ApiLogin> {
   /** Must ask `login` about every request before it reads the request's body. */
-  serve(socket: Socket, login: ApiLogin): void;
+  serve(socket: Socket, login: Login): void;
   /** Lets open requests finish for a moment. */
   close(): Promise<void>;
 }
@@ -28,21 +27,22 @@ export interface ConnectionLimits {
 
 export const STRANGER_LIMITS = { strangers: 64, strangerMs: 10_000 } as const;
 
-export interface ApiPortOptions {
-  readonly access: ApiAccess;
+export interface ApiPortOptions<Login> {
+  /** The login calls `known` when a request of its connection has succeeded in logging in. */
+  readonly newLogin: (remoteAddress: string, known: () => void) => Login;
   readonly certificates: TlsCertificates | undefined;
   /** The protocols that TLS offers, such as "h2". */
   readonly alpn: readonly string[];
   readonly limits: ConnectionLimits;
   readonly logger: Logger;
   /** Called for the first connection. So a node whose clients use only Redis never loads the protocol's code. */
-  readonly load: () => Promise<ApiProtocol>;
+  readonly load: () => Promise<ApiProtocol<Login>>;
 }
 
 /** A machine that disappears without a word must not keep its place for ever. */
 const KEEP_ALIVE_MS = 60_000;
 
-export class ApiPort {
+export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
   private readonly server: Server;
   private readonly sockets = new Set<Socket>();
   private readonly strangers = new WaitingRoom<Socket>((socket) => {
@@ -50,9 +50,9 @@ export class ApiPort {
     socket.destroy();
   });
   private readonly tls: TlsHandshakes | undefined;
-  private protocol: Promise<ApiProtocol> | undefined;
+  private protocol: Promise<ApiProtocol<Login>> | undefined;
 
-  constructor(private readonly options: ApiPortOptions) {
+  constructor(private readonly options: ApiPortOptions<Login>) {
     const { certificates, alpn } = options;
     this.tls = certificates && new TlsHandshakes(certificates, alpn);
     const settings = {
@@ -93,7 +93,7 @@ export class ApiPort {
   }
 
   private accept(socket: Socket): void {
-    const { access, limits } = this.options;
+    const { newLogin, limits } = this.options;
     const { remoteAddress } = socket;
     // Strangers give way to a new connection.
     if (this.sockets.size >= limits.connections) this.strangers.shrinkTo(this.strangers.size - 1);
@@ -110,7 +110,7 @@ export class ApiPort {
       known();
       this.sockets.delete(socket);
     });
-    const login = new ApiLogin(access, remoteAddress, known);
+    const login = newLogin(remoteAddress, known);
     if (!login.isKnown || this.tls !== undefined)
       this.strangers.enter(socket, remoteAddress, limits.strangers);
     const ready = (stream: Socket): void => {

@@ -1,4 +1,5 @@
 // Opens and closes the ports of all APIs other than Redis. To add one, add a line to `apisOf`.
+import { ApiLogin } from "../../access/index";
 import type { ApiAccess } from "../../access/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError } from "../../base/index";
@@ -134,7 +135,7 @@ export class ApiPorts {
         continue;
       }
       const opened = new ApiPort({
-        access,
+        newLogin: (address, known) => new ApiLogin(access, address, known),
         certificates,
         alpn,
         limits,

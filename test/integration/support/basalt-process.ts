@@ -45,7 +45,7 @@ export class BasaltProcess {
   /** The open ports by name. Known once the server is ready. */
   ports: Readonly<Record<string, number>> = {};
 
-  private constructor(options: BasaltOptions) {
+  private constructor(options: BasaltOptions, command?: readonly string[]) {
     const flags = [
       "--redis-port",
       options.redisPort ?? "0",
@@ -58,7 +58,7 @@ export class BasaltProcess {
     const [program = NODE, ...words] = [...(options.launcher ?? []), NODE];
     this.child = spawn(
       program,
-      [...words, options.entry ?? ENTRY, "serve", ...flags, ...(options.flags ?? [])],
+      [...words, options.entry ?? ENTRY, ...(command ?? ["serve", ...flags]), ...(options.flags ?? [])],
       {
         env: environment,
         stdio: ["ignore", "pipe", "pipe"],
@@ -75,6 +75,17 @@ export class BasaltProcess {
     options.spawned?.(server);
     await server.waitUntilReady();
     return server;
+  }
+
+  /** The same for `basalt router`, on free ports. */
+  static async startRouter(...flags: readonly string[]): Promise<BasaltProcess> {
+    const command = ["router", "--router-port", "0", "--router-metrics-port", "0"];
+    const router = new BasaltProcess(
+      { directory: "", flags, environment: { BASALT_ROUTER_PORT: "0" } },
+      command,
+    );
+    await router.waitUntilReady();
+    return router;
   }
 
   /** Starts a server that should refuse to start. Resolves with its exit and its output. */

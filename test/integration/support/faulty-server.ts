@@ -22,6 +22,7 @@ void runCommandLine(process.argv.slice(2), {
   environment: process.env,
   print: (text) => process.stdout.write(text),
   complain: (sentence) => process.stderr.write(`${sentence}\n`),
+  route: () => Promise.reject(new Error("this program only serves")),
   serve: (config) =>
     serve({
       config,

@@ -37,6 +37,7 @@ describe("defaults", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
       zone: "",
+      catalogMirror: "",
       maxReplicaLag: 5,
       replaceAfter: 300,
       splitSize: 16 * 2 ** 30,

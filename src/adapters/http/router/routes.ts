@@ -2,6 +2,7 @@
 // added. Any other change needs another `format`.
 import { Type } from "@sinclair/typebox";
 import type { Static } from "@sinclair/typebox";
+import { TypeCompiler } from "@sinclair/typebox/compiler";
 import { orNull } from "../server/index";
 
 const ID = Type.String();
@@ -23,10 +24,23 @@ export const ROUTES = Type.Object(
         current_replicas: Type.Array(ID, { description: "Those that lag less than --max-replica-lag" }),
       }),
     ),
-    nodes: Type.Array(Type.Object({ id: ID, zone: Type.String(), router_url: orNull(Type.String()) })),
-    served_by: Type.String({ description: "The node that has described the cluster" }),
+    nodes: Type.Array(
+      Type.Object({
+        id: ID,
+        zone: Type.String(),
+        router_url: orNull(Type.String({ pattern: "^https?://[^/]+$" })),
+      }),
+    ),
+    served_by: Type.String({ description: "The node that has described the cluster; empty in a mirror" }),
   },
   { title: "Routes" },
 );
 
 export type Routes = Static<typeof ROUTES>;
+
+/** Throws unless the text has routes in a known format. */
+export function parseRoutes(text: string): Routes {
+  const routes: unknown = JSON.parse(text);
+  if (TypeCompiler.Compile(ROUTES).Check(routes)) return routes;
+  throw new Error("The routes have a format that this release does not know.");
+}

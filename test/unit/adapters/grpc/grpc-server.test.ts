@@ -9,7 +9,7 @@ import type {
 } from "node:http2";
 import { connect as connectSocket } from "node:net";
 import { status as Status } from "@grpc/grpc-js";
-import { Users } from "../../../../src/access/index";
+import { ApiLogin, Users } from "../../../../src/access/index";
 import { GrpcServer } from "../../../../src/adapters/grpc/server/grpc-server";
 import type { Call, Method } from "../../../../src/adapters/grpc/server/method";
 import { CallStatistics, createLogger } from "../../../../src/observability/index";
@@ -57,7 +57,7 @@ async function start({ stallMs = 60_000, strangerMs = 60_000, connections = 10 }
     { deleted: ignore, changed: ignore },
   );
   port = new ApiPort({
-    access: { users, denied: ignore },
+    newLogin: (address, known) => new ApiLogin({ users, denied: ignore }, address, known),
     certificates: undefined,
     alpn: [],
     limits: { connections, strangers: 2, strangerMs },

@@ -1,0 +1,136 @@
+// Starts `basalt router`: the router's API without data, and its metrics.
+import type { ProxyLogin, RouterProxy } from "../../adapters/http/index";
+import { ALL_COMMANDS, CommandTable, ParsedCommand } from "../../adapters/redis/index";
+import type { TlsCertificates } from "../../adapters/redis/index";
+import { BasaltError, errorText } from "../../base/index";
+import { DEFAULT_METRICS_PORT, mirrorUrlOf, readAuthority, readOwnCertificate } from "../../config/index";
+import type { RouterConfig } from "../../config/index";
+import { startMetricsServer } from "../../observability/index";
+import type { Logger, MetricsServer } from "../../observability/index";
+import { ApiPort, STRANGER_LIMITS } from "../api-ports/api-port";
+import { renewed } from "../certificate-renewal";
+import { clientsWithin, openFilesLimit } from "../descriptor-limit";
+import { routerMetrics } from "../metrics/router-metrics";
+import type { MirrorStore } from "../mirror/mirror-store";
+import { openMirror } from "../mirror/open-mirror";
+
+export interface RunningRouter {
+  readonly ports: Readonly<Record<string, number>>;
+  /** Lets open requests finish for a moment. */
+  stop(): Promise<void>;
+}
+
+export async function startRouter(config: RouterConfig, logger: Logger): Promise<RunningRouter> {
+  const { catalogMirror: mirrorUrl, cluster: seeds, user, password } = config;
+  if (seeds.length === 0 && mirrorUrl === "")
+    throw new BasaltError(
+      "BAD_OPTION",
+      "Give --cluster with the router ports of some nodes, or --catalog-mirror.",
+    );
+  const [certificates, tls] = [portCertificates(config, logger), nodeTls(config)];
+  const table = new CommandTable(ALL_COMMANDS);
+  const mirror = mirrorUrl === "" ? undefined : await openMirror(mirrorUrl);
+  const hasLogin = user !== "default" || password !== "";
+  const { RouterProxy } = await (await import("../../adapters/http/index.js")).loadProxy();
+  const proxy = new RouterProxy({
+    seeds,
+    readMirror: mirror && (() => readMirror(mirror, mirrorUrlOf(mirrorUrl)!.name)),
+    authorization: hasLogin ? `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}` : undefined,
+    zone: config.zone,
+    connections: config.poolSize,
+    tls,
+    logger,
+    factsOf: (words) => new ParsedCommand(table, words),
+  });
+  const server = await proxy.newServer();
+  // A request needs a second connection, to its node.
+  const connections = Math.ceil(clientsWithin(openFilesLimit(), 0, 2 * config.maxClients) / 2);
+  const port = new ApiPort<ProxyLogin>({
+    newLogin: (address, known) => proxy.newLogin(address, known),
+    certificates,
+    alpn: ["http/1.1"],
+    limits: { ...STRANGER_LIMITS, connections },
+    logger,
+    load: () => Promise.resolve(server),
+  });
+  let metrics: MetricsServer | undefined;
+  const stop = async (): Promise<void> => {
+    await metrics?.close();
+    await port.close();
+    await proxy.stop();
+    await mirror?.close();
+  };
+  try {
+    await proxy.routes.start();
+    const router = await port.listen(config.host, config.routerPort);
+    metrics = await listenForMetrics(config, proxy, port, logger);
+    return { ports: { router, ...(metrics && { routerMetrics: metrics.port }) }, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+async function readMirror(mirror: MirrorStore, name: string): Promise<string> {
+  const routes = await mirror.routes().catch((error: unknown) => {
+    throw new Error(`The mirror ${name} cannot be read: ${errorText(error)}.`, { cause: error });
+  });
+  if (routes === undefined) throw new Error(`No node has published its routes to ${name}.`);
+  return routes;
+}
+
+/** If the default number is taken, the router goes on without metrics. */
+async function listenForMetrics(
+  { host, routerMetricsPort: given }: RouterConfig,
+  proxy: RouterProxy,
+  port: { readonly connections: number },
+  logger: Logger,
+): Promise<MetricsServer | undefined> {
+  if (given === "off") return undefined;
+  const probes = { whyUnhealthy: () => undefined, whyNotReady: () => proxy.routes.whyNotReady() };
+  const metrics = routerMetrics(proxy, port);
+  try {
+    return await startMetricsServer({
+      host,
+      port: given ?? DEFAULT_METRICS_PORT,
+      metrics,
+      probes,
+      pages: {},
+    });
+  } catch (error) {
+    if (given !== undefined || !(error instanceof BasaltError)) throw error;
+    return void logger.warn(error.message);
+  }
+}
+
+function ownCertificate(prefix: string, certificate: string | undefined, key: string | undefined) {
+  if (certificate === undefined || key === undefined)
+    throw new BasaltError("BAD_OPTION", `A certificate needs both ${prefix}-cert and ${prefix}-key.`);
+  return readOwnCertificate(
+    { option: `${prefix}-cert`, path: certificate },
+    { option: `${prefix}-key`, path: key },
+    Date.now(),
+  );
+}
+
+function portCertificates(
+  { apiTlsCert, apiTlsKey, apiTlsCa }: RouterConfig,
+  logger: Logger,
+): TlsCertificates | undefined {
+  if ((apiTlsCert ?? apiTlsKey ?? apiTlsCa) === undefined) return undefined;
+  const read = (): TlsCertificates => ({
+    ...ownCertificate("--api-tls", apiTlsCert, apiTlsKey),
+    clientAuthority:
+      apiTlsCa === undefined ? undefined : readAuthority({ option: "--api-tls-ca", path: apiTlsCa }),
+    needsClientCertificate: apiTlsCa !== undefined,
+  });
+  return renewed(read, logger);
+}
+
+function nodeTls({ tlsCa, tlsCert, tlsKey }: RouterConfig): { ca?: Buffer; cert?: Buffer; key?: Buffer } {
+  const own = (tlsCert ?? tlsKey) === undefined ? undefined : ownCertificate("--tls", tlsCert, tlsKey);
+  return {
+    ...(tlsCa !== undefined && { ca: readAuthority({ option: "--tls-ca", path: tlsCa }) }),
+    ...(own && { cert: own.certificate, key: own.key }),
+  };
+}
