@@ -60,7 +60,7 @@ const TABLE: readonly Line[] = [
   { rooms: [room("kv", "deterministic")] },
   { rooms: [room("transactions", "deterministic")] },
   { rooms: [room("dispatch", "deterministic")] },
-  { rooms: [room("access", "deterministic", "node:crypto")] },
+  { rooms: [room("access", "deterministic", "node:crypto", "jose")] },
   { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
   { rooms: [room("cluster", "free", "node:crypto")] },
   // These come first, because they lie inside other rooms. Every node loads them, and they load no protocol.
@@ -78,7 +78,6 @@ const TABLE: readonly Line[] = [
         "node:*",
         "fastify",
         "undici",
-        "jose",
         "@sinclair/typebox",
         "@sinclair/typebox/compiler",
         "@sinclair/typebox/errors",

@@ -2,12 +2,14 @@
 // digests of their passwords. So keys are rows of their own, in group 1, and each one names a user.
 //
 // README.md in src/adapters/dynamodb/store describes the format.
-import { BasaltError, bytesOf, prefixEnd } from "../base/index";
+import { randomBytes } from "node:crypto";
+import { prefixEnd } from "../base/index";
 import type { ByteString } from "../base/index";
 import { eachPage } from "../kv/index";
 import type { Session, Steps } from "../kv/index";
 import { FIRST_GROUP } from "../routing/index";
 import { groupRowKey } from "../storage/index";
+import { decodeJsonRow, encodeJsonRow, utf8Of } from "./json-rows";
 
 export interface AccessKey {
   readonly id: string;
@@ -20,10 +22,15 @@ export interface AccessKey {
 /** The key's id follows. */
 export const ACCESS_KEY_PREFIX = groupRowKey(FIRST_GROUP, "accessKey");
 export const ACCESS_KEY_PAGE = { maxRows: 500, maxBytes: 1024 * 1024 } as const;
-const FORMAT = "\x01";
 
-function utf8Of(text: string): ByteString {
-  return Buffer.from(text).toString("latin1");
+/** A node trusts a key for this long after it has begun to read it. */
+export const KEY_LEASE_MS = 1000;
+/** Allows for clocks that run at different speeds. */
+export const KEY_DELETION_WAIT_MS = 1.1 * KEY_LEASE_MS;
+
+export function newAccessKey(user: string, createdMs: number): AccessKey {
+  const id = `BK${randomBytes(9).toString("hex").toUpperCase()}`;
+  return { id, secret: randomBytes(20).toString("hex"), user, createdMs };
 }
 
 export function accessKeyRow(id: string): ByteString {
@@ -31,13 +38,12 @@ export function accessKeyRow(id: string): ByteString {
 }
 
 export function encodeAccessKey({ id, secret, user, createdMs }: AccessKey): ByteString {
-  return FORMAT + utf8Of(JSON.stringify({ id, secret, user, createdMs }));
+  return encodeJsonRow({ id, secret, user, createdMs });
 }
 
 /** Throws BasaltError CORRUPT_ROW. */
 export function decodeAccessKey(value: ByteString): AccessKey {
-  if (!value.startsWith(FORMAT)) throw new BasaltError("CORRUPT_ROW", "An access key has an unknown format.");
-  return JSON.parse(bytesOf(value).toString("utf8", FORMAT.length)) as AccessKey;
+  return decodeJsonRow(value, "An access key") as AccessKey;
 }
 
 /** The rows of all keys that name one of these users. */

@@ -19,6 +19,9 @@ export { denialOfKey, denialOfRange } from "./api-rights";
 export {
   ACCESS_KEY_PAGE,
   ACCESS_KEY_PREFIX,
+  KEY_DELETION_WAIT_MS,
+  KEY_LEASE_MS,
+  newAccessKey,
   accessKeyRow,
   decodeAccessKey,
   encodeAccessKey,
@@ -26,3 +29,13 @@ export {
 export type { AccessKey } from "./access-key-rows";
 export { RIGHTS, ROLES, grants, rolesWith } from "./roles";
 export type { Right, Role } from "./roles";
+export { AuditLog } from "./audit/audit-log";
+export type { Audit, AuditEvent } from "./audit/audit-log";
+export type { StoredEntry } from "./audit/audit-rows";
+export { textOfUtf8, utf8Of } from "./json-rows";
+export { LoginThrottle } from "./login-throttle";
+export { addSigningKey, readSigningKeys } from "./tokens/signing-keys";
+export { Tokens } from "./tokens/tokens";
+export { changeUser, rowOfChanged } from "./user-changes";
+export type { UserChange } from "./user-changes";
+export { passwordHash } from "./user-rules";

@@ -13,6 +13,7 @@ import { MetaField, metaKey, notInMemory, versionBytes } from "../storage/index"
 import type { Storage } from "../storage/index";
 import { accessKeyRowsOf } from "./access-key-rows";
 import type { CommandCatalog } from "./command-catalog";
+import { ROLES } from "./roles";
 import { RULE_UNKNOWN } from "./rule-errors";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
 
@@ -20,6 +21,8 @@ export const USERS_VERSION = metaKey(MetaField.user);
 /** The user's name follows. */
 export const USER_PREFIX = `${USERS_VERSION}\0`;
 const FORMAT = "\x01";
+/** Puts roles and the version of the passwords before a row of the first format. */
+const FORMAT_WITH_ROLES = "\x02";
 const OWN_PASSWORDS = "\0";
 /** The password is that of the parameter `requirepass`. */
 const SERVER_PASSWORD = "\x01";
@@ -36,6 +39,14 @@ export interface UserChanges {
 }
 
 export function encodeUser(rules: UserRules): ByteString {
+  const { roles, passwordVersion } = rules;
+  if (roles.length === 0 && passwordVersion === "") return encodeRules(rules);
+  const bits = roles.reduce((sum, role) => sum | (1 << ROLES.indexOf(role)), 0);
+  const head = FORMAT_WITH_ROLES + String.fromCharCode(bits, passwordVersion.length);
+  return head + passwordVersion + encodeRules(rules);
+}
+
+function encodeRules(rules: UserRules): ByteString {
   if (!rules.usesServerPassword) return FORMAT + OWN_PASSWORDS + rules.describeForStorage();
   const withoutPassword = rules.copy();
   withoutPassword.applyAll(["resetpass"]);
@@ -44,6 +55,15 @@ export function encodeUser(rules: UserRules): ByteString {
 
 /** `password` is the value of `requirepass`. Throws BasaltError CORRUPT_ROW. */
 export function decodeUser(row: ByteString, catalog: CommandCatalog, password: ByteString): UserRules {
+  if (!row.startsWith(FORMAT_WITH_ROLES)) return decodeRules(row, catalog, password);
+  const rulesAt = 3 + row.charCodeAt(2);
+  const user = decodeRules(row.slice(rulesAt), catalog, password);
+  user.roles = ROLES.filter((_, at) => (row.charCodeAt(1) & (1 << at)) !== 0);
+  user.passwordVersion = row.slice(3, rulesAt);
+  return user;
+}
+
+function decodeRules(row: ByteString, catalog: CommandCatalog, password: ByteString): UserRules {
   const user = new UserRules({ catalog, allowsAllChannels: false });
   const text = row.slice(FORMAT.length + SERVER_PASSWORD.length);
   const rules = joinSelectors(wordsOf(text));

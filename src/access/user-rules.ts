@@ -31,6 +31,8 @@ export class UserRules {
   usesServerPassword = false;
   /** No rule changes them, not even `reset`. */
   roles: readonly Role[] = [];
+  /** The time at which the passwords were stored. Empty if that is not known. */
+  passwordVersion: ByteString = "";
   /** The first one is the root selector. */
   selectors: readonly Selector[];
   /** The result of `describe`, until a rule is applied. It takes a while to find, so it is kept with a stored user, too. */
@@ -65,6 +67,7 @@ export class UserRules {
     const { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword, roles } = this;
     Object.assign(copy, { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword, roles });
     copy.selectors = this.selectors.map((selector) => selector.copy());
+    copy.passwordVersion = this.passwordVersion;
     copy.description = this.description;
     return copy;
   }

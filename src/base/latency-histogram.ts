@@ -45,6 +45,25 @@ export class LatencyHistogram {
     return seen;
   }
 
+  add(other: LatencyHistogram): void {
+    if (other.count === 0) return;
+    other.counts.forEach((count, bucket) => (this.counts[bucket]! += count));
+    this.count += other.count;
+    this.sum += other.sum;
+    this.max = Math.max(this.max, other.max);
+  }
+
+  /** The values that were recorded after an earlier copy was made. After a reset, that is all of them. */
+  since(earlier: LatencyHistogram): LatencyHistogram {
+    const later = new LatencyHistogram();
+    later.add(this);
+    if (earlier.counts.some((count, bucket) => count > this.counts[bucket]!)) return later;
+    earlier.counts.forEach((count, bucket) => (later.counts[bucket]! -= count));
+    later.count -= earlier.count;
+    later.sum -= earlier.sum;
+    return later;
+  }
+
   reset(): void {
     this.counts.fill(0);
     this.count = 0;

@@ -27,6 +27,8 @@ export const Level = {
   reports: 4,
   /** Backups of the whole cluster. */
   backups: 4,
+  /** Roles, tokens, the audit log, and the names and status of shards. */
+  management: 4,
   /** Transactions that are rolled back if one of their commands fails. */
   allOrNothing: 4,
 } as const;

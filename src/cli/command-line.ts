@@ -46,6 +46,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     meaning: "turn on the features of a new release when all nodes run it",
   },
   { name: "access-keys", arguments: "COMMAND", meaning: "manage the keys of the DynamoDB API's clients" },
+  { name: "tokens", arguments: "COMMAND", meaning: "replace the key that signs the tokens of the HTTP APIs" },
   { name: "backup", arguments: "DIR", meaning: "write one moment of a running cluster to a folder" },
   { name: "restore", arguments: "DIR", meaning: "load such a folder into an empty cluster of any size" },
   { name: "import", arguments: "FILE", meaning: "load a dump file, a live Redis or an export of DynamoDB" },
@@ -65,6 +66,7 @@ const HAVE_HELP: readonly string[] = [
   "reshard",
   "upgrade",
   "access-keys",
+  "tokens",
   "backup",
   "restore",
   "import",
@@ -128,6 +130,8 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       return (await import("./upgrade.js")).runUpgrade(rest, line);
     case "access-keys":
       return (await import("./access-keys.js")).runAccessKeys(rest, line);
+    case "tokens":
+      return (await import("./tokens.js")).runTokens(rest, line);
     case "backup":
       return (await import("./backup/backup-commands.js")).runBackup(rest, line);
     case "restore":

@@ -246,12 +246,13 @@ class LocalCluster {
   }
 
   /** Reports new leaders, which the nodes' logs name. All nodes log the same ones, so only the first living node counts. */
-  private read({ id, redisPort }: LocalNode, text: string): void {
+  private read({ id, redisPort, managerPort }: LocalNode, text: string): void {
     const leaders = NEW_LEADERS.exec(text)?.[1];
     if (!this.isIntroduced && (leaders !== undefined || text.includes('"msg":"this node leads"'))) {
       this.isIntroduced = true;
+      const consoleLine = managerPort === "off" ? "" : `The console is at http://${HOST}:${managerPort}/\n`;
       this.line.print(
-        `Connect to any node, for example: redis-cli -p ${redisPort}\nTo see a failover, kill a node: kill -9 ${this.processes.get(id)?.pid}\nCtrl-C stops all nodes.\n`,
+        `Connect to any node, for example: redis-cli -p ${redisPort}\n${consoleLine}To see a failover, kill a node: kill -9 ${this.processes.get(id)?.pid}\nCtrl-C stops all nodes.\n`,
       );
     }
     if (leaders === undefined || this.isStopping || id !== Math.min(...this.processes.keys())) return;

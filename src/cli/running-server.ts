@@ -5,6 +5,7 @@ import type { Logger } from "../observability/index";
 export interface RunningServer {
   /** The open ports by name. A port that was configured as 0 has its real number here. */
   readonly ports: Readonly<Record<string, number>>;
+  readonly consoleUrl?: string | undefined;
   /** Resolves if the server has to stop because of an error. It has ended its work by then. */
   readonly failed: Promise<Error>;
   /** Resolves when a client sends SHUTDOWN. */

@@ -69,6 +69,7 @@ export async function run(
     return ExitCode.cannotStart;
   }
   logger.info({ ports: server.ports, ...details, version: options.version }, "ready");
+  if (server.consoleUrl !== undefined) logger.info(`The console is at ${server.consoleUrl}`);
 
   const shutdown = server.stopRequested.then(() => "SHUTDOWN");
   const failed = server.failed.then((error) => ({ error }));

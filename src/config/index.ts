@@ -9,7 +9,7 @@ export { defaultOf, optionsHelp, serverOptionsHelp } from "./help-text";
 export { loadOptions } from "./option-values";
 export { clientOptions, clusterOptions, jobOptions } from "./client-options";
 export { localClusterOptions } from "./local-cluster-options";
-export { accessKeyOptions, exportOptions, importOptions } from "./transfer-options";
+export { accessKeyOptions, tokenOptions, exportOptions, importOptions } from "./transfer-options";
 export { withoutSecrets } from "./secrets";
 export { nearest } from "./nearest-name";
 export { environmentName, optionName } from "./option-table";

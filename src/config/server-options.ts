@@ -91,6 +91,18 @@ export const serverOptions = {
     meaning: "TLS on the ports of all APIs, with Redis's files",
     owner: "server",
   }),
+  tokenLifetime: option<number>({
+    kind: secondsKind(1, 30 * 86_400),
+    default: { value: 3600 },
+    meaning: "how long a token of the HTTP APIs is valid",
+    owner: "http",
+  }),
+  auditRetention: option<number>({
+    kind: secondsKind(1, 3650 * 86_400),
+    default: { value: 90 * 86_400 },
+    meaning: "how long the audit log keeps an entry",
+    owner: "http",
+  }),
   versionRetention: option<number>({
     kind: secondsKind(1, 365 * 86_400),
     default: { value: 30 * 60 },

@@ -82,3 +82,13 @@ export const importOptions = {
   ...dynamoDbLogin,
   ...certificates,
 };
+
+export const tokenOptions = {
+  ...accessKeyOptions,
+  endpoint: option<string>({
+    kind: textKind("URL"),
+    default: { value: "http://127.0.0.1:8081" },
+    meaning: "the manager's port on any node",
+    owner: "http",
+  }),
+};

@@ -24,3 +24,5 @@ export { Receiver } from "./receiver";
 export { plainRequest } from "./forwarding";
 export type { RequestServer } from "./receiver";
 export { Retries } from "./retries";
+export { jsonCodec } from "./operations/json-codec";
+export { outcomeOf } from "./operations/outcome-of";

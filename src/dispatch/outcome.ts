@@ -10,6 +10,8 @@ export type NotRunReason =
   | "overloaded"
   /** The request adds data, and the disks are short. */
   | "noSpace"
+  /** The request would change a shard that an operator has made read-only. */
+  | "readOnly"
   /** The request, its effects or its reply exceed a limit. */
   | "tooLarge";
 

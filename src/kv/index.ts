@@ -51,3 +51,4 @@ export { OwnedView } from "./long/owned-view";
 export type { ReadView } from "./long/owned-view";
 export type { SlotRange } from "./reader";
 export { hasUsableReplica, holdsReplica } from "./placement";
+export { READ_ONLY_ROW, ReadOnlyGroups, decodeReadOnly, encodeReadOnly } from "./read-only-groups";

@@ -5,6 +5,7 @@
 import type { ByteString } from "../base/index";
 import type { Route, WantedNodes } from "../routing/index";
 import type { Evaluator } from "./evaluator";
+import type { ReadOnlyGroups } from "./read-only-groups";
 
 /** A group, as one node sees it. */
 export interface Site {
@@ -30,6 +31,7 @@ export interface Placement {
   readonly slotRoutes?: readonly Route[];
   /** The nodes whose replicas of a group have caught up once. undefined if every node has one. */
   nodesOf?(group: number): WantedNodes | undefined;
+  readonly readOnly?: ReadOnlyGroups;
 }
 
 /** Whether a node has a replica of the group that has caught up once. */

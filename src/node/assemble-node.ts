@@ -18,6 +18,8 @@ import { orderedRangesOf } from "../routing/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
 import { multiKeyCallsOf } from "./cluster/multi-key-calls";
+import { NO_NETWORK } from "./cluster/lone-links";
+import { newAccess } from "./node-access";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
 import { Node } from "./node";
 import type { NodeOptions } from "./node-options";
@@ -26,6 +28,8 @@ import { configRewriter, parametersOf, settingsOf } from "./redis-config";
 
 interface Above {
   cluster?: Cluster | undefined;
+  /** The same, or the control plane of a node without a network, once it is needed. */
+  control?: Cluster | undefined;
   redis?: RedisServer;
   node?: Node;
 }
@@ -48,12 +52,19 @@ export function assembleNode(options: NodeOptions): Node {
     const monitor = newDiskMonitor(settings, options, above);
     const diskSpace = monitor ?? UNMEASURED_DISK;
     const dispatch = newDispatch(shards, options);
-    const cluster = (above.cluster = newCluster(shards, { diskSpace, ...dispatch }, options, above));
+    const newControl = (given: NodeOptions): Cluster | undefined =>
+      (above.control = newCluster(shards, { diskSpace, ...dispatch }, given, above));
+    const cluster = (above.cluster = newControl(options));
+    // Nobody has asked a node that is alone to split its shards.
+    const tuning = { balancer: { isOnAtFirst: false }, ...options.tuning };
+    const loneControl = (): Cluster => newControl({ ...options, network: NO_NETWORK, tuning })!;
     const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace, ...dispatch }, options));
     const operations = newOperations(shards, redis, dispatch.receiver, options);
     const ordered = newOrdered(shards, operations, options);
     const tables = newTables(shards, operations, options);
-    return (above.node = new Node({ shards, monitor, cluster, redis, operations, ordered, tables }, options));
+    const access = newAccess(redis, operations, options);
+    const parts = { shards, monitor, cluster, loneControl, redis, operations, ordered, tables, access };
+    return (above.node = new Node(parts, options));
   } catch (error) {
     shards.stop();
     throw error;
@@ -105,8 +116,8 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
       (above.redis?.statistics.commandsTotal ?? 0) + (above.node?.operations.requestsTotal ?? 0),
     isHeld: () => above.redis?.pause.isActive === true,
     elected: () => {
-      above.cluster?.reporter.soon();
-      above.cluster?.jobs.elected();
+      above.control?.reporter.soon();
+      above.control?.jobs.elected();
     },
     opened: (group) => {
       above.redis?.serve(group.evaluator);
@@ -167,6 +178,11 @@ function newCluster(
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
     calls: () => multiKeyCallsOf(above.redis!),
     newLock: () => new AllKeysLock(above.redis!.coordinator!),
+    readOnly: placement.readOnly,
+    access: () => above.redis!.access,
+    audit: (event) => above.node!.access.audit.record(event),
+    traffic: () => above.node!.traffic,
+    spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,
     transactions: transactions.router,
     ...shared,

@@ -106,7 +106,14 @@ export class NodeShards {
     this.sites = new GroupSites(this.first, config.nodeId, this.reports);
     const sites = this.sites.all;
 
-    const catalog = (this.catalog = new ShardCatalog({ storage, scheduler, group: FIRST_GROUP, evaluator }));
+    const keepsFacts = (): boolean => options.disk.level.current >= Level.management;
+    const catalog = (this.catalog = new ShardCatalog({
+      storage,
+      scheduler,
+      group: FIRST_GROUP,
+      evaluator,
+      keepsFacts,
+    }));
     const { routes, writer } = catalog;
     this.updateSites();
     const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog, scheduler));

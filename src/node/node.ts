@@ -2,11 +2,19 @@
 import type { TableStore } from "../adapters/dynamodb/store/index";
 import type { OrderedStore } from "../adapters/grpc/ordered/index";
 import type { RedisServer } from "../adapters/redis/index";
-import { completeRestoring, foundShards, refuseIncompleteCheckpoint } from "../cluster/index";
-import type { RedisPorts } from "../cluster/index";
+import {
+  BalancerSettings,
+  isFinished,
+  readJobs,
+  completeRestoring,
+  foundShards,
+  refuseIncompleteCheckpoint,
+} from "../cluster/index";
+import type { RedisPorts, TrafficSample } from "../cluster/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
 import type { DiskSpaceMonitor } from "./disk-space-monitor";
+import type { NodeAccess } from "./node-access";
 import type { NodeOptions } from "./node-options";
 import type { NodeShards } from "./node-shards";
 import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readiness";
@@ -17,6 +25,9 @@ export interface NodeParts {
   readonly monitor: DiskSpaceMonitor | undefined;
   /** Undefined if the node has no network. */
   readonly cluster: Cluster | undefined;
+  /** Builds the control plane for a node without a network. */
+  readonly loneControl: () => Cluster;
+  readonly access: NodeAccess;
   readonly redis: RedisServer;
   readonly operations: Operations;
   readonly ordered: OrderedStore;
@@ -31,18 +42,25 @@ export class Node {
   readonly operations: Operations;
   readonly ordered: OrderedStore;
   readonly tables: TableStore;
+  readonly access: NodeAccess;
+  /** The samples of the last minutes, oldest first. The server takes them. */
+  traffic: readonly TrafficSample[] = [];
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
   readonly failed: Promise<Error>;
   /** Set at once when the storage fails. `failed` waits until the clients have their error replies. */
   storageFailure: Error | undefined;
   /** Resolves `failed`. */
   fail: (error: Error) => void = () => undefined;
-  private readonly monitor: DiskSpaceMonitor | undefined;
+  private readonly loneControl: () => Cluster;
+  private lone: Cluster | undefined;
+  private ports: RedisPorts = { plain: undefined, tls: undefined };
+  private isStopping = false;
+  readonly monitor: DiskSpaceMonitor | undefined;
   /** The node is the only member, so it leads without an election. */
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, redis, operations, ordered, tables }: NodeParts,
+    { shards, monitor, cluster, redis, operations, ordered, tables, access, loneControl }: NodeParts,
     private readonly options: NodeOptions,
   ) {
     this.shards = shards;
@@ -52,6 +70,8 @@ export class Node {
     this.operations = operations;
     this.ordered = ordered;
     this.tables = tables;
+    this.access = access;
+    this.loneControl = loneControl;
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
   }
@@ -69,6 +89,8 @@ export class Node {
     shards.startUpkeep();
     this.ordered.start();
     this.tables.start();
+    this.access.audit.start();
+    shards.placement.readOnly.refresh();
     if (monitor !== undefined) await monitor.start();
     loadRedisTable(config, redis);
     redis.start();
@@ -107,13 +129,37 @@ export class Node {
    */
   async listen(ports: RedisPorts): Promise<void> {
     const { cluster, redis, shards } = this;
-    if (cluster === undefined) return;
+    this.ports = ports;
+    if (cluster === undefined) return void (this.hasControlWork && this.control);
     await cluster.listen(redis, ports);
     if (this.isAlone) return;
     void cluster
       .connected()
       .then((isMember) => isMember && shards.host.start())
       .catch(this.fail);
+  }
+
+  /** The control plane. A node without a network builds it on first use, so it costs nothing before. undefined if that is too late. */
+  get control(): Cluster | undefined {
+    if (this.cluster === undefined && this.lone === undefined && !this.isStopping) {
+      this.lone = this.loneControl();
+      this.lone.listen(this.redis, this.ports).catch(this.fail);
+    }
+    return this.cluster ?? this.lone;
+  }
+
+  /** Whether the manager has left jobs unfinished, or has turned the balancer on. */
+  private get hasControlWork(): boolean {
+    const { disk, scheduler } = this.options;
+    const settings = new BalancerSettings({ ...disk, scheduler, evaluator: this.shards.first.evaluator });
+    return settings.read().mode === "on" || !readJobs(disk.storage).jobs.every(isFinished);
+  }
+
+  /** Resolves when all connected nodes have applied this entry of group 1, and have taken its users and read-only shards. */
+  spread(index: number): Promise<void> {
+    return new Promise((released) =>
+      this.redis.confirmations.afterEntry(index).waitFor(1, { released, lost: () => released() }),
+    );
   }
 
   /** Why clients should use another node; undefined if this one is ready. */
@@ -127,7 +173,9 @@ export class Node {
   /** The Raft host calls this. All groups have stopped by then. */
   storageFailed(error: Error): void {
     this.storageFailure = error;
-    this.cluster?.halt();
+    this.isStopping = true;
+    (this.cluster ?? this.lone)?.halt();
+    this.access.audit.stop();
     this.ordered.stop();
     this.tables.stop();
     this.shards.halt();
@@ -142,13 +190,15 @@ export class Node {
   async stop(): Promise<void> {
     const { cluster, redis } = this;
     const { scheduler, disk } = this.options;
+    this.isStopping = true;
     this.ordered.stop();
     this.tables.stop();
     await cluster?.leave(redis);
     await redis.close();
+    this.access.audit.stop();
     this.monitor?.stop();
     this.shards.stop();
-    await cluster?.stop();
+    await (cluster ?? this.lone)?.stop();
     // The end of this turn may still request rows. Storage must stay open until then; closing it drops the requests.
     await new Promise<void>((resolve) => scheduler.atTurnEnd("send", resolve));
     await disk.storage.close();

@@ -68,3 +68,4 @@ export { shardsService } from "./admin/shards-service";
 export { definitionOf, streamService, unaryService } from "./admin/unary-service";
 export type { Handlers, PortService } from "./admin/unary-service";
 export { upgradesService } from "./admin/upgrades-service";
+export { CLIENT_HEADER } from "./admin/admin-client";

@@ -7,7 +7,7 @@ import * as path from "node:path";
 import { loadAddon } from "../addon/index";
 import { SeededRandom, assert } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
-import { NodeLevel, clusterStart, routesPage } from "../cluster/index";
+import { NodeLevel, addressOf, clusterStart, routesPage } from "../cluster/index";
 import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
@@ -26,6 +26,7 @@ import { memoryShares } from "./memory-budget";
 import { addApiMetrics } from "./metrics/api-metrics";
 import { addMoveMetrics } from "./metrics/move-metrics";
 import { nodeMetrics } from "./metrics/node-metrics";
+import { TrafficSampler } from "./metrics/traffic-sampler";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
@@ -38,6 +39,7 @@ import type { OtlpTracer } from "./traces/otlp-tracer";
 export interface RunningServer {
   /** Open ports by name. */
   readonly ports: Readonly<Record<string, number>>;
+  readonly consoleUrl?: string | undefined;
   /** Stops accepting connections, finishes the commands under way and closes the data directory. */
   stop(): Promise<void>;
   /**
@@ -89,11 +91,14 @@ export async function startServer(
     maxConnections: apiConnectionsWithin(openFilesLimit(), tablesIn(config.dataDir), config.maxClients),
   });
   const mirror = mirrorOf(node, router, surroundings);
+  const traffic = new TrafficSampler(node, apis.statistics, surroundings.clock);
   let metricsServer: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
     mirror?.stop();
     await metricsServer?.close();
+    traffic.stop();
     await apis.close();
+    if (node.whyNotReady() === undefined) await node.access.audit.flush();
     await node.stop().finally(() => tracer?.stop());
   };
   try {
@@ -110,13 +115,19 @@ export async function startServer(
     await node.listen({ plain: ports["redis"], tls: ports["redisTls"] });
     if (cluster !== undefined) ports["grpc"] = cluster.port;
     Object.assign(ports, await apis.listen());
+    traffic.start();
     router.cluster.announce(ports["router"] ?? 0);
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.
     await stop().catch(() => undefined);
     throw error;
   }
-  return { ports, stop, failed: node.failed, stopRequested };
+  const { manager } = ports;
+  const scheme = certificates !== undefined && apisUseTls(config) ? "https" : "http";
+  // Without a password, the console serves only this machine, by a local name.
+  const host = /^(?:0\.0\.0\.0|::)$/.test(config.host) ? "localhost" : config.host;
+  const consoleUrl = manager === undefined ? undefined : `${scheme}://${addressOf(host, manager)}/`;
+  return { ports, consoleUrl, stop, failed: node.failed, stopRequested };
 }
 
 async function loadTracer(

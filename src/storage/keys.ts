@@ -67,6 +67,8 @@ export const MetaField = {
   balancer: 0x30,
   failovers: 0x31,
   restore: 0x32,
+  shardFacts: 0x40,
+  readOnlyGroups: 0x41,
 } as const;
 
 export const MAX_KEY_BYTES = 64 * 1024;

@@ -202,7 +202,8 @@ test("every error text of the sources is asserted", () => {
     ...["forwarding/forwarding", "several-groups/several-groups", "several-groups/spanning-errors"],
     ...["scripting/libraries", "several-groups/one-moment"],
   ];
-  const rare = errorTextsOf(rareTests.map((name) => join(units, `${name}.test.ts`)));
+  const manager = join(REPOSITORY, "test", "integration", "manager", "manager.test.ts");
+  const rare = errorTextsOf([manager, ...rareTests.map((name) => join(units, `${name}.test.ts`))]);
   // Errors of scripts end with the place in the script.
   const given = ALL.map(({ text }) => text.replace(/ script: .*$/, ""));
   const asserted = [...given, ...rare.map(({ shown: text }) => text)];

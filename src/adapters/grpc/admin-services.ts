@@ -31,9 +31,12 @@ import type {
   Shards,
   Upgrades,
 } from "../../peers/index";
+import type { Audit } from "../../access/index";
+import { audited } from "./audited-services";
 import { reflectionServices } from "./reflection-service";
 
 export interface AdministeredNode {
+  readonly audit?: Audit;
   readonly administration: RaftAdministration;
   readonly backups: BackupService;
   readonly balancer: BalancerCalls;
@@ -74,5 +77,5 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
       readSchema(RESHARDING_SCHEMA),
       distribution,
     ]),
-  ];
+  ].map((service) => (node.audit === undefined ? service : audited(service, node.audit)));
 }

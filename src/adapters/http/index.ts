@@ -1,5 +1,5 @@
 // The door of adapters/http/: the router's and the manager's API.
-export { managerServer } from "./manager/manager-server";
+export { managerMetricsServer, managerServer } from "./manager/manager-server";
 export type { RouterBackend } from "./router/backend";
 export { DEFAULT_TIMEOUT_MS } from "./router/calls";
 export { routerRoutes, routerServer } from "./router/router-server";

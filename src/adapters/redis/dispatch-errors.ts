@@ -31,6 +31,7 @@ export const ERR_DISK_IS_SHORT =
   "OOM command not allowed when the leader has less free disk space than 'min-free-disk'. Delete data or enlarge the disk";
 export const ERR_DISKS_ARE_SHORT =
   "OOM command not allowed when too few nodes of the cluster have as much free disk space as 'min-free-disk'. Delete data or enlarge the disks";
+export const ERR_READ_ONLY_SHARD = "READONLY You can't write against a read only shard.";
 export const ERR_MAX_CLIENTS = "ERR max number of clients reached";
 
 export const ERR_DENIED =

@@ -233,6 +233,7 @@ export class RedisServer implements ConnectionServer {
     });
     this.access = new AccessControl({
       commands: options.table.all,
+      clock,
       settings,
       storage: options.storage,
       broadcasts: this.broadcasts,

@@ -103,6 +103,11 @@ export class BalancerAdministration implements BalancerCalls {
     return refusal ?? this.getBalancer();
   }
 
+  async setRepairs(areOn: boolean): Promise<Answer<undefined>> {
+    const change = (settings: Settings): Settings => ({ ...settings, repairs: areOn ? "on" : "off" });
+    return this.whyNotDeciding() ?? (await this.change(change)) ?? { value: undefined };
+  }
+
   /** A node that is alone raises its level for this. */
   private get isTooOld(): boolean {
     return !this.options.level.use(Level.reports);

@@ -1,4 +1,5 @@
 // Tells operators what the balancer does: in the log, in `basalt balancer status`, and as counts for metrics.
+import type { Audit } from "../../access/index";
 import type { Clock } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { FIRST_GROUP } from "../../routing/index";
@@ -23,6 +24,15 @@ const PURPOSES: Readonly<Record<Cause, string>> = {
   load: "because of its load",
 };
 
+const ACTIONS: Readonly<Record<Step["kind"], string>> = {
+  moveReplica: "replica.move",
+  moveLeader: "shard.promote",
+  split: "job.split",
+  merge: "job.merge",
+  addShard: "shard.create",
+  emptyFirst: "job.evacuate",
+};
+
 export class BalancerLog {
   /** Oldest first. */
   latest: readonly LoggedStep[] = [];
@@ -39,16 +49,27 @@ export class BalancerLog {
   private told = new Map<number, News | undefined>();
 
   constructor(
-    private readonly options: { readonly clock: Clock; readonly logger: Pick<Logger, "info" | "warn"> },
+    private readonly options: {
+      readonly clock: Clock;
+      readonly logger: Pick<Logger, "info" | "warn">;
+      readonly audit?: Audit;
+    },
   ) {}
 
   started(step: Step): void {
     const { clock, logger } = this.options;
-    const text = `${actionText(step)}, ${PURPOSES[step.cause]}`;
+    const text = textOf(step);
+    this.audit(step);
     this.stepsTotal[step.cause]++;
     this.latest = [...this.latest.slice(1 - KEPT_STEPS), { atMs: Math.round(clock.wallMs()), text }];
     // The old leader logs a handover itself.
     if (step.kind !== "moveLeader") logger.info({ step: text }, "the balancer starts a change");
+  }
+
+  audit(step: Step, error?: string): void {
+    const resourceId = "shard" in step && !ACTIONS[step.kind].startsWith("job") ? String(step.shard) : "";
+    const event = { action: ACTIONS[step.kind], resourceId, detail: textOf(step), error };
+    void this.options.audit?.({ user: "(balancer)", via: "balancer", ...event });
   }
 
   observe(picture: Surveyed): void {
@@ -86,7 +107,7 @@ type News = keyof typeof NEWS;
 function newsOf({ node, state, isDraining, isLeaving }: SurveyedNode, picture: Surveyed): News | undefined {
   if (isLeaving || picture.copies === undefined) return undefined;
   if (isDraining) return isEmptied(node, picture) ? "drained" : undefined;
-  if (state !== "lost" || !picture.isOn) return undefined;
+  if (state !== "lost" || !(picture.repairs ?? picture.isOn)) return undefined;
   return isEmptied(node, picture) ? "replaced" : "lost";
 }
 
@@ -95,6 +116,10 @@ export function isEmptied(node: number, { shards }: Surveyed): boolean {
   return shards.every(({ shard, replicas, members, leader }) =>
     shard === FIRST_GROUP ? leader !== node : !replicas.includes(node) && !members.includes(node),
   );
+}
+
+function textOf(step: Step): string {
+  return `${actionText(step)}, ${PURPOSES[step.cause]}`;
 }
 
 function actionText(step: Step): string {

@@ -14,6 +14,8 @@ const MODES = ["unset", "on", "off"] as const;
 
 export interface Settings {
   readonly mode: (typeof MODES)[number];
+  /** Whether the copies of lost nodes are rebuilt. Absent if that follows the mode. */
+  readonly repairs?: "on" | "off";
   /** With its incarnation, so that a new node with the same id is not drained. */
   readonly draining: readonly { readonly node: number; readonly incarnation: number }[];
 }
@@ -65,9 +67,9 @@ export class BalancerSettings {
   }
 }
 
-export function encodeSettings({ mode, draining }: Settings): ByteString {
+export function encodeSettings({ mode, repairs, draining }: Settings): ByteString {
   return packNumbers(FORMAT, [
-    MODES.indexOf(mode),
+    MODES.indexOf(mode) + MODES.length * MODES.indexOf(repairs ?? "unset"),
     ...draining.flatMap(({ node, incarnation }) => [node, incarnation]),
   ]);
 }
@@ -75,13 +77,13 @@ export function encodeSettings({ mode, draining }: Settings): ByteString {
 /** Throws BasaltError CORRUPT_ROW. */
 export function decodeSettings(row: ByteString): Settings {
   const [number = -1, ...pairs] = unpackNumbers(FORMAT, row) ?? [];
-  const mode = MODES[number];
-  if (mode === undefined || pairs.length % 2 !== 0) {
+  const [mode, repairs] = [MODES[number % MODES.length], MODES[Math.floor(number / MODES.length)]];
+  if (mode === undefined || repairs === undefined || pairs.length % 2 !== 0) {
     throw new BasaltError(
       "CORRUPT_ROW",
       "The balancer's settings cannot be decoded. Restore this node from another copy.",
     );
   }
   const draining = pairs.flatMap((node, at) => (at % 2 === 0 ? [{ node, incarnation: pairs[at + 1]! }] : []));
-  return { mode, draining };
+  return { mode, draining, ...(repairs !== "unset" && { repairs }) };
 }

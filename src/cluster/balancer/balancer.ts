@@ -1,4 +1,5 @@
 // Runs the planner on the leader of group 1, and starts its steps. The catalog and the jobs carry them to their end.
+import type { Audit } from "../../access/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { SILENT_MS } from "../reports/cluster-reports";
@@ -20,6 +21,7 @@ export interface BalancerOptions {
   readonly isInCharge: () => boolean;
   /** Sends a message to one node, which may be this one. */
   readonly tell: (node: number, message: Buffer) => void;
+  readonly audit?: Audit;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly logger: Pick<Logger, "info" | "warn">;
@@ -95,6 +97,8 @@ export class Balancer {
       if (step.kind === "moveLeader" || this.isStopped || !isInCharge()) continue;
       const reason = await cluster.start(step);
       if (reason !== undefined) {
+        // A refused step is planned again in every round.
+        if (this.obstacles?.some((known) => known.reason === reason) !== true) this.log.audit(step, reason);
         refusals.push({ reason, shards: "shard" in step ? [step.shard] : [] });
         continue;
       }

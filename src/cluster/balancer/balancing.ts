@@ -1,4 +1,5 @@
 // Builds the balancer and the health checks of one node, and runs them.
+import type { Audit } from "../../access/index";
 import { Level } from "../../base/index";
 import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
@@ -39,6 +40,7 @@ export interface BalancingOptions {
   readonly addressOf: (node: number) => string;
   /** Sends a message to another node. */
   readonly tell: (node: number, message: Buffer) => void;
+  readonly audit?: Audit;
   readonly balancerTuning?: BalancerTuning | undefined;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -62,7 +64,7 @@ export class Balancing {
   readonly handovers: Handovers;
   private readonly survey: Survey;
   private readonly balancer: Balancer;
-  private readonly history: FailoverHistory;
+  readonly history: FailoverHistory;
   private readonly settings: BalancerSettings;
   private readonly leadershipBalance: LeadershipBalance;
   private isToBeTurnedOn: boolean;

@@ -17,7 +17,7 @@ export interface CatalogClusterOptions {
   readonly directory: Pick<NodeDirectory, "nodes">;
   readonly catalog: Pick<ShardCatalog, "routes">;
   readonly replicaControl: ReplicaControl;
-  readonly jobs: Pick<Jobs, "list" | "submit" | "balancerGroups">;
+  readonly jobs: Pick<Jobs, "list" | "submit" | "balancerGroups"> & Partial<Pick<Jobs, "isReadOnly">>;
 }
 
 const CHANGED_MEANWHILE = "the catalog has changed meanwhile; the next round plans again";
@@ -53,7 +53,8 @@ export class CatalogCluster implements BalancedCluster {
       hasKeys: slots.has(id) || ordered.has(id),
       isBalancerMade: made.has(id),
       sibling: siblings.get(id) ?? 0,
-      isInJob: inJob.has(id),
+      // The keys of a read-only shard stay, too.
+      isInJob: inJob.has(id) || jobs.isReadOnly?.(id) === true,
       jobEndedMs: endedMs.get(id) ?? 0,
     }));
     const members = this.members.map(({ node, incarnation, address, isLeaving }) => {

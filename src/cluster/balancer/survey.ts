@@ -91,6 +91,7 @@ export class Survey {
       layout.copies && Math.min(layout.copies, layout.members.filter(({ mayVote }) => mayVote).length);
     return {
       isOn: settings.mode === "on",
+      ...(settings.repairs !== undefined && { repairs: settings.repairs === "on" }),
       copies: layout.copies,
       splitBytes,
       hasJob: layout.hasJob,

@@ -6,6 +6,7 @@ import { assert } from "../../base/index";
 import { FIRST_CATALOG } from "../../routing/index";
 import type { Catalog, CatalogChange, RouteEngine, Timestamp } from "../../routing/index";
 import { HEAD_KEY, changeKey, encodeChange, rowsOfCatalog, rowsOfChange, versionOf } from "./catalog-rows";
+import { factsOfChange } from "./shard-facts";
 
 /**
  * - `stale`: the catalog has another version, so nothing was changed.
@@ -30,6 +31,7 @@ export class CatalogWriter {
   constructor(
     private readonly evaluator: Evaluator,
     private readonly engine: RouteEngine,
+    private readonly keepsFacts: () => boolean = () => false,
   ) {}
 
   /** After `changed`, this node's copy shows the change, too. */
@@ -73,8 +75,9 @@ export class CatalogWriter {
     if (typeof change === "string") return refuse(change);
 
     const rows = rowsOfChange(change);
+    const facts = this.keepsFacts() ? factsOfChange(engine.catalog, change, versionMs) : [];
     // The first catalog is not stored until it changes.
-    for (const [key, value] of head === null ? [...rowsOfCatalog(FIRST_CATALOG), ...rows] : rows) {
+    for (const [key, value] of [...(head === null ? rowsOfCatalog(FIRST_CATALOG) : []), ...rows, ...facts]) {
       if (value === undefined) session.delete(key);
       else session.put(key, value);
     }

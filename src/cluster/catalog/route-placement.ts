@@ -1,6 +1,7 @@
 // Finds the group of a slot by this node's copy of the catalog.
 import { SLOT_COUNT, assert } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
+import { ReadOnlyGroups } from "../../kv/index";
 import type { Placement, Site } from "../../kv/index";
 import { orderedRouteOf, ownerOfRow, settledNodesOf } from "../../routing/index";
 import type { KeySet, Route, RouteEngine, WantedNodes } from "../../routing/index";
@@ -13,6 +14,7 @@ import { hasSharedRows } from "./shared-rows";
 export class RoutePlacement implements Placement {
   only: Site | undefined;
   /** Owners that this node knows ahead of its copy of the catalog. */
+  readonly readOnly: ReadOnlyGroups;
   readonly owners: KnownOwners;
   private sites: ReadonlyMap<number, Site> = new Map();
   /** Slots that groups led by this node have released, as far as there are any. */
@@ -35,6 +37,7 @@ export class RoutePlacement implements Placement {
     private readonly copy: { readonly isCurrent: boolean },
     scheduler: Scheduler,
   ) {
+    this.readOnly = new ReadOnlyGroups(storage);
     this.owners = new KnownOwners(routes, scheduler, () => this.refresh());
     for (const site of all) if (site.evaluator?.available === true) this.leads(site);
     this.refresh();

@@ -13,6 +13,8 @@ export interface ShardCatalogOptions {
   /** The group that stores the catalog, and its evaluator on this node. */
   readonly group: number;
   readonly evaluator: Evaluator;
+  /** Whether the cluster's level allows the rows of `shard-facts.ts`. */
+  readonly keepsFacts?: () => boolean;
 }
 
 export class ShardCatalog {
@@ -22,7 +24,7 @@ export class ShardCatalog {
 
   constructor(private readonly options: ShardCatalogOptions) {
     const { storage, scheduler, group, evaluator } = options;
-    this.writer = new CatalogWriter(evaluator, this.routes);
+    this.writer = new CatalogWriter(evaluator, this.routes, options.keepsFacts);
     this.feed = new CatalogFeed({ storage, scheduler, group, engine: this.routes });
   }
 

@@ -13,7 +13,7 @@ import { KeySet, MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES
 import type { Catalog } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
-import { isFinished } from "./job";
+import { addedGroups, isFinished } from "./job";
 import type { Job, JobRequest, Leg } from "./job";
 import { DEFAULT_BYTES_PER_SECOND } from "./jobs";
 import type { Jobs } from "./jobs";
@@ -22,6 +22,13 @@ import type { Jobs } from "./jobs";
 const PROGRESS = { precopy: 0, deltasync: 0.6, validation: 0.65, cutover: 0.95 } as const;
 /** Ordered keys count like this many slots in a job's progress. */
 const ORDERED_WEIGHT = 1024;
+
+/** A job for the manager. It travels as JSON, so it has no keys. */
+export interface ManagedJob extends Omit<JobMessage, "moved" | "remaining"> {
+  readonly sources: readonly number[];
+  readonly targets: readonly number[];
+  readonly totalKeys: number;
+}
 
 export class JobAdministration implements Resharding {
   constructor(
@@ -57,6 +64,31 @@ export class JobAdministration implements Resharding {
     if (action !== "pause" && action !== "resume" && action !== "cancel")
       return refused("INVALID_ARGUMENT", "The action must be pause, resume or cancel.");
     return this.answerOf(await this.jobs.steer(id, action === "resume" ? "run" : action));
+  }
+
+  describe(job: Job): ManagedJob {
+    const { moved, remaining, ...message } = this.messageOf(job);
+    const { request } = job;
+    const legs = [...moved, ...remaining];
+    // A job that waits has no plan yet.
+    const named =
+      "shards" in request
+        ? request.shards
+        : "shard" in request && request.kind !== "move"
+          ? [request.shard]
+          : [];
+    const into = "into" in request && request.into !== undefined ? [request.into] : [];
+    const targets = legs.length > 0 ? legs.map(({ target }) => target) : into;
+    const sources =
+      legs.length > 0 ? legs.map(({ source }) => source) : named.filter((id) => !into.includes(id));
+    const sorted = (ids: readonly number[]): number[] => [...new Set(ids)].sort((one, other) => one - other);
+    const totalKeys = job.totalKeys ?? 0;
+    return {
+      ...message,
+      sources: sorted(sources),
+      targets: sorted([...addedGroups(job), ...targets]),
+      totalKeys,
+    };
   }
 
   private answerOf(answer: Answer<Job>): Answer<JobMessage> {
@@ -135,7 +167,7 @@ export class JobAdministration implements Resharding {
           : "cutover";
     return {
       id,
-      kind: request.kind,
+      kind: request.kind === "gather" ? "merge" : request.kind,
       origin,
       state: isFinished(job) || wish === "run" ? state : wish === "pause" ? "paused" : "cancelling",
       phase: isFinished(job) ? "" : (running?.phase ?? idlePhase),

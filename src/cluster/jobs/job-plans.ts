@@ -4,6 +4,7 @@ import { FIRST_GROUP, KeySet, slotsOnRing } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
+import { addedGroups, removedGroups } from "./job";
 import type { Job, JobPlan, JobRequest, Leg } from "./job";
 
 export interface PlanFacts {
@@ -18,7 +19,8 @@ export function planOf(request: JobRequest, facts: PlanFacts): JobPlan | Refused
   const groups = presentGroups(catalog);
   const named = [
     ...("shard" in request ? [request.shard] : []),
-    ...("into" in request ? [request.into] : []),
+    ...("shards" in request ? request.shards : []),
+    ...("into" in request && request.into !== undefined ? [request.into] : []),
   ];
   const unknown = named.find((group) => !groups.includes(group));
   if (unknown !== undefined)
@@ -45,7 +47,11 @@ export function planOf(request: JobRequest, facts: PlanFacts): JobPlan | Refused
         legs: legsTo(catalog.nextGroup, KeySet.ofGroup(catalog, FIRST_GROUP), catalog),
       };
     case "split":
-      return splitPlan(request.shard, facts);
+      return splitPlan(request, facts);
+    case "gather":
+      return gatherPlan(request, catalog);
+    case "remove":
+      return removalPlan(request.shard, catalog);
     case "merge":
       return mergePlan(request, catalog);
     case "move": {
@@ -64,8 +70,12 @@ export function presentGroups({ groups }: Catalog): readonly number[] {
 }
 
 /** The groups that a plan changes. */
-export function groupsOf({ legs, adds, removes }: JobPlan): readonly number[] {
-  return [...legs.flatMap(({ source, target }) => [source, target]), adds ?? [], removes ?? []].flat();
+export function groupsOf(plan: JobPlan): readonly number[] {
+  return [
+    ...plan.legs.flatMap(({ source, target }) => [source, target]),
+    ...addedGroups(plan),
+    ...removedGroups(plan),
+  ];
 }
 
 /** Adds a leg, and joins it with one between the same groups. */
@@ -86,13 +96,69 @@ function legsTo(target: number, keys: KeySet, catalog: Catalog): readonly Leg[] 
     .filter((leg) => !leg.keys.isEmpty);
 }
 
-function splitPlan(source: number, { catalog, middle }: PlanFacts): JobPlan | Refused {
+/** The fields of a plan that adds and removes these groups. */
+function changing(added: readonly number[], removed: readonly number[]): Omit<JobPlan, "legs"> {
+  return {
+    ...(added.length > 0 && { adds: added[0] }),
+    ...(added.length > 1 && { alsoAdds: added.slice(1) }),
+    ...(removed.length > 0 && { removes: removed[0] }),
+    ...(removed.length > 1 && { alsoRemoves: removed.slice(1) }),
+  };
+}
+
+function splitPlan(
+  { shard: source, at, names = [""] }: Extract<JobRequest, { kind: "split" }>,
+  { catalog, middle }: PlanFacts,
+): JobPlan | Refused {
   const owned = KeySet.ofGroup(catalog, source);
-  const slots = owned.onlySlots.without(owned.firstSlots(Math.ceil(owned.slotCount / 2)));
-  const keys = middle === undefined ? slots : slots.union(owned.intersect(KeySet.ofOrdered(middle, "")));
-  if (keys.isEmpty)
-    return refused("FAILED_PRECONDITION", `Shard ${source} cannot be split: it owns fewer than two slots.`);
-  return { adds: catalog.nextGroup, legs: [{ source, target: catalog.nextGroup, keys }] };
+  const { length } = names;
+  const share = owned.firstSlots(Math.ceil(owned.slotCount / (length + 1)));
+  const kept = at === undefined ? share : typeof at === "number" ? KeySet.ofSlots(0, at) : owned;
+  const from = at === undefined ? middle : typeof at === "string" ? at : undefined;
+  let rest = owned.onlySlots.without(kept);
+  const legs = names.map((_, index) => {
+    const slots = rest.firstSlots(Math.ceil(rest.slotCount / (length - index)));
+    rest = rest.without(slots);
+    const hasOrdered = index === 0 && from !== undefined;
+    const keys = hasOrdered ? slots.union(owned.intersect(KeySet.ofOrdered(from, ""))) : slots;
+    return { source, target: catalog.nextGroup + index, keys };
+  });
+  const takesAll = legs.reduce((left, { keys }) => left.without(keys), owned).isEmpty;
+  if (!takesAll && !legs.some(({ keys }) => keys.isEmpty))
+    return {
+      ...changing(
+        legs.map(({ target }) => target),
+        [],
+      ),
+      legs,
+    };
+  const tooFew = length === 1 ? "it owns fewer than two slots" : "it owns too few slots";
+  const reason = at === undefined ? tooFew : "at this point, one of the parts would be empty";
+  return refused("FAILED_PRECONDITION", `Shard ${source} cannot be split: ${reason}.`);
+}
+
+function gatherPlan(
+  { shards, into }: Extract<JobRequest, { kind: "gather" }>,
+  catalog: Catalog,
+): JobPlan | Refused {
+  const target = into ?? catalog.nextGroup;
+  const sources = shards.filter((shard) => shard !== target);
+  if (sources.length === 0) return refused("INVALID_ARGUMENT", "A merge needs two different shards.");
+  const legs = sources.flatMap((source) => legsTo(target, KeySet.ofGroup(catalog, source), catalog));
+  const removed = sources.filter((source) => source !== FIRST_GROUP);
+  return { ...changing(into === undefined ? [target] : [], removed), legs };
+}
+
+function removalPlan(source: number, catalog: Catalog): JobPlan {
+  const owners = new Set(catalog.routes.map(({ group }) => group).filter((group) => group !== source));
+  const targets = owners.size === 0 ? [FIRST_GROUP] : [...owners];
+  const ring = slotsOnRing(targets, catalog.ring);
+  const owned = KeySet.ofGroup(catalog, source);
+  const heirs = new Set(ring.filter((_, slot) => owned.hasSlot(slot)));
+  const legs = [...heirs].map((target) => {
+    return { source, target, keys: owned.intersect(KeySet.ofSlotsWhere((slot) => ring[slot] === target)) };
+  });
+  return { removes: source, legs };
 }
 
 function mergePlan(
@@ -116,11 +182,20 @@ function rollbackPlan(id: number, { catalog, jobs }: PlanFacts): JobPlan | Refus
     );
   const groups = presentGroups(catalog);
   // A group that was merged away does not come back. A new one takes its place.
-  const adds = job.moved.some(({ source }) => !groups.includes(source)) ? catalog.nextGroup : undefined;
+  const gone = [...new Set(job.moved.map(({ source }) => source))].filter(
+    (source) => !groups.includes(source),
+  );
   const legs = job.moved.map(({ source, target, keys }) => ({
     source: target,
-    target: groups.includes(source) ? source : catalog.nextGroup,
+    target: groups.includes(source) ? source : catalog.nextGroup + gone.indexOf(source),
     keys,
   }));
-  return { adds, legs, removes: job.adds !== undefined && groups.includes(job.adds) ? job.adds : undefined };
+  const added = gone.map((_, at) => catalog.nextGroup + at);
+  return {
+    ...changing(
+      added,
+      addedGroups(job).filter((group) => groups.includes(group)),
+    ),
+    legs,
+  };
 }

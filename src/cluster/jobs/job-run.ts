@@ -9,6 +9,7 @@ import { KeySet, moveRoutes } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Ask, MoveStatus } from "../moves/move-messages";
+import { addedGroups, removedGroups } from "./job";
 import type { Job, Leg } from "./job";
 import { presentGroups, withLeg } from "./job-plans";
 import type { JobTable } from "./job-table";
@@ -16,7 +17,7 @@ import type { JobTable } from "./job-table";
 /** Both may do nothing at the moment. They are called again until the catalog shows their effect. */
 export interface JobGroups {
   /** Adds the group if `id` is the catalog's next one. */
-  add(id: number): Promise<unknown>;
+  add(id: number, nodes?: readonly number[]): Promise<unknown>;
   remove(id: number): Promise<unknown>;
 }
 
@@ -28,6 +29,8 @@ export interface JobRunScope {
   readonly bytesOf: (group: number) => number;
   /** Whether a node with a replica of the group is short of disk space. */
   readonly isShort: (group: number) => boolean;
+  /** An estimate of the keys in these legs. */
+  readonly keysIn?: (legs: readonly Leg[]) => Promise<number>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tracer?: Tracer | undefined;
@@ -84,12 +87,17 @@ export class JobRun {
 
   private async runSteps(): Promise<void> {
     const { table, id, scope } = this;
-    const { adds } = this.job;
-    if (adds !== undefined) {
+    const { request, legs, moved } = this.job;
+    const movesKeys = request.kind !== "remove" && !(request.kind === "add" && request.onlyEmpty === true);
+    if (movesKeys && moved.length === 0 && this.job.totalKeys === undefined && scope.keysIn !== undefined) {
+      const totalKeys = await scope.keysIn(legs);
+      await table.update(id, () => ({ totalKeys }));
+    }
+    for (const adds of addedGroups(this.job)) {
       this.enter("add shard", { "basalt.shard": adds });
       await this.until(
         () => this.catalog.nextGroup > adds,
-        () => scope.groups.add(adds),
+        () => scope.groups.add(adds, "nodes" in request ? request.nodes : undefined),
       );
     }
     for (let { job } = this; job.current !== undefined || this.goesOn; { job } = this) {
@@ -99,8 +107,8 @@ export class JobRun {
     }
     const isComplete = this.job.legs.length === 0;
     // A group that was added in vain goes, too.
-    const removes = isComplete ? this.job.removes : adds;
-    if (removes !== undefined && KeySet.ofGroup(this.catalog, removes).isEmpty) {
+    const unwanted = isComplete ? removedGroups(this.job) : addedGroups(this.job);
+    for (const removes of unwanted.filter((group) => KeySet.ofGroup(this.catalog, group).isEmpty)) {
       this.enter("remove shard", { "basalt.shard": removes });
       await this.until(
         () => !presentGroups(this.catalog).includes(removes),

@@ -1,8 +1,9 @@
 // The jobs as the leader of group 1 has last evaluated them. Each change resolves when it is committed.
 import type { Session } from "../../kv/index";
 import type { Storage } from "../../storage/index";
+import { factRow } from "../catalog/shard-facts";
 import type { Tenure } from "../moves/tenure";
-import { HEAD_KEY, encodeJobRow, isFinished, jobKey, readJobs } from "./job";
+import { HEAD_KEY, addedGroups, encodeJobRow, isFinished, jobKey, readJobs } from "./job";
 import type { Job, JobsHead } from "./job";
 
 /** Older finished jobs are deleted. */
@@ -45,6 +46,11 @@ export class JobTable {
     return this.tenure.evaluate((session) => {
       const job = this.jobs.get(id)!;
       const { head, ...changes } = change(job, this.head);
+      // The plan says which groups get the names.
+      const names = changes.adds !== undefined && "names" in job.request ? (job.request.names ?? []) : [];
+      addedGroups({ legs: [], ...changes }).forEach((group, at) => {
+        if (names[at]) session.put(...factRow(group, "name", names[at]));
+      });
       return this.put(session, { ...job, ...changes }, head);
     });
   }

@@ -8,13 +8,33 @@ import { MetaField, metaKey, notInMemory, u32String } from "../../storage/index"
 import type { Storage } from "../../storage/index";
 import type { MoveStatus, Wish } from "../moves/move-messages";
 
+/** For the groups that a job adds. */
+export interface NewGroups {
+  /** "" stands for none. */
+  readonly names?: readonly string[] | undefined;
+  /** The nodes of their replicas. */
+  readonly nodes?: readonly number[] | undefined;
+}
+
 export type JobRequest =
   /** A new group takes its share of the slots by the ring; with `onlyEmpty`, those of them that have no keys. */
-  | { readonly kind: "add"; readonly onlyEmpty?: boolean | undefined }
+  | ({ readonly kind: "add"; readonly onlyEmpty?: boolean | undefined } & NewGroups)
+  /** The slots of a group go to the others by the ring, and it is removed. */
+  | { readonly kind: "remove"; readonly shard: number }
   /** A new group takes all keys of group 1. */
   | { readonly kind: "evacuate" }
-  /** A new group takes half of a group's keys. */
-  | { readonly kind: "split"; readonly shard: number }
+  /** New groups, one for each name, take equal shares of a group's keys. With `at`, they take those from this slot or ordered key on. */
+  | ({
+      readonly kind: "split";
+      readonly shard: number;
+      readonly at?: number | ByteString | undefined;
+    } & NewGroups)
+  /** All keys of `shards` go to `into`, or to a new group. The emptied ones are removed, except for group 1. */
+  | ({
+      readonly kind: "gather";
+      readonly shards: readonly number[];
+      readonly into?: number | undefined;
+    } & NewGroups)
   /** All keys of `shard` go to `into`, and `shard` is removed. */
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
   | { readonly kind: "move"; readonly keys: KeySet; readonly shard: number }
@@ -38,6 +58,9 @@ export interface JobPlan {
   readonly adds?: number | undefined;
   /** The group that is removed at the end, if it is empty then. */
   readonly removes?: number | undefined;
+  /** Further groups of both kinds. */
+  readonly alsoAdds?: readonly number[] | undefined;
+  readonly alsoRemoves?: readonly number[] | undefined;
 }
 
 export interface Job extends JobPlan {
@@ -58,6 +81,8 @@ export interface Job extends JobPlan {
   /** The keys that have moved, and the bytes that were sent for them. */
   readonly moved: readonly Leg[];
   readonly movedBytes: number;
+  /** An estimate from the start of the job. */
+  readonly totalKeys?: number | undefined;
 }
 
 export interface JobsHead {
@@ -79,6 +104,14 @@ export function jobKey(id: number): ByteString {
 
 export function encodeJobRow(value: Job | JobsHead): ByteString {
   return FORMAT + JSON.stringify(value);
+}
+
+export function addedGroups({ adds, alsoAdds = [] }: JobPlan): readonly number[] {
+  return adds === undefined ? [] : [adds, ...alsoAdds];
+}
+
+export function removedGroups({ removes, alsoRemoves = [] }: JobPlan): readonly number[] {
+  return removes === undefined ? [] : [removes, ...alsoRemoves];
 }
 
 export function isFinished({ state }: Job): boolean {

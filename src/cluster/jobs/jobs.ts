@@ -10,7 +10,7 @@ import type { Refused } from "../administration/refusals";
 import { isRestoring } from "../backups/restore-row";
 import type { MoveStatus, Wish } from "../moves/move-messages";
 import { Tenure } from "../moves/tenure";
-import { isFinished, readJobs } from "./job";
+import { addedGroups, isFinished, readJobs, removedGroups } from "./job";
 import type { Job, JobOrigin, JobPlan, JobRequest } from "./job";
 import { groupsOf, planOf } from "./job-plans";
 import { JobRun } from "./job-run";
@@ -26,6 +26,7 @@ export interface JobsOptions extends JobRunScope {
   /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
   readonly isSettled: () => boolean;
   readonly notLeading: () => Refused;
+  readonly readOnly?: { has(group: number): boolean };
 }
 
 export const DEFAULT_BYTES_PER_SECOND = 32 * 1024 * 1024;
@@ -41,6 +42,8 @@ interface Leading {
 }
 
 export class Jobs {
+  /** Groups that are becoming read-only. */
+  readonly closing = new Set<number>();
   private leading: Leading | undefined;
   private isStarted = false;
 
@@ -189,13 +192,25 @@ export class Jobs {
       while (!catalog.isCurrent || !isSettled()) await tenure.sleep(POLL_MS / 4);
       return { catalog: catalog.routes.catalog, jobs };
     };
-    const plan = planOf(request, await facts());
-    if (request.kind !== "split" || (how === "quickly" && !("refusal" in plan))) return plan;
+    const plan = this.unlessReadOnly(planOf(request, await facts()));
+    if (request.kind !== "split" || request.at !== undefined || (how === "quickly" && !("refusal" in plan)))
+      return plan;
     const keys = KeySet.ofGroup(catalog.routes.catalog, request.shard).onlyOrdered;
     if (keys.isEmpty) return plan;
     const middle = await ask(request.shard, "findMiddle", { keys });
     if (middle === null) return NO_ANSWER;
-    return planOf(request, { ...(await facts()), middle: middle.key });
+    return this.unlessReadOnly(planOf(request, { ...(await facts()), middle: middle.key }));
+  }
+
+  /** Keys that left a read-only group could be written, and those that came could not. */
+  private unlessReadOnly(plan: JobPlan | Refused): JobPlan | Refused {
+    const closed = "refusal" in plan ? undefined : groupsOf(plan).find((group) => this.isReadOnly(group));
+    if (closed === undefined) return plan;
+    return refused("FAILED_PRECONDITION", `Shard ${closed} is read-only, so no keys move from or to it.`);
+  }
+
+  isReadOnly(group: number): boolean {
+    return this.closing.has(group) || this.options.readOnly?.has(group) === true;
   }
 
   private startJobs(leading: Leading): void {
@@ -235,7 +250,7 @@ export class Jobs {
     const running = others.filter(({ state }) => state === "running");
     if (request.kind === "rollback" && others.some((job) => job.id === request.job)) return false;
     // The next id of a group must be free.
-    if (running.some(({ adds = 0 }) => adds >= catalog.routes.catalog.nextGroup)) return false;
+    if (running.flatMap(addedGroups).some((adds) => adds >= catalog.routes.catalog.nextGroup)) return false;
     // A running job changes only the groups that it has at this point. So a plan without these stays true.
     const busy = new Set(running.flatMap(busyGroupsOf));
     if ("shard" in request && busy.has(request.shard)) return false;
@@ -260,5 +275,5 @@ export class Jobs {
 function busyGroupsOf(job: Job): readonly number[] {
   if (job.current !== undefined || job.legs.length > 0)
     return groupsOf({ ...job, legs: [...job.legs, ...job.moved] });
-  return job.removes === undefined ? [] : [job.removes];
+  return removedGroups(job);
 }

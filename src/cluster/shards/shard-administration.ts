@@ -2,7 +2,7 @@
 import { Level } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { isFinished } from "../jobs/job";
-import type { Job } from "../jobs/job";
+import type { Job, NewGroups } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
 import type { Answer, ShardList, ShardMessage, Shards } from "../../peers/index";
 import { takesPart } from "../../transactions/index";
@@ -72,12 +72,12 @@ export class ShardAdministration implements Shards {
   }
 
   /** Adds a group that takes over empty slots only. */
-  async add(): Promise<Answer<ShardMessage>> {
+  async add(wishes: NewGroups = {}): Promise<Answer<ShardMessage>> {
     const { scheduler, level } = this.options;
     if (!this.isDistributed && !(await eventually(scheduler, READ_TIMEOUT_MS, () => this.isDistributed))) {
       return refused("ABORTED", "The first shards have not got their slots yet. Are enough nodes up?");
     }
-    const outcome = await (level.promised < Level.moves ? this.addByOffers() : this.addByJob());
+    const outcome = await (level.promised < Level.moves ? this.addByOffers() : this.addByJob(wishes));
     if ("refusal" in outcome) return outcome;
     const added = this.list().shards.find(({ groupId }) => groupId === outcome.value);
     return added === undefined
@@ -85,9 +85,9 @@ export class ShardAdministration implements Shards {
       : { value: added };
   }
 
-  private async addByJob(): Promise<Answer<number>> {
+  private async addByJob(wishes: NewGroups): Promise<Answer<number>> {
     const { jobs, scheduler } = this.options;
-    const submitted = await jobs.submit({ kind: "add", onlyEmpty: true }, "operator");
+    const submitted = await jobs.submit({ kind: "add", onlyEmpty: true, ...wishes }, "operator");
     if ("refusal" in submitted) return submitted;
     const job = (): Job => jobs.list().find(({ id }) => id === submitted.value.id) ?? submitted.value;
     await eventually(scheduler, SETTLE_TIMEOUT_MS, () => this.first.failed || isFinished(job()));
@@ -122,7 +122,7 @@ export class ShardAdministration implements Shards {
   }
 
   /** Adds a group without keys to the catalog, and answers with its id. If `wanted` is given, the group must get that id. */
-  async found(wanted?: number): Promise<Answer<number>> {
+  async found(wanted?: number, chosen?: readonly number[]): Promise<Answer<number>> {
     const { catalog, directory, scheduler, logger } = this.options;
     const { lastIndex } = this.first.status;
     // A node that is leaving must not become a member of the new group.
@@ -135,7 +135,8 @@ export class ShardAdministration implements Shards {
       id = present.nextGroup;
       if (id !== (wanted ?? id)) return "stale";
       const nodes = this.options.placement.choice(present)?.forNewGroup();
-      if (nodes !== undefined) return addPlacedGroup(present, nodes);
+      const isFit = (node: number): boolean => this.first.configuration.voters.includes(node);
+      if (nodes !== undefined) return addPlacedGroup(present, chosen?.every(isFit) === true ? chosen : nodes);
       const isLeaving = (node: number): boolean => directory.nodes.get(node)?.isLeaving === true;
       return addGroup(
         present,

@@ -126,9 +126,13 @@ export class LocalRun<In, Out> implements Run {
     const isRead = this.request.operation.kind === "read";
     const session = isRead ? evaluator.beginCommitted(loads) : evaluator.beginLatest(loads);
     this.lockMark = evaluator.locks.mark(this.lockMark);
-    const rows = new OperationRows(this.place, session, this.lockMark);
+    const readOnly = this.request.operation.isClientWrite && this.place.routes.readOnly;
+    const rows = new OperationRows(this.place, session, this.lockMark, readOnly);
     const value = this.runSteps(rows);
-    if (rows.spansGroups) {
+    if (rows.meetsReadOnly) {
+      evaluator.abandon();
+      this.refuse("readOnly");
+    } else if (rows.spansGroups) {
       evaluator.abandon();
       this.end({ kind: "spansGroups" });
     } else if (rows.unclosed !== undefined) {

@@ -4,10 +4,27 @@
 import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { PLAIN_PHYSICAL, isLater, notReady } from "../../kv/index";
-import type { Evaluator, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
+import type {
+  Evaluator,
+  Moment,
+  NotReady,
+  Page,
+  ReadOnlyGroups,
+  ScanLimits,
+  Session,
+  Steps,
+} from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
 import type { KeySet, RowRoutes } from "../../routing/index";
-import { isPlainRow, isTableRow, needsKeyStamp, needsStamp, stamped, stampedKey } from "../../storage/index";
+import {
+  Space,
+  isPlainRow,
+  isTableRow,
+  needsKeyStamp,
+  needsStamp,
+  stamped,
+  stampedKey,
+} from "../../storage/index";
 import type { Rows } from "./operation";
 
 /** A client may read at a time that is this far ahead of the leader's wall clock. */
@@ -24,6 +41,8 @@ export interface Place {
 export class OperationRows implements Rows {
   /** The operation has reached for a row of another group. */
   spansGroups = false;
+  /** The operation has tried to change a row of a read-only group. */
+  meetsReadOnly = false;
   /** The operation needs this time to be closed. */
   unclosed: Moment | undefined;
   /** The first row that the operation could not change, because it is locked. */
@@ -35,6 +54,7 @@ export class OperationRows implements Rows {
     private readonly session: Session,
     /** Of the locks, from the first evaluation of this run. */
     private readonly lockMark: number,
+    private readonly readOnly?: ReadOnlyGroups,
   ) {
     // Changes are checked by themselves.
     session.passesReadLocks = true;
@@ -130,6 +150,10 @@ export class OperationRows implements Rows {
 
   private mayChange(key: ByteString): boolean {
     assert(this.session.mayWrite, "an operation that reads does not write");
+    if (this.readOnly?.isAny === true && this.isReadOnly(key, this.readOnly)) {
+      this.meetsReadOnly = true;
+      return false;
+    }
     if (isTableRow(key)) {
       assert(
         this.place.group === undefined && this.session.claimAllKeys(),
@@ -141,6 +165,13 @@ export class OperationRows implements Rows {
     if (this.session.beforeRowChange(key) !== notReady) return true;
     this.lockedRow ??= key;
     return false;
+  }
+
+  /** The record of a client's transaction is no data, and lies in any group. */
+  private isReadOnly(key: ByteString, groups: ReadOnlyGroups): boolean {
+    return (
+      isTableRow(key) || (key.charCodeAt(0) !== Space.clientTransaction && groups.has(this.groupOf(key)))
+    );
   }
 
   private isHere(key: ByteString): boolean {

@@ -54,6 +54,8 @@ export interface Operation<In, Out> {
   readonly name: string;
   /** A `remove` frees space, so it also runs while disks are short. */
   readonly kind: "read" | "write" | "remove";
+  /** It changes keys for a client, so read-only shards refuse it. Upkeep goes on there. */
+  readonly isClientWrite?: true;
   readonly codec: Codec<In, Out>;
   /** If the operation reaches for a row of a further group, it runs again as a transaction. */
   targets(input: In): readonly Target[];

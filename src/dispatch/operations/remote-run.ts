@@ -13,7 +13,7 @@ import type { LocalOutcome, LocalPlace, OperationRequest, Run, RunHooks } from "
 import type { Operation } from "./operation";
 
 /** In the order of their numbers. */
-const ENDINGS = ["done", "unknown", "noSpace", "tooLarge"] as const;
+const ENDINGS = ["done", "unknown", "noSpace", "tooLarge", "readOnly"] as const;
 const NOTHING = Buffer.alloc(0);
 
 export function runRemotely<In, Out>(
@@ -86,7 +86,8 @@ export function serveOperation<In, Out>(
       answered(reply ?? replyOf("done", codec.encodeOutput(outcome.value)), outcome.index);
     else if (outcome.kind !== "notRun")
       done({ kind: outcome.kind === "unknown" ? "unknown" : "severalGroups" });
-    else if (outcome.reason === "noSpace" || outcome.reason === "tooLarge") answered(replyOf(outcome.reason));
+    else if (outcome.reason === "noSpace" || outcome.reason === "tooLarge" || outcome.reason === "readOnly")
+      answered(replyOf(outcome.reason));
     else done({ kind: "notSent" });
   };
   new LocalRun(place, operationRequest, ended, hooks).start();

@@ -1,5 +1,6 @@
 // Connects a node to the others: Raft messages, forwarded commands, and the introductions that found or join a cluster.
-import { BasaltError } from "../../base/index";
+import type { Audit } from "../../access/index";
+import { BasaltError, errorText } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { AdministeredNode } from "../../adapters/grpc/index";
@@ -45,6 +46,7 @@ export interface ClusterNetworkOptions {
   /** The last entries of this node's logs, except that of group 1. */
   readonly otherLogs: LinksOptions["otherLogs"];
   readonly administered: AdministeredNode;
+  readonly audit: Audit;
   readonly space: ClusterSpace;
   readonly replication: { receive(message: Buffer): boolean };
   readonly reports: ClusterReports;
@@ -253,8 +255,21 @@ export class ClusterNetwork {
       throw new BasaltError("NO_LEADER", "The cluster has no leader that is ready. Try again later.");
     }
     const tooOld = peerLevels.whyNotJoining(own.node, other);
-    if (tooOld !== undefined) throw new BasaltError("MEMBERSHIP_REFUSED", tooOld);
-    await membership.join({ ...NEW_MEMBER, ...own, becomesVoter: true });
+    const event = {
+      user: "(node)",
+      via: "grpc",
+      action: "node.join",
+      resourceId: String(own.node),
+      detail: own.address,
+    } as const;
+    try {
+      if (tooOld !== undefined) throw new BasaltError("MEMBERSHIP_REFUSED", tooOld);
+      await membership.join({ ...NEW_MEMBER, ...own, becomesVoter: true });
+      void this.options.audit(event);
+    } catch (error) {
+      void this.options.audit({ ...event, error: errorText(error) });
+      throw error;
+    }
     const { clusterId, founders, shards, isFounded } = record;
     const { node, incarnation } = this.row;
     return {

@@ -4,7 +4,9 @@ import type { Tracer } from "../../base/index";
 import {
   Backups,
   Balancing,
+  CONTROL_SERVICE,
   CatalogCluster,
+  Management,
   ClusterLog,
   GroupAdministration,
   JobAdministration,
@@ -36,6 +38,7 @@ import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
 import type {
   BalancerTuning,
+  ManagementOptions,
   ReporterOptions,
   RedisPorts,
   Replica,
@@ -67,7 +70,10 @@ type Given =
   | "replication";
 
 export interface ClusterOptions
-  extends Omit<ClusterNetworkOptions, Given>, Pick<ReporterOptions, "processor" | "calls"> {
+  extends
+    Omit<ClusterNetworkOptions, Given>,
+    Pick<ReporterOptions, "processor" | "calls">,
+    Pick<ManagementOptions, "readOnly" | "access" | "traffic" | "spread"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly newLock: () => AllKeysLock;
   readonly balancerTuning?: BalancerTuning | undefined;
@@ -99,6 +105,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   readonly reporter: Reporter;
   readonly jobs: Jobs;
   readonly balancing: Balancing;
+  readonly management: Management;
   private readonly backups: Backups;
   private readonly network: ClusterNetwork;
   /** Parts that work from time to time. */
@@ -144,13 +151,14 @@ export class Cluster implements PeerTransport, ClusterBus {
       evaluator,
       ask: options.moves.ask,
       bytesOf,
+      keysIn: (legs) => this.management.keysIn(legs),
       isShort: (id) => {
         const set = catalog.routes.catalog.groups.find((each) => each.id === id)?.replicas;
         const wanted = set && wantedNodesOf(set);
         const nodes = wanted === undefined ? membership.nodes : [...wanted.voters, ...wanted.learners];
         return nodes.some((node) => options.reports.nodes.get(node)?.isShort === true);
       },
-      groups: { add: (id) => shards.found(id), remove: (id) => shards.removeEmptied(id) },
+      groups: { add: (id, nodes) => shards.found(id, nodes), remove: (id) => shards.removeEmptied(id) },
       isSettled: () => shards.isSettled,
       notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     }));
@@ -190,6 +198,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     });
     const administered = {
+      audit: options.audit,
       backups: this.backups,
       balancer: balancing.administration,
       upgrades: new Upgrade({
@@ -221,6 +230,17 @@ export class Cluster implements PeerTransport, ClusterBus {
         whyNotLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)).refusal,
       },
     };
+    this.management = new Management({
+      ...options,
+      ...{ self, evaluator, jobs, shards, balancing, directory, isConnected },
+      administration: administered.administration,
+      balancer: administered.balancer,
+      resharding: administered.resharding,
+      replicaControl: this.replicaControl,
+      ask: options.moves.ask,
+      forwarder: () => this.forwarder,
+    });
+    options.receiver.services.set(CONTROL_SERVICE, this.management.calls);
     const groups = (): readonly RaftGroup[] => replicas.map(({ raft }) => raft);
     const memberLogs = new MemberLogs({ replicas, directory, storage, scheduler });
     const space = (this.space = new ClusterSpace({
@@ -356,6 +376,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   halt(): void {
     this.cancelWatch?.();
     this.backups.stop();
+    this.management.stop();
     for (const part of this.periodic) part.stop();
   }
 

@@ -33,6 +33,9 @@ export interface AdminClientOptions {
   readonly tls: TlsFiles | undefined;
 }
 
+/** Tells the audit log that a call comes from the command line. */
+export const CLIENT_HEADER = "basalt-client";
+
 export type AdminMethods = RaftAdminMethods &
   BackupMethods &
   BalancerMethods &
@@ -53,6 +56,7 @@ export class AdminClient {
     // Every failure is returned. Without this line, gRPC would also write it to standard error.
     setLogVerbosity(logVerbosity.NONE);
     this.metadata = secretMetadata(options.secret);
+    this.metadata.set(CLIENT_HEADER, "cli");
     const methods = [
       ...readSchema(RAFT_ADMIN_SCHEMA).methodsOf(RAFT_ADMIN),
       ...readSchema(BACKUPS_SCHEMA).methodsOf(BACKUPS),

@@ -1,6 +1,6 @@
 // Opens and closes the ports of all APIs other than Redis. To add one, add a line to `apisOf`.
 import { ApiLogin } from "../../access/index";
-import type { ApiAccess } from "../../access/index";
+import type { ApiAccess, AuditEvent } from "../../access/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError } from "../../base/index";
 import type { Clock } from "../../base/index";
@@ -8,6 +8,7 @@ import { notLeading } from "../../cluster/index";
 import {
   DEFAULT_DYNAMODB_PORT,
   DEFAULT_KV_PORT,
+  DEFAULT_MANAGER_METRICS_PORT,
   DEFAULT_MANAGER_PORT,
   DEFAULT_ROUTER_PORT,
   optionName,
@@ -16,17 +17,20 @@ import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Node } from "../../node/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
+import { managerMetrics } from "../metrics/manager-metrics";
 import type { NodeRouter } from "../router/node-router";
 import { ApiPort, STRANGER_LIMITS } from "./api-port";
 import type { ApiProtocol } from "./api-port";
 
 interface Api {
   /** In the log, and in metrics. */
-  readonly name: "kv" | "dynamodb" | "router" | "manager";
+  readonly name: "kv" | "dynamodb" | "router" | "manager" | "managerMetrics";
   /** undefined: the user has not chosen one. */
   readonly port: PortSetting | undefined;
   readonly defaultPort: number;
   readonly alpn: readonly string[];
+  /** In the audit log. */
+  readonly via: AuditEvent["via"];
   readonly load: (statistics: CallStatistics) => Promise<ApiProtocol>;
 }
 
@@ -43,6 +47,7 @@ export interface ApiPortsOptions {
 
 function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions): readonly Api[] {
   const { tracer } = node.operations;
+  const managerCalls = new CallStatistics();
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
   return [
     {
@@ -50,6 +55,7 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
       port: config.kvPort,
       defaultPort: DEFAULT_KV_PORT,
       alpn: ["h2"],
+      via: "grpc",
       async load(statistics) {
         const { kvServer } = await import("../../adapters/grpc/index.js");
         const { catalog, first } = node.shards;
@@ -63,6 +69,7 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
       name: "dynamodb",
       port: config.dynamodbPort,
       defaultPort: DEFAULT_DYNAMODB_PORT,
+      via: "dynamodb",
       alpn: ["http/1.1"],
       async load(statistics) {
         const { DynamoDbServer } = await import("../../adapters/dynamodb/index.js");
@@ -73,11 +80,15 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
       name: "router",
       port: config.routerPort,
       defaultPort: DEFAULT_ROUTER_PORT,
+      via: "http",
       alpn: ["http/1.1"],
       async load(statistics) {
-        const { routerServer } = await import("../../adapters/http/index.js");
+        const { loginRoute, routerServer } = await import("../../adapters/http/index.js");
         return routerServer({
-          routes: await router.routes(accessOf(node, clock)),
+          routes: [
+            loginRoute(node.access.tokens, "/v1/auth/login"),
+            ...(await router.routes(accessOf(node, clock, "http"))),
+          ],
           whyUnhealthy,
           statistics,
           logger,
@@ -89,18 +100,40 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
       name: "manager",
       port: config.managerPort,
       defaultPort: DEFAULT_MANAGER_PORT,
+      via: "http",
       alpn: ["http/1.1"],
-      async load(statistics) {
+      async load() {
         const { managerServer } = await import("../../adapters/http/index.js");
-        const dataRoutes = await router.routes(accessOf(node, clock));
-        return managerServer({ dataRoutes, whyUnhealthy, statistics, logger, tracer });
+        const dataRoutes = await router.routes(accessOf(node, clock, "http"));
+        const scope = {
+          ...node.access,
+          node: config.nodeId,
+          management: () => node.control?.management,
+          users: node.redis.access.users,
+          tables: node.tables.scope,
+          spread: (index: number) => node.spread(index),
+          startedAtMs: node.redis.startedAtMs,
+          clock,
+        };
+        return managerServer({ scope, dataRoutes, whyUnhealthy, statistics: managerCalls, logger, tracer });
+      },
+    },
+    {
+      name: "managerMetrics",
+      port: config.managerMetricsPort,
+      defaultPort: DEFAULT_MANAGER_METRICS_PORT,
+      via: "http",
+      alpn: ["http/1.1"],
+      async load() {
+        const { managerMetricsServer } = await import("../../adapters/http/index.js");
+        return managerMetricsServer(managerMetrics(node, managerCalls), { whyUnhealthy, logger });
       },
     },
   ];
 }
 
 export class ApiPorts {
-  /** Of all ports. */
+  /** Of all ports but the manager's. */
   readonly statistics = new CallStatistics();
   /** By name. */
   readonly open = new Map<string, ApiPort>();
@@ -114,7 +147,6 @@ export class ApiPorts {
   async listen(): Promise<Record<string, number>> {
     const { config, logger, certificates, maxConnections } = this.options;
     const ports: Record<string, number> = {};
-    const access = accessOf(this.node, this.options.clock);
     const limits = { ...STRANGER_LIMITS, connections: maxConnections };
     // A default must not take a number that the user has given to another API.
     const apis = apisOf(this.node, this.options).toSorted(
@@ -134,6 +166,7 @@ export class ApiPorts {
         warn(`A member of --cluster uses its default, ${port}.`);
         continue;
       }
+      const access = accessOf(this.node, this.options.clock, api.via);
       const opened = new ApiPort({
         newLogin: (address, known) => new ApiLogin(access, address, known),
         certificates,
@@ -158,10 +191,16 @@ export class ApiPorts {
   }
 }
 
-function accessOf({ redis: { access } }: Node, clock: Clock): ApiAccess {
+function accessOf(node: Node, clock: Clock, via: AuditEvent["via"]): ApiAccess {
+  const { access } = node.redis;
   return {
     users: access.users,
-    denied: (call, address) =>
-      access.log.add({ ...call, context: "toplevel", client: `addr=${address}` }, clock.wallMs()),
+    throttle: access.throttle,
+    tokens: node.access.tokens,
+    audit: node.access.audit.record,
+    denied(call, address) {
+      access.log.add({ ...call, context: "toplevel", client: `addr=${address}` }, clock.wallMs());
+      if (call.reason === "auth") access.auditFailedLogin(call.user, via, address);
+    },
   };
 }

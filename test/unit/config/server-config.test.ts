@@ -60,6 +60,8 @@ describe("defaults", () => {
       dynamodbPort: undefined,
       apiTls: undefined,
       traceOneIn: 1000,
+      tokenLifetime: 3600,
+      auditRetention: 90 * 86_400,
       versionRetention: 1800,
       managerPort: undefined,
       routerMetricsPort: 9090,

@@ -1,32 +1,49 @@
 // Basalt's own actions, which `basalt access-keys` calls. At AWS, this is the work of IAM.
-import { randomBytes } from "node:crypto";
+import { KEY_DELETION_WAIT_MS, newAccessKey } from "../../../access/index";
 import { Level } from "../../../base/index";
 import { checked, required, struct, text } from "../requests/shapes";
 import type { Json } from "../requests/shapes";
 import { DynamoError, belowLevel, notFound } from "../store/index";
 import type { Flow } from "../store/index";
-import type { Call } from "./call";
-
-/** A node trusts a key for this long after it has begun to read it. */
-export const KEY_LEASE_MS = 1000;
-/** Allows for clocks that run at different speeds. */
-const DELETION_WAIT_MS = 1.1 * KEY_LEASE_MS;
+import type { Action, Call } from "./call";
 
 const CREATE = struct({ UserName: required(text({ min: 1, max: 1024 })) });
 const DELETE = struct({ AccessKeyId: required(text({ min: 1, max: 128, pattern: "\\w+" })) });
 const LIST = struct({ Marker: text({ max: 256 }) });
 
-export function* createAccessKey(call: Call, body: Json): Flow<Json> {
+interface Note {
+  resourceId: string;
+  detail: string;
+}
+
+function audited(action: string, run: (call: Call, body: Json, note: Note) => Flow<Json>): Action {
+  return function* (call, body) {
+    const note = { resourceId: "", detail: "" };
+    try {
+      const reply = yield* run(call, body, note);
+      call.caller.audit?.({ action, ...note });
+      return reply;
+    } catch (error) {
+      if (error instanceof DynamoError) call.caller.audit?.({ action, ...note, error: error.type });
+      throw error;
+    }
+  };
+}
+
+export const createAccessKey = audited("access_key.create", create);
+export const deleteAccessKey = audited("access_key.delete", remove);
+
+function* create(call: Call, body: Json, note: Note): Flow<Json> {
   const { UserName: user } = checked(CREATE, body);
+  note.detail = `for ${user}`;
   call.authorize("administer");
   if (call.caller.hasUser?.(user) !== true) throw notFound(`User: ${user}. Create it with ACL SETUSER.`);
   if (!call.scope.level.use(Level.tables)) throw belowLevel();
-  const id = `BK${randomBytes(9).toString("hex").toUpperCase()}`;
-  const secret = randomBytes(20).toString("hex");
-  const key = { id, secret, user, createdMs: call.scope.clock.wallMs() };
+  const key = newAccessKey(user, call.scope.clock.wallMs());
+  note.resourceId = key.id;
   if (!(yield* call.run(call.operations.addAccessKey, key)))
     throw new DynamoError("ResourceInUseException", "The new key's random id is taken. Try again.");
-  return { AccessKeyId: id, SecretAccessKey: secret, UserName: user };
+  return { AccessKeyId: key.id, SecretAccessKey: key.secret, UserName: user };
 }
 
 export function* listAccessKeys(call: Call, body: Json): Flow<Json> {
@@ -45,12 +62,14 @@ export function* listAccessKeys(call: Call, body: Json): Flow<Json> {
 }
 
 /** The reply waits until no node trusts the key any more. */
-export function* deleteAccessKey(call: Call, body: Json): Flow<Json> {
+function* remove(call: Call, body: Json, note: Note): Flow<Json> {
   const { AccessKeyId: id } = checked(DELETE, body);
+  // Anything else may be a misplaced secret.
+  if (id.startsWith("BK")) note.resourceId = id;
   call.authorize("administer");
   const wasThere = yield* call.run(call.operations.deleteAccessKey, id);
   // An earlier call without a reply may have deleted it a moment ago.
-  yield* call.pause(DELETION_WAIT_MS);
+  yield* call.pause(KEY_DELETION_WAIT_MS);
   if (!wasThere) throw notFound(`Access key: ${id}`);
   return {};
 }

@@ -1,4 +1,5 @@
 // One request, as its action sees it: the task that runs its operations, its caller, and the tables that it names.
+import type { AuditEvent } from "../../../access/index";
 import type { Json } from "../requests/shapes";
 import {
   STALE,
@@ -23,6 +24,7 @@ export interface Caller {
   readonly endpoint: string;
   /** Absent where there are no users. */
   readonly hasUser?: (name: string) => boolean;
+  readonly audit?: (event: Omit<AuditEvent, "user" | "via">) => void;
   /** Throws a DynamoError unless the caller may do that. Without a table, the action concerns no single one. */
   authorize(action: string, access: Access, table: string | undefined): void;
 }

@@ -65,10 +65,15 @@ function* signerOf(
  * A table counts as the key `dynamodb:NAME`. Reading needs the right to GET it, and all else the right to SET it. A key gives all rights
  * of its user, so administering keys needs the right to `ACL SETUSER`.
  */
-export function callerFor(user: User, login: Pick<ApiLogin, "hasUser" | "denied">, endpoint: string): Caller {
+export function callerFor(
+  user: User,
+  login: Pick<ApiLogin, "hasUser" | "denied"> & Partial<Pick<ApiLogin, "audit">>,
+  endpoint: string,
+): Caller {
   return {
     endpoint,
     hasUser: (name) => login.hasUser(utf8Bytes(name)),
+    audit: (event) => void login.audit?.(user, { ...event, via: "dynamodb" }),
     authorize(action, access, table) {
       if (user.allowsAll) return;
       const command = access === "administer" ? "acl|setuser" : access === "read" ? "get" : "set";

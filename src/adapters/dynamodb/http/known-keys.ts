@@ -4,7 +4,7 @@
 import type { AccessKey } from "../../../access/index";
 import { Level } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
-import { KEY_LEASE_MS } from "../actions/access-keys";
+import { KEY_LEASE_MS } from "../../../access/index";
 import { belowLevel, unavailable, utf8Bytes } from "../store/index";
 import type { Flow, Task } from "../store/index";
 import { isAuthentic, signingKeyOf } from "./signatures";

@@ -61,6 +61,11 @@ export function errorOfOutcome(outcome: Exclude<Outcome<unknown>, { kind: "done"
         "LimitExceededException",
         "The server's disk is nearly full. Only reads and deletions are served.",
       );
+    case "readOnly":
+      return new DynamoError(
+        "AccessDeniedException",
+        "The request would change a read-only shard. It has not run.",
+      );
     case "tooLarge":
       return invalid("The request or its effects are too large.");
   }

@@ -23,7 +23,10 @@ export function distributionMethods(schema: ServiceSchema, node: Distribution): 
     unaryMethod(named("getRoute"), handlers.getRoute),
     unaryMethod(named("listRoutes"), handlers.listRoutes),
     unaryMethod(named("getCatalogCapabilities"), handlers.getCatalogCapabilities),
-    unaryMethod(named("splitRange"), handlers.splitRange, administrators),
+    unaryMethod(named("splitRange"), handlers.splitRange, administrators, ({ routeId }) => ({
+      action: "route.split",
+      resourceId: String(routeId),
+    })),
     watchMethod(named("watchCatalog"), node),
   ];
 }

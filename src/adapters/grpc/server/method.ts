@@ -1,6 +1,6 @@
 // The methods that a service gives to the server, and the context of each call.
 import type { status } from "@grpc/grpc-js";
-import type { DeniedCall, User } from "../../../access/index";
+import type { AuditEvent, DeniedCall, User } from "../../../access/index";
 
 export type StatusName = keyof typeof status;
 
@@ -29,6 +29,8 @@ export interface Call {
   fail(status: StatusName, message: string): void;
   /** Fails the call and returns true if there is a denial. */
   isDenied(denial: DeniedCall | undefined): boolean;
+  /** Records a change of the control plane by this call. */
+  audit(event: Omit<AuditEvent, "user" | "via" | "ip">): void;
   /** Counts memory until the call ends. Returns false if the server has none left. */
   mayKeep(bytes: number): boolean;
   /** `work` is cancelled when the call ends, also by the client or by its deadline. */

@@ -26,15 +26,18 @@ export function schemaMethod<Request>(
   };
 }
 
-/** A method with one answer. Any user may call it, unless `denialOf` objects. */
+/** A method with one answer. Any user may call it, unless `denialOf` objects. A method that changes the control plane names its audit entry. */
 export function unaryMethod<Request>(
   method: ServiceMethod,
   handle: (request: Request) => Answer<object> | Promise<Answer<object>>,
   denialOf: (user: User) => DeniedCall | undefined = () => undefined,
+  audited?: (request: Request) => { readonly action: string; readonly resourceId: string },
 ): Method {
   return schemaMethod<Request>(method, (call, request) => {
-    if (call.isDenied(denialOf(call.user))) return;
+    const audit = (error: string | undefined): void => audited && call.audit({ ...audited(request), error });
+    if (call.isDenied(denialOf(call.user))) return audit("The user lacks the right.");
     void Promise.resolve(handle(request)).then((answer) => {
+      audit("value" in answer ? undefined : answer.refusal.reason);
       if ("value" in answer) call.reply(method.response.encode(answer.value));
       else call.fail(answer.refusal.status, answer.refusal.reason);
     });

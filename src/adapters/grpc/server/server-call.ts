@@ -150,6 +150,10 @@ export class ServerCall implements Call {
     return true;
   }
 
+  audit(event: Parameters<Call["audit"]>[0]): void {
+    void this.login.audit(this.user, { ...event, via: "grpc" });
+  }
+
   mayKeep(bytes: number): boolean {
     const { scope } = this;
     if (this.heldBytes + bytes > SMALL_BYTES && scope.heldBytes + bytes > scope.limits.heldBytes)

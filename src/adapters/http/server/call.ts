@@ -38,9 +38,9 @@ export class Call<U = User, P = unknown, Q = unknown, B = unknown> {
   ) {}
 
   /** Only the first answer of a call counts. */
-  send(status: number, json: string | Buffer): void {
+  send(status: number, json: string | Buffer, type = JSON_TYPE): void {
     if (this.isAnswered) return;
-    this.write(status, json);
+    this.write(status, json, type);
     this.listener.answered(status, undefined);
   }
 
@@ -53,11 +53,11 @@ export class Call<U = User, P = unknown, Q = unknown, B = unknown> {
     this.listener.answered(status, error);
   }
 
-  private write(status: number, json: string | Buffer): void {
+  private write(status: number, json: string | Buffer, type = JSON_TYPE): void {
     this.isAnswered = true;
     this.span?.end(status < 400 ? undefined : `status ${status}`);
     const headers =
-      status === 204 ? [] : ["content-type", JSON_TYPE, "content-length", String(Buffer.byteLength(json))];
+      status === 204 ? [] : ["content-type", type, "content-length", String(Buffer.byteLength(json))];
     this.response.writeHead(status, headers).end(json);
   }
 }

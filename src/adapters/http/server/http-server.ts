@@ -41,7 +41,7 @@ export interface HttpServerOptions<U> {
   /** Gets a GET or HEAD that no route has, without a login. Returns false if it has no such file. */
   readonly files?: (request: IncomingMessage, response: ServerResponse) => boolean;
   /** Hears of a request that has not reached its handler. */
-  readonly refused?: (route: Route<U>, call: Call<U>, error: HttpError) => void;
+  readonly refused?: (route: Route<U>, call: Call<U>, error: HttpError, failure?: LoginFailure) => void;
   readonly limits?: HttpLimits;
   readonly tracer?: Tracer | undefined;
 }
@@ -156,8 +156,8 @@ export class HttpServer<U extends object = User> {
     const checkParams = params && checkerOf(params, "path");
     const checkQuery = query && checkerOf(query, "query");
     const checkBody = body && checkerOf(body, "body");
-    const refuse = (call: Call<U>, error: unknown): void => {
-      if (error instanceof HttpError) this.options.refused?.(route, call, error);
+    const refuse = (call: Call<U>, error: unknown, failure?: LoginFailure): void => {
+      if (error instanceof HttpError) this.options.refused?.(route, call, error, failure);
       call.fail(error);
     };
     this.app.route({
@@ -203,11 +203,11 @@ export class HttpServer<U extends object = User> {
     call: Call<U>,
     bodyLimit: number,
     next: () => void,
-    refuse: (call: Call<U>, error: unknown) => void,
+    refuse: (call: Call<U>, error: unknown, failure?: LoginFailure) => void,
   ): void {
     const { request, response, login } = call;
     const proceed = (user: U | LoginFailure | undefined): void => {
-      if (user !== undefined && "failure" in user) return refuse(call, errorOfLogin(user));
+      if (user !== undefined && "failure" in user) return refuse(call, errorOfLogin(user), user);
       call.user = user!;
       const connection = this.connections.of(request);
       if (connection === undefined) return;

@@ -32,14 +32,14 @@ export interface Route<U = User> extends RouteDescription {
   serve(call: Call<U>): void;
 }
 
-type Schemas<P, Q, B, R> = Omit<RouteDescription, "params" | "query" | "body" | "reply"> & {
+export type Schemas<P, Q, B, R> = Omit<RouteDescription, "params" | "query" | "body" | "reply"> & {
   readonly params?: P;
   readonly query?: Q;
   readonly body?: B;
   readonly reply?: R;
 };
 
-type ReplyOf<R> = R extends TSchema ? Static<R> : void;
+export type ReplyOf<R> = R extends TSchema ? Static<R> : void;
 
 export function statusOf({ status, reply }: RouteDescription): number {
   return status ?? (reply === undefined ? 204 : 200);

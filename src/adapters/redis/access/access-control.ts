@@ -9,7 +9,7 @@
 // After a crash, a member of a cluster opens its ports before it has replayed its log. So that it is not open to everybody meanwhile, it
 // syncs the default user's row to its metadata.
 import { BasaltError, assert, errorText } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
+import type { ByteString, Clock } from "../../../base/index";
 import { isReleased } from "../../../kv/index";
 import type { AwaitedBatch } from "../../../kv/index";
 import { notInMemory, packStrings, unpackStrings } from "../../../storage/index";
@@ -18,10 +18,20 @@ import type { Broadcasts } from "../cluster/broadcasts";
 import { encodeUserChanges } from "../cluster/bus-message";
 import type { LiveSettings } from "../parameters/live-settings";
 import { AccessLog } from "./access-log";
-import type { TableCommand, UserChanges, UserFile, UserSource, UsersListener } from "../../../access/index";
+import type {
+  Audit,
+  AuditEvent,
+  TableCommand,
+  UserChanges,
+  UserFile,
+  UserSource,
+  UsersListener,
+} from "../../../access/index";
 import {
   DEFAULT_USER,
   KnownUsers,
+  LoginThrottle,
+  textOfUtf8,
   USERS_VERSION,
   User,
   UserRules,
@@ -35,6 +45,7 @@ export interface AccessOptions {
   readonly commands: readonly TableCommand[];
   readonly settings: LiveSettings;
   readonly storage: Storage;
+  readonly clock: Pick<Clock, "monotonicMs">;
   readonly broadcasts: Broadcasts;
   readonly listener: UsersListener;
   readonly missedChanges: Pick<MissedChanges, "taking">;
@@ -52,6 +63,9 @@ const DEFAULT_USER_COPY = "default user";
 export class AccessControl {
   readonly users: Users;
   readonly log: AccessLog;
+  readonly throttle: LoginThrottle;
+  /** The node sets this when it has an audit log. */
+  audit: Audit = () => Promise.resolve();
   readonly file: UserFile | undefined;
   /** The configured users include a default user with `nopass`. */
   readonly configuresNoPassword: boolean;
@@ -66,6 +80,7 @@ export class AccessControl {
     const { commands, settings, listener, file, configured } = options;
     this.users = new Users(commands, settings, listener);
     this.log = new AccessLog(settings);
+    this.throttle = new LoginThrottle(options.clock, (name) => this.users.get(name) !== undefined);
     this.file = file;
     const [version = "", row = ""] = unpackStrings(options.storage.readMetadata(DEFAULT_USER_COPY) ?? "");
     this.copy = { version, row };
@@ -104,6 +119,13 @@ export class AccessControl {
     if (name === undefined) return this.unrestricted;
     // A user that was deleted a moment ago may do nothing.
     return this.users.get(name) ?? new User(name, new UserRules(this.users.defaults));
+  }
+
+  /** A name that no user has may be a misplaced password, so it is left out. */
+  auditFailedLogin(name: ByteString, via: AuditEvent["via"], ip: string): void {
+    const user = this.users.get(name) === undefined ? "" : textOfUtf8(name);
+    const error = "The user or the password is wrong, or the user is disabled.";
+    void this.audit({ user, via, ip, action: "auth.login", error, isStranger: true });
   }
 
   /** Users were changed on this node, in a batch that will be committed. */

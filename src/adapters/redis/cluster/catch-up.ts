@@ -13,6 +13,7 @@ export interface CatchUpScope {
   readonly isStopped: boolean;
   readonly access: { refresh(): void };
   readonly sharedSettings: { refresh(): void };
+  readonly placement?: { readonly readOnly?: { refresh(): void } };
 }
 
 export class CatchUp {
@@ -41,6 +42,7 @@ export class CatchUp {
         return void scheduler.after(POLL_MS, () => this.poll(polls + 1));
       access.refresh();
       sharedSettings.refresh();
+      this.scope.placement?.readOnly?.refresh();
     }
     this.index = 0;
     for (const done of this.waiters.splice(0)) done();

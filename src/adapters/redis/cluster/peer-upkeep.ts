@@ -9,6 +9,7 @@ import type { Broadcasts } from "./broadcasts";
 interface SharedState {
   readonly access: AccessControl;
   readonly broadcasts: Broadcasts;
+  readonly placement: { readonly readOnly?: { refresh(): void } };
   readonly settings: LiveSettings;
   readonly sharedSettings: SharedSettings;
   readonly subscriptionFeed: SubscriptionFeed;
@@ -28,6 +29,7 @@ export class PeerUpkeep {
     if (!broadcasts.areWanted) return;
     access.refresh();
     sharedSettings.refresh();
+    this.state.placement.readOnly?.refresh();
     const { peers } = broadcasts;
     for (const node of peers.filter((each) => !this.greeted.includes(each))) {
       access.greet(node);

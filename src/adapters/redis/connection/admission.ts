@@ -4,7 +4,7 @@ import type { Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { denialText } from "../clients/denials";
 import type { ClientContext, Command } from "../table/context";
-import { ERR_DISKS_ARE_SHORT, ERR_DISK_IS_SHORT, wrongArity } from "../dispatch-errors";
+import { ERR_DISKS_ARE_SHORT, ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD, wrongArity } from "../dispatch-errors";
 import {
   ERR_DEBUG_NOT_ALLOWED,
   ERR_KEY_TOO_LONG,
@@ -17,6 +17,7 @@ import {
 import { keysOf } from "../forwarding/spanning-command";
 import { severalGroups, siteOf } from "./command-site";
 import { hasTooLongKey, hasTooLongWord, isLong } from "./key-limit";
+import { writesReadOnly } from "./read-only";
 
 /** The commands that a RESP2 client may use while it is subscribed. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set([
@@ -51,7 +52,9 @@ export function refusalOf(connection: ClientContext, command: Command, args: Arg
   if (connection.transaction.isOpen && spec.subcommands !== undefined && args.count > 1) {
     return unknownSubcommand(spec.name, args.string(1));
   }
-  const { diskSpace } = connection.server;
+  const { diskSpace, placement } = connection.server;
+  if (placement.readOnly?.isAny === true && writesReadOnly(connection, command, args))
+    return ERR_READ_ONLY_SHARD;
   if (!diskSpace.isRefusedSomewhere || !lacksSpace(connection, command, args)) return undefined;
   return diskSpace.isShort ? ERR_DISK_IS_SHORT : ERR_DISKS_ARE_SHORT;
 }

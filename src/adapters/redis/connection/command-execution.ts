@@ -16,7 +16,13 @@ import type { Retries } from "../../../dispatch/index";
 import { effectsTooLarge, notReady, hasUsableReplica } from "../../../kv/index";
 import type { Evaluator, NotReady, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
-import { ERR_NOT_PROPOSED, ERR_TOO_LARGE, ERR_TRANSACTION_TOO_LARGE } from "../dispatch-errors";
+import { auditAnswered, auditQueued } from "../access/command-audit";
+import {
+  ERR_NOT_PROPOSED,
+  ERR_READ_ONLY_SHARD,
+  ERR_TOO_LARGE,
+  ERR_TRANSACTION_TOO_LARGE,
+} from "../dispatch-errors";
 import { busyWith } from "../errors";
 import type { Pipeline } from "../forwarding/pipeline";
 import { useSteps } from "../table/context";
@@ -27,6 +33,7 @@ import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
+import { writesReadOnly } from "./read-only";
 import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import { SpreadCommands } from "./spread-commands";
@@ -153,7 +160,10 @@ export class CommandExecution {
 
   /** Runs a command that has waited. Its keys may belong to another group by now. */
   runAgain(command: Command): void {
-    const error = this.connection.place(command);
+    const { connection } = this;
+    const error = writesReadOnly(connection, command, connection.args)
+      ? ERR_READ_ONLY_SHARD
+      : connection.place(command);
     if (error === undefined) this.run(command);
     else this.ended(command, error);
   }
@@ -164,6 +174,7 @@ export class CommandExecution {
     const { replies, parser } = connection;
     const goesOn = parser.pendingBytes > 0 && !this.isResumed;
     connection.server.accounting.answered(connection, command, replies.replyAt, goesOn);
+    if (command.isAudited) auditAnswered(connection, command, replies.replyAt);
     if (connection.replyLog !== undefined) connection.replyLog.replied();
     replies.answered(command, sequence, this.startedMs, changesClient);
     this.forget(command);
@@ -171,6 +182,7 @@ export class CommandExecution {
 
   /** A stand-in has run the command, and has accounted for it. */
   answeredElsewhere(command: Command): void {
+    if (command.isAudited) auditAnswered(this.connection, command, this.connection.replies.replyAt);
     this.connection.replies.answered(command, 0, this.startedMs);
     this.forget(command);
   }
@@ -185,6 +197,7 @@ export class CommandExecution {
 
   /** MULTI has queued the command. EXEC will run it and account for it. */
   queued(command: Command): void {
+    if (command.isAudited) auditQueued(this.connection, command);
     this.connection.replies.answered(command, 0, this.startedMs, true);
   }
 

@@ -37,6 +37,7 @@ export class CommandForwarding {
   forward(command: Command): void {
     const { connection, execution } = this;
     const { forwarder } = connection.server;
+    if (this.isAloneWithShards) return this.awaitLeader(command, () => execution.notRun(command));
     if (forwarder === undefined || connection.isStandIn) return execution.notRun(command);
     const reachesFar = command === this.farCommand;
     this.farCommand = undefined;
@@ -55,8 +56,15 @@ export class CommandForwarding {
     const { connection, execution } = this;
     const giveUp = (): void => execution.notRun(command);
     const mayForward = connection.server.forwarder !== undefined && !connection.isStandIn;
-    if (mayForward) this.awaitLeader(command, giveUp, execution.startedMs);
+    if (mayForward || this.isAloneWithShards) this.awaitLeader(command, giveUp, execution.startedMs);
     else giveUp();
+  }
+
+  /** A node that is alone leads all groups, but keys have no owner for a moment while they move. */
+  private get isAloneWithShards(): boolean {
+    const { server, isStandIn } = this.connection;
+    const { forwarder, placement, evaluator } = server;
+    return forwarder === undefined && !isStandIn && placement.only === undefined && evaluator.available;
   }
 
   get retries(): Retries {

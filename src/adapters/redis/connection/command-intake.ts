@@ -6,6 +6,7 @@
 // While earlier commands of the client are under way to the leader, the next one joins them, or waits for their replies.
 import { waiting } from "../../../base/index";
 import type { Evaluator, Site } from "../../../kv/index";
+import { auditRefused } from "../access/command-audit";
 import { noteRefusal } from "../clients/denials";
 import { mayWrite } from "../clients/client-pause";
 import { findNoWritesFlags, scriptsThatMayWrite } from "../scripting/no-writes";
@@ -62,6 +63,7 @@ export class CommandIntake {
     const refusal = refusalOf(client, command, args);
     if (refusal !== undefined) {
       command.rejectedTotal++;
+      if (command.isAudited) auditRefused(client, command, refusal);
       if (!client.user.allowsAll) noteRefusal(client, command, args, refusal);
       return this.refuse(command, refusal, server.rejectedCommands);
     }

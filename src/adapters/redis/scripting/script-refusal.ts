@@ -3,7 +3,8 @@ import type { Arguments } from "../../../resp/index";
 import { innerDenial } from "../clients/denials";
 import { foreignKeys } from "../connection/command-site";
 import { hasTooLongKey, isLong } from "../connection/key-limit";
-import { ERR_DISK_IS_SHORT } from "../dispatch-errors";
+import { writesReadOnly } from "../connection/read-only";
+import { ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD } from "../dispatch-errors";
 import {
   ERR_KEY_TOO_LONG,
   ERR_SCRIPT_ARITY,
@@ -32,6 +33,7 @@ export function refusalInScript(
   const isForeign = foreignKeys(client, command, args);
   if (isForeign !== undefined) return isForeign;
   if (isReadOnly && command.mayReplicate) return ERR_SCRIPT_READ_ONLY;
+  if (writesReadOnly(client, command, args)) return ERR_READ_ONLY_SHARD;
   if (isLong(args) && hasTooLongKey(command.spec, args)) return ERR_KEY_TOO_LONG;
   return command.addsData && !ignoresSpace && client.server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
 }

@@ -185,6 +185,8 @@ export class Command<Context = never> {
   readonly changesAllGroups: boolean;
   /** May change rows of group 1, although it names no keys. */
   readonly changesFirstGroup: boolean;
+  /** Concerns the audit log. MULTI and EXEC do, because of the commands between them. */
+  readonly isAudited: boolean;
   /** Is refused while the disk is short of space. */
   readonly addsData: boolean;
   /** PUBLISH and SPUBLISH. */
@@ -237,6 +239,7 @@ export class Command<Context = never> {
     this.changesAllGroups = CHANGING_ALL_GROUPS.has(name);
     this.changesFirstGroup = CHANGING_FIRST_GROUP.has(name);
     this.changesClient = CHANGING_THE_CLIENT.has(name);
+    this.isAudited = /^(?:acl\||config\||multi$|exec$)/.test(name);
     this.addsData = flags.includes("denyoom") || COPYING_ROWS.has(name);
     this.publishes = flags.includes("pubsub") && name.endsWith("publish");
     this.answersByMessages = flags.includes("pubsub") && name.endsWith("subscribe");

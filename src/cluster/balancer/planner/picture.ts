@@ -58,6 +58,8 @@ export interface ShardPicture {
 export interface Picture {
   /** If it is off, only drains are carried out. */
   readonly isOn: boolean;
+  /** Whether the copies of lost nodes are rebuilt. Absent if that follows `isOn`. */
+  readonly repairs?: boolean;
   /** The number of copies of each shard. undefined: every node holds every shard. */
   readonly copies: number | undefined;
   /** A larger shard is split. */

@@ -10,7 +10,7 @@ export function plan(picture: Picture): Plan {
   const draft = new Draft(picture);
   const { isOn, copies } = picture;
   if (copies !== undefined) {
-    if (isOn) repair(draft);
+    if (picture.repairs ?? isOn) repair(draft);
     drain(draft);
     if (isOn) separateZones(draft);
   }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { canonicalNumber } from "../../../../src/adapters/dynamodb/store/index";
 import type { Item } from "../../../../src/adapters/dynamodb/store/index";
 import { cursorPrefix } from "../../../../src/adapters/dynamodb/store/operations/backfill";
-import { jsonCodec } from "../../../../src/adapters/dynamodb/store/operations/json-codec";
+import { jsonCodec } from "../../../../src/dispatch/index";
 import { encodeToken } from "../../../../src/adapters/dynamodb/store/operations/tokens";
 import * as items from "../../../../src/adapters/dynamodb/store/rows/item-rows";
 import * as tables from "../../../../src/adapters/dynamodb/store/rows/table-rows";

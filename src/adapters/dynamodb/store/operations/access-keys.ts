@@ -11,7 +11,7 @@ import { prefixEnd } from "../../../../base/index";
 import type { Operation } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
 import { FIRST_GROUP } from "../../../../routing/index";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 
 const targets = () => [{ group: FIRST_GROUP }];
 

@@ -9,7 +9,7 @@ import { Image, entryRow, sourcePrefix } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
 import { FORMAT } from "../rows/table-rows";
 import type { Definitions } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 import type { RoutesVersion } from "./routes-version";
 
 export interface Backfill {

@@ -9,7 +9,7 @@ import type { TableName } from "../rows/table";
 import { attributeOf } from "../values/attribute-values";
 import { changeItem } from "./change-item";
 import type { Definitions } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 
 export interface ExpiryRequest {
   readonly group: number;

@@ -7,7 +7,7 @@ import { loaded } from "../../../../kv/index";
 import { Space, getU32String, u32String } from "../../../../storage/index";
 import { idRow } from "../rows/table-rows";
 import { cursorPrefix } from "./backfill";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 
 const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 

@@ -6,7 +6,7 @@ import { Image, MAX_JSON_BYTES } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
 import { STALE } from "./definitions";
 import type { Definitions, Stale } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 
 export const MAX_TRANSACTION_BYTES = 4 * 1024 * 1024;
 export const TRANSACTION_TOO_LARGE = "Transaction request cannot be larger than 4 MB";

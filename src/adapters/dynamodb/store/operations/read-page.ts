@@ -9,7 +9,7 @@ import { projectedItem } from "../rows/table";
 import type { Index, Table, TableName } from "../rows/table";
 import { STALE } from "./definitions";
 import type { Definitions, Stale } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 import type { RoutesVersion } from "./routes-version";
 
 /** The rows [lower, upper) of a table, or of one of its indexes. */

@@ -15,7 +15,7 @@ import {
 } from "../rows/stream-rows";
 import type { TableName } from "../rows/table";
 import type { Definitions } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 import type { RoutesVersion } from "./routes-version";
 
 export interface ShardPart {

@@ -16,7 +16,7 @@ import {
   idRow,
 } from "../rows/table-rows";
 import type { Definitions } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 
 export const MAX_TABLES = 10_000;
 
@@ -97,4 +97,5 @@ export const deleteTable: Operation<TableChange, TableChanged> = {
   ...writeTable,
   name: "dynamodb.deleteTable",
   kind: "remove",
+  isClientWrite: true,
 };

@@ -7,7 +7,7 @@ import type { Steps } from "../../../../kv/index";
 import { u16String, u32String } from "../../../../storage/index";
 import { TOKENS_ID, sourcePrefix } from "../rows/item-rows";
 import { FORMAT, checkFormat } from "../rows/table-rows";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 
 export const TOKEN_LIFE_MS = 10 * 60_000;
 

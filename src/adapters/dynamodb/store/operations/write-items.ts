@@ -15,7 +15,7 @@ import { changeItem, needsOldImage } from "./change-item";
 import type { ItemChange } from "./change-item";
 import { STALE } from "./definitions";
 import type { Definitions, Stale } from "./definitions";
-import { jsonCodec } from "./json-codec";
+import { jsonCodec } from "../../../../dispatch/index";
 import { TRANSACTION_TOO_LARGE } from "./read-items";
 import { judgeToken, keepToken } from "./tokens";
 import type { Token } from "./tokens";
@@ -73,6 +73,7 @@ export function writeItems(definitions: Definitions, name: string, kind: "write"
   return {
     name,
     kind,
+    isClientWrite: true,
     codec: jsonCodec(),
     targets: ({ writes, token }) => (token === undefined ? writes : [...writes, token]),
     run: (rows, input) => run(definitions, rows, input),

@@ -110,6 +110,7 @@ export function preWriteOperation(
   return {
     name: kind === "write" ? "ordered.preWrite" : "ordered.preDelete",
     kind,
+    isClientWrite: true,
     codec: codecOf(
       record<PreWriteInput>({ start: text, user: text, lockTtlMs: integer, mutations: list(MUTATION) }),
       VERDICT,
@@ -165,6 +166,7 @@ export function commitOperation({ transactionLifeMs }: Lifetimes): Operation<Com
     name: "ordered.commit",
     // PreWrite has stored the values already.
     kind: "remove",
+    isClientWrite: true,
     codec: codecOf(record<CommitInput>({ start: text, user: text, keys: list(text) }), VERDICT),
     targets: ({ start, keys }) => targetsOf(start, keys),
     *run(rows, { start, user, keys }) {

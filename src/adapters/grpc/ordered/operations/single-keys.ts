@@ -36,6 +36,7 @@ function writing(name: string, kind: "write" | "remove"): Operation<Mutation, Wr
   return {
     name,
     kind,
+    isClientWrite: true,
     codec: codecOf(MUTATION, oneOf("written", "locked")),
     targets: ({ key }) => [{ row: headKey(key) }],
     *run(rows, { key, value }) {

@@ -9,6 +9,7 @@ import type { Selector, UserChanges } from "../../../../access/index";
 import {
   DEFAULT_USER,
   encodeUser,
+  rowOfChanged,
   hasSpaces,
   joinSelectors,
   lineOfUser,
@@ -54,7 +55,7 @@ export function* setuser(context: CommandContext): Steps {
   const user = users.rulesOf(name, yield* storedUser(session, name, users.unstored)).copy(users.defaults);
   const refused = user.applyAll(rules);
   if (refused !== undefined) return reply.error(refusedRule(refused.rule, refused.reason));
-  yield* store(context, new Map([[name, encodeUser(user)]]));
+  yield* store(context, new Map([[name, yield* rowOfChanged(session, users, server.level, name, user)]]));
   reply.ok();
 }
 
@@ -90,6 +91,11 @@ export function* load(context: CommandContext): Steps {
   for (const name of yield* storedNames(session, users.unstored)) changed.set(name, undefined);
   changed.set(DEFAULT_USER, encodeUser(users.rulesOf(DEFAULT_USER, undefined)));
   for (const [name, rules] of found) changed.set(name, users.rowOfConfigured(name, rules));
+  // A file has no roles, so the users that stay keep theirs.
+  for (const [name, row] of changed) {
+    if (row === undefined) continue;
+    changed.set(name, yield* rowOfChanged(session, users, server.level, name, users.rulesOf(name, row)));
+  }
   yield* store(context, changed);
   reply.ok();
 }

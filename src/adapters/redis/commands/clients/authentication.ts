@@ -1,5 +1,8 @@
 // AUTH, HELLO, RESET and QUIT.
 import { DEFAULT_USER } from "../../../../access/index";
+import { answerOf } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { ipOf } from "../../access/command-audit";
 import { noteFailedLogin } from "../../clients/denials";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { isMaster } from "../cluster/replication";
@@ -24,28 +27,48 @@ function authenticate(context: CommandContext, userAt: number, passwordAt: numbe
   if (Math.max(args.length(userAt), args.length(passwordAt)) > MAX_WORD_BYTES) return false;
   const name = userAt === 0 ? DEFAULT_USER : args.string(userAt);
   const user = server.access.users.get(name);
-  if (user?.rules.accepts(args.string(passwordAt)) !== true) {
+  const [password, ip] = [args.string(passwordAt), ipOf(connection)];
+  if (user?.rules.accepts(password) !== true) {
+    server.access.throttle.failed(name, ip, password);
+    server.access.auditFailedLogin(name, "redis", ip);
     noteFailedLogin(connection, name);
     return false;
   }
+  server.access.throttle.succeeded(name, ip);
   connection.user = user;
   connection.authenticated = true;
   connection.parser.setAuthenticated(true);
   return true;
 }
 
+/** After too many wrong passwords, a login waits for its turn, and then runs `again`. Returns undefined if it need not wait. */
+function slowed(context: CommandContext, userAt: number, again: () => Steps | void): Steps | undefined {
+  const { args, connection, server } = context;
+  // EXEC cannot wait, and its client has logged in already.
+  if (connection.transaction.isRunning || args.length(userAt) > MAX_WORD_BYTES) return undefined;
+  const name = userAt === 0 ? DEFAULT_USER : args.string(userAt);
+  const waitMs = (): number => server.access.throttle.waitMs(name, ipOf(connection));
+  if (waitMs() === 0) return undefined;
+  return (function* (): Steps {
+    while (waitMs() > 0) yield* answerOf<void>((done) => void server.scheduler.after(waitMs(), done));
+    yield* again() ?? [];
+  })();
+}
+
 /** AUTH password | user password. */
-function auth(context: CommandContext): void {
+function auth(context: CommandContext): Steps | void {
   const { args, reply, server } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   const hasUser = args.count === 3;
   if (!hasUser && server.access.users.defaultUser.rules.needsNoPassword) return reply.error(ERR_NO_PASSWORD);
+  const waiting = slowed(context, hasUser ? 1 : 0, () => auth(context));
+  if (waiting !== undefined) return waiting;
   if (authenticate(context, hasUser ? 1 : 0, args.count - 1)) reply.ok();
   else reply.error(ERR_WRONG_PASSWORD);
 }
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]]. */
-function hello(context: CommandContext): void {
+function hello(context: CommandContext): Steps | void {
   const { args, reply, connection, server } = context;
   let protocol: 2 | 3 = reply.protocol;
   if (args.count > 1) {
@@ -67,6 +90,8 @@ function hello(context: CommandContext): void {
       return reply.error(helloSyntaxError(args.string(i)));
     }
   }
+  const waiting = userAt > 0 ? slowed(context, userAt, () => hello(context)) : undefined;
+  if (waiting !== undefined) return waiting;
   if (userAt > 0 && !authenticate(context, userAt, userAt + 1)) return reply.error(ERR_WRONG_PASSWORD);
   if (connection.mustAuthenticate) return reply.error(ERR_HELLO_NO_AUTHENTICATION);
   if (nameAt > 0) {

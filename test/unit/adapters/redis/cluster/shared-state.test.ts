@@ -353,6 +353,7 @@ describe("a node that starts again, and has not replayed its log,", () => {
       ...parts,
       storage: Object.assign(Object.create(host.storage) as typeof host.storage, parts.storage),
       commands: server.table.all,
+      clock: server.clock,
       listener: { changed: jest.fn(), deleted: jest.fn() },
       file: undefined,
       configured: undefined,

@@ -1,6 +1,6 @@
 // Inputs and outputs of operations travel between nodes as format u8 (1) ‖ JSON. So their types are formats: add optional fields, but change none.
-import { BasaltError } from "../../../../base/index";
-import type { Codec } from "../../../../dispatch/index";
+import { BasaltError } from "../../base/index";
+import type { Codec } from "./operation";
 
 const FORMAT = 1;
 
@@ -10,7 +10,7 @@ function encode(message: unknown): Buffer {
 
 function decode(bytes: Buffer): unknown {
   if (bytes[0] !== FORMAT)
-    throw new BasaltError("CORRUPT_MESSAGE", "A message about DynamoDB tables has an unknown format.");
+    throw new BasaltError("CORRUPT_MESSAGE", "A message of another node has an unknown format.");
   return JSON.parse(bytes.toString("utf8", 1));
 }
 

@@ -1,0 +1,237 @@
+// Takes the audit entries of this node, and sends them to group 1. They wait in memory while it has no leader.
+//
+// A change is sent at once. Refusals and logins come from anybody, so they are collected for a second, equal ones share an entry, and beyond a
+// budget they are only counted.
+import { Level } from "../../base/index";
+import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
+import { outcomeOf } from "../../dispatch/index";
+import type { Operation, OperationRunner } from "../../dispatch/index";
+import type { Logger } from "../../observability/index";
+import { LANES, LANE_LIMITS, appendOperation, readAuditPage } from "./audit-rows";
+import type { Appended, AuditEntry, AuditFilter, Lane, StoredEntry } from "./audit-rows";
+
+/** No field may hold a secret. */
+export interface AuditEvent {
+  /** Empty if the caller is not known. */
+  readonly user: string;
+  readonly via: "http" | "grpc" | "cli" | "redis" | "dynamodb" | "balancer";
+  readonly ip?: string | undefined;
+  /** `resource.verb`, such as `shard.create`. */
+  readonly action: string;
+  readonly resourceId?: string | undefined;
+  readonly detail?: string | undefined;
+  /** Absent for a success. */
+  readonly error?: string | undefined;
+  /** It was not refused, but may have failed. It is kept as long as a change. */
+  readonly mayHaveRun?: boolean | undefined;
+  /** The caller has not proved that it is this user. */
+  readonly isStranger?: boolean | undefined;
+}
+
+/** Resolves when a change is stored, or after two seconds at most. Never rejects. */
+export type Audit = (event: AuditEvent) => Promise<void>;
+
+export interface AuditLogOptions {
+  readonly node: number;
+  readonly runner: OperationRunner & { register<In, Out>(operation: Operation<In, Out>): void };
+  readonly level: Pick<ClusterLevel, "current">;
+  readonly leadsFirstGroup: () => boolean;
+  readonly retentionMs: number;
+  readonly limits?: Readonly<Record<Lane, number>>;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Pick<Logger, "warn">;
+}
+
+const COLLECT_MS = 1000;
+const WAIT_MS = 2000;
+const TRIM_MS = 10 * 60_000;
+const BATCH_ENTRIES = 200;
+/** For each lane. */
+const MAX_WAITING = 2000;
+const BUDGET = { burst: 200, perSecond: 2 } as const;
+const MAX_FIELD_LENGTH = 300;
+
+interface Waiting {
+  readonly lane: Lane;
+  entry: AuditEntry;
+}
+
+export class AuditLog {
+  readonly statistics = { recordedTotal: 0, droppedTotal: 0 };
+  private readonly append: Operation<Appended, boolean>;
+  private waiting: Waiting[] = [];
+  /** The waiting entries that equal ones may join. */
+  private readonly open = new Map<string, Waiting>();
+  private readonly budgets = new Map<Lane, { readonly left: number; readonly atMs: number }>();
+  private sending: Promise<void> | undefined;
+  private cancelSend: (() => void) | undefined;
+  private cancelTrim: (() => void) | undefined;
+  private isStopped = false;
+
+  constructor(private readonly options: AuditLogOptions) {
+    options.runner.register((this.append = appendOperation(options.limits ?? LANE_LIMITS)));
+    options.runner.register(readAuditPage);
+  }
+
+  get waitingEntries(): number {
+    return this.waiting.length;
+  }
+
+  start(): void {
+    this.cancelTrim = this.options.scheduler.after(TRIM_MS, () => {
+      this.start();
+      if (this.options.leadsFirstGroup()) void this.send();
+    });
+  }
+
+  /** From now on, this object runs no operation. Entries that are not stored go to the server's log. */
+  stop(): void {
+    this.isStopped = true;
+    this.cancelSend?.();
+    this.cancelTrim?.();
+    for (const { entry } of this.waiting.splice(0)) this.drop(entry);
+  }
+
+  readonly record: Audit = (event) => {
+    const lane = laneOf(event);
+    const entry = this.entryOf(event);
+    this.statistics.recordedTotal++;
+    if (lane === "changes" || lane === "balancer") {
+      this.enqueue({ lane, entry });
+      return this.flush();
+    }
+    this.collect(lane, entry);
+    this.sendLater();
+    return Promise.resolve();
+  };
+
+  /** Resolves when the waiting entries are stored, or after two seconds. */
+  flush(): Promise<void> {
+    if (this.waiting.length === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      const { scheduler } = this.options;
+      const cancel = scheduler.after(WAIT_MS, resolve);
+      // The caller may be in the middle of an evaluation.
+      scheduler.atTurnEnd("evaluate", () => void this.send().then(cancel).then(resolve));
+    });
+  }
+
+  /** Newest first. undefined if group 1 does not answer. */
+  async read(given: Omit<AuditFilter, "sinceMs"> & Partial<AuditFilter>): Promise<StoredEntry[] | undefined> {
+    const { clock, retentionMs } = this.options;
+    await this.flush();
+    const filter = { ...given, sinceMs: Math.max(given.sinceMs ?? 0, clock.wallMs() - retentionMs) };
+    const lanes = await Promise.all(LANES.map((lane) => this.readLane(lane, filter)));
+    if (!lanes.every((entries) => entries !== undefined)) return undefined;
+    return lanes
+      .flat()
+      .sort((one, other) => (one.id < other.id ? 1 : -1))
+      .slice(0, filter.limit);
+  }
+
+  private async readLane(lane: Lane, filter: AuditFilter): Promise<StoredEntry[] | undefined> {
+    const found: StoredEntry[] = [];
+    for (let { before } = filter; !this.isStopped;) {
+      const outcome = await outcomeOf(this.options, readAuditPage, { ...filter, lane, before });
+      if (outcome.kind !== "done") break;
+      const { entries, next } = outcome.value;
+      if (found.push(...entries) >= filter.limit || next === null) return found;
+      before = next;
+      await new Promise<void>((resolve) => void this.options.scheduler.after(0, resolve));
+    }
+    return undefined;
+  }
+
+  private entryOf({ user, via, ip, action, resourceId, detail, error }: AuditEvent): AuditEntry {
+    return {
+      timeMs: Math.round(this.options.clock.wallMs()),
+      node: this.options.node,
+      user: shortened(user),
+      via,
+      ip: shortened(ip),
+      action,
+      resource: action.split(".")[0]!,
+      resourceId: shortened(resourceId),
+      detail: shortened(detail),
+      error: shortened(error),
+      count: 1,
+    };
+  }
+
+  private collect(lane: Lane, given: AuditEntry): void {
+    const nameOf = (entry: AuditEntry): string => lane + JSON.stringify({ ...entry, timeMs: 0 });
+    const entry = this.open.has(nameOf(given)) || this.spend(lane) ? given : summaryOf(given);
+    const equal = this.open.get(nameOf(entry));
+    if (equal !== undefined) return void (equal.entry = { ...equal.entry, count: equal.entry.count + 1 });
+    const waiting = { lane, entry };
+    if (this.enqueue(waiting)) this.open.set(nameOf(entry), waiting);
+  }
+
+  private spend(lane: Lane): boolean {
+    const atMs = this.options.clock.monotonicMs();
+    const before = this.budgets.get(lane) ?? { left: BUDGET.burst, atMs };
+    const left = Math.min(BUDGET.burst, before.left + ((atMs - before.atMs) / 1000) * BUDGET.perSecond);
+    if (left >= 1) this.budgets.set(lane, { left: left - 1, atMs });
+    return left >= 1;
+  }
+
+  private enqueue(waiting: Waiting): boolean {
+    const isFull =
+      this.waiting.length >= MAX_WAITING &&
+      this.waiting.filter(({ lane }) => lane === waiting.lane).length >= MAX_WAITING;
+    if (isFull || this.isStopped) this.drop(waiting.entry);
+    else this.waiting.push(waiting);
+    return !isFull && !this.isStopped;
+  }
+
+  private drop(entry: AuditEntry): void {
+    this.statistics.droppedTotal++;
+    if (entry.error === "") this.options.logger.warn({ entry }, "an audit entry could not be stored");
+  }
+
+  private sendLater(): void {
+    if (this.isStopped) return;
+    this.cancelSend ??= this.options.scheduler.after(COLLECT_MS, () => {
+      this.cancelSend = undefined;
+      void this.send();
+    });
+  }
+
+  private send(): Promise<void> {
+    return (this.sending ??= this.sendAll().finally(() => {
+      this.sending = undefined;
+      if (this.waiting.length > 0) this.sendLater();
+    }));
+  }
+
+  /** A batch whose outcome is unknown is sent again: a double entry does less harm than a missing one. */
+  private async sendAll(): Promise<void> {
+    const { level, retentionMs } = this.options;
+    for (let goesOn = true; goesOn && !this.isStopped && level.current >= Level.management;) {
+      this.open.clear();
+      const entries = this.waiting.slice(0, BATCH_ENTRIES).map(({ lane, entry }) => [lane, entry] as const);
+      const outcome = await outcomeOf(this.options, this.append, { entries, retentionMs });
+      if (outcome.kind !== "done") return;
+      this.waiting = this.waiting.slice(entries.length);
+      // Refusals that have come meanwhile wait for their second.
+      goesOn = outcome.value || this.waiting.length > this.open.size;
+    }
+  }
+}
+
+function laneOf({ via, action, error, mayHaveRun, isStranger }: AuditEvent): Lane {
+  if (isStranger === true) return "strangers";
+  if (error !== undefined && mayHaveRun !== true) return "refusals";
+  return action === "auth.login" ? "logins" : via === "balancer" ? "balancer" : "changes";
+}
+
+function summaryOf(entry: AuditEntry): AuditEntry {
+  const common = { user: "", via: "", ip: "", action: "audit.summary", resource: "audit", resourceId: "" };
+  const error = entry.error === "" ? "" : "refused";
+  return { ...entry, ...common, error, detail: "Too many requests to record each one." };
+}
+
+function shortened(text = ""): string {
+  return text.length > MAX_FIELD_LENGTH ? `${text.slice(0, MAX_FIELD_LENGTH)}…` : text;
+}

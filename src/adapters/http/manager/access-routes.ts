@@ -1,0 +1,179 @@
+// The calls about signing keys, access keys and the audit log.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Type } from "@sinclair/typebox";
+import type { Static } from "@sinclair/typebox";
+import { KEY_DELETION_WAIT_MS, newAccessKey, utf8Of } from "../../../access/index";
+import type { AccessKey, StoredEntry } from "../../../access/index";
+import { Level } from "../../../base/index";
+import { BELOW_LEVEL } from "../../../cluster/index";
+import { outcomeOf } from "../../../dispatch/index";
+import { badRequest, conflict, exactly, notFound, route } from "../server/index";
+import type { Route } from "../server/index";
+import { API, changeRoute, doneOf, noLeader, stateOf, valueOf } from "./manager-scope";
+import type { ManagerScope } from "./manager-scope";
+import { ACCESS_KEY, AUDIT_ENTRY, NEW_ACCESS_KEY, timeOf } from "./shapes";
+
+const TIME = Type.String({
+  pattern: "^\\d{4}-\\d\\d-\\d\\d[Tt]\\d\\d:\\d\\d:\\d\\d(\\.\\d{1,9})?([Zz]|[+-]\\d\\d:\\d\\d)$",
+  description: "a time as in RFC 3339, such as 2030-01-31T12:00:00Z",
+});
+const DEFAULT_ENTRIES = 100;
+
+export function accessRoutes(scope: ManagerScope): readonly Route[] {
+  return [rotationRoute(scope), ...accessKeyRoutes(scope), auditRoute(scope)];
+}
+
+function rotationRoute(scope: ManagerScope): Route {
+  return changeRoute(
+    scope,
+    {
+      method: "POST",
+      path: `${API}/auth/rotate-keys`,
+      name: "rotateKeys",
+      action: "auth.rotate_keys",
+      summary: "Sign tokens with a new key",
+      right: "administer",
+      body: exactly({
+        revoke: Type.Optional(Type.Boolean({ description: "End all tokens, the caller's too." })),
+      }),
+      reply: Type.Object({ key_id: Type.String(), revoked: Type.Boolean() }),
+    },
+    async ({ body: { revoke = false } }, note) => {
+      note.detail = revoke ? "all tokens are ended" : "";
+      const outcome = await scope.tokens.addKey(revoke ? "revoke" : "rotate");
+      if (outcome === "belowLevel") return valueOf<never>(BELOW_LEVEL);
+      const { value, index } = doneOf(outcome);
+      note.resourceId = String(value[0]!.id);
+      await scope.spread(index);
+      return { key_id: note.resourceId, revoked: revoke };
+    },
+  );
+}
+
+function accessKeyRoutes(scope: ManagerScope): readonly Route[] {
+  const { tables, users, clock } = scope;
+  const { operations } = tables;
+  const path = `${API}/access-keys`;
+  const shown = ({ id, user, createdMs }: Omit<AccessKey, "secret">): Static<typeof ACCESS_KEY> => {
+    return { id, username: user, created_at: timeOf(createdMs) };
+  };
+  return [
+    route(
+      {
+        method: "GET",
+        path,
+        name: "listAccessKeys",
+        summary: "The keys of DynamoDB clients",
+        right: "administer",
+        reply: Type.Array(ACCESS_KEY),
+      },
+      async () => {
+        const keys: Static<typeof ACCESS_KEY>[] = [];
+        for (let from: string | null = tables.level.current < Level.tables ? null : ""; from !== null;) {
+          const page: { keys: readonly Omit<AccessKey, "secret">[]; next: string | null } = doneOf(
+            await outcomeOf(tables, operations.listAccessKeys, from),
+          ).value;
+          keys.push(...page.keys.map(shown));
+          from = page.next;
+        }
+        return keys;
+      },
+    ),
+    changeRoute(
+      scope,
+      {
+        method: "POST",
+        path,
+        name: "createAccessKey",
+        action: "access_key.create",
+        summary: "Make a key with the rights of a user. Its secret is shown only once",
+        right: "administer",
+        body: exactly({ username: Type.String({ minLength: 1, maxLength: 1024 }) }),
+        reply: NEW_ACCESS_KEY,
+        status: 201,
+      },
+      async ({ body: { username }, response }, note) => {
+        note.detail = `for ${username}`;
+        if (users.get(utf8Of(username)) === undefined) throw notFound(`There is no user ${username}.`);
+        if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
+        const key = newAccessKey(username, clock.wallMs());
+        note.resourceId = key.id;
+        if (!doneOf(await outcomeOf(tables, operations.addAccessKey, key)).value)
+          throw conflict("The new key's random id is taken. Try again.");
+        response.setHeader("cache-control", "no-store");
+        return { ...shown(key), secret: key.secret };
+      },
+    ),
+    changeRoute(
+      scope,
+      {
+        method: "DELETE",
+        path: `${path}/{id}`,
+        name: "deleteAccessKey",
+        action: "access_key.delete",
+        summary: "Delete a key. Afterwards no node accepts it",
+        right: "administer",
+        params: exactly({
+          id: Type.String({ pattern: "^[A-Z0-9]{1,32}$", description: "the id of an access key" }),
+        }),
+      },
+      async ({ params }) => {
+        if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
+        const wasThere = doneOf(await outcomeOf(tables, operations.deleteAccessKey, params.id)).value;
+        // An earlier call without a reply may have deleted it a moment ago.
+        await sleep(KEY_DELETION_WAIT_MS);
+        if (!wasThere) throw notFound(`There is no access key ${params.id}.`);
+      },
+    ),
+  ];
+}
+
+function auditRoute(scope: ManagerScope): Route {
+  return route(
+    {
+      method: "GET",
+      path: `${API}/audit`,
+      name: "listAuditEntries",
+      summary: "The audit log, the newest entry first",
+      right: "administer",
+      query: Type.Partial(
+        exactly({
+          user: Type.String({ maxLength: 300 }),
+          action: Type.String({
+            maxLength: 100,
+            description: "Such as shard.create, or shard for all of its kind.",
+          }),
+          success: Type.Boolean(),
+          since: TIME,
+          until: TIME,
+          before: Type.String({ pattern: "^[0-9a-f]{16}$", description: "the id of an entry" }),
+          limit: Type.Integer({ minimum: 1, maximum: 1000, default: DEFAULT_ENTRIES }),
+        }),
+      ),
+      reply: Type.Array(AUDIT_ENTRY),
+    },
+    async ({ query: { since, until, limit = DEFAULT_ENTRIES, ...rest } }) => {
+      const times = { sinceMs: msOf("since", since) ?? 0, untilMs: msOf("until", until) };
+      await stateOf(scope);
+      const entries = await scope.audit.read({ ...rest, ...times, limit });
+      if (entries === undefined) throw noLeader();
+      return entries.map(shownEntry);
+    },
+  );
+}
+
+function msOf(name: string, time: string | undefined): number | undefined {
+  const ms = time === undefined ? undefined : Date.parse(time);
+  if (Number.isNaN(ms)) throw badRequest(`\`${name}\` in the query is no time that exists.`);
+  return ms;
+}
+
+function shownEntry({ timeMs, node, resourceId, ...rest }: StoredEntry): Static<typeof AUDIT_ENTRY> {
+  return {
+    timestamp: timeOf(timeMs),
+    ...rest,
+    resource_id: resourceId,
+    success: rest.error === "",
+    node: String(node),
+  };
+}

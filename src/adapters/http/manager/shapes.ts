@@ -1,0 +1,210 @@
+// The objects in the manager's replies. Lists are plain arrays of them.
+import { Type } from "@sinclair/typebox";
+import type { Static } from "@sinclair/typebox";
+import { ROLES } from "../../../access/index";
+import { exactly, oneOf, orNull } from "../server/index";
+
+const { Array: list, Boolean: flag, Integer: integer, Number: number, Object: object, String: text } = Type;
+
+export const ID = text({ pattern: "^[1-9][0-9]{0,15}$", description: "a positive number, as a string" });
+export const WITH_ID = exactly({ id: ID });
+const TIME = text({ format: "date-time" });
+const HEALTH = oneOf(["healthy", "degraded", "unhealthy"]);
+export const ROLE = oneOf(ROLES);
+export const SHARD_NAME = text({
+  pattern: "^(?!shard-[0-9]+$)[A-Za-z0-9][A-Za-z0-9 ._-]{0,63}$",
+  description:
+    "up to 64 letters, digits, spaces, dots, dashes and underscores. shard-N is the name of a shard that has none",
+});
+export const SHARD_STATUS = oneOf(["active", "readonly"]);
+
+export function timeOf(ms: number): string {
+  return new Date(ms).toISOString();
+}
+
+const SLOT_RANGE = object({ first: integer(), last: integer() });
+const ORDERED_RANGE = object(
+  { start: text(), end: text() },
+  { description: "Ordered keys from start up to end, in base64. An empty end is unbounded." },
+);
+
+export const SHARD = object({
+  id: ID,
+  name: text(),
+  status: SHARD_STATUS,
+  version: integer({ description: "Rises with each change of its keys, replicas or status." }),
+  created_at: TIME,
+  updated_at: TIME,
+  primary_endpoint: text({ description: "Empty while it has no leader." }),
+  replicas: list(text(), { description: "The endpoints of the other copies." }),
+  leader: orNull(ID),
+  members: list(object({ node: ID, voter: flag(), up: flag(), lag_ms: integer() })),
+  health: HEALTH,
+  health_reason: text(),
+  slot_count: integer(),
+  slots: list(SLOT_RANGE),
+  ranges: list(ORDERED_RANGE),
+  keys: integer({ description: "An estimate." }),
+  bytes: integer({ description: "An estimate of one copy's size on disk." }),
+  load: integer({ description: "Rows read or written per second." }),
+});
+export type Shard = Static<typeof SHARD>;
+
+export const SHARD_METRICS = Type.Composite([
+  object({ shard_id: ID, replication_lag: number({ description: "In seconds." }) }),
+  Type.Pick(SHARD, ["keys", "bytes", "load", "slot_count"]),
+]);
+
+export const SHARD_HEALTH = object({
+  shard_id: ID,
+  status: HEALTH,
+  reason: text(),
+  replication_lag: number({ description: "Of the slowest copy, in seconds." }),
+  last_check: TIME,
+  primary_up: flag(),
+  replicas_up: list(text()),
+  replicas_down: list(text()),
+});
+
+export const CLUSTER_HEALTH = object({
+  status: HEALTH,
+  summary: text({ description: "One sentence." }),
+  node: ID,
+  nodes_up: integer(),
+  nodes_down: integer(),
+  shards: list(SHARD_HEALTH),
+});
+
+export const NODE = object({
+  id: ID,
+  endpoint: text({ description: "For Redis clients, or else for other nodes." }),
+  address: text({ description: "For other nodes. Empty if that port is closed." }),
+  self: flag({ description: "This node has answered." }),
+  zone: text(),
+  state: oneOf(["up", "silent", "lost"]),
+  silent_ms: integer(),
+  drain: oneOf(["none", "draining", "drained"]),
+  disk_bytes: integer(),
+  free_bytes: integer(),
+  disk_short: flag(),
+  data_bytes: integer(),
+  busy_percent: integer(),
+  uptime_seconds: integer(),
+  replicas: integer(),
+  leaders: integer(),
+  load: integer({ description: "Of the shards that it leads." }),
+  lag_ms: integer({ description: "Of its slowest copy." }),
+});
+export type ClusterNode = Static<typeof NODE>;
+
+export const CATALOG = object({
+  version: integer(),
+  copies: orNull(integer({ description: "Of each shard. null if every node has every shard." })),
+  ring: object({ hash: text(), virtual_nodes: integer(), slots: integer() }),
+  routes: list(Type.Composite([SLOT_RANGE, object({ shard_id: ID })])),
+  ordered_routes: list(Type.Composite([ORDERED_RANGE, object({ shard_id: ID })])),
+});
+
+export const JOB_STATUSES = [
+  ...["pending", "precopy", "deltasync", "validation", "cutover"],
+  ...["completed", "failed", "paused", "cancelled"],
+] as const;
+
+export const JOB = object({
+  id: ID,
+  type: text({ description: "split, merge, add, remove, move, evacuate or rollback" }),
+  origin: oneOf(["operator", "balancer"]),
+  source_shards: list(ID),
+  target_shards: list(ID, { description: "New shards appear here when the job starts." }),
+  status: oneOf(JOB_STATUSES),
+  cancelling: flag(),
+  waits_for_space: flag(),
+  progress: number({ minimum: 0, maximum: 1 }),
+  remaining_seconds: orNull(integer()),
+  started_at: TIME,
+  completed_at: orNull(TIME),
+  error_message: text(),
+  keys_migrated: integer({ description: "An estimate." }),
+  total_keys: integer({ description: "An estimate." }),
+  bytes_migrated: integer(),
+  rolls_back: orNull(ID),
+});
+export type ShownJob = Static<typeof JOB>;
+
+export const FAILOVER = object({
+  id: text(),
+  shard_id: ID,
+  old_primary: text(),
+  new_primary: text(),
+  reason: text(),
+  status: Type.Literal("completed"),
+  started_at: TIME,
+  completed_at: TIME,
+});
+
+export const FAILOVER_STATUS = object({
+  enabled: flag({ description: "Whether the copies of a lost node are rebuilt on other nodes." }),
+  lost_nodes: list(ID),
+  rebuilding_shards: list(ID),
+});
+
+export const BALANCER = object({
+  enabled: flag(),
+  node: ID,
+  has_job: flag(),
+  changing_shards: list(ID),
+  waiting_for: list(object({ reason: text(), shards: list(ID) })),
+  latest_steps: list(object({ time: TIME, text: text() })),
+});
+
+export const EVENT = object({
+  time: TIME,
+  kind: oneOf(["failover", "job", "balancer", "node"]),
+  level: oneOf(["info", "warning"]),
+  text: text(),
+});
+export type ClusterEvent = Static<typeof EVENT>;
+
+export const TRAFFIC = object({
+  samples: list(
+    object({
+      time: TIME,
+      requests_per_second: integer(),
+      latency_p50_ms: number({ description: "The nodes' medians, weighted by their requests." }),
+      latency_p99_ms: number({ description: "That of the slowest node." }),
+      disk_used_bytes: integer(),
+      disk_bytes: integer(),
+      data_bytes: integer(),
+      nodes: integer({ description: "The nodes that this sample covers." }),
+    }),
+  ),
+});
+
+export const USER = object({
+  username: text(),
+  roles: list(ROLE),
+  enabled: flag(),
+  has_password: flag(),
+  rules: text({ description: "Its ACL rules for data, without passwords." }),
+});
+
+export const ME = object({ username: text(), roles: list(ROLE), needs_password: flag(), node: ID });
+
+export const ACCESS_KEY = object({ id: text(), username: text(), created_at: TIME });
+export const NEW_ACCESS_KEY = Type.Composite([ACCESS_KEY, object({ secret: text() })]);
+
+export const AUDIT_ENTRY = object({
+  id: text({ description: "Pass that of the last entry as `before` to get the next page." }),
+  timestamp: TIME,
+  user: text(),
+  action: text(),
+  resource: text(),
+  resource_id: text(),
+  success: flag(),
+  error: text(),
+  ip: text(),
+  via: text({ description: "http, grpc, cli, redis, dynamodb or balancer" }),
+  node: ID,
+  detail: text(),
+  count: integer({ description: "Equal refusals within a second share an entry." }),
+});

@@ -1,0 +1,189 @@
+// The calls about users. They are those of `ACL SETUSER`, with roles.
+import { Type } from "@sinclair/typebox";
+import type { Static } from "@sinclair/typebox";
+import { DEFAULT_USER, passwordHash, textOfUtf8, utf8Of } from "../../../access/index";
+import type { User, UserChange } from "../../../access/index";
+import type { ByteString } from "../../../base/index";
+import { badRequest, conflict, exactly, notFound, route } from "../server/index";
+import type { Route } from "../server/index";
+import { API, changeRoute, managementOf, valueOf } from "./manager-scope";
+import type { ManagerScope } from "./manager-scope";
+import { ME, ROLE, USER } from "./shapes";
+
+const NEW_NAME = Type.String({
+  pattern: "^[^\\u0000-\\u0020\\u007f:]{1,128}$",
+  description: "1 to 128 characters, without spaces, colons or control characters",
+});
+const PASSWORD = Type.String({ minLength: 1, maxLength: 512 });
+const ROLES = Type.Array(ROLE, { uniqueItems: true });
+const RULES = Type.Array(
+  Type.String({
+    maxLength: 1024,
+    pattern: "^([-+~%&(][^\\u0000-\\u001f]*|allkeys|allchannels|allcommands|nocommands)$",
+    description: "an ACL rule about commands, keys or channels, such as +@read or ~app:*",
+  }),
+  {
+    maxItems: 256,
+    description: "All its rights to data. Default: everything for an admin, and nothing for others.",
+  },
+);
+const WITH_NAME = exactly({ name: Type.String({ minLength: 1 }) });
+const NO_DATA = ["clearselectors", "resetkeys", "resetchannels", "-@all"];
+const ALL_DATA = ["~*", "&*", "+@all"];
+
+/** Throws a 400 for half of a surrogate pair, which UTF-8 cannot hold. */
+function bytesOfText(text: string): ByteString {
+  if (/\p{Surrogate}/u.test(text)) throw badRequest("A name, password or rule is not valid Unicode.");
+  return utf8Of(text);
+}
+
+function shownUser({ name, roles, rules }: User): Static<typeof USER> {
+  const [root, ...others] = rules.selectors.map((selector) => selector.describe());
+  return {
+    username: textOfUtf8(name),
+    roles: [...roles],
+    enabled: rules.isEnabled,
+    has_password: rules.passwords.length > 0,
+    rules: textOfUtf8([root, ...others.map((selector) => `(${selector})`)].join(" ")),
+  };
+}
+
+interface Wishes {
+  readonly password?: string;
+  readonly roles?: UserChange["roles"] & {};
+  readonly rules?: readonly string[];
+  readonly enabled?: boolean;
+}
+
+/** The password leaves this node as a digest. */
+function rulesOf({ password, rules, enabled }: Wishes): ByteString[] {
+  return [
+    ...(enabled === undefined ? [] : [enabled ? "on" : "off"]),
+    ...(password === undefined ? [] : ["resetpass", `#${passwordHash(bytesOfText(password))}`]),
+    ...(rules === undefined ? [] : [...NO_DATA, ...rules.map(bytesOfText)]),
+  ];
+}
+
+function detailOf({ password, roles, rules, enabled }: Wishes): string {
+  return [
+    ...(roles === undefined ? [] : [`roles=${roles.join(",")}`]),
+    ...(password === undefined ? [] : ["password"]),
+    ...(enabled === undefined ? [] : [`enabled=${enabled}`]),
+    ...(rules === undefined ? [] : [`rules=${rules.join(" ")}`]),
+  ].join(" ");
+}
+
+export function userRoutes(scope: ManagerScope): readonly Route[] {
+  const { users } = scope;
+  const path = `${API}/users`;
+  const store = async (
+    kind: "create" | "update",
+    username: string,
+    wishes: Wishes,
+  ): Promise<Static<typeof USER>> => {
+    const name = bytesOfText(username);
+    valueOf(
+      await managementOf(scope).change("changeUser", {
+        kind,
+        name,
+        rules: rulesOf(wishes),
+        roles: wishes.roles,
+      }),
+    );
+    const user = users.get(name);
+    if (user === undefined) throw notFound(`The user ${username} has been deleted meanwhile.`);
+    return shownUser(user);
+  };
+  return [
+    route(
+      {
+        method: "GET",
+        path: `${API}/auth/me`,
+        name: "getCaller",
+        summary: "Who is calling",
+        right: "login",
+        reply: ME,
+      },
+      ({ user }) => ({
+        username: textOfUtf8(user.name),
+        roles: [...user.roles],
+        needs_password: !users.areOptional,
+        node: String(scope.node),
+      }),
+    ),
+    route(
+      {
+        method: "GET",
+        path,
+        name: "listUsers",
+        summary: "All users",
+        right: "administer",
+        reply: Type.Array(USER),
+      },
+      () => users.all.map(shownUser),
+    ),
+    changeRoute(
+      scope,
+      {
+        method: "POST",
+        path,
+        name: "createUser",
+        action: "user.create",
+        summary: "Create a user",
+        right: "administer",
+        body: exactly({ username: NEW_NAME, password: PASSWORD, roles: ROLES, rules: Type.Optional(RULES) }),
+        reply: USER,
+        status: 201,
+      },
+      ({ body }, note) => {
+        const rules = body.rules ?? (body.roles.includes("admin") ? ALL_DATA : []);
+        Object.assign(note, { resourceId: body.username, detail: detailOf(body) });
+        return store("create", body.username, { ...body, rules, enabled: true });
+      },
+    ),
+    changeRoute(
+      scope,
+      {
+        method: "PUT",
+        path: `${path}/{name}`,
+        name: "updateUser",
+        action: "user.update",
+        summary: "Change the given fields of a user",
+        right: "administer",
+        params: WITH_NAME,
+        body: Type.Partial(
+          exactly({ password: PASSWORD, roles: ROLES, rules: RULES, enabled: Type.Boolean() }),
+        ),
+        reply: USER,
+      },
+      async ({ params, body }, note) => {
+        note.detail = detailOf(body);
+        if (params.name === DEFAULT_USER && body.roles?.includes("admin") === false)
+          throw conflict("The user default is always an admin.");
+        return store("update", params.name, body);
+      },
+    ),
+    changeRoute(
+      scope,
+      {
+        method: "DELETE",
+        path: `${path}/{name}`,
+        name: "deleteUser",
+        action: "user.delete",
+        summary: "Delete a user, with its tokens and access keys",
+        right: "administer",
+        params: WITH_NAME,
+      },
+      async ({ params }) => {
+        if (params.name === DEFAULT_USER) throw conflict("The user default cannot be deleted.");
+        valueOf(
+          await managementOf(scope).change("changeUser", {
+            kind: "delete",
+            name: bytesOfText(params.name),
+            rules: [],
+          }),
+        );
+      },
+    ),
+  ];
+}

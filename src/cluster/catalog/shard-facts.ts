@@ -1,0 +1,81 @@
+// The names of shards, and the times of their changes. Each fact is a row of its own, so it can be written without a read. README.md has the formats.
+import { BasaltError, prefixEnd } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { FIRST_GROUP } from "../../routing/index";
+import type { Catalog, CatalogChange } from "../../routing/index";
+import { MetaField, getU32String, metaKey, notInMemory, u32String } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+
+/** Shards from before the level of management lack them. */
+export interface ShardFacts {
+  /** ASCII. */
+  readonly name?: string;
+  readonly createdMs?: number;
+  /** The latest change of the catalog that has concerned the shard. */
+  readonly changed?: { readonly atMs: number; readonly version: number };
+  /** The latest change of its status, and their number. */
+  readonly status?: { readonly atMs: number; readonly count: number };
+}
+
+const FACTS = ["createdMs", "changed", "name", "status"] as const;
+const PREFIX = metaKey(MetaField.shardFacts);
+const FORMAT = "\x01";
+/** Far more than the rows of all groups. A scan must have limits. */
+const LIMITS = { maxRows: 1_000_000, maxBytes: 256 * 1024 * 1024 } as const;
+
+type Row = readonly [key: ByteString, value: ByteString | undefined];
+
+export function factKey(group: number, fact: keyof ShardFacts): ByteString {
+  return PREFIX + u32String(group) + String.fromCharCode(FACTS.indexOf(fact));
+}
+
+export function factRow<Fact extends keyof ShardFacts>(
+  group: number,
+  fact: Fact,
+  value: NonNullable<ShardFacts[Fact]>,
+): readonly [ByteString, ByteString] {
+  return [factKey(group, fact), FORMAT + JSON.stringify(value)];
+}
+
+/** Throws BasaltError CORRUPT_ROW. */
+export function decodeFact(value: ByteString): unknown {
+  if (!value.startsWith(FORMAT))
+    throw new BasaltError("CORRUPT_ROW", "A fact about a shard has an unknown format.");
+  return JSON.parse(value.slice(FORMAT.length));
+}
+
+/** The rows that go with a change of the catalog. Those of a removed group are deleted. */
+export function factsOfChange(before: Catalog, change: CatalogChange, atMs: number): readonly Row[] {
+  const routes = [...change.routes, ...change.orderedRoutes];
+  const replaced = new Set([
+    ...routes.map(({ id }) => id),
+    ...change.deletedRoutes,
+    ...change.deletedOrderedRoutes,
+  ]);
+  const losers = [...before.routes, ...before.orderedRoutes].filter(({ id }) => replaced.has(id));
+  const touched = new Set([
+    ...[...routes, ...losers].map(({ group }) => group),
+    ...change.groups.map(({ id }) => id),
+  ]);
+  const removed = new Set(change.groups.filter(({ isRemoved }) => isRemoved).map(({ id }) => id));
+  return [...touched].flatMap((group): readonly Row[] => {
+    if (removed.has(group)) return FACTS.map((fact) => [factKey(group, fact), undefined]);
+    const changed = factRow(group, "changed", { atMs, version: before.version + 1 });
+    const isNew = group >= before.nextGroup;
+    return isNew ? [changed, factRow(group, "createdMs", atMs)] : [changed];
+  });
+}
+
+/** As this node has applied them. */
+export function readShardFacts(storage: Pick<Storage, "scan">): ReadonlyMap<number, ShardFacts> {
+  const page = storage.scan(FIRST_GROUP, { lower: PREFIX, upper: prefixEnd(PREFIX)!, ...LIMITS }, "anywhere");
+  const facts = new Map<number, Record<string, unknown>>();
+  if (page === notInMemory) return facts;
+  page.keys.forEach((key, at) => {
+    const group = getU32String(key, PREFIX.length);
+    const own = facts.get(group) ?? {};
+    own[FACTS[key.charCodeAt(key.length - 1)]!] = decodeFact(page.values[at]!);
+    facts.set(group, own);
+  });
+  return facts;
+}

@@ -1,0 +1,223 @@
+// The cluster as the manager of one node sees and changes it.
+//
+// It reads from the node's own copies, so it can say what is wrong while group 1 has no leader. A change goes to that leader, and is answered when
+// all connected nodes have applied it.
+import { Level } from "../../base/index";
+import type { Clock } from "../../base/index";
+import type { Answer, BalancerStatus } from "../../peers/index";
+import { FIRST_GROUP, KeySet } from "../../routing/index";
+import type { Catalog } from "../../routing/index";
+import { refused } from "../administration/refusals";
+import type { Balancing } from "../balancer/balancing";
+import type { Surveyed } from "../balancer/survey";
+import { readShardFacts } from "../catalog/shard-facts";
+import type { ShardFacts } from "../catalog/shard-facts";
+import type { Failover } from "../health/failover-history";
+import type { Leg } from "../jobs/job";
+import type { ManagedJob } from "../jobs/job-administration";
+import { eventually } from "../membership/membership-change";
+import type { NodeDirectory } from "../nodes/node-directory";
+import type { ClusterReports } from "../reports/cluster-reports";
+import { ControlCalls } from "./control-calls";
+import type { ControlCallsOptions, InputOf, OutputOf, Reached } from "./control-calls";
+import { controlHandlers } from "./control-handlers";
+import type { Changed, ControlHandlersOptions, Handlers } from "./control-handlers";
+import { KeyCounts } from "./key-counts";
+import { noShard } from "./shard-changes";
+import { TRAFFIC_SECONDS, sumOfSamples } from "./traffic";
+import type { TrafficSample } from "./traffic";
+import type { Storage } from "../../storage/index";
+
+export interface ManagementOptions extends ControlHandlersOptions, ControlCallsOptions {
+  readonly balancing: Balancing;
+  readonly directory: Pick<NodeDirectory, "nodes">;
+  readonly reports: ClusterReports;
+  readonly isConnected: (node: number) => boolean;
+  /** Resolves when all connected nodes have applied this entry of group 1. */
+  readonly spread: (index: number) => Promise<void>;
+  readonly storage: Pick<Storage, "scan" | "loadScan">;
+  readonly clock: Clock;
+}
+
+/** `noLeader`: the request has certainly not run. */
+export type Managed<T> = Answer<T> | "noLeader";
+
+export interface ClusterState {
+  readonly self: number;
+  readonly catalog: Catalog;
+  readonly picture: Surveyed;
+  readonly reports: Pick<ClusterReports, "groupOf" | "nodes">;
+  readonly nodeRows: NodeDirectory["nodes"];
+  readonly isReadOnly: (shard: number) => boolean;
+  readonly nowMs: number;
+}
+
+type ChangeName = {
+  [Name in keyof Handlers]: OutputOf<Handlers, Name> extends Changed<unknown> ? Name : never;
+}[keyof Handlers];
+type ValueOf<Name extends ChangeName> = OutputOf<Handlers, Name> extends Changed<infer T> ? T : never;
+
+export const BELOW_LEVEL = refused(
+  "FAILED_PRECONDITION",
+  "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",
+);
+const NO_ANSWER = refused("UNKNOWN", "The leader has not answered. The request may or may not take effect.");
+/** Adding or removing a shard takes up to 25 s. */
+const CHANGE_MS = 30_000;
+const READ_MS = 1000;
+const CATCH_UP_MS = 2000;
+
+export class Management {
+  readonly calls: ControlCalls<Handlers>;
+  private readonly keyCounts: KeyCounts;
+  /** The latest count of each shard. It outlasts a leader that does not answer. */
+  private readonly keys = new Map<number, number>();
+  private readonly gatherings = new Map<
+    string,
+    { readonly untilMs: number; readonly done: Promise<unknown> }
+  >();
+  private readonly samples = new Map<number, readonly TrafficSample[]>();
+
+  constructor(private readonly options: ManagementOptions) {
+    this.keyCounts = new KeyCounts(options);
+    this.calls = new ControlCalls(options, controlHandlers(options, this.keyCounts));
+  }
+
+  stop(): void {
+    this.calls.isStopped = true;
+    this.keyCounts.stop();
+  }
+
+  /** Shows every change that this node has applied. */
+  async state(): Promise<Managed<ClusterState>> {
+    const { self, catalog, reports, directory, readOnly, scheduler, clock, level } = this.options;
+    if (!level.isKnown || this.calls.isStopped) return "noLeader";
+    if (!level.use(Level.management)) return BELOW_LEVEL;
+    const isCurrent = (): boolean =>
+      catalog.isCurrent && reports.nodes.has(self) && directory.nodes.has(self);
+    await eventually(scheduler, CATCH_UP_MS, () => this.calls.isStopped || isCurrent());
+    const picture = this.options.balancing.picture();
+    if (picture === undefined || this.calls.isStopped) return "noLeader";
+    const rest = {
+      nodeRows: directory.nodes,
+      isReadOnly: (shard: number) => readOnly.has(shard),
+      nowMs: clock.wallMs(),
+    };
+    return { value: { self, catalog: catalog.routes.catalog, picture, reports, ...rest } };
+  }
+
+  get facts(): ReadonlyMap<number, ShardFacts> {
+    return this.calls.isStopped ? new Map() : readShardFacts(this.options.storage);
+  }
+
+  get failovers(): readonly Failover[] {
+    return this.calls.isStopped ? [] : this.options.balancing.history.list();
+  }
+
+  async change<Name extends ChangeName>(
+    name: Name,
+    input: InputOf<Handlers, Name>,
+  ): Promise<Managed<ValueOf<Name>>> {
+    const { level, spread } = this.options;
+    if (level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
+    const reached = (await this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS)) as Reached<
+      Changed<ValueOf<Name>>
+    >;
+    if (typeof reached === "string") return reached === "notRun" ? "noLeader" : NO_ANSWER;
+    const { answer, index } = reached.output;
+    if (!("refusal" in answer)) await spread(index);
+    return answer;
+  }
+
+  /** Answers when this node has heard from the new leader. */
+  async promote(shard: number, node: number): Promise<Managed<number>> {
+    if (this.calls.siteOf(shard) === undefined) return noShard(shard);
+    const reached = await this.calls.askLeader(shard, "promote", { shard, node }, CHANGE_MS);
+    if (typeof reached === "string") return reached === "notRun" ? "noLeader" : NO_ANSWER;
+    if (!("refusal" in reached.output)) await this.untilLed(shard, node);
+    return reached.output;
+  }
+
+  /** Waits a moment for the report of the shard's leader, or of this one. */
+  async untilLed(shard: number, node?: number): Promise<void> {
+    const { reports, scheduler } = this.options;
+    const leader = (): number => reports.groupOf(shard)?.leader ?? 0;
+    await eventually(scheduler, CATCH_UP_MS, () => (node === undefined ? leader() !== 0 : leader() === node));
+  }
+
+  /** Oldest first. Only the leader knows how far a move is. Without its answer, this node's rows must do. */
+  async jobs(): Promise<readonly ManagedJob[]> {
+    const { jobs, resharding } = this.options;
+    const reached = await this.askFirst("listJobs");
+    if (typeof reached !== "string") return reached.output;
+    return this.calls.isStopped ? [] : jobs.list().map((job) => resharding.describe(job));
+  }
+
+  async balancer(): Promise<Managed<BalancerStatus>> {
+    const reached = await this.askFirst("getBalancer");
+    return typeof reached === "string" ? "noLeader" : reached.output;
+  }
+
+  /** Estimates, by shard. */
+  async countKeys(): Promise<ReadonlyMap<number, number>> {
+    await this.gather("keys", async (node) => {
+      const reached = await this.calls.ask(node, "countKeys", null, CHANGE_MS);
+      if (typeof reached === "string") return;
+      for (const { shard, slotted, ordered } of reached.output) this.keys.set(shard, slotted + ordered);
+    });
+    return this.keys;
+  }
+
+  /** An estimate of the keys that a job will move. A split takes about half of the ordered keys. */
+  async keysIn(legs: readonly Leg[]): Promise<number> {
+    const counts = legs.map(async ({ source, keys }) => {
+      const owned = KeySet.ofGroup(this.options.catalog.routes.catalog, source);
+      const leader = this.calls.siteOf(source)?.leader ?? 0;
+      const reached = leader === 0 ? "notRun" : await this.calls.ask(leader, "countKeys", source, READ_MS);
+      const { slotted = 0, ordered = 0 } = typeof reached === "string" ? {} : (reached.output[0] ?? {});
+      const orderedShare = keys.ordered.length === 0 ? 0 : keys.covers(owned.onlyOrdered) ? 1 : 0.5;
+      return (slotted * keys.slotCount) / Math.max(1, owned.slotCount) + ordered * orderedShare;
+    });
+    return Math.round((await Promise.all(counts)).reduce((sum, count) => sum + count, 0));
+  }
+
+  /** Of all nodes together, oldest first. */
+  async traffic(seconds: number): Promise<readonly ReturnType<typeof sumOfSamples>[]> {
+    // The other nodes may not have taken their newest sample when they were asked.
+    const newest = Math.floor(this.options.clock.wallMs() / 1000) - 3;
+    await this.gather("traffic", async (node) => {
+      const from = (this.samples.get(node)?.at(-1)?.second ?? 0) + 1;
+      const reached = await this.calls.ask(node, "traffic", from, READ_MS);
+      if (typeof reached === "string") return;
+      const kept = (this.samples.get(node) ?? []).filter(({ second }) => second < from);
+      this.samples.set(node, [...kept, ...reached.output].slice(-TRAFFIC_SECONDS));
+    });
+    const bySecond = Array.from({ length: seconds }, (): TrafficSample[] => []);
+    for (const samples of this.samples.values())
+      for (const sample of samples) bySecond[sample.second - newest + seconds - 1]?.push(sample);
+    return bySecond.filter((samples) => samples.length > 0).map(sumOfSamples);
+  }
+
+  private askFirst<Name extends "listJobs" | "getBalancer">(
+    name: Name,
+  ): Promise<Reached<OutputOf<Handlers, Name>>> {
+    const { leader } = this.options.sites[0]!;
+    return leader === 0
+      ? Promise.resolve("notRun")
+      : this.calls.ask(leader, name, null, READ_MS, FIRST_GROUP);
+  }
+
+  /** Asks all connected nodes, at most once a second however many consoles are open. It does not wait long for slow ones. */
+  private gather(what: string, ask: (node: number) => Promise<void>): Promise<unknown> {
+    const { self, directory, isConnected, scheduler, clock } = this.options;
+    const latest = this.gatherings.get(what);
+    if (latest !== undefined && clock.monotonicMs() < latest.untilMs) return latest.done;
+    const nodes = [...directory.nodes.keys()].filter((node) => node === self || isConnected(node));
+    const done = new Promise<unknown>((resolve) => {
+      const cancel = scheduler.after(READ_MS / 2, () => resolve(undefined));
+      void Promise.all(nodes.map(ask)).then(cancel).then(resolve);
+    });
+    this.gatherings.set(what, { untilMs: clock.monotonicMs() + READ_MS, done });
+    return done;
+  }
+}

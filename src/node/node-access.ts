@@ -1,0 +1,36 @@
+// The tokens and the audit log of a node. Their rows lie in group 1, and operations reach them.
+import { AuditLog, Tokens, addSigningKey, readSigningKeys } from "../access/index";
+import type { RedisServer } from "../adapters/redis/index";
+import type { Operations } from "../dispatch/index";
+import type { NodeOptions } from "./node-options";
+
+export interface NodeAccess {
+  readonly tokens: Tokens;
+  readonly audit: AuditLog;
+}
+
+export function newAccess(redis: RedisServer, runner: Operations, options: NodeOptions): NodeAccess {
+  const { config, clock, scheduler, logger } = options;
+  const { storage, level } = options.disk;
+  const { evaluator: first, access } = redis;
+  const shared = { runner, level, clock };
+  runner.register(readSigningKeys);
+  runner.register(addSigningKey);
+  const tokens = new Tokens({
+    ...shared,
+    users: access.users,
+    storage,
+    first,
+    lifeSeconds: config.tokenLifetime,
+  });
+  const audit = new AuditLog({
+    ...shared,
+    node: config.nodeId,
+    leadsFirstGroup: () => first.available,
+    retentionMs: config.auditRetention * 1000,
+    scheduler,
+    logger,
+  });
+  access.audit = audit.record;
+  return { tokens, audit };
+}
