@@ -22,19 +22,19 @@ services:
   basalt-1:
     <<: *node
     command: [serve, --node-id, "1"]
-    ports: ["127.0.0.1:6379:6379"]
+    ports: ["127.0.0.1:6379:6379", "127.0.0.1:8080:8080", "127.0.0.1:8081:8081"]
     volumes: ["data-1:/data"]
 
   basalt-2:
     <<: *node
     command: [serve, --node-id, "2"]
-    ports: ["127.0.0.1:6389:6379"]
+    ports: ["127.0.0.1:6389:6379", "127.0.0.1:8090:8080", "127.0.0.1:8091:8081"]
     volumes: ["data-2:/data"]
 
   basalt-3:
     <<: *node
     command: [serve, --node-id, "3"]
-    ports: ["127.0.0.1:6399:6379"]
+    ports: ["127.0.0.1:6399:6379", "127.0.0.1:8100:8080", "127.0.0.1:8101:8081"]
     volumes: ["data-3:/data"]
 
   prometheus:

@@ -10,6 +10,8 @@ spec:
   selector: { app.kubernetes.io/name: basalt }
   ports:
     - { name: redis, port: 6379, targetPort: redis }
+    - { name: router, port: 8080, targetPort: router }
+    - { name: manager, port: 8081, targetPort: manager }
 ---
 # Gives each node a name that stays. Nodes must find each other before they are ready, because they need a leader to become so.
 apiVersion: v1
@@ -92,6 +94,9 @@ spec:
             - { name: redis, containerPort: 6379 }
             - { name: grpc, containerPort: 7379 }
             - { name: metrics, containerPort: 9090 }
+            - { name: router, containerPort: 8080 }
+            - { name: manager, containerPort: 8081 }
+            - { name: manager-metrics, containerPort: 9091 }
           # Allows ten minutes for opening the data.
           startupProbe:
             httpGet: { path: /health, port: metrics }

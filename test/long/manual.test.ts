@@ -16,6 +16,7 @@ test.each([
   ["backup.md", "backup.rdb has"],
   ["scaling.md", "Node 5 is drained."],
   ["security.md", "Node 1 leads"],
+  ["manager.md", "Key 2 signs"],
   ["dynamodb.md", "is deleted"],
   ["moving-from-redis.md", "back/dump.rdb has"],
 ])("the commands of %s work", async (page, output) => {

@@ -5,6 +5,7 @@ import { REPOSITORY } from "../integration/support/basalt-process";
 import {
   commandsTable,
   differencesTable,
+  managerMetricsTable,
   metricsTable,
   optionsTable,
   parametersTable,
@@ -15,7 +16,7 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, () => string | Pro
   "redis-commands.md": { commands: commandsTable, subcommands: subcommandsTable },
   "redis-differences.md": { differences: differencesTable },
   "configuration.md": { options: optionsTable, parameters: parametersTable },
-  "monitoring.md": { metrics: metricsTable },
+  "monitoring.md": { "manager metrics": managerMetricsTable, metrics: metricsTable },
 };
 
 export const GENERATED_PAGES = Object.keys(TABLES);

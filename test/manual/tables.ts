@@ -113,3 +113,22 @@ export async function metricsTable(): Promise<string> {
     directory.remove();
   }
 }
+
+export async function managerMetricsTable(): Promise<string> {
+  const directory = temporaryDirectory("manual");
+  const node = await BasaltProcess.start({
+    directory: directory.path,
+    flags: ["--manager-metrics-port", "0"],
+  });
+  try {
+    const response = await fetch(`http://127.0.0.1:${node.ports["managerMetrics"]}/metrics`);
+    const families = (await response.text()).matchAll(
+      /^# HELP (basalt_manager_\w+) (.*)\n# TYPE \1 (\w+)$/gm,
+    );
+    const rows = [...families].map(([, name = "", help = "", type = ""]) => [code(name), type, help]);
+    return table(["metric", "type", "meaning"], rows.sort());
+  } finally {
+    await node.kill();
+    directory.remove();
+  }
+}

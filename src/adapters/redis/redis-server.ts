@@ -147,6 +147,8 @@ export class RedisServer implements ConnectionServer {
   readonly rates: TrafficRates;
   /** Shutdowns that wait for a checkpoint. Each function aborts one. */
   readonly pendingShutdowns = new Set<() => void>();
+  /** These commands are also timed on the node of their client. */
+  standInRepliesTotal = 0;
   /** The highest memory use that was measured. */
   peakMemoryBytes = 0;
   /** Count unknown commands, rejected commands and protocol errors. */

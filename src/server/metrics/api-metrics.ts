@@ -10,7 +10,7 @@ export function addApiMetrics(
 ): void {
   metrics.totals(
     "basalt_api_calls_total",
-    "Calls on --kv-port and --dynamodb-port, by method and by gRPC status or DynamoDB error",
+    "Calls on --kv-port, --dynamodb-port and --router-port, by method and by status or error",
     ["method", "outcome"],
     () => statistics.totals(),
   );

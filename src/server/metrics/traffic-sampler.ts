@@ -10,6 +10,7 @@ export class TrafficSampler {
   private readonly samples: TrafficSample[] = [];
   /** All requests up to the latest sample. */
   private before = new LatencyHistogram();
+  private standInReplies = 0;
   private beforeMs: number;
   private timer: NodeJS.Timeout | undefined;
 
@@ -46,10 +47,12 @@ export class TrafficSampler {
     for (const [{ method }, durationUs] of this.calls.durations())
       if (!/^[a-z]/.test(String(method))) total.add(durationUs);
     const latest = total.since(this.before);
+    const own = Math.max(0, latest.count - (redis.standInRepliesTotal - this.standInReplies));
+    this.standInReplies = redis.standInRepliesTotal;
     const { freeBytes = 0, totalBytes = 0 } = this.node.monitor ?? {};
     this.samples.push({
       second,
-      requests: Math.round((latest.count * 1000) / (nowMs - this.beforeMs)),
+      requests: Math.round((own * 1000) / (nowMs - this.beforeMs)),
       p50Us: latest.quantile(0.5),
       p99Us: latest.quantile(0.99),
       diskBytes: totalBytes,

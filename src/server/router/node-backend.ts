@@ -21,6 +21,7 @@ const overloaded: ErrorMaker = (message) => tooManyRequests(message, RETRY_MS);
 
 const REDIS_ERRORS: Readonly<Record<RequestFailure["reason"], ErrorMaker>> = {
   invalid: badRequest,
+  readOnly: conflict,
   forbidden,
   tooLarge,
   overloaded,

@@ -38,6 +38,10 @@ const SOURCES = {
       "go get . && go build",
     ].join(" && "),
   },
+  schemathesis: {
+    path: "schemathesis/bin/schemathesis",
+    fetch: "python3 -m venv schemathesis && schemathesis/bin/pip install schemathesis==4.32.5",
+  },
   celery: {
     path: "celery/bin/celery",
     fetch:

@@ -46,7 +46,8 @@ export const noLeader = (): HttpError =>
 /** Throws an HttpError for a refusal. */
 export function valueOf<T>(answer: Managed<T>): T {
   if (answer === "noLeader") throw noLeader();
-  if ("value" in answer) return answer.value;
+  // JSON drops a value that is undefined.
+  if (!("refusal" in answer)) return answer.value;
   throw new HttpError(...STATUSES[answer.refusal.status], answer.refusal.reason);
 }
 

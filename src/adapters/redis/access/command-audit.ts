@@ -17,6 +17,9 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "config|set": "config.set",
   "config|rewrite": "config.rewrite",
   "config|resetstat": "config.resetstat",
+  failover: "shard.promote",
+  "cluster|failover": "shard.promote",
+  "sentinel|failover": "shard.promote",
 };
 const SECRET_PARAMETER = /pass|auth|secret/;
 const MAX_WORDS = 64;
@@ -88,6 +91,7 @@ function describe({ server }: ClientContext, { name }: Command, args: Arguments)
     const rules = words.slice(1).map((rule) => (/^[><#!]/.test(rule) ? `${rule[0]}(password)` : rule));
     return { action, resourceId: words[0], detail: rules.join(" ") };
   }
+  if (action === "shard.promote") return { action, detail: name.replace("|", " ").toUpperCase() };
   if (name !== "config|set") return { action, resourceId: words.join(" ") };
   const pairs = words.flatMap((word, at) => {
     const known = at % 2 === 0 ? server.parameters.find(word)?.name : undefined;

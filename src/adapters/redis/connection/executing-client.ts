@@ -15,6 +15,7 @@ import type { RecoveringClient, Recovery } from "./recovery/recovery";
 
 /** The server, as connections see it. */
 export interface ConnectionServer extends ServerContext {
+  standInRepliesTotal: number;
   readonly parserLimits: Partial<ParserLimits>;
   /** Reply bytes that may wait for one client before its commands stop. */
   readonly outputLimitBytes: number;

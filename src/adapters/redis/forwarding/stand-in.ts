@@ -166,6 +166,7 @@ export class StandIn implements ClientSocket {
     const { running } = this;
     this.running = this.behind.shift();
     const isHandedBack = running !== undefined && this.connection.replyLog?.handedBack === running.request;
+    if (outcome.kind === "answered") this.connection.server.standInRepliesTotal += outcome.replies;
     running?.done(isHandedBack ? { kind: "severalGroups" } : outcome);
   }
 

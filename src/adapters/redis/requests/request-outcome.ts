@@ -13,7 +13,8 @@ import {
 import { busyWith } from "../errors";
 
 /** After `unknown`, the request may have taken effect. After all others it has not, unless a script wrote before it failed. */
-export type FailureReason = "invalid" | "forbidden" | "tooLarge" | "overloaded" | "notRun" | "unknown";
+export type FailureReason =
+  "invalid" | "readOnly" | "forbidden" | "tooLarge" | "overloaded" | "notRun" | "unknown";
 
 export interface RequestFailure {
   readonly kind: "failed";
@@ -42,10 +43,11 @@ const REASONS: ReadonlyMap<ByteString, FailureReason> = new Map([
   [ERR_TRANSACTION_TOO_LARGE, "tooLarge"],
 ]);
 
-const EXEC_REFUSED = /^EXECABORT Transaction discarded because of: (?=NOPERM|OOM)/;
+const EXEC_REFUSED = /^EXECABORT Transaction discarded because of: (?=NOPERM|OOM|READONLY)/;
 
 function failureOf(error: ByteString, at?: number): RequestFailure {
   if (error.startsWith("NOPERM ")) return failure("forbidden", error, at);
+  if (error.startsWith("READONLY ")) return failure("readOnly", error, at);
   if (error.startsWith("UNKNOWN ")) return failure("unknown", error, at);
   return failure(REASONS.get(error) ?? "invalid", error, at);
 }

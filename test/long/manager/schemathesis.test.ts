@@ -1,0 +1,53 @@
+// Schemathesis sends valid and invalid requests to every call of both HTTP APIs. No reply may be a 5xx, or differ from its description.
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { ManagerClient } from "../../integration/manager/manager-client";
+import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
+import { checker } from "../installation/programs";
+
+const CHECKS =
+  "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";
+const EXAMPLES = process.env["SCHEMATHESIS_EXAMPLES"] ?? "30";
+
+test.each([
+  ["router", "^/"],
+  // Its port has the router's calls, too.
+  ["manager", "^/(api|health|openapi)"],
+])(
+  "the %s answers every request as its description says",
+  async (name, paths) => {
+    const directory = temporaryDirectory("schemathesis");
+    const flags = ["--router-port", "0", "--manager-port", "0", "--requirepass", "sesame", "--shards", "3"];
+    const server = await BasaltProcess.start({ directory: join(directory.path, "data"), flags });
+    try {
+      const admin = await ManagerClient.logIn(server.ports["manager"]!, "default", "sesame");
+      // A token would end with the first revocation that is generated.
+      await admin.ok("POST", "/users", { username: "generated-requests", password: "pw", roles: ["admin"] });
+      const words = [
+        ...["run", `http://127.0.0.1:${server.ports[name]}/openapi.json`, "--auth", "generated-requests:pw"],
+        ...["--checks", CHECKS, "--include-path-regex", paths, "--max-examples", EXAMPLES],
+        ...["--phases", "coverage,fuzzing", "--request-timeout", "60", "--no-color"],
+      ];
+      const options = {
+        cwd: directory.path,
+        env: { ...process.env, no_proxy: "127.0.0.1" },
+        maxBuffer: 2 ** 26,
+      };
+      const [failure, output] = await new Promise<[Error | null, string]>((resolve) => {
+        execFile(checker("schemathesis"), words, options, (error, stdout, stderr) =>
+          resolve([error, stdout + stderr]),
+        );
+      });
+      if (failure !== null) throw new Error(output);
+      expect(Number(/(\d+) generated/.exec(output)?.[1])).toBeGreaterThan(200);
+      expect(server.output).not.toMatch(/"level":"(error|fatal)"/);
+      // Otherwise the later requests would only have met a 401.
+      const user = await ManagerClient.logIn(server.ports["manager"]!, "generated-requests", "pw");
+      expect(await user.ok("GET", "/auth/me")).toMatchObject({ roles: ["admin"] });
+    } finally {
+      await server.kill();
+      directory.remove();
+    }
+  },
+  600_000,
+);
