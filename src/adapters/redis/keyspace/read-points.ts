@@ -70,6 +70,8 @@ export function pointsHere(
   time: TimeUse,
   done: Answer,
 ): void {
+  // Another node may ask about a group that was removed.
+  if (sites.length === 0) return done([]);
   const points: ReadPoint[] = [];
   let missing = sites.length;
   const answered = (point: ReadPoint | undefined): void => {

@@ -1,5 +1,6 @@
 // A read of several keys shows values that were current together, also if it has to wait while others write.
 import { KeyLock } from "../../../../../src/kv/locks/key-locks";
+import { encodeCommand } from "../../../../../src/resp/index";
 import { attemptOf } from "../../../transactions/groups";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { moveSlot, newShardedCluster } from "../redis-cluster";
@@ -147,4 +148,17 @@ test("a read behind WATCH over several groups shows a field that was changed bef
   cluster.pass(2 * ELECTION_MS);
   // EXEC would succeed, because nothing has changed since WATCH. With the old value, it would undo the change.
   expect(watcher.taken()).toEqual(["OK", "new"]);
+});
+
+test("a node that is asked for the read point of a removed group answers without one", () => {
+  const cluster = newShardedCluster();
+  const { server } = cluster.node(2);
+  const client = {
+    ...{ id: 99, database: 0, protocol: 2 as const, user: server.access.users.defaultUser },
+    ...{ author: undefined, readyKey: undefined, hasWaited: false },
+  };
+  const answered = jest.fn();
+  server.forwarder!.ask(1, client, encodeCommand(["READPOINT", "read", "9"]), answered);
+  cluster.pass(TICK_MS);
+  expect(answered).toHaveBeenCalledWith(Buffer.from("*0\r\n"));
 });
