@@ -20,8 +20,9 @@ export interface ClusterKind {
 export async function basaltCluster(
   { program, args }: ServerKind,
   flags: readonly string[] = [],
+  size = MEMBERS,
 ): Promise<ClusterKind> {
-  const ports = await peerPorts();
+  const ports = (await peerPorts()).slice(0, size);
   const list = ports.map((port, at) => `${at + 1}=${HOST}:${port}`).join(",");
   const members = ports.map((peerPort, at): ServerProgram => {
     const own = ["--node-id", String(at + 1), "--cluster", list, "--grpc-port", String(peerPort), ...flags];

@@ -37,8 +37,9 @@ async function inSession<T>(
   shards: number,
   bytes: number,
   measure: (session: Session) => Promise<T>,
+  nodes?: number,
 ): Promise<T> {
-  const session = await Session.start(place, shards, bytes);
+  const session = await Session.start(place, shards, bytes, nodes);
   try {
     return await measure(session);
   } finally {
@@ -113,10 +114,12 @@ async function moveAll(session: Session): Promise<JobRun> {
   return session.run({ kind: "move", keys: ALL_SLOTS, shard: 2, unlimited: true });
 }
 
-async function snapshot(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
-  const joinSeconds = await inSession(place, 1, bytes, (session) => session.join());
-  const { seconds } = await inSession(place, 1, bytes, moveAll);
-  const title = `a move of ${megabytes(bytes)} without throttle and clients, against a snapshot for a new member`;
+/** A snapshot is written once. A move is written once for each copy, and here all copies share one disk. */
+async function snapshot(place: Place, { bytes }: Sizes, nodes: 1 | 3): Promise<readonly Row[]> {
+  const joinSeconds = await inSession(place, 1, bytes, (session) => session.join(), nodes);
+  const { seconds } = await inSession(place, 1, bytes, moveAll, nodes);
+  const copies = nodes === 1 ? "one copy" : "three copies";
+  const title = `a move of ${megabytes(bytes)} with ${copies}, without throttle and clients, against a snapshot for a new member`;
   const detail = `${seconds.toFixed(1)} s against ${joinSeconds.toFixed(1)} s`;
   return [{ title, value: seconds / joinSeconds, unit: "×", floor: 3, aim: 1.5, detail }];
 }
@@ -162,4 +165,11 @@ function share(place: Place): Promise<readonly Row[]> {
   });
 }
 
-export const CASES = { cutover, throughput, snapshot, growth, share } as const;
+export const CASES = {
+  cutover,
+  throughput,
+  snapshot: (place: Place, sizes: Sizes) => snapshot(place, sizes, 3),
+  oneCopy: (place: Place, sizes: Sizes) => snapshot(place, sizes, 1),
+  growth,
+  share,
+} as const;

@@ -74,7 +74,8 @@ function reportOf(rows: readonly Row[], environment: Environment): string {
     environment;
   return `# Moving keys between shards, ${startedAt.slice(0, 10)}
 
-Three nodes and the load generator shared one machine. Each node had a replica of every shard, so every moved byte was written three times.
+Three nodes and the load generator shared one machine and one disk. Each node had a replica of every shard, so every moved byte was written three times.
+The row with one copy had a single node.
 Values had ${VALUE_BYTES} random bytes, and a load had ${CLIENTS} clients. Each case ran once, on a cluster of its own.
 
 | what | measured | floor | aim | reached | details |

@@ -45,8 +45,8 @@ export class Session {
   ) {}
 
   /** The balancer is off, so that only the measured job runs. */
-  static async start(place: Place, shards: number, bytes: number): Promise<Session> {
-    const kind = await basaltCluster(place.basalt, ["--shards", String(shards)]);
+  static async start(place: Place, shards: number, bytes: number, nodes?: number): Promise<Session> {
+    const kind = await basaltCluster(place.basalt, ["--shards", String(shards)], nodes);
     const cluster = await RunningCluster.start(kind, place.dataDir, place.children);
     const session = new Session(place, cluster, Math.ceil(bytes / VALUE_BYTES));
     await session.admin.call(await session.leader(), "setBalancer", { isOn: false }, CALL_MS);
@@ -104,7 +104,7 @@ export class Session {
     return { job, seconds: (job.endedMs - job.createdMs) / 1000, growthBytes };
   }
 
-  /** The seconds from the start of a fourth node until it has applied all data. It gets them as a snapshot. */
+  /** The seconds from the start of a further node until it has applied all data. It gets them as a snapshot. */
   async join(): Promise<number> {
     const { basalt, children, dataDir } = this.place;
     const leader = await this.leader();
