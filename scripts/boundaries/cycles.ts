@@ -34,8 +34,8 @@ export function importGraph(imports: ReadonlyMap<string, readonly Fact[]>): Impo
 
 function resolved(from: string, name: string, files: ReadonlyMap<string, unknown>): string | undefined {
   const target = path.posix.join(path.posix.dirname(from), name);
-  return [`${target}.ts`, target.replace(/\.js$/, ".ts"), `${target}/index.ts`].find((file) =>
-    files.has(file),
+  return [`${target}.ts`, `${target}.tsx`, target.replace(/\.js$/, ".ts"), `${target}/index.ts`].find(
+    (file) => files.has(file),
   );
 }
 

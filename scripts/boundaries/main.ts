@@ -38,7 +38,7 @@ function main(): number {
 
 function sourcesIn(folder: string): string[] {
   return readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".ts"))
+    .filter((name) => /\.tsx?$/.test(name))
     .map((name) => `${folder}/${name.split(sep).join("/")}`)
     .sort();
 }

@@ -28,8 +28,9 @@ function room(folder: string, purity: Purity, ...mayImport: string[]): Omit<Room
 }
 
 const TABLE: readonly Line[] = [
-  // The client is a package of its own, so it stands where it can import nothing.
-  { rooms: [room("base", "deterministic"), room("client", "free")] },
+  // These two use only the public APIs, so they stand where they can import nothing of the server.
+  { rooms: [room("client", "free")] },
+  { rooms: [room("base", "deterministic"), room("console", "free", "preact", "preact/hooks", "uplot")] },
   {
     rooms: [
       room("config", "free", "node:buffer", "node:crypto", "node:fs", "node:net", "node:os", "smol-toml"),

@@ -24,7 +24,7 @@ export interface SourceFacts {
 type Gathered = { -readonly [Key in keyof SourceFacts]: Fact[] };
 
 export function factsOf(path: string, text: string): SourceFacts {
-  const file = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true, ts.ScriptKind.TS);
+  const file = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
   const facts: Gathered = {
     imports: [],
     names: [],

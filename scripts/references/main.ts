@@ -9,7 +9,7 @@ import type { Repository } from "./rules";
 
 const REPOSITORY = join(__dirname, "..", "..", "..");
 /** Files with comments or prose. Programs without an extension lie in scripts/, .ci/ and native/test/. */
-const CHECKED = /\.(?:md|ts|js|mjs|cc|h|gyp|gypi|yml|toml)$|(?:^|\/)[^./]+$/;
+const CHECKED = /\.(?:md|tsx?|js|mjs|cc|h|gyp|gypi|yml|toml)$|(?:^|\/)[^./]+$/;
 /** The texts of the canaries have dead references on purpose. */
 const CANARY_FILE = "scripts/references/canary.ts";
 

@@ -102,7 +102,7 @@ function anchorOf(heading: string): string {
  * folder may be the system's.
  */
 const FILE_NAME =
-  /(?<![\w./:*<>{}$~@-])(?:[\w.][\w.-]*\/)*(?:[\w.-]+\.(?:ts|cc|md|mjs)|(?<=\/)[\w.-]+\.(?:h|gyp|gypi))(?![\w/*<{-])/g;
+  /(?<![\w./:*<>{}$~@-])(?:[\w.][\w.-]*\/)*(?:[\w.-]+\.(?:tsx?|cc|md|mjs)|(?<=\/)[\w.-]+\.(?:h|gyp|gypi))(?![\w/*<{-])/g;
 /** `scripts/setup`, `bench/micro/`: starts with a folder of the top level and may lack an extension. */
 const FROM_THE_ROOT =
   /(?<![\w./:*<>{}$~@-])(?:src|test|bench|scripts|native|perf-reports|\.ci)\/[\w./-]*(?![\w/*<{$…-])/g;

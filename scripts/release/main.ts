@@ -27,10 +27,13 @@ const OUTPUT = join(ROOT, "build", "release");
 const PLATFORM = `linux-${process.arch}-gnu`;
 const ADDON = `basalt.${PLATFORM}.node`;
 /** Dependencies with which a clone or a source package compiles itself. */
-const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript"];
+const BUILD_TOOLS = ["node-addon-api", "node-api-headers", "node-gyp", "typescript", "esbuild"];
+/** These are part of the console's bundle. */
+const BUNDLED = ["@fontsource-variable/geist", "preact", "uplot"];
 const FILES = [
   "LICENSE",
   "README.md",
+  "build/console",
   "build/src",
   "docs",
   "scripts/basalt",
@@ -92,7 +95,9 @@ function makeMainPackage(folder: string, source: Manifest, platformFolder: strin
   const platform = readManifest(platformFolder);
   cpSync(platformFolder, join(folder, "node_modules", platform.name), { recursive: true });
 
-  const needed = Object.entries(source.dependencies).filter(([name]) => !BUILD_TOOLS.includes(name));
+  const needed = Object.entries(source.dependencies).filter(
+    ([name]) => ![...BUILD_TOOLS, ...BUNDLED].includes(name),
+  );
   const { scripts: _scripts, devDependencies: _tools, overrides: _overrides, ...fields } = source;
   writeManifest(folder, {
     ...fields,

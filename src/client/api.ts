@@ -43,14 +43,14 @@ export class Api {
 
     const credentials = call.isPublic === true ? undefined : this.credentials;
     if (typeof credentials !== "object") return send(credentials);
-    const token = await credentials.get(signal);
+    const authorization = await credentials.get(signal);
     try {
-      return await send(`Bearer ${token}`);
+      return await send(authorization);
     } catch (error) {
       if (!(error instanceof BasaltError) || error.status !== 401) throw error;
       // Tokens also end early, when the keys that sign them are replaced.
-      credentials.forget(token);
-      return send(`Bearer ${await credentials.get(signal)}`);
+      credentials.forget(authorization);
+      return send(await credentials.get(signal));
     }
   }
 }

@@ -158,7 +158,7 @@ export class Client {
     }
     if ((username ?? password) === undefined) return undefined;
     const [name, secret] = [username ?? "default", password ?? ""];
-    if (managers === undefined) return `Basic ${base64Of(new TextEncoder().encode(`${name}:${secret}`))}`;
-    return new Tokens(() => this.manager.login(name, secret));
+    const basic = `Basic ${base64Of(new TextEncoder().encode(`${name}:${secret}`))}`;
+    return managers === undefined ? basic : new Tokens(() => this.manager.login(name, secret), basic);
   }
 }

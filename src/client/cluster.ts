@@ -192,6 +192,8 @@ export interface Identity {
   readonly username: string;
   readonly roles: readonly Role[];
   readonly needs_password: boolean;
+  /** Its ACL rules name some keys. */
+  readonly data_access: boolean;
   /** The node that has answered. */
   readonly node: string;
 }

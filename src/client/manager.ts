@@ -227,7 +227,7 @@ export class Manager {
   }
 
   /** Signs later tokens with a new key. `revoke` also ends all tokens at once. */
-  rotateTokenKeys(revoke = false, options?: CallOptions): Promise<void> {
+  rotateTokenKeys(revoke = false, options?: CallOptions): Promise<{ key_id: string; revoked: boolean }> {
     return this.#send("POST", "/auth/rotate-keys", { revoke }, options);
   }
 

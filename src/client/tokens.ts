@@ -4,20 +4,27 @@ import { BasaltError } from "./errors";
 import { unlessAborted } from "./waiting";
 
 interface HeldToken {
-  readonly token: string;
+  readonly authorization: string;
   readonly expiresAtMs: number;
   renewAtMs: number;
 }
 
 /** Of a token's life. */
 const RENEW_AFTER = 0.75;
+/** A cluster without tokens is asked again after this time. */
+const BASIC_SECONDS = 60;
 
 export class Tokens {
   private held: HeldToken | undefined;
   private pending: Promise<string> | undefined;
 
-  constructor(private readonly logIn: () => Promise<Login>) {}
+  constructor(
+    private readonly logIn: () => Promise<Login>,
+    /** The header with the password, for a cluster that has no tokens before its upgrade is finished. */
+    private readonly basic: string,
+  ) {}
 
+  /** The value of the header `authorization`. */
   async get(signal: AbortSignal | undefined): Promise<string> {
     const { held } = this;
     const nowMs = Date.now();
@@ -27,12 +34,12 @@ export class Tokens {
       held.renewAtMs = (nowMs + held.expiresAtMs) / 2;
       this.renew().catch(() => undefined);
     }
-    return held.token;
+    return held.authorization;
   }
 
   /** A server has refused this token. */
-  forget(token: string): void {
-    if (this.held?.token === token) this.held = undefined;
+  forget(authorization: string): void {
+    if (this.held?.authorization === authorization) this.held = undefined;
   }
 
   private renew(): Promise<string> {
@@ -41,12 +48,16 @@ export class Tokens {
 
   private async fetchToken(): Promise<string> {
     const startMs = Date.now();
-    try {
-      const { token, expires_in: seconds } = await this.logIn();
+    const hold = (authorization: string, seconds: number): string => {
       const lifeMs = seconds * 1000;
-      this.held = { token, expiresAtMs: startMs + lifeMs, renewAtMs: startMs + lifeMs * RENEW_AFTER };
-      return token;
+      this.held = { authorization, expiresAtMs: startMs + lifeMs, renewAtMs: startMs + lifeMs * RENEW_AFTER };
+      return authorization;
+    };
+    try {
+      const { token, expires_in } = await this.logIn();
+      return hold(`Bearer ${token}`, expires_in);
     } catch (error) {
+      if (error instanceof BasaltError && error.status === 409) return hold(this.basic, BASIC_SECONDS);
       if (!(error instanceof BasaltError) || error.outcome === "notRun") throw error;
       // The caller asks about its own request, which was never sent.
       const { code, message, status } = error;

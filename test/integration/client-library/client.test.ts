@@ -1,13 +1,17 @@
-// The client library against one real node with three shards and a password.
+// The client library, and the files of the console, against one real node with three shards and a password.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { Client, saga } from "../../../src/client/index";
 import type { ClientOptions, Fetch, SagaContext, SagaDefinition } from "../../../src/client/index";
 import { eventually, pause } from "../../cluster/deadlines";
-import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
+import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
 
 const PASSWORD = "sesame: ü";
 const directory = temporaryDirectory("client");
 let node: BasaltProcess;
 let client: Client;
+
+const managerAddress = (): string => `http://127.0.0.1:${node.ports["manager"]}`;
 
 function connect(options: ClientOptions = {}): Client {
   return new Client({ routers: `127.0.0.1:${node.ports["router"]}`, password: PASSWORD, ...options });
@@ -64,6 +68,101 @@ describe("queries", () => {
   test("a wrong password is refused", async () => {
     await expect(connect({ password: "wrong" }).query("PING")).rejects.toMatchObject({ status: 401 });
   });
+});
+
+describe("the manager", () => {
+  test("a token is replaced when the keys that sign it are revoked", async () => {
+    const managed = connect({ managers: managerAddress() });
+    expect((await managed.query("PING")).rows).toEqual(["PONG"]);
+    await managed.manager.rotateTokenKeys(true);
+    expect((await managed.query("PING")).rows).toEqual(["PONG"]);
+  });
+
+  test("every call of its description has a method that the server understands", async () => {
+    const called = new Set<string>();
+    const recording: Fetch = (url, init) => {
+      called.add(
+        `${init.method} ${new URL(url).pathname.replace(/\/(\d+|a%2Fb|[A-Z0-9]{9,})(?=\/|$)/, "/{}")}`,
+      );
+      return fetch(url, init);
+    };
+    const { manager } = connect({ managers: managerAddress(), fetch: recording });
+    const conflicts = (call: Promise<unknown>) =>
+      expect(call).rejects.toMatchObject({ status: 409, outcome: "notRun" });
+
+    // A node takes no jobs in its first moments.
+    const split = await eventually(5000, "no job is taken", () =>
+      manager.splitShard({ source_shard_id: "2" }).catch(() => undefined),
+    );
+    await manager.pauseJob(split.id);
+    await manager.resumeJob(split.id);
+    expect(await manager.waitForJob(split.id)).toMatchObject({ status: "completed", target_shards: ["4"] });
+    await conflicts(manager.cancelJob(split.id));
+    await manager.waitForJob((await manager.rollbackJob(split.id)).id);
+    await manager.waitForJob((await manager.mergeShards({ source_shard_ids: ["2", "3"] })).id);
+    await conflicts(manager.deleteShard("2"));
+    await conflicts(manager.drainNode("1"));
+    expect(await manager.undrainNode("1")).toMatchObject({ drain: "none" });
+    expect(await manager.createShard({ name: "spare" })).toMatchObject({ name: "spare" });
+    expect(await manager.promoteReplica("2", "1")).toMatchObject({ leader: "1" });
+    expect(await manager.setShardStatus("2", "active")).toMatchObject({ status: "active" });
+    for (const enabled of [false, true]) {
+      expect(await manager.setFailover(enabled)).toMatchObject({ enabled });
+      expect(await manager.setBalancer(enabled)).toMatchObject({ enabled });
+    }
+    await manager.createUser({ username: "a/b", password: "p", roles: ["viewer"] });
+    expect(await manager.updateUser("a/b", { roles: ["operator"] })).toMatchObject({ roles: ["operator"] });
+    await manager.deleteAccessKey((await manager.createAccessKey("a/b")).id);
+    await manager.deleteUser("a/b");
+    await manager.rotateTokenKeys();
+    expect(await manager.audit({ action: "user.create", since: new Date(0) })).toMatchObject([
+      { resource_id: "a/b" },
+    ]);
+    await Promise.all([manager.getShard("1"), manager.traffic(10)]);
+    const reads = [
+      ...([
+        "whoAmI",
+        "health",
+        "catalog",
+        "events",
+        "shardMetrics",
+        "balancer",
+        "failoverStatus",
+        "failoverHistory",
+      ] as const),
+      ...(["listShards", "listJobs", "listNodes", "listUsers", "listAccessKeys"] as const),
+    ];
+    await Promise.all(reads.map((name) => manager[name]()));
+
+    const { paths } = (await (await fetch(`${managerAddress()}/openapi.json`)).json()) as {
+      paths: Record<string, object>;
+    };
+    const described = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.replace(/\{\w+\}/, "{}")}`),
+    );
+    expect([...called].sort()).toEqual(described.filter((call) => call.includes("/api/")).sort());
+  });
+});
+
+test("the console is served compressed, within its budget, and under a strict policy", async () => {
+  let bytes = 0;
+  for (const name of ["", ...readdirSync(join(REPOSITORY, "build", "console"))]) {
+    const { status, headers } = await fetch(`${managerAddress()}/${name}`, { method: "HEAD" });
+    expect([status, headers.get("content-encoding")]).toEqual([200, "gzip"]);
+    expect(headers.get("content-security-policy")).toMatch(/^default-src 'none'; script-src 'self';/);
+    const again = await fetch(`${managerAddress()}/${name}`, {
+      headers: { "if-none-match": headers.get("etag")! },
+    });
+    expect(again.status).toBe(304);
+    bytes += Number(headers.get("content-length"));
+  }
+  expect(bytes).toBeLessThan(150_000);
+  const plain = await fetch(managerAddress(), { headers: { "accept-encoding": "gzip;q=0" } });
+  expect([plain.headers.get("content-encoding"), await plain.text()]).toEqual([
+    null,
+    expect.stringContaining("<title>Basalt"),
+  ]);
+  expect((await fetch(`${managerAddress()}/..%2Fsrc%2Fcli%2Fmain.js`)).status).toBe(404);
 });
 
 describe("sagas", () => {

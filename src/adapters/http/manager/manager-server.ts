@@ -5,6 +5,7 @@ import { HttpServer, callbackRoute, loginRoute } from "../server/index";
 import type { Route } from "../server/index";
 import { accessRoutes } from "./access-routes";
 import { clusterRoutes } from "./cluster-routes";
+import { consoleFiles } from "./console-files";
 import { jobRoutes } from "./job-routes";
 import { API, auditRefusal } from "./manager-scope";
 import type { ManagerScope } from "./manager-scope";
@@ -28,6 +29,7 @@ export function managerServer(options: ManagerOptions): Promise<HttpServer> {
     ...options,
     title: "Basalt manager",
     routes: [loginRoute(scope.tokens, `${API}/auth/login`), ...own, ...dataRoutes],
+    files: consoleFiles(options.logger),
     refused: (route, call, error, failure) => auditRefusal(scope, route, call, error, failure),
   });
 }

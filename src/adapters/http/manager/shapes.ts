@@ -188,7 +188,13 @@ export const USER = object({
   rules: text({ description: "Its ACL rules for data, without passwords." }),
 });
 
-export const ME = object({ username: text(), roles: list(ROLE), needs_password: flag(), node: ID });
+export const ME = object({
+  username: text(),
+  roles: list(ROLE),
+  needs_password: flag(),
+  data_access: flag({ description: "Its ACL rules name some keys." }),
+  node: ID,
+});
 
 export const ACCESS_KEY = object({ id: text(), username: text(), created_at: TIME });
 export const NEW_ACCESS_KEY = Type.Composite([ACCESS_KEY, object({ secret: text() })]);

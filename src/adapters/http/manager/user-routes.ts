@@ -108,6 +108,7 @@ export function userRoutes(scope: ManagerScope): readonly Route[] {
         username: textOfUtf8(user.name),
         roles: [...user.roles],
         needs_password: !users.areOptional,
+        data_access: user.rules.selectors.some((selector) => selector.describeKeys() !== ""),
         node: String(scope.node),
       }),
     ),

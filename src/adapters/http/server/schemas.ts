@@ -12,7 +12,10 @@ export function exactly<P extends TProperties>(properties: P, options: ObjectOpt
   return Type.Object(properties, { ...options, additionalProperties: false });
 }
 
-export function oneOf<W extends string>(words: readonly W[], options?: SchemaOptions): TUnion<TLiteral<W>[]> {
+export function oneOf<const W extends string>(
+  words: readonly W[],
+  options?: SchemaOptions,
+): TUnion<TLiteral<W>[]> {
   const literals = words.map((word) => Type.Literal(word));
   return Type.Union(literals, options) as TUnion<TLiteral<W>[]>;
 }

@@ -1,0 +1,173 @@
+// The rail, the current page, and what lies above it: a confirmation, a report, or the notice that the node is silent.
+import type { JSX } from "preact";
+import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
+import type { Client, Identity } from "../../client/index";
+import { clockTime } from "../model/format";
+import { explain } from "../model/problems";
+import { AccessPage } from "../pages/access/access-page";
+import { DataPage } from "../pages/data/data-page";
+import { JobsPage } from "../pages/jobs/jobs-page";
+import { OverviewPage } from "../pages/overview/overview-page";
+import { ShardsPage } from "../pages/shards/shards-page";
+import { Brand, Icon } from "../parts/icon";
+import { Empty, Problem } from "../parts/marks";
+import type { Parent } from "../parts/marks";
+import { isOpen, useCluster } from "./cluster";
+import { Confirmation } from "./confirmation";
+import { SessionContext, rightsOf } from "./session";
+import type { Question, Session } from "./session";
+import { switchTheme } from "./theme";
+
+const PAGES = [
+  { name: "overview", title: "Overview", right: "view", Page: OverviewPage },
+  { name: "shards", title: "Shards", rest: " and nodes", right: "view", Page: ShardsPage },
+  { name: "jobs", title: "Jobs", right: "view", Page: JobsPage },
+  { name: "data", title: "Data", right: "useData", Page: DataPage },
+  { name: "access", title: "Access", right: "administer", Page: AccessPage },
+] as const;
+
+const REPORT_MS = 5000;
+
+/** The last question to the node has failed. Without an error, it got no reply. */
+interface Trouble {
+  readonly error: unknown;
+  readonly sinceMs: number;
+}
+
+interface FrameProps {
+  readonly client: Client;
+  readonly me: Identity;
+  readonly trouble: Trouble | undefined;
+  readonly logOut: (() => void) | undefined;
+}
+
+export function Frame({ client, me, trouble, logOut }: FrameProps): JSX.Element {
+  const [question, ask] = useState<Question>();
+  const [report, setReport] = useState<string>();
+  const [changes, setChanges] = useState(0);
+  const session: Session = { client, me, may: rightsOf(me), changes, ask };
+  const cluster = useCluster(session);
+  const [, name, section] = useHash().split("/");
+  const pages = PAGES.filter(({ right }) => session.may[right]);
+  const page = pages.find((each) => each.name === name) ?? pages[0];
+  const openJobs = cluster.jobs.value?.filter(isOpen).length ?? 0;
+  const main = useRef<HTMLElement>(null);
+
+  useEffect(() => {
+    document.title = page === undefined ? "Basalt" : `${page.title} · Basalt`;
+    scrollTo(0, 0);
+  }, [page]);
+  useEffect(() => {
+    const timer = setTimeout(() => setReport(undefined), REPORT_MS);
+    return () => clearTimeout(timer);
+  }, [changes]);
+  const done = (text: string): void => {
+    ask(undefined);
+    setReport(text);
+    setChanges((count) => count + 1);
+  };
+
+  return (
+    <SessionContext.Provider value={session}>
+      <button class="button skip" onClick={() => main.current!.focus()}>
+        Skip to the page
+      </button>
+      <div class="frame">
+        <header class="rail">
+          <Brand />
+          <nav aria-label="Pages">
+            {pages.map((each) => (
+              <a key={each.name} href={`#/${each.name}`} aria-current={each === page ? "page" : undefined}>
+                <Icon name={each.name} />
+                <span>
+                  {each.title}
+                  {"rest" in each && <span class="wide-only">{each.rest}</span>}
+                </span>
+                {each.name === "jobs" && openJobs > 0 && <span class="count">{openJobs}</span>}
+              </a>
+            ))}
+          </nav>
+          <Account me={me} logOut={logOut} />
+        </header>
+        <div>
+          {trouble && <Notice node={me.node} {...trouble} />}
+          <main ref={main} tabindex={-1} class={trouble && "stale"}>
+            <Contained key={page?.name}>
+              {page ? (
+                <page.Page cluster={cluster} section={section} />
+              ) : (
+                <Empty
+                  title="Nothing to show"
+                  text="This user has no role and no access to data. An admin can give it either."
+                />
+              )}
+            </Contained>
+          </main>
+        </div>
+      </div>
+      {question && <Confirmation question={question} done={done} close={() => ask(undefined)} />}
+      <div class="toast" role="status">
+        {report && <p key={changes}>{report}</p>}
+      </div>
+    </SessionContext.Provider>
+  );
+}
+
+function Account({ me, logOut }: Pick<FrameProps, "me" | "logOut">): JSX.Element {
+  return (
+    <footer>
+      <div class="who">
+        <strong>{me.username}</strong>
+        <span class="soft">
+          {me.roles[0] ?? "user"} · node {me.node}
+        </span>
+      </div>
+      <button class="button plain" title="Switch between light and dark" onClick={switchTheme}>
+        <Icon name="theme" />
+      </button>
+      {logOut && (
+        <button class="button plain" title="Log out" onClick={logOut}>
+          <Icon name="leave" />
+        </button>
+      )}
+    </footer>
+  );
+}
+
+function Notice({ node, error, sinceMs }: Trouble & { node: string }): JSX.Element {
+  return (
+    <div class="offline" role="alert">
+      <Icon name="alert" />
+      <p>
+        <strong>
+          Node {node}{" "}
+          {error === undefined ? "has stopped answering." : `refuses the console. ${explain(error)}`}
+        </strong>{" "}
+        You see the cluster as it was at {clockTime(sinceMs, true)}. The console keeps trying, and every other
+        node serves it too.
+      </p>
+    </div>
+  );
+}
+
+/** A page that fails says so, and leaves the others usable. */
+function Contained({ children }: Parent): JSX.Element {
+  const error: unknown = useErrorBoundary((error) => reportError(error))[0];
+  return error === undefined ? (
+    <>{children}</>
+  ) : (
+    <Problem error={`This page cannot be shown: ${explain(error)}`} />
+  );
+}
+
+/** `#/page/section` */
+function useHash(): string {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = (): void => setHash(location.hash);
+    addEventListener("hashchange", follow);
+    follow();
+    return () => removeEventListener("hashchange", follow);
+  }, []);
+  return hash;
+}

@@ -1,0 +1,57 @@
+// Keys and values as text. Bytes and characters that would be invisible, or would reorder a line, are shown as escapes.
+import type { Binary } from "../../client/index";
+
+const MOST_CHARACTERS = 20_000;
+const HIDDEN = /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu;
+
+export function isBinary(value: unknown): value is Binary {
+  return (
+    typeof (value as Partial<Binary> | null)?.base64 === "string" && Object.keys(value as object).length === 1
+  );
+}
+
+export function shown(value: unknown, most = MOST_CHARACTERS): string {
+  const text = isBinary(value)
+    ? atob(value.base64)
+    : typeof value === "string"
+      ? value
+      : (JSON.stringify(value) ?? "");
+  const escaped = text.slice(0, most).replace(isBinary(value) ? /[^ -~]/g : HIDDEN, escapeOf);
+  return text.length > most ? `${escaped}…` : escaped;
+}
+
+function escapeOf(character: string): string {
+  const code = character.charCodeAt(0);
+  return code > 0xff
+    ? `\\u${code.toString(16).padStart(4, "0")}`
+    : `\\x${code.toString(16).padStart(2, "0")}`;
+}
+
+/** The beginning of a long text may end inside a character. That alone does not make it binary. */
+export function withoutCutCharacter(value: unknown): unknown {
+  if (!isBinary(value)) return value;
+  const bytes = Uint8Array.from(atob(value.base64), (character) => character.charCodeAt(0));
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: true });
+  } catch {
+    return value;
+  }
+}
+
+/** The rows of a reply, numbered as redis-cli does. */
+export function replyText(rows: readonly unknown[], mostRows: number): string {
+  if (rows.length === 0) return "(nothing)";
+  if (rows.length === 1 && !Array.isArray(rows[0])) return shown(rows[0]);
+  const lines = linesOf(rows.slice(0, mostRows));
+  const isCut = rows.length > mostRows || lines.length > mostRows;
+  return [...lines.slice(0, mostRows), ...(isCut ? ["… the rest is not shown"] : [])].join("\n");
+}
+
+function linesOf(value: unknown): string[] {
+  if (!Array.isArray(value)) return [value === null ? "(nil)" : shown(value, 2000)];
+  if (value.length === 0) return ["(empty)"];
+  const width = `${value.length}) `.length;
+  return value.flatMap((each, at) =>
+    linesOf(each).map((line, row) => (row === 0 ? `${at + 1}) ` : "").padStart(width) + line),
+  );
+}

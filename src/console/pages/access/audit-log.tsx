@@ -1,0 +1,85 @@
+// Every change of the control plane, refused ones included, newest first.
+import type { JSX } from "preact";
+import type { AuditEntry } from "../../../client/index";
+import { POLL_MS } from "../../app/cluster";
+import { useSession } from "../../app/session";
+import { dateAndTime } from "../../model/format";
+import { shown } from "../../model/values";
+import { useSearch } from "../../parts/filter";
+import { Card, Empty, Status } from "../../parts/marks";
+import { Paged } from "../../parts/paged";
+import { Table } from "../../parts/table";
+import type { TableColumn } from "../../parts/table";
+
+const PAGE = 25;
+const PERIODS = { "Any time": 0, "Last hour": 1, "Last day": 24, "Last week": 168 };
+const HOUR_MS = 3_600_000;
+
+const COLUMNS: readonly TableColumn<AuditEntry>[] = [
+  { title: "Time", cell: ({ timestamp }) => <span class="soft">{dateAndTime(timestamp)}</span> },
+  { title: "User", cell: ({ user }) => <strong>{shown(user, 24)}</strong> },
+  { title: "Action", cell: ({ action }) => <code>{shown(action, 60)}</code> },
+  {
+    title: "Target",
+    kind: "text",
+    cell: ({ resource, resource_id, detail }) => (
+      <>
+        {shown(`${resource} ${resource_id}`, 200)}
+        <p class="soft">{shown(detail, 300)}</p>
+      </>
+    ),
+  },
+  {
+    title: "Result",
+    kind: "text",
+    cell: ({ success, error, count }) => (
+      <>
+        <Status tone={success ? "good" : "bad"}>
+          {success ? "Done" : "Failed"}
+          {count > 1 && ` ${count} times`}
+        </Status>
+        <p class="soft">{shown(error, 300)}</p>
+      </>
+    ),
+  },
+  { title: "From", cell: ({ via, ip }) => <span class="soft">{[via, ip].filter(Boolean).join(" · ")}</span> },
+];
+
+export function AuditLog(): JSX.Element {
+  const { client } = useSession();
+  const search = useSearch();
+  const [user, action] = ["user", "action"].map((name) => search.text(name).trim() || undefined);
+  const hours = Number(search.text("hours"));
+  const tools = (
+    <form class="row" onSubmit={search.submit}>
+      <input name="user" aria-label="User" placeholder="User" size={12} spellcheck={false} />
+      <input name="action" aria-label="Action" placeholder="Action" size={14} spellcheck={false} />
+      <select name="hours" aria-label="Period">
+        {Object.entries(PERIODS).map(([title, value]) => (
+          <option value={value}>{title}</option>
+        ))}
+      </select>
+      <button class="button">Filter</button>
+    </form>
+  );
+  return (
+    <Card title="Audit log" tools={tools}>
+      <Paged
+        key={search.round}
+        everyMs={2 * POLL_MS}
+        load={async (before, options) => {
+          const since = hours === 0 ? undefined : new Date(Date.now() - hours * HOUR_MS);
+          const rows = await client.manager.audit({ user, action, since, before, limit: PAGE + 1 }, options);
+          return { rows: rows.slice(0, PAGE), next: rows.length > PAGE ? rows[PAGE - 1]!.id : null };
+        }}
+        empty={
+          <Empty
+            title="No entries"
+            text="Changes of shards, nodes, users and settings are recorded here, whichever way they come."
+          />
+        }
+        show={(rows) => <Table rows={rows} columns={COLUMNS} keyOf={({ id }) => id} pageSize={PAGE} />}
+      />
+    </Card>
+  );
+}

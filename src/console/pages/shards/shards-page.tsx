@@ -1,0 +1,183 @@
+// Which shard owns which slots, and which node holds and leads which shard.
+import type { JSX } from "preact";
+import { useRef, useState } from "preact/hooks";
+import type { Shard } from "../../../client/index";
+import { isOpen } from "../../app/cluster";
+import { useSession } from "../../app/session";
+import { bytes, capitalized, compact, counted, whole } from "../../model/format";
+import { HEALTH_TONES } from "../../model/tones";
+import { Filter } from "../../parts/filter";
+import { Card, Empty, PageHead, Pending, Status, Trouble } from "../../parts/marks";
+import { Table } from "../../parts/table";
+import type { TableColumn } from "../../parts/table";
+import type { PageProps } from "../page";
+import { merge, split } from "./changes";
+import { Nodes } from "./nodes";
+import { Ring, colourOf } from "./ring";
+import { ShardDetails, hasOwnName, lagText } from "./shard-details";
+
+const PAGE = 10;
+
+export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PageProps): JSX.Element {
+  const {
+    client: { manager },
+    may,
+    ask,
+  } = useSession();
+  const [pointed, point] = useState<string>();
+  const [filter, setFilter] = useState("");
+  const top = useRef<HTMLDivElement>(null);
+  if (layout.value === undefined || nodes.value === undefined)
+    return <Pending error={layout.error ?? nodes.error} />;
+  const { shards } = layout.value;
+  const moving = new Set(
+    jobs.value?.filter(isOpen).flatMap((job) => [...job.source_shards, ...job.target_shards]),
+  );
+  const opened = shards.find(({ id }) => id === section);
+  const rows = shards.filter(matcherOf(filter));
+  // In a long list, trouble must not hide on a later page.
+  if (shards.length > PAGE)
+    rows.sort((a, b) => Number(a.health === "healthy") - Number(b.health === "healthy"));
+
+  const columns: TableColumn<Shard>[] = [
+    {
+      title: "Shard",
+      cell: (shard) => <ShardName shard={shard} colour={colourOf(shard, shards.length)} point={point} />,
+    },
+    { title: "State", cell: (shard) => <ShardState shard={shard} isMoving={moving.has(shard.id)} /> },
+    {
+      title: "Leader",
+      cell: ({ leader }) => (leader === null ? <span class="soft">none</span> : `Node ${leader}`),
+    },
+    { title: "Size", kind: "number", order: (shard) => shard.bytes, cell: (shard) => bytes(shard.bytes) },
+    { title: "Rows/s", kind: "number", order: ({ load }) => load, cell: ({ load }) => compact(load) },
+    { title: "Lag", kind: "number", order: lagOf, cell: (shard) => lagText(lagOf(shard)) },
+    {
+      title: "Actions",
+      kind: "actions",
+      cell: (shard) =>
+        may.operate && (
+          <>
+            <button
+              class="button small"
+              aria-label={`Split shard ${shard.id}`}
+              onClick={() => ask(split(manager, shard))}
+            >
+              Split
+            </button>
+            {shards.length > 1 && (
+              <button
+                class="button small"
+                aria-label={`Merge shard ${shard.id}`}
+                onClick={() => ask(merge(manager, shard, shards))}
+              >
+                Merge
+              </button>
+            )}
+          </>
+        ),
+    },
+  ];
+  const showShardsOf = (node: string): void => {
+    setFilter(`node ${node}`);
+    top.current!.querySelector("input")?.focus();
+  };
+  const tools = (shards.length > PAGE || filter !== "") && (
+    <Filter label="Filter shards" placeholder="Number, name or “node 3”" value={filter} change={setFilter} />
+  );
+  return (
+    <>
+      <PageHead
+        title="Shards and nodes"
+        lead="Every key hashes to a slot, every slot belongs to a shard, and nodes hold the copies of shards."
+      />
+      <Trouble errors={[layout.error, nodes.error]} />
+      <div class="ring-and-shards" ref={top}>
+        <Card title="Ring">
+          <Ring shards={shards} pointed={pointed} point={point} />
+          <HealthCounts shards={shards} />
+        </Card>
+        <Card title="Shards" note={whole(shards.length)} tools={tools}>
+          {rows.length === 0 ? (
+            <Empty title="No shard matches" />
+          ) : (
+            <Table key={filter} rows={rows} columns={columns} keyOf={({ id }) => id} pageSize={PAGE} />
+          )}
+        </Card>
+      </div>
+      <Nodes nodes={nodes.value} shards={shards} showShardsOf={showShardsOf} />
+      {opened && <ShardDetails shard={opened} />}
+    </>
+  );
+}
+
+function HealthCounts({ shards }: { shards: readonly Shard[] }): JSX.Element {
+  const counts = Object.entries(HEALTH_TONES).map(([health, tone]) => {
+    const count = shards.filter((shard) => shard.health === health).length;
+    return (
+      count > 0 && (
+        <li>
+          <Status tone={tone}>{capitalized(health)}</Status>
+          {counted(count, "shard")}
+        </li>
+      )
+    );
+  });
+  return <ul class="health-counts">{counts}</ul>;
+}
+
+interface ShardNameProps {
+  readonly shard: Shard;
+  readonly colour: string;
+  readonly point: (id: string | undefined) => void;
+}
+
+function ShardName({ shard, colour, point }: ShardNameProps): JSX.Element {
+  const { id, name, slot_count } = shard;
+  const [enter, leave] = [() => point(id), () => point(undefined)];
+  return (
+    <a
+      class="named shard-name"
+      href={`#/shards/${id}`}
+      onPointerEnter={enter}
+      onPointerLeave={leave}
+      onFocus={enter}
+      onBlur={leave}
+    >
+      <span class={`hexagon leads ${colour}`} aria-hidden="true">
+        {id.length <= 2 && id}
+      </span>
+      <div class="two-lines">
+        <strong>Shard {id}</strong>
+        <span>{hasOwnName(shard) ? name : counted(slot_count, "slot")}</span>
+      </div>
+    </a>
+  );
+}
+
+function ShardState({
+  shard: { health, status, slot_count, ranges },
+  isMoving,
+}: {
+  shard: Shard;
+  isMoving: boolean;
+}): JSX.Element {
+  if (health === "healthy") {
+    if (isMoving) return <Status tone="busy">Moving keys</Status>;
+    if (status === "readonly") return <Status tone="warn">Read-only</Status>;
+    if (slot_count + ranges.length === 0) return <Status tone="quiet">No keys</Status>;
+  }
+  return <Status tone={HEALTH_TONES[health]}>{capitalized(health)}</Status>;
+}
+
+function lagOf({ members }: Shard): number {
+  return Math.max(0, ...members.map(({ lag_ms }) => lag_ms));
+}
+
+function matcherOf(filter: string): (shard: Shard) => boolean {
+  const wanted = filter.trim().toLowerCase();
+  const [, kind, id] = /^(node|shard)? *(\d+)$/.exec(wanted) ?? [];
+  if (kind === "node") return ({ members }) => members.some(({ node }) => node === id);
+  if (id !== undefined) return (shard) => shard.id === id;
+  return ({ name, health }) => name.toLowerCase().includes(wanted) || health.startsWith(wanted);
+}

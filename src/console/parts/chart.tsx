@@ -1,0 +1,143 @@
+// A live chart over time. Its legend shows the latest values, or those under the pointer.
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import UPlot from "uplot";
+import { clockTime } from "../model/format";
+import type { Tone } from "../model/tones";
+
+export interface Series {
+  readonly name: string;
+  readonly tone: Tone;
+  /** null leaves a gap. */
+  readonly values: readonly (number | null)[];
+}
+
+interface ChartProps {
+  readonly title: string;
+  /** In seconds since 1970. */
+  readonly times: readonly number[];
+  /** The first is the headline. */
+  readonly series: readonly Series[];
+  readonly format: (value: number) => string;
+  /** The axis reaches at least this far, so that an idle cluster has a calm chart. */
+  readonly leastTop: number;
+  readonly isBytes?: boolean;
+  readonly note?: string | undefined;
+}
+
+const HEIGHT = 132;
+const LEAST_SECONDS = 30;
+const FONT = "11px Geist, system-ui, sans-serif";
+const POWERS_OF_TWO = Array.from({ length: 56 }, (_, power) => 2 ** power);
+
+export function Chart(props: ChartProps): JSX.Element {
+  const { title, times, series, format } = props;
+  const figure = useRef<HTMLElement>(null);
+  const plot = useRef<UPlot>(null);
+  const [pointed, setPointed] = useState<number>();
+  useEffect(() => {
+    const holder = figure.current!.querySelector<HTMLElement>(".plot")!;
+    const chart = (plot.current = new UPlot(optionsOf(props, figure.current!, setPointed), [[]], holder));
+    const sizes = new ResizeObserver(() => chart.setSize({ width: holder.clientWidth, height: HEIGHT }));
+    const redraw = (): void => chart.redraw();
+    sizes.observe(holder);
+    addEventListener("themechange", redraw);
+    return () => {
+      removeEventListener("themechange", redraw);
+      sizes.disconnect();
+      chart.destroy();
+    };
+  }, []);
+  useEffect(() => plot.current!.setData([[...times], ...series.map(({ values }) => [...values])]), [times]);
+
+  const time = pointed === undefined ? undefined : times[pointed];
+  return (
+    <figure class="card chart" ref={figure} aria-label={title}>
+      <figcaption>
+        <h2>{title}</h2>
+        <span class="soft">{time === undefined ? props.note : clockTime(time * 1000, true)}</span>
+      </figcaption>
+      <p class="readings">
+        {series.map(({ name, tone, values }) => {
+          const value = values.at(pointed ?? -1) ?? undefined;
+          return (
+            <span key={name}>
+              <strong>{value === undefined ? "–" : format(value)}</strong>
+              <span class={`status ${tone}`}>{name}</span>
+            </span>
+          );
+        })}
+      </p>
+      <div class="plot" aria-hidden="true" />
+    </figure>
+  );
+}
+
+/** A node that has just started has few samples. They begin at the right edge, instead of being stretched. */
+function spanOf(first: number | null, last: number | null): [number, number] {
+  const end = last ?? Date.now() / 1000;
+  return [Math.min(first ?? end, end - LEAST_SECONDS), end];
+}
+
+function optionsOf(
+  { series, format, leastTop, isBytes }: ChartProps,
+  figure: HTMLElement,
+  point: (index: number | undefined) => void,
+): UPlot.Options {
+  // A canvas knows no CSS variables, so the colours are read from elements that have them.
+  const inkOf = (at: number): string =>
+    getComputedStyle(figure.querySelectorAll(".status")[at]!, "::before").backgroundColor;
+  const axis = {
+    font: FONT,
+    stroke: () => getComputedStyle(figure.querySelector(".soft")!).color,
+    ticks: { show: false },
+  };
+  const wash = ({ ctx, bbox }: UPlot): CanvasGradient => {
+    const gradient = ctx.createLinearGradient(0, bbox.top, 0, bbox.top + bbox.height);
+    for (const [offset, alpha] of [
+      [0, 0.26],
+      [1, 0.02],
+    ] as const)
+      gradient.addColorStop(offset, inkOf(0).replace(")", `, ${alpha})`));
+    return gradient;
+  };
+  return {
+    width: 300,
+    height: HEIGHT,
+    padding: [8, 0, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, points: { show: false }, sync: { key: "charts" } },
+    scales: {
+      x: { range: (_, first, last) => spanOf(first, last) },
+      y: { range: (_, __, most) => [0, Math.max(leastTop, (most ?? 0) * 1.15)] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 24,
+        space: 84,
+        grid: { show: false },
+        values: (_, ticks, __, ___, step) => ticks.map((tick) => clockTime(tick * 1000, step < 60)),
+      },
+      {
+        ...axis,
+        side: 1,
+        size: 54,
+        space: 34,
+        ...(isBytes === true && { incrs: POWERS_OF_TWO }),
+        grid: { width: 1, stroke: () => getComputedStyle(figure).borderTopColor },
+        values: (_, ticks) => ticks.map(format),
+      },
+    ],
+    series: [
+      {},
+      ...series.map((_, at) => ({
+        stroke: () => inkOf(at),
+        width: 1.5,
+        points: { show: false },
+        ...(at === 0 && { fill: wash }),
+      })),
+    ],
+    hooks: { setCursor: [({ cursor }) => point(cursor.idx ?? undefined)] },
+  };
+}

@@ -1,0 +1,78 @@
+// Shows 100 nodes and 3,000 shards in the console, with a mock in place of the manager's API.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import pino from "pino";
+import type { Browser } from "playwright-core";
+import { consoleFiles } from "../../../src/adapters/http/manager/console-files";
+import { Tab, launchBrowser } from "./browser";
+import { largeCluster } from "./large-cluster";
+
+/** A page that drew every shard would have ten times as many. */
+const MOST_ELEMENTS = 2000;
+
+const replies = largeCluster();
+const files = consoleFiles(pino());
+let failure: "silent" | "no leader" | undefined;
+const server = createServer((request, response) => {
+  if (files(request, response) || failure === "silent") return;
+  const path = request.url!.replace(/^\/api\/v1|\?.*/g, "");
+  const error = { code: "UNAVAILABLE", message: "Shard 1 has no leader." };
+  if (failure === "no leader" && path === "/reshard/jobs")
+    response.writeHead(503).end(JSON.stringify({ error }));
+  else response.end(JSON.stringify(replies[path]));
+});
+let browser: Browser;
+let tab: Tab;
+
+beforeAll(async () => {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  browser = await launchBrowser();
+  tab = await Tab.open(browser, (server.address() as AddressInfo).port);
+});
+
+afterAll(async () => {
+  await browser.close();
+  server.close().closeAllConnections();
+});
+
+test.each([
+  ["Overview", "Each column stands for 50 shards"],
+  ["Jobs", "A silent node may return"],
+  ["Shards", "1–10 of 3,000"],
+])("the page %s stays small", async (page, text) => {
+  await tab.follow(page);
+  await tab.sees(text);
+  await tab.inspect(`large-${page.toLowerCase()}`);
+  expect(await tab.page.locator("*").count()).toBeLessThan(MOST_ELEMENTS);
+});
+
+test("trouble comes first, and any shard or node can be found", async () => {
+  const firstRow = (card: string) => tab.card(card).locator("tbody tr").first();
+  await tab.sees("Degraded", firstRow("Shards"));
+  await tab.sees("Node 77", firstRow("Nodes"));
+  await tab.card("Shards").getByRole("button", { name: "Rows/s" }).click();
+  await tab.sees("Shard 2345", firstRow("Shards"));
+  await tab.page.getByLabel("Filter shards").fill("2999");
+  await tab.sees("Shard 2999", firstRow("Shards"));
+  await tab.page.getByLabel("Filter nodes").fill("100");
+  await tab.sees("Node 100", firstRow("Nodes"));
+  await firstRow("Nodes").getByRole("button", { name: "leads" }).click();
+  await tab.sees("1–10 of 90", tab.card("Shards"));
+});
+
+test("a call that fails is explained, and the page keeps what it had", async () => {
+  await tab.follow("Jobs");
+  failure = "no leader";
+  await tab.sees("Shard 1 has no leader.");
+  await tab.sees("About 3 min");
+});
+
+test("a node that hangs is reported until it answers again", async () => {
+  failure = "silent";
+  await tab.sees("Node 1 has stopped answering.");
+  failure = undefined;
+  server.closeAllConnections();
+  await tab.page.getByRole("alert").first().waitFor({ state: "detached" });
+  expect(tab.faults).toEqual([]);
+});
