@@ -84,7 +84,7 @@ async function bench(words: readonly string[]): Promise<void> {
     process.stdout.write(benchHelp());
     return;
   }
-  const { reportDir, dataDir, hasDynamoDb, ...load } = options;
+  const { reportDir, dataDir, hasHttpApis, ...load } = options;
   const { kinds, servers, missing } = availableServers(options);
   for (const name of missing) say(`${name} is skipped: redis-server is not installed`);
   const places = dataDir === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [dataDir];
@@ -127,11 +127,15 @@ async function bench(words: readonly string[]): Promise<void> {
     say(`\n${files.page}`);
     say(`report: ${files.markdown} and ${files.json}`);
   }
-  if (hasDynamoDb) await benchDynamoDb(options, data.path);
+  if (!hasHttpApis) return;
+  await benchApi("dynamodb", "DynamoDB API", options, data.path);
+  await benchApi("http", "router's API", options, data.path);
 }
 
-/** Runs `npm run bench:dynamodb`, which has its own servers, load generator and report. */
-async function benchDynamoDb(
+/** Runs `npm run bench:dynamodb` or `bench:http`, which have their own servers, load generator and report. */
+async function benchApi(
+  folder: string,
+  title: string,
   { seconds, repetitions, reportDir }: BenchOptions,
   dataPath: string,
 ): Promise<void> {
@@ -146,15 +150,14 @@ async function benchDynamoDb(
     ],
     ...(reportDir === undefined ? ["--no-report"] : ["--out", reportDir]),
   ];
-  say("\nThe DynamoDB API");
-  const child = spawn(process.execPath, [join(__dirname, "dynamodb/main.js"), ...words], {
+  say(`\nThe ${title}`);
+  const child = spawn(process.execPath, [join(__dirname, folder, "main.js"), ...words], {
     stdio: "inherit",
   });
   // It stops its servers when it gets a signal.
   process.once("exit", () => child.kill());
   await once(child, "close");
-  if (child.exitCode !== 0)
-    throw new BasaltError("WRONG_REPLY", "The benchmark of the DynamoDB API has failed.");
+  if (child.exitCode !== 0) throw new BasaltError("WRONG_REPLY", `The benchmark of the ${title} has failed.`);
 }
 
 bench(process.argv.slice(2)).catch((error: unknown) => {

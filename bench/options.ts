@@ -22,8 +22,8 @@ import type { ServerName } from "./servers/index";
 
 export interface BenchOptions extends PlanOptions {
   readonly tiny: boolean;
-  /** The DynamoDB API is measured afterwards. That is a part of the standard plan and of the full one. */
-  readonly hasDynamoDb: boolean;
+  /** The DynamoDB API and the router are measured afterwards. That is a part of the standard plan and of the full one. */
+  readonly hasHttpApis: boolean;
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly repetitions: number;
@@ -138,7 +138,7 @@ export function benchHelp(): string {
   return `Usage: npm run bench -- [OPTIONS]
 
 Compares Basalt with redis-server, if installed, under the same load and writes a report. By default it measures a standard
-plan and then the DynamoDB API, which takes 35 minutes.
+plan and then the DynamoDB API and the router, which takes 35 minutes.
 If you give any list (--workload, --pipeline, --clients, --value-bytes, --distribution, --data,
 --rate), it measures every combination of the lists instead. Lists that you do not give have these values:
   --workload ${USUAL_LISTS.workloads.join(",")} --pipeline ${USUAL_LISTS.pipelines.join(",")}
@@ -168,7 +168,7 @@ export function parseBenchOptions(words: readonly string[], root: string): Bench
   const dataDir = valueOf("dir");
   const options: BenchOptions = {
     tiny,
-    hasDynamoDb:
+    hasHttpApis:
       lists === undefined &&
       !values.has("only") &&
       (plan === undefined || plan === "full") &&

@@ -2,7 +2,6 @@
 import { randomBytes } from "node:crypto";
 import type { Target } from "../report/index";
 
-export const CONNECTIONS = 50;
 export const ITEM_BYTES = 1024;
 /** Each partition of a table has this many items, and so has each partition of an index. A query reads one partition. */
 export const PARTITION_ITEMS = 20;

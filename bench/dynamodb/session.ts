@@ -2,34 +2,30 @@
 import { once } from "node:events";
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage } from "node:http";
-import { connect } from "node:net";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import autocannon from "autocannon";
+import type autocannon from "autocannon";
 import { BasaltError } from "../../src/base/index";
+import {
+  CONNECTIONS,
+  QUIET_WINDOW_MS,
+  acceptsConnections,
+  bareServer,
+  runHttpLoad,
+} from "../autocannon/index";
+import type { LoadRun } from "../autocannon/index";
 import type { Children } from "../children";
-import { processUsage, totalUs, untilQuiet } from "../measure/index";
+import { untilQuiet } from "../measure/index";
 import { ServerProcess } from "../servers/index";
 import type { ServerKind, ServerProgram } from "../servers/index";
-import { CONNECTIONS, ITEM_BYTES, PARTITION_ITEMS, itemOf, loads, requestOf, tableRequest } from "./loads";
+import { ITEM_BYTES, PARTITION_ITEMS, itemOf, loads, requestOf, tableRequest } from "./loads";
 import type { Load, LoadName, System, TableName } from "./loads";
 
 export const SMALL_ITEMS = 10_000;
 /** Each connection repeats its requests. Together they reach all items of the small table. */
 const ITEMS_PER_CONNECTION = SMALL_ITEMS / CONNECTIONS;
 const BATCH_ITEMS = 25;
-const QUIET_WINDOW_MS = 100;
-const QUIET_LIMIT_MS = 500;
 /** After a table is filled, compactions take a while. */
 const FILLED_LIMIT_MS = 15_000;
-
-export interface LoadRun {
-  /** Requests per second. */
-  readonly speed: number;
-  /** The server's CPU time for a request, in microseconds. */
-  readonly cost: number;
-  readonly p99Ms: number;
-}
 
 export interface SessionOptions {
   readonly children: Children;
@@ -56,24 +52,9 @@ async function ask(port: number, action: string, request: object): Promise<strin
   return reply;
 }
 
-function acceptsConnections(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(port, "127.0.0.1", () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.on("error", () => resolve(false));
-  });
-}
-
 function programOf(system: System, basalt: ServerKind): ServerProgram {
   const named = { name: `dynamodb-${system}`, program: process.execPath, isReady: acceptsConnections };
-  if (system === "bare")
-    return {
-      ...named,
-      title: "The bare server",
-      args: (port) => [join(__dirname, "bare-server.js"), String(port)],
-    };
+  if (system === "bare") return bareServer({ Item: itemOf(0) });
   if (system === "dynalite") {
     const words = [require.resolve("dynalite/cli.js"), "--host", "127.0.0.1", "--createTableMs", "0"];
     return {
@@ -114,33 +95,12 @@ export class Session {
     await untilQuiet(server.pid, QUIET_WINDOW_MS, FILLED_LIMIT_MS);
   }
 
-  async run(name: LoadName, seconds: number): Promise<LoadRun> {
+  run(name: LoadName, seconds: number): Promise<LoadRun> {
     const load: Load = loads[name];
     const server = this.servers.get(load.system)!;
     const minReplyBytes =
       { put: 0, get: 1, query: PARTITION_ITEMS, queryIndex: PARTITION_ITEMS }[load.call] * ITEM_BYTES;
-    const requests = Array.from({ length: CONNECTIONS }, () => this.requestsOf(load));
-    const beforeUs = totalUs(processUsage(server.pid));
-    const running = autocannon({
-      ...{
-        url: `http://127.0.0.1:${server.port}`,
-        connections: CONNECTIONS,
-        duration: seconds,
-        sampleInt: 100,
-      },
-      setupClient: (client) => client.setRequests(requests.pop()!),
-    });
-    // The connections are set up, and their requests are encoded.
-    const startMs = performance.now();
-    const result = await running;
-    const elapsedMs = performance.now() - startMs;
-    await untilQuiet(server.pid, QUIET_WINDOW_MS, QUIET_LIMIT_MS);
-    server.assertRunning();
-    const count = result["2xx"];
-    if (count === 0 || result.errors + result.non2xx > 0 || result.throughput.total < count * minReplyBytes)
-      throw new BasaltError("WRONG_REPLY", `The load ${name} got errors, or replies without their items.`);
-    const cost = (totalUs(processUsage(server.pid)) - beforeUs) / count;
-    return { speed: (count * 1000) / elapsedMs, cost, p99Ms: result.latency.p99 };
+    return runHttpLoad({ name, server, seconds, requests: () => this.requestsOf(load), minReplyBytes });
   }
 
   private itemsOf(table: TableName): number {

@@ -114,7 +114,7 @@ export interface Report {
   /** Requested servers that are not installed. */
   readonly missingServers: readonly ServerName[];
   /** Directories are left out, because they belong to one machine. */
-  readonly options: Omit<BenchOptions, "reportDir" | "dataDir" | "hasDynamoDb">;
+  readonly options: Omit<BenchOptions, "reportDir" | "dataDir" | "hasHttpApis">;
   readonly cases: readonly CaseSummary[];
   readonly runs: readonly Run[];
   /** Absent in older reports. */

@@ -19,7 +19,7 @@ function parsed(...words: string[]): BenchOptions {
 test("without options, the standard plan is measured", () => {
   expect(parsed()).toEqual({
     tiny: false,
-    hasDynamoDb: true,
+    hasHttpApis: true,
     seconds: 2,
     warmUpSeconds: 0.5,
     repetitions: 3,
@@ -39,9 +39,9 @@ test("without options, the standard plan is measured", () => {
 });
 
 test("the DynamoDB API is measured with a whole plan, and not with a selection", () => {
-  expect(parsed("--full").hasDynamoDb).toBe(true);
+  expect(parsed("--full").hasHttpApis).toBe(true);
   for (const word of ["--tiny", "--collections", "--only=hot", "--workload=get", "--server=redis"])
-    expect(parsed(word).hasDynamoDb).toBe(false);
+    expect(parsed(word).hasHttpApis).toBe(false);
 });
 
 test("options take lists, and both spellings of a value are accepted", () => {
