@@ -33,7 +33,10 @@ function file(meaning: string): Option<string | undefined> {
 }
 
 export const routerOptions = {
-  cluster: given(routerPortsKind, [], "router ports of some nodes; the others are found through them"),
+  cluster: {
+    ...given(routerPortsKind, [], "router ports of some nodes; the others are found through them"),
+    shownDefault: "none",
+  },
   catalogMirror: { ...serverOptions.catalogMirror, meaning: "find the nodes in this etcd or PostgreSQL" },
   catalogMirrorFile: serverOptions.catalogMirrorFile,
   user: given(textKind("NAME"), "default", "user with which the router reads the routes; it needs no rights"),

@@ -97,6 +97,7 @@ export async function startServer(
     mirror?.stop();
     await metricsServer?.close();
     traffic.stop();
+    router.stop();
     await apis.close();
     if (node.whyNotReady() === undefined) await node.access.audit.flush();
     await node.stop().finally(() => tracer?.stop());

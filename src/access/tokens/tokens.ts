@@ -42,7 +42,11 @@ export type TokenFailure = "invalid" | "expired" | "ended" | "noKeys";
 
 const loadJwt = () => import("./jwt.js");
 
+const MAX_CHECKED = 4096;
+
 export class Tokens {
+  /** The connections of `basalt router` carry the tokens of many callers in turn. */
+  private readonly checked = new Map<string, CheckedToken>();
   private known: SigningKeys = [];
   private row: ByteString | undefined;
   private readAtIndex = -1;
@@ -67,6 +71,15 @@ export class Tokens {
   }
 
   async check(token: string): Promise<CheckedToken | TokenFailure> {
+    const known = this.checked.get(token);
+    if (known !== undefined && this.userOf(known) !== undefined) return known;
+    const result = await this.verify(token);
+    if (this.checked.size >= MAX_CHECKED) this.checked.clear();
+    if (typeof result !== "string") this.checked.set(token, result);
+    return result;
+  }
+
+  private async verify(token: string): Promise<CheckedToken | TokenFailure> {
     const { users, clock, level } = this.options;
     const jwt = await loadJwt();
     const keyId = jwt.keyIdOf(token);

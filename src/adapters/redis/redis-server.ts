@@ -165,6 +165,8 @@ export class RedisServer implements ConnectionServer {
   readonly strangers: Strangers;
   private lastId = 0;
   private standInCount = 0;
+  /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
+  parserLimitsVersion = 0;
   private isStarted = false;
   /** The storage may have failed, so nothing may use it unasked. */
   isStopped = false;
@@ -441,7 +443,6 @@ export class RedisServer implements ConnectionServer {
   }
 
   enlist(connection: Connection): void {
-    connection.parser.setLimits(this.parserLimits);
     this.connections.set(connection.id, connection);
   }
 
@@ -529,6 +530,7 @@ export class RedisServer implements ConnectionServer {
   }
 
   private applyParserLimits(): void {
+    this.parserLimitsVersion++;
     for (const connection of this.connections.values()) connection.parser.setLimits(this.parserLimits);
   }
 

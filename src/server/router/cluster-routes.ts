@@ -106,7 +106,11 @@ export class ClusterRoutes {
   }
 
   private shardOf(site: Site, members: readonly number[]): Routes["shards"][number] {
-    const replicas = members.filter((id) => holdsReplica(this.node.shards.placement, site.group, id));
+    const placed = this.node.shards.placement.nodesOf(site.group);
+    const replicas =
+      placed === undefined
+        ? members
+        : [...placed.voters, ...placed.learners].sort((one, other) => one - other);
     return {
       id: String(site.group),
       leader: site.leader === 0 ? null : String(site.leader),

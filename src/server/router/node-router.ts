@@ -27,6 +27,12 @@ export class NodeRouter {
     return (this.loaded ??= this.load(access));
   }
 
+  /** The node stops. Requests that wait for data get their 503 while their connections are still open. */
+  stop(): void {
+    for (const client of this.node.redis.clients.values())
+      if (client.isRequest && client.isBlocked) client.finishAndClose();
+  }
+
   private async load(access: ApiAccess): Promise<readonly Route[]> {
     const { routerRoutes } = await import("../../adapters/http/index.js");
     const { nodeBackend } = await import("./node-backend.js");

@@ -196,6 +196,28 @@ describe.each(["a node", "basalt router"])("%s", (way) => {
     expect(await client.with(basic("app", "wrong")).rows("GET app:1")).toMatch(/^401 /);
   });
 
+  test("a login gives a token, which ends with its user's password", async () => {
+    await client.rows("ACL SETUSER service on >first +@all ~*");
+    const logIn = (from: RouterClient, username: string, password: string) =>
+      from.call("/v1/auth/login", { username, password });
+    expect((await logIn(client, "service", "wrong")).status).toBe(401);
+    expect((await logIn(client.with({ origin: "http://page.example" }), "default", "")).status).toBe(403);
+    const { token } = await logIn(client, "service", "first");
+    const service = client.with({ authorization: `Bearer ${String(token)}` });
+    expect([await service.rows("ACL WHOAMI"), await client.rows("ACL WHOAMI")]).toEqual([
+      ["service"],
+      ["default"],
+    ]);
+    await client.rows("ACL SETUSER service resetpass >second");
+    expect(await service.rows("ACL WHOAMI")).toMatch(/^401 /);
+  });
+
+  if (way === "basalt router")
+    test("it has the description of a node", async () => {
+      const direct = new RouterClient(node.ports["router"]!);
+      expect(await client.call("/openapi.json")).toEqual(await direct.call("/openapi.json"));
+    });
+
   test("without a password, no web page and no other machine is served", async () => {
     for (const headers of [
       { origin: "http://page.example" },
@@ -205,5 +227,12 @@ describe.each(["a node", "basalt router"])("%s", (way) => {
       expect(await client.with(headers).rows("SET intruder 1")).toMatch(/^403 Without a password/);
     expect(await client.rows("EXISTS intruder")).toEqual([0]);
     expect((await client.call("/v1/health")).status).toBe(200);
+  });
+
+  test("a blocking command gets a 503 when its node stops", async () => {
+    const waiting = client.rows("BLPOP never 0");
+    while (!String(await client.rows("INFO clients")).includes("blocked_clients:1")) await sleep(5);
+    expect((await node.stop()).code).toBe(0);
+    expect(await waiting).toMatch(/^503 /);
   });
 });

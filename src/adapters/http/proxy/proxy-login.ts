@@ -76,6 +76,17 @@ export function headerOf(headers: NodeAnswer["headers"], name: string): string |
   return at < 0 ? undefined : headers[at + 1]!.toString("latin1");
 }
 
+export function proxiedUserOf(given: IncomingHttpHeaders, remoteAddress: string): ProxiedUser | LoginFailure {
+  const forwarded = given["x-forwarded-for"];
+  if (String(forwarded).split(",").length >= MAX_HOPS) return LOOP;
+  const headers = {
+    authorization: given.authorization,
+    origin: namesThisMachine(given) ? undefined : "null",
+    "x-forwarded-for": forwarded === undefined ? remoteAddress : `${String(forwarded)}, ${remoteAddress}`,
+  };
+  return { headers };
+}
+
 export class ProxyLogin implements HttpLogin<ProxiedUser> {
   isKnown = false;
   private last: { readonly given: LoginHeaders; readonly user: ProxiedUser } | undefined;
@@ -89,14 +100,9 @@ export class ProxyLogin implements HttpLogin<ProxiedUser> {
   authorize(given: IncomingHttpHeaders): ProxiedUser | LoginFailure | Promise<ProxiedUser | LoginFailure> {
     const { last, remoteAddress } = this;
     if (last !== undefined && isSameCaller(last.given, given)) return last.user;
-    const forwarded = given["x-forwarded-for"];
-    if (String(forwarded).split(",").length >= MAX_HOPS) return LOOP;
-    const headers = {
-      authorization: given.authorization,
-      origin: namesThisMachine(given) ? undefined : "null",
-      "x-forwarded-for": forwarded === undefined ? remoteAddress : `${String(forwarded)}, ${remoteAddress}`,
-    };
-    return this.checks.failureOf(headers).then((failure) => failure ?? this.welcome(given, { headers }));
+    const user = proxiedUserOf(given, remoteAddress);
+    if ("failure" in user) return user;
+    return this.checks.failureOf(user.headers).then((failure) => failure ?? this.welcome(given, user));
   }
 
   private welcome(given: LoginHeaders, user: ProxiedUser): ProxiedUser {

@@ -17,11 +17,19 @@ import { isStatement, wordsOf } from "../router/commands";
 import { Replies, whenEnded } from "../router/replies";
 import { ROUTER_TITLE } from "../router/router-server";
 import { statementOf } from "../router/statements";
-import { HttpError, HttpServer, callbackRoute, route, unavailable } from "../server/index";
+import {
+  HttpError,
+  HttpServer,
+  LOGIN,
+  callbackRoute,
+  errorOfLogin,
+  route,
+  unavailable,
+} from "../server/index";
 import type { Call, Route } from "../server/index";
 import { NodePools } from "./node-pools";
 import type { NodePoolOptions } from "./node-pools";
-import { CallerChecks, ProxyLogin, headerOf } from "./proxy-login";
+import { CallerChecks, ProxyLogin, headerOf, proxiedUserOf } from "./proxy-login";
 import type { ProxiedUser } from "./proxy-login";
 import { Relay } from "./relay";
 import type { NodeAnswer, RelayScope, RelayedRequest } from "./relay";
@@ -67,6 +75,7 @@ export class RouterProxy implements RelayScope {
   newServer(): Promise<HttpServer<ProxiedUser>> {
     const reads = [SHARD_FOR_KEY, GET_ROUTES, LIST_TABLES, DESCRIBE_TABLE, SCAN_ORDERED];
     const routes: Route<ProxiedUser>[] = [
+      callbackRoute({ ...LOGIN, path: "/v1/auth/login" }, (call: ProxiedCall) => this.logIn(call)),
       callbackRoute(EXECUTE, (call) => this.execute(call)),
       callbackRoute(TRANSACTION, (call) => this.transact(call)),
       ...reads.map((each) => ({ ...each, serve: (call: ProxiedCall) => this.relay(call, KEYLESS_READ) })),
@@ -83,6 +92,14 @@ export class RouterProxy implements RelayScope {
   stop(): Promise<void> {
     this.routes.stop();
     return this.pools.close();
+  }
+
+  private logIn(call: ProxiedCall): void {
+    const user = proxiedUserOf(call.request.headers, call.login.remoteAddress);
+    if ("failure" in user) throw errorOfLogin(user);
+    call.user = user;
+    call.response.setHeader("cache-control", "no-store");
+    this.relay(call, KEYLESS_READ);
   }
 
   private execute(call: ProxiedCall<ExecuteBody>): void {

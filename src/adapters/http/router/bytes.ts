@@ -44,7 +44,7 @@ export function jsonOfBytes(bytes: Buffer, encoding: Encoding): string | Binary 
 }
 
 /** JSON.parse has rounded a larger integer already. Throws a 400. */
-export function textOfNumber(value: number, place: string): string {
+export function textOfNumber(value: number, place: string, advice: string): string {
   if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return String(value);
-  throw badRequest(`\`${place}\` is too large for a JSON number to be exact. Send it as a string.`);
+  throw badRequest(`\`${place}\` is too large for a JSON number to be exact. ${advice}`);
 }

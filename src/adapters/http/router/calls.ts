@@ -31,7 +31,7 @@ const OPTIONS = {
 
 const PAGING = {
   limit: Type.Optional(Type.Integer({ minimum: 1, description: "SELECT: the most items to read" })),
-  next_token: Type.Optional(Type.String({ minLength: 1, description: "SELECT: from the previous page" })),
+  next_token: Type.Optional(Type.String({ minLength: 1, description: "From the previous page" })),
 };
 
 const RESULT = {

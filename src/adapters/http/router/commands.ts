@@ -64,7 +64,7 @@ function split(query: string, place: string): [ByteString[], ReadonlySet<number>
 
 function wordOfParam(param: unknown, encoding: Encoding, place: string): ByteString {
   if (typeof param === "string") return bytesOfText(param, encoding, place);
-  if (typeof param === "number") return textOfNumber(param, place);
+  if (typeof param === "number") return textOfNumber(param, place, "Send it as a string.");
   if (isBinary(param)) return bytesOfBase64(param.base64, place);
   throw badRequest(`\`${place}\` of a Redis command must be a string, a number or { "base64": … }.`);
 }

@@ -21,7 +21,7 @@ export function statementOf(
 
 function typedOf(value: unknown, place: string): Json {
   if (typeof value === "string") return { S: value };
-  if (typeof value === "number") return { N: textOfNumber(value, place) };
+  if (typeof value === "number") return { N: textOfNumber(value, place, "Use options.typed.") };
   if (typeof value === "boolean") return { BOOL: value };
   if (value === null) return { NULL: true };
   if (Array.isArray(value)) return { L: value.map((each) => typedOf(each, place)) };

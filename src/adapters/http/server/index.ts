@@ -6,6 +6,6 @@ export * from "./http-error";
 export { HttpServer, errorOfLogin } from "./http-server";
 export type { HttpServerOptions } from "./http-server";
 export { callbackRoute, route } from "./route";
-export { loginRoute } from "./login-route";
+export { LOGIN, loginRoute } from "./login-route";
 export type { ReplyOf, Schemas, Route, RouteDescription, RouteRight } from "./route";
 export { exactly, oneOf, orNull } from "./schemas";

@@ -8,22 +8,23 @@ import { route } from "./route";
 import type { Route } from "./route";
 import { exactly, oneOf } from "./schemas";
 
+export const LOGIN = {
+  method: "POST",
+  name: "logIn",
+  summary: "Get a token that every node accepts",
+  right: "public",
+  body: exactly({ username: Type.String({ minLength: 1 }), password: Type.String() }),
+  reply: Type.Object({
+    token: Type.String(),
+    username: Type.String(),
+    roles: Type.Array(oneOf(ROLES)),
+    expires_in: Type.Integer({ description: "In seconds." }),
+  }),
+} as const;
+
 export function loginRoute(tokens: Tokens, path: string): Route {
   return route(
-    {
-      method: "POST",
-      path,
-      name: "logIn",
-      summary: "Get a token that every node accepts",
-      right: "public",
-      body: exactly({ username: Type.String({ minLength: 1 }), password: Type.String() }),
-      reply: Type.Object({
-        token: Type.String(),
-        username: Type.String(),
-        roles: Type.Array(oneOf(ROLES)),
-        expires_in: Type.Integer({ description: "In seconds." }),
-      }),
-    },
+    { ...LOGIN, path },
     async ({ body: { username, password }, request, response, login: given }) => {
       const login = given as ApiLogin;
       const user = login.logIn(utf8Of(username), utf8Of(password), request.headers);

@@ -16,6 +16,7 @@ const MAX_IDLE_SOCKETS = 256;
 export class CommandRequests {
   private readonly idle: RequestSocket[] = [];
   private readonly scope: RequestScope;
+  private limitsVersion = 0;
 
   constructor(private readonly server: RedisServer) {
     this.scope = {
@@ -35,12 +36,18 @@ export class CommandRequests {
   run(request: CommandRequest, done: (outcome: RequestOutcome) => void): (() => void) | undefined {
     const refusal = this.refusalOf(request);
     if (refusal !== undefined) return void done(refusal);
+    if (this.limitsVersion !== this.server.parserLimitsVersion) this.dropIdle();
     let socket = this.idle.pop();
     while (socket?.connection.isClosing === true) socket = this.idle.pop();
     const chosen = socket ?? new RequestSocket(this.scope);
     this.server.enlist(chosen.connection);
     chosen.run(request, done);
     return () => chosen.cancel(request);
+  }
+
+  private dropIdle(): void {
+    this.limitsVersion = this.server.parserLimitsVersion;
+    for (const socket of this.idle.splice(0)) socket.close();
   }
 
   private refusalOf({ commands, database, isTransaction }: CommandRequest): RequestFailure | undefined {

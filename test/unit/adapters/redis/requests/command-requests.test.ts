@@ -1,8 +1,10 @@
 // Commands for callers without a connection, on three nodes in memory. Node n leads group n.
 import { CommandRequests, ParsedCommand } from "../../../../../src/adapters/redis/index";
 import type { CommandRequest, RequestOutcome } from "../../../../../src/adapters/redis/index";
-import { slotOfString } from "../../../../../src/base/index";
+import { SeededRandom, slotOfString } from "../../../../../src/base/index";
 import type { Reply } from "../../../../../src/resp/index";
+import { CommandMaker } from "../../../../compat/command-maker";
+import { rareCommand } from "../../../../compat/random/random-commands";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { newShardedCluster } from "../redis-cluster";
 import type { RedisCluster, RedisClusterOptions } from "../redis-cluster";
@@ -29,9 +31,10 @@ class Caller {
     this.requests = new CommandRequests(this.cluster.node(1).server);
   }
 
-  begin(lines: string, { user = "default", ...given }: Given = {}) {
+  begin(lines: string | readonly (readonly string[])[], { user = "default", ...given }: Given = {}) {
     const { access, table } = this.cluster.node(1).server;
-    const commands = lines.split("; ").map((line) => new ParsedCommand(table, line.split(" ")));
+    const all = typeof lines === "string" ? lines.split("; ").map((line) => line.split(" ")) : lines;
+    const commands = all.map((words) => new ParsedCommand(table, words));
     const request = { commands, isTransaction: commands.length > 1, database: 0, timeoutMs: 30_000 };
     let outcome: RequestOutcome | undefined;
     const cancel = this.requests.run(
@@ -47,7 +50,7 @@ class Caller {
     return { cancel, result };
   }
 
-  run(lines: string, given?: Given): unknown {
+  run(lines: string | readonly (readonly string[])[], given?: Given): unknown {
     return this.begin(lines, given).result();
   }
 }
@@ -186,4 +189,43 @@ test("replies and open requests are limited", () => {
   expect(caller.run(`GETDEL ${A}`)).toMatch(/^unknown: .* has taken effect/);
   caller.begin(`BLPOP ${A} 0`);
   expect(caller.run("PING")).toBe("overloaded: ERR max number of clients reached");
+});
+
+test("a changed limit of the parser counts for the next request", () => {
+  const caller = new Caller();
+  caller.run("PING");
+  caller.cluster.connect(1).call("CONFIG", "SET", "proto-max-bulk-len", "1mb");
+  const large = "x".repeat(2 * 1024 * 1024);
+  expect(caller.run(`SET ${A} ${large}`)).toBe("invalid: ERR Protocol error: invalid bulk length");
+  expect(caller.run(`SET ${A} 1; SET ${B} ${large}`)).toMatch(/^invalid: ERR Protocol error/);
+  expect(caller.run("DBSIZE")).toEqual([0]);
+});
+
+const ROUNDS = Number(process.env["BASALT_TEST_ROUNDS"] ?? 30);
+
+test("random commands get an answer, and a rollback takes any of them back", () => {
+  const caller = new Caller();
+  const make = new CommandMaker(
+    new SeededRandom(Number(process.env["BASALT_TEST_SEED"] ?? 1)),
+    caller.cluster.node(1).server.clock.wallMs(),
+  );
+  let rolledBack = 0;
+  for (let round = 0; round < ROUNDS; round++) {
+    if (round % 50 === 0) for (const { words } of make.population()) caller.run([words]);
+    const commands = [rareCommand(make), rareCommand(make)].filter(({ expires }) => expires === undefined);
+    const lines = commands.map(({ words }) => words);
+    const before = caller.run("DEBUG DIGEST");
+    const outcome = String(
+      caller.run([...lines, ["LPOP", lines[0]?.[1] ?? A, "-1"]], { isTransaction: true }),
+    );
+    expect([lines, outcome, caller.run("DEBUG DIGEST")]).toEqual([
+      lines,
+      expect.stringMatching(/^invalid at/),
+      before,
+    ]);
+    if (outcome.startsWith(`invalid at ${lines.length}`)) rolledBack++;
+    for (const words of lines)
+      expect(String(caller.run([words], { timeoutMs: 1000 }))).not.toMatch(/^(unknown|notRun)/);
+  }
+  expect(rolledBack).toBeGreaterThan(ROUNDS / 4);
 });
