@@ -4,7 +4,7 @@ import type { ApiAccess, AuditEvent } from "../../access/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError } from "../../base/index";
 import type { Clock } from "../../base/index";
-import { notLeading } from "../../cluster/index";
+import { endpointOf, notLeading } from "../../cluster/index";
 import {
   DEFAULT_DYNAMODB_PORT,
   DEFAULT_KV_PORT,
@@ -166,6 +166,11 @@ export class ApiPorts {
         warn(`A member of --cluster uses its default, ${port}.`);
         continue;
       }
+      // Such nodes often have 9090, 9091 and 9092 for their metrics. One that found its port taken would not start.
+      if (api.port === undefined && name === "managerMetrics" && sharesItsHost(this.node, config)) {
+        warn(`Another node on this host may use its default, ${port}.`);
+        continue;
+      }
       const access = accessOf(this.node, this.options.clock, api.via);
       const opened = new ApiPort({
         newLogin: (address, known) => new ApiLogin(access, address, known),
@@ -189,6 +194,13 @@ export class ApiPorts {
   async close(): Promise<void> {
     await Promise.all([...this.open.values()].map((port) => port.close()));
   }
+}
+
+function sharesItsHost({ cluster }: Node, config: ServerConfig): boolean {
+  const hosts = new Map(cluster?.view.members.map(({ id, host }) => [id, host]));
+  for (const [id, address] of config.cluster ?? []) hosts.set(id, endpointOf(address).host);
+  const own = hosts.get(config.nodeId) ?? config.advertiseHost;
+  return [...hosts].some(([id, host]) => id !== config.nodeId && host === own);
 }
 
 function accessOf(node: Node, clock: Clock, via: AuditEvent["via"]): ApiAccess {

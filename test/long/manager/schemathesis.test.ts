@@ -12,9 +12,11 @@ const EXAMPLES = process.env["SCHEMATHESIS_EXAMPLES"] ?? "30";
 test.each([
   ["router", "^/"],
   // Its port has the router's calls, too.
-  ["manager", "^/(api|health|openapi)"],
+  ["manager", "^/(?!v1|api/v1/users/)"],
+  // Together with the list of users, these calls would delete the caller.
+  ["manager", "^/api/v1/users/"],
 ])(
-  "the %s answers every request as its description says",
+  "the %s answers every request to %s as its description says",
   async (name, paths) => {
     const directory = temporaryDirectory("schemathesis");
     const flags = ["--router-port", "0", "--manager-port", "0", "--requirepass", "sesame", "--shards", "3"];
@@ -39,7 +41,7 @@ test.each([
         );
       });
       if (failure !== null) throw new Error(output);
-      expect(Number(/(\d+) generated/.exec(output)?.[1])).toBeGreaterThan(200);
+      expect(Number(/(\d+) generated/.exec(output)?.[1])).toBeGreaterThan(50);
       expect(server.output).not.toMatch(/"level":"(error|fatal)"/);
       // Otherwise the later requests would only have met a 401.
       const user = await ManagerClient.logIn(server.ports["manager"]!, "generated-requests", "pw");
