@@ -24,3 +24,8 @@ export function notLeading({ leader, id }: GroupReport, addressOf: (node: number
 export function noGroup(id: number): Refused {
   return refused("NOT_FOUND", `This node has no group ${id}.`);
 }
+
+/** Whether a request was refused only for want of a leader. It has not run, and may be sent again. */
+export function lacksLeader({ reason }: Refusal): boolean {
+  return /has no leader at the moment\.|Send the request to it\.$/.test(reason);
+}

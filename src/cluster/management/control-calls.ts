@@ -3,6 +3,8 @@ import type { Scheduler } from "../../base/index";
 import { jsonCodec, plainRequest } from "../../dispatch/index";
 import type { ForwardAnswer, ForwardedRequest, Forwarder, LeaderWaits } from "../../dispatch/index";
 import type { RequestServer } from "../../dispatch/index";
+import { lacksLeader } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
 import type { Site } from "../../kv/index";
 
 /** The name under which the calls are forwarded. */
@@ -97,6 +99,10 @@ export class ControlCalls<H extends ControlHandlers> implements RequestServer {
   private async run({ name, input, group }: Envelope): Promise<{ readonly output: unknown } | "notRun"> {
     const leads = group === 0 || this.siteOf(group)?.evaluator?.available === true;
     if (this.isStopped || !leads || !Object.hasOwn(this.handlers, name)) return "notRun";
-    return { output: await this.handlers[name]!(input as never) };
+    const output = await this.handlers[name]!(input as never);
+    // A node that has just begun or ceased to lead may still refuse.
+    const { answer = output } = output as { readonly answer?: unknown };
+    const { refusal } = answer as Partial<Refused>;
+    return refusal !== undefined && lacksLeader(refusal) ? "notRun" : { output };
   }
 }

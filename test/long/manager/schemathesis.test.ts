@@ -43,7 +43,7 @@ test.each([
       if (failure !== null) throw new Error(output);
       expect(Number(/(\d+) generated/.exec(output)?.[1])).toBeGreaterThan(50);
       expect(server.output).not.toMatch(/"level":"(error|fatal)"/);
-      // Otherwise the later requests would only have met a 401.
+    // Otherwise the later requests would only have met a 401.
       const user = await ManagerClient.logIn(server.ports["manager"]!, "generated-requests", "pw");
       expect(await user.ok("GET", "/auth/me")).toMatchObject({ roles: ["admin"] });
     } finally {
