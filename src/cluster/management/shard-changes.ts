@@ -43,6 +43,7 @@ export const LEADER_CHANGED = refused(
   "UNKNOWN",
   "The leader of shard 1 has changed. The request may or may not take effect.",
 );
+const START_TIMEOUT_MS = 500;
 const REMOVAL_TIMEOUT_MS = 20_000;
 
 export function noShard(id: number | string): Refused {
@@ -89,9 +90,17 @@ export class ShardChanges {
     );
   }
 
-  submit(request: JobRequest): Promise<Answer<Job>> {
+  /** Waits a moment for the job to start, because only then do its new shards have ids. */
+  async submit(request: JobRequest): Promise<Answer<Job>> {
+    const { jobs, evaluator, scheduler } = this.options;
     const names = "names" in request ? (request.names ?? []) : [];
-    return this.withNames(names, () => this.options.jobs.submit(request, "operator"));
+    const submitted = await this.withNames(names, () => jobs.submit(request, "operator"));
+    if ("refusal" in submitted) return submitted;
+    const job = (): Job =>
+      (evaluator.available ? jobs.list().find(({ id }) => id === submitted.value.id) : undefined) ??
+      submitted.value;
+    await eventually(scheduler, START_TIMEOUT_MS, () => job().state !== "pending");
+    return { value: job() };
   }
 
   async setReadOnly(id: number, isReadOnly: boolean): Promise<Answer<undefined>> {
