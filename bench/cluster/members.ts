@@ -22,7 +22,7 @@ export async function basaltCluster(
   flags: readonly string[] = [],
   size = MEMBERS,
 ): Promise<ClusterKind> {
-  const ports = (await peerPorts()).slice(0, size);
+  const ports = await peerPorts(size);
   const list = ports.map((port, at) => `${at + 1}=${HOST}:${port}`).join(",");
   const members = ports.map((peerPort, at): ServerProgram => {
     const own = ["--node-id", String(at + 1), "--cluster", list, "--grpc-port", String(peerPort), ...flags];
@@ -51,6 +51,10 @@ export async function joiningNode(
   };
 }
 
+export function grpcAddressOf({ command }: { readonly command: readonly string[] }): string {
+  return `${HOST}:${command[command.indexOf("--grpc-port") + 1]}`;
+}
+
 /** A node alone is started with `--grpc-port off`. */
 function withoutGrpcPort(args: readonly string[]): string[] {
   const at = args.indexOf("--grpc-port");
@@ -67,7 +71,7 @@ async function basaltLeads(port: number): Promise<boolean> {
 }
 
 export async function etcdCluster(): Promise<ClusterKind> {
-  const ports = await peerPorts();
+  const ports = await peerPorts(MEMBERS);
   const url = (port: number): string => `http://${HOST}:${port}`;
   const list = ports.map((port, at) => `etcd${at + 1}=${url(port)}`).join(",");
   const members = ports.map((peerPort, at): ServerProgram => {
@@ -114,8 +118,8 @@ export function etcdVersion(): string | undefined {
   return answer.status === 0 ? /etcd Version: (\S+)/.exec(answer.stdout)?.[1] : undefined;
 }
 
-async function peerPorts(): Promise<number[]> {
+async function peerPorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
-  while (ports.size < MEMBERS) ports.add(await freePort());
+  while (ports.size < count) ports.add(await freePort());
   return [...ports];
 }

@@ -16,6 +16,7 @@ export interface Target {
   readonly title: string;
   readonly unit: "×" | "ms";
   readonly floor: number;
+  /** It is below the floor if less is better. */
   readonly aim: number;
   /** Undefined if it was not measured. */
   readonly figure: (measured: Measured) => Spread | undefined;
@@ -24,20 +25,21 @@ export interface Target {
 }
 
 export const targets: readonly Target[] = [
-  ratio("SET, 50 clients, against etcd", "set", "setEtcd", 2, 4),
-  ratio("SET, 1,000 clients, against etcd", "setMany", "setManyEtcd", 2.5, 5),
+  ratio("SET, 50 clients, against etcd", "set", "setEtcd", 3, 5),
+  ratio("SET, 1,000 clients, against etcd", "setMany", "setManyEtcd", 4, 6),
   ratio("SET, 50 clients at pipeline 16, against etcd with 1,000 clients", "setP16", "setManyEtcd", 6, 10),
   ratio("SET, 50 clients, against one node", "set", "setOne", 0.35, 0.5),
   ratio("SET, 50 clients at pipeline 16, against one node", "setP16", "setOneP16", 0.4, 0.7),
   ratio("GET on the leader, against one node", "get", "getOne", 0.9, 1),
   ratio("SET through a follower, against the leader", "setFollower", "set", 0.5, 0.7),
-  ratio("GET through a follower, against the leader", "getFollower", "get", 0.5, 0.7),
+  ratio("GET through a follower, against the leader", "getFollower", "get", 0.55, 0.75),
   {
     ...{ title: "p99 of SET, 50 clients", unit: "ms", floor: 15, aim: 8 },
-    figure: ({ results }) => {
-      const runs = [...(results.get("set")?.values() ?? [])];
-      return optionalSpread(runs.map(({ latency }) => latency.percentilesUs[99]! / 1000));
-    },
+    figure: ({ results }) => optionalSpread([...p99s(results, "set").values()]),
+  },
+  {
+    ...{ title: "p99 of SET, 50 clients, against etcd's", unit: "×", floor: 0.4, aim: 0.25 },
+    figure: ({ results }) => ratioOfPairs(p99s(results, "set"), p99s(results, "setEtcd")),
   },
   time("`kill -9` of the leader to the next write, median", "afterKill", 1500, 1000),
   { ...time("the same, worst", "afterKill", 2500, 2000), judged: "highest" },
@@ -71,15 +73,21 @@ function speeds(results: Results, name: LoadName): ReadonlyMap<number, number> {
   );
 }
 
+/** In ms, by repetition. */
+function p99s(results: Results, name: LoadName): ReadonlyMap<number, number> {
+  const runs = [...(results.get(name) ?? [])];
+  return new Map(runs.map(([repetition, { latency }]) => [repetition, latency.percentilesUs[99]! / 1000]));
+}
+
 function optionalSpread(values: readonly number[]): Spread | undefined {
   return values.length === 0 ? undefined : spread(values);
 }
 
 export type Verdict = "aim" | "floor" | "missed";
 
-export function verdictOf({ unit, floor, aim, judged }: Target, figure: Spread): Verdict {
+export function verdictOf({ floor, aim, judged }: Target, figure: Spread): Verdict {
   const value = figure[judged ?? "median"];
-  const reaches = (limit: number): boolean => (unit === "×" ? value >= limit : value <= limit);
+  const reaches = (limit: number): boolean => (aim > floor ? value >= limit : value <= limit);
   return reaches(aim) ? "aim" : reaches(floor) ? "floor" : "missed";
 }
 

@@ -11,6 +11,7 @@ import type { KeySource } from "./workloads/key-source";
 import type { GeneratorAnswer, GeneratorRequest, LoadResult, LoadSpec } from "./load-messages";
 import { LoopConnections } from "./loop-connections";
 import { OpenLoop } from "./open-loop";
+import { SlotKeys } from "./slot-keys";
 import { NewNumbers, ValuePool, requestBatch } from "./workloads/request-batch";
 import type { RequestBatch } from "./workloads/request-batch";
 import { requestTemplate } from "./workloads/request-template";
@@ -94,14 +95,18 @@ class Generator {
     return this.closedLoop.run({ batches: Math.ceil(keys / keysPerRequest / pipeline) });
   }
 
-  private batches(spec: LoadSpec): () => RequestBatch {
+  private batches(spec: LoadSpec): (port: number) => RequestBatch {
+    const { slots, keys } = spec;
     const random = new SeededRandom(spec.seed);
-    return batchMaker(
-      workloads[spec.workload].requests,
-      spec,
-      spec.pipeline,
-      keySource(spec.distribution, spec.keys, random),
-    );
+    const makerFor = (source: KeySource): (() => RequestBatch) =>
+      batchMaker(workloads[spec.workload].requests, spec, spec.pipeline, source);
+    if (slots === undefined) return makerFor(keySource(spec.distribution, keys, random));
+    const makers = new Map<number, () => RequestBatch>();
+    for (const port of new Set(slots.map((range) => range.port))) {
+      const own = slots.filter((range) => range.port === port);
+      makers.set(port, makerFor(new SlotKeys(keys, own, random)));
+    }
+    return (port) => makers.get(port)!();
   }
 
   private connected(): LoadSpec {

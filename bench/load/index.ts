@@ -4,7 +4,7 @@ export type { GrpcCallName } from "./grpc-calls";
 export { DISTRIBUTIONS, HOT_KEYS, ZIPFIAN_EXPONENT, keySource } from "./workloads/key-source";
 export type { Distribution, KeySource } from "./workloads/key-source";
 export { LATENCY_PERCENTILES } from "./load-messages";
-export type { LatencySummary, LoadResult, LoadSpec, OpenLoopFigures } from "./load-messages";
+export type { LatencySummary, LoadResult, LoadSpec, OpenLoopFigures, SlotRange } from "./load-messages";
 export { OpenLoopSchedule } from "./open-loop-schedule";
 export { NewNumbers, ValuePool, requestBatch } from "./workloads/request-batch";
 export type { RequestBatch, RequestSources } from "./workloads/request-batch";

@@ -4,12 +4,21 @@ import type { GrpcCallName } from "./grpc-calls";
 import type { Distribution } from "./workloads/key-source";
 import type { PreloadName, WorkloadName } from "./workloads/workloads";
 
+/** Slots whose leader has this port. Both ends are included. */
+export interface SlotRange {
+  readonly first: number;
+  readonly last: number;
+  readonly port: number;
+}
+
 /** Describes a load, except for how long it runs. */
 export interface LoadSpec {
   /** Generators connect only to 127.0.0.1. */
   readonly port: number;
   /** Further servers. The clients are spread over all of them. */
   readonly otherPorts?: readonly number[];
+  /** If given, each client uses only the keys of strings that its server leads, with a uniform distribution. */
+  readonly slots?: readonly SlotRange[];
   readonly workload: WorkloadName;
   readonly clients: number;
   readonly pipeline: number;

@@ -25,6 +25,7 @@ export class LoopConnection {
 
   constructor(
     readonly socket: Socket,
+    readonly port: number,
     public batch: RequestBatch,
   ) {}
 }
@@ -53,23 +54,24 @@ export class LoopConnections {
   async open(
     ports: readonly number[],
     clients: number,
-    newBatch: () => RequestBatch,
+    newBatch: (port: number) => RequestBatch,
     pipeline: number,
   ): Promise<void> {
     this.pipeline = pipeline;
     for (let opened = 0; opened < clients; opened += 16) {
       const opening: Promise<void>[] = [];
       for (let index = opened; index < Math.min(clients, opened + 16); index++) {
-        opening.push(this.openOne(ports[index % ports.length]!, newBatch()));
+        const port = ports[index % ports.length]!;
+        opening.push(this.openOne(port, newBatch(port)));
       }
       await Promise.all(opening);
     }
   }
 
   /** Gives every connection a new batch. Call it only between loads. */
-  setBatches(newBatch: () => RequestBatch, pipeline: number): void {
+  setBatches(newBatch: (port: number) => RequestBatch, pipeline: number): void {
     this.pipeline = pipeline;
-    for (const connection of this.all) connection.batch = newBatch();
+    for (const connection of this.all) connection.batch = newBatch(connection.port);
   }
 
   /** Starts a load: sends its events to `events` and resets the byte counts. */
@@ -128,7 +130,7 @@ export class LoopConnections {
           },
         },
       });
-      const connection = new LoopConnection(socket, batch);
+      const connection = new LoopConnection(socket, port, batch);
       socket.once("connect", () => {
         this.all.push(connection);
         resolve();

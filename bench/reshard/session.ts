@@ -4,7 +4,7 @@ import { BasaltError } from "../../src/base/index";
 import { AdminClient } from "../../src/peers/index";
 import type { JobMessage, SubmitJobRequest } from "../../src/peers/index";
 import type { Children } from "../children";
-import { basaltCluster, joiningNode } from "../cluster/members";
+import { basaltCluster, grpcAddressOf, joiningNode } from "../cluster/members";
 import { RunningCluster } from "../cluster/running-cluster";
 import type { MeasuredServer } from "../cluster/running-cluster";
 import { GeneratorProcess } from "../load/index";
@@ -114,7 +114,8 @@ export class Session {
     this.joined.push(node);
     const startedMs = performance.now();
     while (
-      (await this.admin.call(addressOf(node), "status", { groupId: 1 }, CALL_MS)).appliedIndex < commitIndex
+      (await this.admin.call(grpcAddressOf(node), "status", { groupId: 1 }, CALL_MS)).appliedIndex <
+      commitIndex
     )
       await sleep(POLL_MS);
     return (performance.now() - startedMs) / 1000;
@@ -142,10 +143,6 @@ export class Session {
   }
 
   private async leader(): Promise<string> {
-    return addressOf(await this.cluster.leader());
+    return grpcAddressOf(await this.cluster.leader());
   }
-}
-
-function addressOf({ command }: MeasuredServer): string {
-  return `127.0.0.1:${command[command.indexOf("--grpc-port") + 1]}`;
 }

@@ -1,5 +1,4 @@
-// `npm run bench:shards`: compares a cluster with three shards with one that has a single shard. Clients are spread over all nodes and know
-// nothing of shards. Writes a dated report with the limit of each ratio.
+// `npm run bench:shards`: compares clusters with different numbers of shards. Writes a dated report with the floor and the aim of each ratio.
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BasaltError } from "../../src/base/index";
@@ -9,30 +8,29 @@ import type { GivenOptions, ProgramHelp } from "../command-line";
 import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport } from "../report/index";
 import { serverKinds } from "../servers/index";
-import { LOAD_NAMES, loads } from "./loads";
-import type { LoadName } from "./loads";
-import { runQueue } from "./queue-load";
+import { COMPARISON_NAMES, comparisons } from "./comparisons";
+import type { LayoutName, Side, Sides } from "./comparisons";
 import { renderReport } from "./report";
-import type { Repetition, Sides } from "./report";
 import { ShardedCluster } from "./sharded-cluster";
-import type { LoadRun } from "./sharded-cluster";
+import type { LoadRun, Setting } from "./sharded-cluster";
 
 /** This file is compiled to build/bench/shards/main.js. */
 const ROOT = join(__dirname, "../../..");
-const QUEUE = "queue";
-/** On two cores, three nodes need this long to compile their hot code. */
-const WARM_UP_SECONDS = 8;
 
 const help = {
   command: "npm run bench:shards",
-  summary:
-    "Compares three nodes with three shards with three nodes with one shard. Takes about six minutes. Writes a report.",
+  summary: "Compares three shards with one, and six with three. Takes about twelve minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "3" },
+    "warm-up-seconds": {
+      placeholder: "N",
+      meaning: "duration of each load before the first repetition, while the nodes compile their hot code",
+      fallback: "8",
+    },
     keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
     jobs: { placeholder: "N", meaning: "hundreds of BullMQ jobs in each repetition", fallback: "10" },
-    loads: { placeholder: "NAMES", meaning: `only some loads, of ${[...LOAD_NAMES, QUEUE].join(",")}` },
+    loads: { placeholder: "NAMES", meaning: `only some loads, of ${COMPARISON_NAMES.join(",")}` },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
     "no-report": { meaning: "write no report" },
   },
@@ -41,10 +39,11 @@ const help = {
 async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
   const repetitions = options.integer("repeat", 1, 1000);
   const seconds = options.number("seconds", 0.1, 600);
-  const keys = options.integer("keys", 1, 100_000_000);
+  const warmUpSeconds = options.number("warm-up-seconds", 0.1, 600);
+  const keys = options.integer("keys", 100, 100_000_000);
   const jobs = options.integer("jobs", 1, 10_000);
-  const chosen = options.list("loads", [...LOAD_NAMES, QUEUE]) ?? [...LOAD_NAMES, QUEUE];
-  const names = LOAD_NAMES.filter((name) => chosen.includes(name));
+  const chosen = options.list("loads", COMPARISON_NAMES) ?? COMPARISON_NAMES;
+  const names = COMPARISON_NAMES.filter((name) => chosen.includes(name));
   const { basalt } = serverKinds(ROOT);
   if (basalt.version() === undefined) throw new BasaltError("NOT_BUILT", "Basalt is not built.");
   const given = options.text("dir");
@@ -53,25 +52,18 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   const children = new Children();
   children.stopOnSignals();
   try {
-    const start = (shards: number): Promise<ShardedCluster> =>
-      ShardedCluster.start(basalt, shards, keys, data.path, children);
-    const clusters: Sides<ShardedCluster> = { one: await start(1), three: await start(3) };
-    for (const cluster of [clusters.one, clusters.three]) {
-      await cluster.preload();
-      for (const name of names) await cluster.run(loads[name], Math.min(4 * seconds, WARM_UP_SECONDS));
-    }
-    const results: Repetition[] = [];
+    const sides = names.flatMap((name) => [comparisons[name].base, comparisons[name].measured]);
+    const clusters = await startClusters(sides, { basalt, children, dataDir: data.path, keys, jobs });
+    const run = ({ layout, load }: Side, duration: number): Promise<LoadRun> =>
+      clusters.get(layout)!.run(load, duration);
+    for (const side of sides) await run(side, warmUpSeconds);
+    const results = new Map(names.map((name) => [name, new Array<Sides<LoadRun>>()]));
     for (let repetition = 1; repetition <= repetitions; repetition++) {
-      const runs = new Map<LoadName, Sides<LoadRun>>();
-      for (const name of names)
-        runs.set(name, await onBoth(clusters, repetition, (cluster) => cluster.run(loads[name], seconds)));
-      const queue = chosen.includes(QUEUE)
-        ? await onBoth(clusters, repetition, async (cluster) => runQueue(await cluster.masterPort(), jobs))
-        : undefined;
-      results.push({ runs, queue });
+      for (const [name, pairs] of results)
+        pairs.push(await onBoth(comparisons[name], repetition, (side) => run(side, seconds)));
       say(`repetition ${repetition} of ${repetitions} done`);
     }
-    const text = renderReport(results, { environment, keys, seconds });
+    const text = renderReport(results, { environment, keys, seconds, repetitions });
     say(`\n${text}`);
     if (!options.has("no-report")) {
       say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "shards", text)}`);
@@ -82,18 +74,28 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   return 0;
 }
 
-/** Every second time in the opposite order, so that neither side always has the quieter moment. */
-async function onBoth<T>(
-  { one, three }: Sides<ShardedCluster>,
-  repetition: number,
-  run: (cluster: ShardedCluster) => Promise<T>,
-): Promise<Sides<T>> {
-  if (repetition % 2 === 1) {
-    const first = await run(one);
-    return { one: first, three: await run(three) };
+/** Starts the clusters that the sides need, and writes all keys. */
+async function startClusters(
+  sides: readonly Side[],
+  setting: Setting,
+): Promise<Map<LayoutName, ShardedCluster>> {
+  const clusters = new Map<LayoutName, ShardedCluster>();
+  for (const layout of new Set(sides.map((side) => side.layout))) {
+    const cluster = await ShardedCluster.start(layout, setting);
+    if (sides.some(({ load }) => load.kind === "commands")) await cluster.preload();
+    clusters.set(layout, cluster);
   }
-  const first = await run(three);
-  return { three: first, one: await run(one) };
+  return clusters;
+}
+
+/** Every second time in the opposite order, so that neither side always has the quieter moment. */
+async function onBoth(
+  { base, measured }: Sides<Side>,
+  repetition: number,
+  run: (side: Side) => Promise<LoadRun>,
+): Promise<Sides<LoadRun>> {
+  if (repetition % 2 === 1) return { base: await run(base), measured: await run(measured) };
+  return { measured: await run(measured), base: await run(base) };
 }
 
 runProgram(help, main);

@@ -1,46 +1,59 @@
 // The report as Markdown.
 import { thousands } from "../report/index";
 import type { Environment } from "../report/index";
-import { spread } from "../statistics";
-import type { Spread } from "../statistics";
-import { CLIENTS, LOAD_NAMES, VALUE_BYTES, loads } from "./loads";
-import type { LoadName, ShardLoad } from "./loads";
-import type { QueueFigures } from "./queue-load";
+import { median, spread } from "../statistics";
+import { CLIENTS, VALUE_BYTES, comparisons } from "./comparisons";
+import type { Comparison, ComparisonName, Sides } from "./comparisons";
 import type { LoadRun } from "./sharded-cluster";
 
-/** The same on the cluster with one shard and on that with three. */
-export interface Sides<T> {
-  readonly one: T;
-  readonly three: T;
-}
-
-export interface Repetition {
-  readonly runs: ReadonlyMap<LoadName, Sides<LoadRun>>;
-  readonly queue: Sides<QueueFigures> | undefined;
-}
+/** One pair of runs for each repetition. */
+export type Results = ReadonlyMap<ComparisonName, readonly Sides<LoadRun>[]>;
 
 interface Facts {
   readonly environment: Environment;
   readonly keys: number;
   readonly seconds: number;
+  readonly repetitions: number;
 }
 
-export function renderReport(results: readonly Repetition[], { environment, keys, seconds }: Facts): string {
+interface Figure {
+  readonly title: string;
+  readonly of: (run: LoadRun) => number;
+}
+
+export const figures = {
+  capacity: {
+    title: "capacity",
+    of: ({ operations, cpuUs }) => (operations / Math.max(...cpuUs)) * 1e6,
+  },
+  throughput: {
+    title: "requests per second",
+    of: ({ operations, elapsedUs }) => (operations / elapsedUs) * 1e6,
+  },
+  cpu: {
+    title: "CPU per request, µs",
+    of: ({ operations, cpuUs }) => cpuUs.reduce((sum, used) => sum + used) / operations,
+  },
+} as const satisfies Record<string, Figure>;
+
+export function renderReport(results: Results, { environment, keys, seconds, repetitions }: Facts): string {
   const { startedAt, commit, modified, processor, cores, kernel, node, dataFileSystem, loadAverage } =
     environment;
-  const rows = [...LOAD_NAMES.flatMap((name) => loadRows(name, results)), ...queueRows(results)];
-  return `# Three shards against one, ${startedAt.slice(0, 10)}
+  const rows = [...results].flatMap(([name, pairs]) => rowsOf(comparisons[name], pairs));
+  return `# Shards, ${startedAt.slice(0, 10)}
 
-Two clusters of three nodes ran on one machine together with the load generator: one with three shards, one with a single shard. Only one of them had
-load at a time. The clients were spread over all nodes and knew nothing of shards. Unless a row says otherwise, there were ${CLIENTS} of them.
-There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes.
+All clusters ran on one machine together with the load generator, and only one of them had load at a time. Unless a row says otherwise, it compares three
+shards with one (the base) on three nodes, with ${CLIENTS} clients that are spread over all nodes and know nothing of shards.
+There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes. Every shard had three copies.
 
-| load | figure | one shard | three shards | ratio | range | limit | reached |
-| --- | --- | ---: | ---: | ---: | ---: | ---: | --- |
+| load | figure | base | measured | ratio | range | floor | aim | reached |
+| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |
 ${rows.join("\n")}
 
-Each load ran for ${seconds} s in each of ${results.length} repetitions. Ratios were formed within a repetition, and the table shows medians. CPU is that of all
-nodes together. BullMQ used a queue without a hash tag, one connection for adding and one worker with 50 jobs at a time.
+Each load ran for ${seconds} s in each of ${repetitions} repetitions. Ratios were formed within a repetition, and the table shows medians. CPU is that of all
+nodes together. **Capacity is derived**: it is the number of requests, divided by the CPU seconds of the busiest node with all its threads. It estimates
+what the cluster would do with a core for each node. The base of the script has a hash tag, on the same three shards. BullMQ used a queue without a
+hash tag, one connection for adding, and then one worker with 50 jobs at a time.
 
 ${cores} × ${processor}, Linux ${kernel}, Node ${node}; data on ${dataFileSystem}; load average at the start ${loadAverage.toFixed(2)};
 started ${startedAt}; commit ${commit}${modified ? " with uncommitted changes" : ""}.
@@ -51,55 +64,36 @@ ${environment.command}
 `;
 }
 
-function loadRows(name: LoadName, results: readonly Repetition[]): string[] {
-  const load: ShardLoad = loads[name];
-  const pairs = results.flatMap(({ runs }) => runs.get(name) ?? []);
-  if (pairs.length === 0) return [];
-  const speed = (run: LoadRun): number => (run.operations / run.elapsedUs) * 1e6;
-  const cpu = (run: LoadRun): number => run.cpuUs / run.operations;
-  const limits = { speed: undefined, cpu: undefined, [load.figure]: load.limit };
-  return [
-    row(load.title, "requests per second", pairs, speed, limits.speed, "least"),
-    row(load.title, "CPU per request, µs", pairs, cpu, limits.cpu, "most"),
-  ];
+function rowsOf({ title, figure, limits }: Comparison, pairs: readonly Sides<LoadRun>[]): string[] {
+  const others = figure === "capacity" ? [figures.throughput, figures.cpu] : [figures.cpu];
+  return [row(title, figures[figure], pairs, limits), ...others.map((other) => row("", other, pairs))];
 }
 
-function queueRows(results: readonly Repetition[]): string[] {
-  const pairs = results.flatMap(({ queue }) => queue ?? []);
-  if (pairs.length === 0) return [];
-  return [
-    row("BullMQ", "`addBulk` of 100 jobs, ms", pairs, ({ addMs }) => addMs, undefined, "most"),
-    row(
-      "BullMQ",
-      "jobs processed per second",
-      pairs,
-      ({ jobsPerSecond }) => jobsPerSecond,
-      undefined,
-      "least",
-    ),
-  ];
-}
-
-function row<T>(
+function row(
   title: string,
-  figure: string,
-  pairs: readonly Sides<T>[],
-  value: (run: T) => number,
-  limit: number | undefined,
-  kind: "least" | "most",
+  figure: Figure,
+  pairs: readonly Sides<LoadRun>[],
+  limits?: Comparison["limits"],
 ): string {
-  const median = (side: keyof Sides<T>): string =>
-    text(spread(pairs.map((pair) => value(pair[side]))).median);
-  const ratio: Spread = spread(pairs.map(({ one, three }) => value(three) / value(one)));
-  const isReached = limit !== undefined && (kind === "least" ? ratio.median >= limit : ratio.median <= limit);
-  const judged =
-    limit === undefined
-      ? "– | –"
-      : `${kind === "least" ? "≥" : "≤"} ${limit} | ${isReached ? "yes" : "**no**"}`;
+  const level = (side: keyof Sides<LoadRun>): string => {
+    const value = median(pairs.map((pair) => figure.of(pair[side])));
+    return value < 1000 ? value.toFixed(1) : thousands(value);
+  };
+  const ratio = spread(pairs.map(({ base, measured }) => figure.of(measured) / figure.of(base)));
   const range = `${ratio.lowest.toFixed(2)} – ${ratio.highest.toFixed(2)}`;
-  return `| ${title} | ${figure} | ${median("one")} | ${median("three")} | **${ratio.median.toFixed(2)} ×** | ${range} | ${judged} |`;
+  const cells = [
+    title,
+    figure.title,
+    level("base"),
+    level("measured"),
+    `**${ratio.median.toFixed(2)} ×**`,
+    range,
+  ];
+  return `| ${[...cells, ...verdict(ratio.median, limits)].join(" | ")} |`;
 }
 
-function text(value: number): string {
-  return value < 1000 ? value.toFixed(1) : thousands(value);
+function verdict(ratio: number, limits: Comparison["limits"]): string[] {
+  if (limits === undefined) return ["–", "–", "–"];
+  const { floor, aim } = limits;
+  return [`${floor} ×`, `${aim} ×`, ratio >= aim ? "aim" : ratio >= floor ? "floor" : "**no**"];
 }

@@ -108,6 +108,11 @@ export function requestTemplate(
   };
 }
 
+/** The key that `KEY` stands for when the key source chooses `number`. */
+export function keyName(number: number): string {
+  return PREFIXES[KEY] + String(number).padStart(KEY_DIGITS, "0");
+}
+
 function placeholder(part: RequestPart, valueBytes: number): string | Buffer {
   if (typeof part === "string") return part;
   return part === VALUE ? Buffer.alloc(valueBytes) : PREFIXES[part] + "0".repeat(KEY_DIGITS);

@@ -34,3 +34,16 @@ test("of the times until the next write, both the median and the worst are judge
   expect(verdict("the same, worst", { afterKill })).toBe("floor");
   expect(verdict("the same, worst", { afterKill: [900, 2600] })).toBe("missed");
 });
+
+test("a ratio of latencies is better the lower it is", () => {
+  const withP99 = (us: number): Map<number, LoadRun> =>
+    new Map([[1, { ...run(1), latency: { ...run(1).latency, percentilesUs: { 99: us } } }]]);
+  const verdicts = [200, 300, 500].map((us) => {
+    const results: Measured["results"] = new Map([
+      ["set", withP99(us)],
+      ["setEtcd", withP99(1000)],
+    ]);
+    return verdict("p99 of SET, 50 clients, against etcd's", { results });
+  });
+  expect(verdicts).toEqual(["aim", "floor", "missed"]);
+});

@@ -1,0 +1,75 @@
+// Task queues on a cluster, as applications that know nothing of shards. Without a hash tag in the names of their keys, nearly every
+// script concerns several shards.
+import { Queue, Worker } from "bullmq";
+import { BasaltError } from "../../src/base/index";
+import { Questions } from "../questions";
+
+/** The jobs of one `addBulk`. */
+const PART = 100;
+const CONCURRENCY = 50;
+const SCRIPT_CLIENTS = 5;
+/** Adds a task and takes one. As in real queues, the script builds the names of its keys. */
+const SCRIPT = `
+local prefix, worker, added = KEYS[1], ARGV[1], ARGV[2]
+redis.call("ZADD", prefix .. ":alive", added, worker)
+redis.call("HSET", prefix .. ":bodies", added, "work")
+redis.call("RPUSH", prefix .. ":ready", added)
+local taken = redis.call("LPOP", prefix .. ":ready")
+redis.call("SADD", prefix .. ":taken:" .. worker, taken)
+return redis.call("HGET", prefix .. ":bodies", taken)`;
+
+export interface Completed {
+  readonly operations: number;
+  readonly elapsedUs: number;
+}
+
+/** Adds `parts` times 100 jobs without a worker, and then processes them. */
+export async function runBullMq(port: number, parts: number): Promise<Completed> {
+  const connection = { host: "127.0.0.1", port, maxRetriesPerRequest: null };
+  const name = `bench-${Date.now()}`;
+  const queue = new Queue(name, { connection });
+  const jobs = Array.from({ length: PART }, (_, number) => ({ name: "job", data: { number } }));
+  const operations = PART * parts;
+  await queue.waitUntilReady();
+  const startedMs = performance.now();
+  for (let part = 0; part < parts; part++) await queue.addBulk(jobs);
+  const worker = new Worker(name, () => Promise.resolve(), { connection, concurrency: CONCURRENCY });
+  await new Promise<void>((resolve, reject) => {
+    let completed = 0;
+    worker.on("error", reject);
+    worker.on("completed", () => {
+      if (++completed === operations) resolve();
+    });
+  });
+  const elapsedUs = (performance.now() - startedMs) * 1000;
+  await worker.close();
+  await queue.obliterate({ force: true });
+  await queue.close();
+  return { operations, elapsedUs };
+}
+
+/** Five clients run the script on the same keys. They take turns in choosing a port. */
+export async function runScript(
+  ports: readonly number[],
+  prefix: string,
+  seconds: number,
+): Promise<Completed> {
+  const clients = await Promise.all(
+    Array.from({ length: SCRIPT_CLIENTS }, (_, at) => Questions.connect(ports[at % ports.length]!)),
+  );
+  const startedMs = performance.now();
+  let task = Date.now() * 1000;
+  let operations = 0;
+  const work = async (client: Questions, worker: number): Promise<void> => {
+    for (; performance.now() < startedMs + seconds * 1000; operations++) {
+      const body = await client.ask("EVAL", SCRIPT, "1", prefix, String(worker), String(task++));
+      if (body !== "work") throw new BasaltError("WRONG_REPLY", "The script has not returned a task.");
+    }
+  };
+  try {
+    await Promise.all(clients.map(work));
+  } finally {
+    for (const client of clients) client.close();
+  }
+  return { operations, elapsedUs: (performance.now() - startedMs) * 1000 };
+}
