@@ -75,7 +75,7 @@ test("the cluster bench compares loads, and measures how long clients wait for a
     ...["--loads", "set,getFollower,get", "--no-report", "--dir", dataDir],
   );
   const rows = stdout.split("\n").filter((line) => / (aim|floor|\*\*no\*\*|not measured) \|$/.test(line));
-  expect(rows).toHaveLength(13);
+  expect(rows).toHaveLength(14);
   const measured = rows.filter((row) => !row.includes("not measured"));
   expect(measured.map((row) => row.split(" | ")[0])).toEqual([
     "| GET through a follower, against the leader",
