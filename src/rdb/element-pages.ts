@@ -2,7 +2,7 @@
 // can be read in steps. Memory follows the bytes that are there, not the lengths that they announce.
 import type { ByteString } from "../base/index";
 import { damaged, unsupported } from "./errors";
-import { RdbType } from "./format";
+import { RdbType, expiryOf } from "./format";
 import { Intset, Listpack, Ziplist, Zipmap } from "./packed-forms";
 import type { PackedForm } from "./packed-forms";
 import type { RdbInput } from "./rdb-input";
@@ -17,6 +17,8 @@ export interface ElementPage {
   readonly strings: ByteString[];
   /** The scores of a sorted set's members. Otherwise empty. */
   readonly scores: number[];
+  /** When each field of a hash expires, in milliseconds since the epoch, or 0. Empty unless `hasFieldExpiries(type)`. */
+  readonly expiries: number[];
 }
 
 /** Reads the value behind the byte of its type. Throws BasaltError RDB_DAMAGED, RDB_CUT_SHORT or RDB_UNSUPPORTED. */
@@ -39,6 +41,12 @@ export function* elementPages(input: RdbInput, type: number): Generator<ElementP
       return yield* pagesOf(new Ziplist(input.packed()), 2);
     case RdbType.hashListpack:
       return yield* pagesOf(new Listpack(input.packed()), 2);
+    case RdbType.hashWithExpiries:
+      return yield* expiringFields(fieldsOfRedis(input));
+    case RdbType.hashListpackWithExpiries:
+      return yield* expiringFields(packedFields(input));
+    case RdbType.valkeyHashWithExpiries:
+      return yield* expiringFields(fieldsOfValkey(input));
     case RdbType.setIntset:
       return yield* pagesOf(new Intset(input.packed()), 1);
     case RdbType.setListpack:
@@ -59,6 +67,7 @@ export function* elementPages(input: RdbInput, type: number): Generator<ElementP
 class Page implements ElementPage {
   readonly strings: ByteString[] = [];
   readonly scores: number[] = [];
+  readonly expiries: number[] = [];
   private bytes = 0;
 
   add(text: ByteString): void {
@@ -119,10 +128,56 @@ function* scoredPagesOf(form: PackedForm): Generator<ElementPage, void, void> {
   yield page;
 }
 
+type ExpiringField = readonly [field: ByteString, value: ByteString, expiryMs: number];
+
+function* expiringFields(fields: Iterable<ExpiringField>): Generator<ElementPage, void, void> {
+  let page = new Page();
+  for (const [field, value, expiryMs] of fields) {
+    page.add(field);
+    page.add(value);
+    page.expiries.push(expiryMs);
+    if (!page.isFull) continue;
+    yield page;
+    page = new Page();
+  }
+  yield page;
+}
+
+/** earliest time i64 ‖ count ‖ (distance ‖ field ‖ value) …   A distance of 0 means "never", and 1 the earliest time. */
+function* fieldsOfRedis(input: RdbInput): Generator<ExpiringField, void, void> {
+  const earliestMs = input.int64();
+  for (let left = input.length(); left > 0; left--) {
+    const distance = input.length();
+    yield [
+      input.string(),
+      input.string(),
+      distance === 0 ? 0 : expiryOf(Math.max(0, earliestMs + distance - 1)),
+    ];
+  }
+}
+
+/** earliest time i64 ‖ a listpack of (field, value, time or 0) … */
+function* packedFields(input: RdbInput): Generator<ExpiringField, void, void> {
+  input.int64();
+  const form = new Listpack(input.packed());
+  for (let field = form.next(); field !== undefined; field = form.next()) {
+    const value = presentOr(form.next(), "a field of a hash has no value");
+    const time = form.next() ?? "";
+    if (!/^\d{1,19}$/.test(time)) throw damaged("the expiry of a field is no time");
+    yield [field, value, time === "0" ? 0 : expiryOf(Number(time))];
+  }
+}
+
+/** count ‖ (field ‖ value ‖ time i64 or -1) … */
+function* fieldsOfValkey(input: RdbInput): Generator<ExpiringField, void, void> {
+  for (let left = input.length(); left > 0; left--)
+    yield [input.string(), input.string(), expiryOf(input.int64())];
+}
+
 function* quicklist(input: RdbInput, hasPlainParts: boolean): Generator<ElementPage, void, void> {
   for (let left = input.length(); left > 0; left--) {
     const kind = hasPlainParts ? input.length() : QuicklistPart.packed;
-    if (kind === QuicklistPart.plain) yield { strings: [input.string()], scores: [] };
+    if (kind === QuicklistPart.plain) yield { strings: [input.string()], scores: [], expiries: [] };
     else if (kind !== QuicklistPart.packed) throw damaged("a part of a list has an unknown form");
     else yield* pagesOf(hasPlainParts ? new Listpack(input.packed()) : new Ziplist(input.packed()), 1);
   }

@@ -1,10 +1,23 @@
 // Errors in serialized data.
 import { BasaltError } from "../base/index";
+import type { ByteString } from "../base/index";
 
 /** The bytes end in the middle of a value. The reader of a file then waits for more. */
 export class RdbCutShort extends BasaltError {
   constructor() {
     super("RDB_CUT_SHORT", "The data end in the middle of a value.");
+  }
+}
+
+/** A key in a dump file has a value whose end cannot be found. */
+export class RdbUnknownValue extends BasaltError {
+  constructor(
+    readonly database: number,
+    readonly key: ByteString,
+    readonly typeByte: number,
+    cause: unknown,
+  ) {
+    super("RDB_UNSUPPORTED", `A value of type ${typeByte} cannot be read.`, { cause });
   }
 }
 

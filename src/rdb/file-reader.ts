@@ -1,18 +1,21 @@
 // Reads a dump file, or the copy of its data that a Redis server sends to a replica, as a row of records:
 //
-//   "REDIS0011" ‖ records ‖ ff ‖ CRC-64 of everything before it, or zeros
+//   "REDIS0014" or "VALKEY080" ‖ records ‖ ff ‖ CRC-64 of everything before it, or zeros
 //
 //   fa name value        a fact about the file                    fe n      the following keys belong to database n
 //   fb keys expiring     the number of keys in the database       f5 code   a library of functions
 //   fc ms ‖ fd seconds   when the next key expires                f8, f9    when and how often the next key was used
-//   type key value       a key
+//   type key value       a key                                    f3        what modules attach to the next key
+//
+// Every version is tried, because a type keeps its encoding. A value does not say how long it is, so nothing can be read after one
+// of an unknown type.
 //
 // `push` adds bytes. `next` returns undefined when it needs more of them. The largest value has to fit into memory.
 import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
 import { CRC64_BYTES, Crc64 } from "./crc64";
-import { RdbCutShort, damaged, unsupported } from "./errors";
-import { NEWEST_VERSION, Opcode, RdbType } from "./format";
+import { RdbCutShort, RdbUnknownValue, damaged, unsupported } from "./errors";
+import { FIRST_VALKEY_VERSION, Opcode, expiryOf, typeIn } from "./format";
 import { payloadEnd } from "./payload";
 import { RdbInput } from "./rdb-input";
 import { skipModule, skipValue } from "./value-end";
@@ -22,7 +25,7 @@ export type RdbRecord =
   | { readonly kind: "function"; readonly code: ByteString }
   /** A fact about the file, such as redis-ver. */
   | { readonly kind: "fact"; readonly name: ByteString; readonly value: ByteString }
-  /** Data that a module has stored beside its keys. */
+  /** Data that a module has stored beside its keys, or attached to the next key. */
   | { readonly kind: "module" }
   | { readonly kind: "end" };
 
@@ -31,16 +34,24 @@ export interface KeyRecord {
   readonly name: ByteString;
   /** Milliseconds since the epoch; 0 if the key never expires. */
   readonly expiryMs: number;
+  /** As in `RdbType`. */
   readonly type: number;
   /** The value as an argument of RESTORE. */
   readonly payload: Buffer;
 }
 
-const MAGIC = "REDIS";
-const HEAD_BYTES = 9;
+const HEAD = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/;
+export const HEAD_BYTES = 9;
+const MODULE_CLASS_BYTES = 4;
 const NO_PAYLOAD = Buffer.alloc(0);
 /** From this version on, a file ends with a checksum. */
 const FIRST_VERSION_WITH_CHECKSUM = 5;
+
+/** The version that the first bytes of a dump file name. Undefined if they belong to something else. */
+export function dumpVersion(head: Buffer): number | undefined {
+  const [, ofRedis, ofValkey] = HEAD.exec(head.toString("latin1", 0, HEAD_BYTES)) ?? [];
+  return Number(ofRedis ?? ofValkey) || undefined;
+}
 
 export class RdbFileReader {
   private readonly input = new RdbInput(Buffer.alloc(0));
@@ -70,7 +81,7 @@ export class RdbFileReader {
     input.end = input.bytes.length;
   }
 
-  /** Throws BasaltError RDB_VERSION, RDB_DAMAGED, RDB_TOO_LONG or RDB_UNSUPPORTED. */
+  /** Throws BasaltError RDB_DAMAGED, RDB_TOO_LONG or RDB_UNSUPPORTED. */
   next(): RdbRecord | undefined {
     const { input } = this;
     while (!this.hasEnded) {
@@ -91,16 +102,8 @@ export class RdbFileReader {
   private head(): undefined {
     const { input } = this;
     const at = input.skip(HEAD_BYTES);
-    const text = input.bytes.toString("latin1", at, at + HEAD_BYTES);
-    const version = Number(text.slice(MAGIC.length));
-    if (!/^REDIS\d{4}$/.test(text) || version === 0)
-      throw damaged("they do not begin like a dump file of Redis");
-    if (version > NEWEST_VERSION) {
-      throw new BasaltError(
-        "RDB_VERSION",
-        `The dump file has version ${version}. Basalt reads versions up to ${NEWEST_VERSION}, which Redis 7.2 writes.`,
-      );
-    }
+    const version = dumpVersion(input.bytes.subarray(at));
+    if (version === undefined) throw damaged("they do not begin like a dump file of Redis");
     this.version = version;
   }
 
@@ -131,6 +134,14 @@ export class RdbFileReader {
       case Opcode.slotInfo:
         for (let left = 3; left > 0; left--) input.length();
         return undefined;
+      case Opcode.keyMetadata:
+        if (this.version >= FIRST_VALKEY_VERSION)
+          throw unsupported("A dump that Valkey has written while slots were moving to it");
+        for (let left = input.length(); left > 0; left--) {
+          input.skip(MODULE_CLASS_BYTES);
+          skipModule(input);
+        }
+        return { kind: "module" };
       case Opcode.auxiliary:
         return { kind: "fact", name: input.string(), value: input.string() };
       case Opcode.function:
@@ -149,16 +160,21 @@ export class RdbFileReader {
     }
   }
 
-  private key(type: number): KeyRecord {
+  private key(byte: number): KeyRecord {
     const { input, database, expiryMs } = this;
     const name = input.string();
     const start = input.at;
-    if (type === RdbType.oldModule) throw unsupported("A value of an old module");
-    skipValue(input, type);
+    const type = typeIn(byte, this.version);
+    try {
+      skipValue(input, type);
+    } catch (error) {
+      const isUnknown = error instanceof BasaltError && error.code === "RDB_UNSUPPORTED";
+      throw isUnknown ? new RdbUnknownValue(database, name, byte, error) : error;
+    }
     this.expiryMs = 0;
     if (this.purpose === "check") return { database, name, expiryMs, type, payload: NO_PAYLOAD };
     const value = input.bytes.subarray(start, input.at);
-    const head = Buffer.of(type);
+    const head = Buffer.of(byte);
     const end = payloadEnd(new Crc64().add(head).add(value), this.version);
     return { database, name, expiryMs, type, payload: Buffer.concat([head, value, end]) };
   }
@@ -175,9 +191,4 @@ export class RdbFileReader {
     }
     this.hasEnded = true;
   }
-}
-
-/** Redis takes -1 for "never". Any other time at or before the epoch has passed, and must not be mistaken for 0. */
-function expiryOf(ms: number): number {
-  return ms === -1 ? 0 : Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER);
 }

@@ -1,9 +1,14 @@
-// The numbers of the RDB format. Redis 7.2 writes version 11, Redis 7.0 version 10.
+// The numbers of the RDB format. Redis 7.0 writes version 10, Redis 7.2 and Valkey 8 write 11, Redis 7.4 to 8.8 write 12 to 14,
+// and Valkey 9 writes 80.
 
 /** The version that Basalt writes, so that Redis 7.0 can load it. */
 export const WRITTEN_VERSION = 10;
-/** The newest version that Basalt reads. */
-export const NEWEST_VERSION = 11;
+/** Valkey counts its versions from here. It leaves those from 12 to 79 to Redis. */
+export const FIRST_VALKEY_VERSION = 80;
+/** Redis and Valkey give different meanings to the bytes of types from here on. */
+const FIRST_DIVERGING_TYPE = 22;
+/** Added to the bytes of Valkey's own types, so that each type has one number. */
+const VALKEY_TYPES = 256;
 /** The longest string that Redis accepts. */
 export const MAX_STRING_BYTES = 512 * 1024 * 1024;
 /** The longest string that is read as text: an element, a name, the code of a library. Basalt stores no longer one. */
@@ -36,10 +41,25 @@ export const RdbType = {
   stream2: 19,
   setListpack: 20,
   stream3: 21,
+  hashWithExpiries: 24,
+  hashListpackWithExpiries: 25,
+  /** Also has the ids that producers gave with XADD IDMP. */
+  stream4: 26,
+  /** Also has the pending entries that XNACK has released. */
+  stream5: 27,
+  array: 28,
+  valkeyHashWithExpiries: VALKEY_TYPES + 22,
 } as const;
+
+/** The type that the first byte of a value names in a file or payload of this version. */
+export function typeIn(byte: number, version: number): number {
+  return version >= FIRST_VALKEY_VERSION && byte >= FIRST_DIVERGING_TYPE ? VALKEY_TYPES + byte : byte;
+}
 
 /** Other things than values begin with one of these bytes. */
 export const Opcode = {
+  /** In Redis, data that modules attach to the next key. In Valkey, slots that are moving to the server. */
+  keyMetadata: 243,
   slotInfo: 244,
   function: 245,
   oldFunction: 246,
@@ -74,12 +94,31 @@ const KINDS: ReadonlyMap<number, ValueKind> = new Map<number, ValueKind>([
   [RdbType.hashZipmap, "hash"],
   [RdbType.hashZiplist, "hash"],
   [RdbType.hashListpack, "hash"],
+  [RdbType.hashWithExpiries, "hash"],
+  [RdbType.hashListpackWithExpiries, "hash"],
+  [RdbType.valkeyHashWithExpiries, "hash"],
   [RdbType.stream, "stream"],
   [RdbType.stream2, "stream"],
   [RdbType.stream3, "stream"],
+  [RdbType.stream4, "stream"],
+  [RdbType.stream5, "stream"],
 ]);
 
-/** Undefined for the values of modules, and for types that Redis 7.2 does not know. */
+/** Undefined for arrays, for the values of modules, and for unknown types. */
 export function kindOf(type: number): ValueKind | undefined {
   return KINDS.get(type);
+}
+
+/** Whether the fields of a hash of this type can expire. */
+export function hasFieldExpiries(type: number): boolean {
+  return (
+    type === RdbType.hashWithExpiries ||
+    type === RdbType.hashListpackWithExpiries ||
+    type === RdbType.valkeyHashWithExpiries
+  );
+}
+
+/** Redis takes -1 for "never", and Basalt 0. Any other time at or before the epoch has passed, and must not be mistaken for 0. */
+export function expiryOf(ms: number): number {
+  return ms === -1 ? 0 : Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER);
 }

@@ -5,7 +5,7 @@
 // Example: the string "foo" is `00 03666f6f 0a00 …`.
 import { CRC64_BYTES } from "./crc64";
 import type { Crc64 } from "./crc64";
-import { NEWEST_VERSION, WRITTEN_VERSION } from "./format";
+import { WRITTEN_VERSION, typeIn } from "./format";
 
 const VERSION_BYTES = 2;
 export const PAYLOAD_END_BYTES = VERSION_BYTES + CRC64_BYTES;
@@ -16,9 +16,9 @@ export function payloadEnd(sum: Crc64, version = WRITTEN_VERSION): Buffer {
   return Buffer.concat([bytes, sum.add(bytes).digest()]);
 }
 
-/** Whether the payload in the bytes [start, end) has room for its end, and a version that can be read. */
-export function hasKnownVersion(bytes: Buffer, start: number, end: number): boolean {
-  return end - start >= PAYLOAD_END_BYTES && bytes.readUInt16LE(end - PAYLOAD_END_BYTES) <= NEWEST_VERSION;
+/** The type of the payload in the bytes [start, end), as in `RdbType`. The payload must be longer than its end. */
+export function payloadType(bytes: Buffer, start: number, end: number): number {
+  return typeIn(bytes[start]!, bytes.readUInt16LE(end - PAYLOAD_END_BYTES));
 }
 
 /** Whether a payload ends with its checksum. `sum` has seen all bytes before that. */

@@ -7,12 +7,14 @@
 // The milliseconds and the number of an entry are differences to the key. Flag 1 marks a deleted entry. With flag 2, an entry has
 // the fields of the first one and stores only their values.
 //
-// Behind the entries come facts about the stream, and its consumer groups with the entries that were not acknowledged.
+// Behind the entries come facts about the stream, and its consumer groups with the entries that were not acknowledged. Redis 8.8
+// ends each group with the ids that XNACK has taken from their consumers.
 import type { ByteString } from "../base/index";
 import { damaged, tooLarge, tooLong } from "./errors";
 import { MAX_TEXT_BYTES, RdbType } from "./format";
 import { Listpack } from "./packed-forms";
 import type { ByteRange, RdbInput } from "./rdb-input";
+import { skipProducers } from "./value-end";
 
 const U64_BYTES = 8;
 const ID_BYTES = 2 * U64_BYTES;
@@ -28,6 +30,9 @@ const BYTES_A_STEP = 256 * 1024;
 const ITEM_BYTES = 300;
 /** Times are stored in 48 bits elsewhere. */
 const MAX_MS = 2 ** 48 - 1;
+
+/** In Basalt every pending entry has a consumer. This one gets those that XNACK has released, as XPENDING of Redis shows them. */
+export const NO_CONSUMER = "";
 
 export interface StreamEntry {
   /** 16 bytes: two big-endian u64. */
@@ -72,6 +77,8 @@ export interface StreamGroup {
 export class StreamReader {
   private readonly hasFacts: boolean;
   private readonly hasActivity: boolean;
+  private readonly hasReleased: boolean;
+  private readonly hasProducers: boolean;
   private readonly step = { items: 0, bytes: 0 };
   /** The memory that groups may still take. */
   private roomBytes = 0;
@@ -81,7 +88,9 @@ export class StreamReader {
     type: number,
   ) {
     this.hasFacts = type !== RdbType.stream;
-    this.hasActivity = type === RdbType.stream3;
+    this.hasActivity = type >= RdbType.stream3;
+    this.hasProducers = type >= RdbType.stream4;
+    this.hasReleased = type >= RdbType.stream5;
   }
 
   /** Yields the entries in pages, each the work of one step. */
@@ -127,11 +136,13 @@ export class StreamReader {
       this.reserve(count * ITEM_BYTES);
       const pending = yield* this.deliveries(count);
       const consumers = yield* this.consumers(pending);
+      if (this.hasReleased) yield* this.released(pending, consumers);
       const deliveries = [...pending.values()];
       if (deliveries.some(({ consumer }) => consumer < 0)) throw damaged("a pending entry has no consumer");
       const entriesRead = read === UNKNOWN ? undefined : read;
       yield { name, lastId, entriesRead, consumers, pending: deliveries };
     }
+    if (this.hasProducers) skipProducers(input);
   }
 
   private *deliveries(count: number): Generator<undefined, Map<ByteString, Mutable<StreamDelivery>>, void> {
@@ -153,7 +164,7 @@ export class StreamReader {
   /** Reads the consumers and notes which pending entries they have. */
   private *consumers(
     pending: ReadonlyMap<ByteString, Mutable<StreamDelivery>>,
-  ): Generator<undefined, readonly StreamConsumer[], void> {
+  ): Generator<undefined, StreamConsumer[], void> {
     const { input } = this;
     const consumers: StreamConsumer[] = [];
     const names = new Set<ByteString>();
@@ -165,15 +176,35 @@ export class StreamReader {
       if (this.endsStep(name.length)) yield undefined;
       const seenMs = this.time();
       consumers.push({ name, seenMs, activeMs: this.hasActivity ? this.time() : seenMs });
-      for (let entries = input.length(); entries > 0; entries--) {
-        const delivery = pending.get(this.rawId());
-        if (delivery === undefined) throw damaged("a consumer has an entry that its group does not have");
-        if (delivery.consumer >= 0) throw damaged("a pending entry has two consumers");
-        delivery.consumer = consumers.length - 1;
-        if (this.endsStep(ID_BYTES)) yield undefined;
-      }
+      yield* this.assign(pending, input.length(), consumers.length - 1);
     }
     return consumers;
+  }
+
+  private *released(
+    pending: ReadonlyMap<ByteString, Mutable<StreamDelivery>>,
+    consumers: StreamConsumer[],
+  ): Generator<undefined, void, void> {
+    const count = this.input.length();
+    if (count === 0) return;
+    let consumer = consumers.findIndex(({ name }) => name === NO_CONSUMER);
+    if (consumer < 0) consumer = consumers.push({ name: NO_CONSUMER, seenMs: 0, activeMs: 0 }) - 1;
+    yield* this.assign(pending, count, consumer);
+  }
+
+  /** Reads `count` ids, and gives their entries to the consumer. */
+  private *assign(
+    pending: ReadonlyMap<ByteString, Mutable<StreamDelivery>>,
+    count: number,
+    consumer: number,
+  ): Generator<undefined, void, void> {
+    for (let left = count; left > 0; left--) {
+      const delivery = pending.get(this.rawId());
+      if (delivery === undefined) throw damaged("a consumer has an entry that its group does not have");
+      if (delivery.consumer >= 0) throw damaged("a pending entry has two consumers");
+      delivery.consumer = consumer;
+      if (this.endsStep(ID_BYTES)) yield undefined;
+    }
   }
 
   private reserve(bytes: number): void {

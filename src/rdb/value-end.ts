@@ -8,6 +8,8 @@ const STREAM_ID_BYTES = 16;
 /** A time is stored in 8 bytes. */
 const TIME_BYTES = 8;
 const MODULE_END = 0;
+/** The tags of the elements of an array. */
+const ArrayTag = { string: 0, integer: 1, double: 2, shortString: 3 } as const;
 
 /** Moves the input behind the value, which follows the byte of its type. */
 export function skipValue(input: RdbInput, type: number): void {
@@ -17,6 +19,24 @@ export function skipValue(input: RdbInput, type: number): void {
       return skipStrings(input, input.length());
     case RdbType.hash:
       return skipStrings(input, 2 * input.length());
+    case RdbType.hashWithExpiries:
+      input.skip(TIME_BYTES);
+      for (let left = input.length(); left > 0; left--) {
+        input.length();
+        skipStrings(input, 2);
+      }
+      return;
+    case RdbType.hashListpackWithExpiries:
+      input.skip(TIME_BYTES);
+      return input.skipString();
+    case RdbType.valkeyHashWithExpiries:
+      for (let left = input.length(); left > 0; left--) {
+        skipStrings(input, 2);
+        input.skip(TIME_BYTES);
+      }
+      return;
+    case RdbType.array:
+      return skipArray(input);
     case RdbType.sortedSet:
       for (let left = input.length(); left > 0; left--) {
         input.skipString();
@@ -41,6 +61,8 @@ export function skipValue(input: RdbInput, type: number): void {
     case RdbType.stream:
     case RdbType.stream2:
     case RdbType.stream3:
+    case RdbType.stream4:
+    case RdbType.stream5:
       return skipStream(input, type);
     case RdbType.module:
       input.length64();
@@ -56,7 +78,7 @@ export function skipValue(input: RdbInput, type: number): void {
     case RdbType.setListpack:
       return input.skipString();
     default:
-      throw unsupported(`A value of type ${type}`);
+      throw unsupported(`A value of type ${type % 256}`);
   }
 }
 
@@ -67,20 +89,52 @@ function skipStrings(input: RdbInput, count: number): void {
 function skipStream(input: RdbInput, type: number): void {
   skipStrings(input, 2 * input.length());
   // The length and the last id; then the first id, the highest deleted id, and the number of entries ever added.
-  for (let left = type === RdbType.stream ? 3 : 8; left > 0; left--) input.length64();
+  skipLengths(input, type === RdbType.stream ? 3 : 8);
   for (let groups = input.length(); groups > 0; groups--) {
     input.skipString();
-    for (let left = type === RdbType.stream ? 2 : 3; left > 0; left--) input.length64();
+    skipLengths(input, type === RdbType.stream ? 2 : 3);
     for (let pending = input.length(); pending > 0; pending--) {
       input.skip(STREAM_ID_BYTES + TIME_BYTES);
       input.length64();
     }
     for (let consumers = input.length(); consumers > 0; consumers--) {
       input.skipString();
-      input.skip(type === RdbType.stream3 ? 2 * TIME_BYTES : TIME_BYTES);
+      input.skip(type >= RdbType.stream3 ? 2 * TIME_BYTES : TIME_BYTES);
       input.skip(STREAM_ID_BYTES * input.length());
     }
+    if (type >= RdbType.stream5) input.skip(STREAM_ID_BYTES * input.length());
   }
+  if (type >= RdbType.stream4) skipProducers(input);
+}
+
+/** What XADD IDMP remembers: two limits ‖ producers ‖ (name ‖ count ‖ (producer's id ‖ entry's id) …) … ‖ two counters. */
+export function skipProducers(input: RdbInput): void {
+  skipLengths(input, 2);
+  for (let producers = input.length(); producers > 0; producers--) {
+    input.skipString();
+    for (let left = input.length(); left > 0; left--) {
+      input.skipString();
+      skipLengths(input, 2);
+    }
+  }
+  skipLengths(input, 2);
+}
+
+/** count ‖ 0, or 1 and the index of the last insertion ‖ (index ‖ tag ‖ element) … */
+function skipArray(input: RdbInput): void {
+  const count = input.length();
+  if (input.length() !== 0) input.length();
+  for (let left = count; left > 0; left--) {
+    input.length();
+    const tag = input.length();
+    if (tag === ArrayTag.integer || tag === ArrayTag.double) input.skip(8);
+    else if (tag === ArrayTag.string || tag === ArrayTag.shortString) input.skipString();
+    else throw unsupported(`An element of kind ${tag} in an array`);
+  }
+}
+
+function skipLengths(input: RdbInput, count: number): void {
+  for (let left = count; left > 0; left--) input.length();
 }
 
 /** The data of a module: parts of four kinds, each behind its number, and a zero. */

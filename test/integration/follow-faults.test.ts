@@ -207,7 +207,6 @@ async function dumpFile(): Promise<Buffer> {
 }
 
 const DAMAGES: [string, (file: Buffer) => Buffer, string][] = [
-  ["a newer version", (file) => Buffer.concat([Buffer.from("REDIS0099"), file.subarray(9)]), "version 99"],
   [
     "a changed byte",
     (file) => Buffer.from(file.toString("latin1").replace("theirs", "theirz"), "latin1"),

@@ -141,8 +141,6 @@ test("a dump file of Redis is imported into a running server, and an exported on
       writeFileSync(damaged, content);
       return (await basalt("import", damaged, ...at)).complaints[0];
     };
-    const newer = Buffer.concat([Buffer.from("REDIS0012"), bytes.subarray(9)]);
-    expect(await complaintOf(newer)).toMatch(/has version 12\. Basalt reads versions up to 11/);
     expect(await complaintOf(bytes.subarray(0, -20))).toBe("The dump file ends too early.");
     const changed = Buffer.from(bytes);
     changed[changed.length - 1]! ^= 1;

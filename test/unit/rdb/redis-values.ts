@@ -13,12 +13,31 @@ export interface RedisValue {
   readonly strings: readonly string[];
 }
 
-/** Compiled tests are in build/test/, and the vectors are not. */
+export interface CurrentValues {
+  /** Each field of a hash with expiring fields has three strings: its name, its value, and its time or 0. */
+  readonly values: readonly RedisValue[];
+  /** Dump files in hex, with the names of their keys. */
+  readonly files: readonly {
+    readonly name: string;
+    readonly bytes: string;
+    readonly keys: readonly string[];
+  }[];
+}
+
 export function redisValues(): readonly RedisValue[] {
+  return vectors("redis-values.json") as readonly RedisValue[];
+}
+
+/** What Redis 8.8 and Valkey 9.1 write (test/vectors/current-values.py). */
+export function currentValues(): CurrentValues {
+  return vectors("current-values.json") as CurrentValues;
+}
+
+/** Compiled tests are in build/test/, and the vectors are not. */
+function vectors(file: string): unknown {
   for (let folder = __dirname; ; folder = join(folder, "..")) {
     try {
-      const text = readFileSync(join(folder, "test", "vectors", "redis-values.json"), "utf8");
-      return JSON.parse(text) as readonly RedisValue[];
+      return JSON.parse(readFileSync(join(folder, "test", "vectors", file), "utf8"));
     } catch (error) {
       if (folder === join(folder, "..")) throw error;
     }

@@ -11,15 +11,19 @@ import {
   StreamReader,
   elementPages,
   hasChecksum,
-  hasKnownVersion,
   kindOf,
   payloadEnd,
+  payloadType,
   skipValue,
 } from "../../../src/rdb/index";
-import { redisValues } from "./redis-values";
+import { currentValues, redisValues } from "./redis-values";
 import type { RedisValue } from "./redis-values";
 
-const VALUES = redisValues();
+const VALUES = [...redisValues(), ...currentValues().values];
+
+function typeOf(payload: Buffer): number {
+  return payloadType(payload, 0, payload.length);
+}
 
 /** The value in the form of the vectors. */
 function stringsOf(input: RdbInput, type: number): readonly string[] {
@@ -31,6 +35,7 @@ function stringsOf(input: RdbInput, type: number): readonly string[] {
     page.strings.forEach((text, at) => {
       strings.push(text);
       if (kind === "zset") strings.push(page.scores[at]!.toString());
+      if (page.expiries.length > 0 && at % 2 === 1) strings.push(page.expiries[at >> 1]!.toString());
     });
   }
   return kind === "set" ? strings.sort() : strings;
@@ -88,17 +93,16 @@ describe("values of Redis", () => {
   test.each(VALUES.map((value): [string, RedisValue] => [value.name, value]))("%s is read", (_, value) => {
     const payload = Buffer.from(value.payload, "hex");
     const sum = new Crc64().add(payload, 0, payload.length - 8);
-    expect(hasKnownVersion(payload, 0, payload.length)).toBe(true);
     expect(hasChecksum(sum, payload, payload.length)).toBe(true);
     const end = payload.length - PAYLOAD_END_BYTES;
     const input = new RdbInput(payload, 1, end);
-    expect(kindOf(payload[0]!)).toBe(value.kind);
-    expect(comparable(value.kind, stringsOf(input, payload[0]!))).toEqual(
+    expect(kindOf(typeOf(payload))).toBe(value.kind);
+    expect(comparable(value.kind, stringsOf(input, typeOf(payload)))).toEqual(
       comparable(value.kind, value.strings),
     );
     expect(input.at).toBe(end);
     const skipped = new RdbInput(payload, 1, end);
-    skipValue(skipped, payload[0]!);
+    skipValue(skipped, typeOf(payload));
     expect(skipped.at).toBe(end);
   });
 
@@ -114,10 +118,10 @@ describe("values of Redis", () => {
           for (const [at, byte] of changes) payload[1 + (at % (end - 1))] = byte;
           const attempts = [
             () => {
-              const strings = stringsOf(new RdbInput(payload, 1, end), payload[0]!);
+              const strings = stringsOf(new RdbInput(payload, 1, end), typeOf(payload));
               expect(strings.join("").length).toBeLessThan(100 * payload.length + 100);
             },
-            () => skipValue(new RdbInput(payload, 1, end), payload[0]!),
+            () => skipValue(new RdbInput(payload, 1, end), typeOf(payload)),
           ];
           for (const attempt of attempts) {
             const error = errorOf(attempt);
@@ -133,7 +137,7 @@ describe("values of Redis", () => {
     for (const value of VALUES) {
       const payload = Buffer.from(value.payload, "hex");
       for (let end = 1; end < payload.length - PAYLOAD_END_BYTES; end++) {
-        const error = errorOf(() => skipValue(new RdbInput(payload, 1, end), payload[0]!));
+        const error = errorOf(() => skipValue(new RdbInput(payload, 1, end), typeOf(payload)));
         if (!(error instanceof RdbCutShort)) throw new Error(`${value.name} was accepted with ${end} bytes`);
       }
     }
@@ -172,7 +176,7 @@ describe("written parts", () => {
   );
 
   test("a string has the same bytes as in Redis", () => {
-    for (const { kind, payload, strings } of VALUES) {
+    for (const { kind, payload, strings } of redisValues()) {
       // Redis finds other matches when it compresses.
       if (kind !== "string" || payload.startsWith("00c3")) continue;
       const output = new RdbOutput(false);

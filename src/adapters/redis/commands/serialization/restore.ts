@@ -2,7 +2,7 @@
 import { BasaltError } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { PAYLOAD_END_BYTES, RdbInput } from "../../../../rdb/index";
+import { PAYLOAD_END_BYTES, RdbInput, payloadType } from "../../../../rdb/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
@@ -120,7 +120,7 @@ function* restored(target: RestoreTarget, args: Arguments): Steps<RestoredValue 
   const start = args.start(3);
   const input = new RdbInput(args.buffer, start + 1, args.end(3) - PAYLOAD_END_BYTES);
   try {
-    return yield* restoredValue(target, args.buffer[start]!, input);
+    return yield* restoredValue(target, payloadType(args.buffer, start, args.end(3)), input);
   } catch (error) {
     if (!(error instanceof BasaltError) || !error.code.startsWith("RDB_")) throw error;
     if (error.code === "RDB_TOO_LONG") return ERR_TOO_LARGE;

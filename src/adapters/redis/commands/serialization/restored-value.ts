@@ -99,8 +99,9 @@ function* restoredNames(
   const builder = new NamedBuilder(session, type, prefix);
   const names = new DistinctNames(maxResultBytes);
   const width = type === ValueType.hash ? 2 : 1;
-  for (const { strings } of pages) {
+  for (const { strings, expiries } of pages) {
     if (builder.length > 0) yield "stage";
+    if (expiries.some((expiryMs) => expiryMs !== 0)) return ERR_BAD_DATA;
     for (let at = 0; at < strings.length; at += width) {
       const name = strings[at]!;
       const refusal = nameRefusal(name.length);
