@@ -51,6 +51,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
   { name: "restore", arguments: "DIR", meaning: "load such a folder into an empty cluster of any size" },
   { name: "import", arguments: "FILE", meaning: "load a dump file, a live Redis or an export of DynamoDB" },
   { name: "export", arguments: "FILE", meaning: "write all data to a dump file that Redis can load" },
+  { name: "config", arguments: "from-redis FILE", meaning: "turn a redis.conf into a configuration file" },
   { name: "help", arguments: "[COMMAND]", meaning: "show this help, or that of a command" },
   { name: "version", arguments: "", meaning: "show the version" },
 ];
@@ -71,6 +72,7 @@ const HAVE_HELP: readonly string[] = [
   "restore",
   "import",
   "export",
+  "config",
 ];
 
 export interface CommandLine extends RouterCommandLine {
@@ -140,6 +142,8 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
       return (await import("./transfer/transfer.js")).runImport(rest, line);
     case "export":
       return (await import("./transfer/transfer.js")).runExport(rest, line);
+    case "config":
+      return (await import("./config/config-command.js")).runConfig(rest, line);
     default:
       line.complain(refusal(name));
       return ExitCode.cannotStart;

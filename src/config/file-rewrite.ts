@@ -8,7 +8,7 @@
 // Step 2 is why a line-based edit is safe: TOML has forms that it does not understand, such as a
 // value over several lines.
 import { promises as files } from "node:fs";
-import { parse } from "smol-toml";
+import { parse, stringify } from "smol-toml";
 import { decodeText } from "./file-text";
 import { REDIS_TABLE } from "./sources";
 
@@ -120,4 +120,11 @@ function structure(text: string): Map<string, string> {
 
 function shown(value: unknown): string {
   return JSON.stringify(value, (_, each: unknown) => (typeof each === "bigint" ? `${each}n` : each)) ?? "";
+}
+
+/** A new file with these values and tables. */
+export function tomlText(
+  content: Readonly<Record<string, string | Readonly<Record<string, string>>>>,
+): string {
+  return stringify(content);
 }

@@ -55,8 +55,7 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /^\s*[\w-]+[ \t]+[^=\s]/,
-    'It looks like a redis.conf, which Basalt does not read. Write each option as name = "value", with the names of ' +
-      "serve --help. Parameters of CONFIG SET belong in the table [redis].",
+    'It looks like a redis.conf, which `basalt config from-redis FILE` converts. Otherwise write each option as name = "value".',
   ],
   [/=\s*"[^"]*\\/, "A backslash has a special meaning in double quotes. Use single ones: name = 'text'."],
   [/=\s*(?!(\d+|true|false)\s*(#|$))[^\s"'[{]/, 'Text and sizes need quotes: name = "text".'],

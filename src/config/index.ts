@@ -3,13 +3,19 @@ export { loadServerConfig, serverConfigWith, startWarnings } from "./server-conf
 export type { ConfigSources, ServerConfig } from "./server-config";
 export { readAuthority, readOwnCertificate, readTlsFiles } from "./certificate-files";
 export type { OwnCertificate, TlsFiles, TlsPaths } from "./certificate-files";
-export { rewriteConfigFile } from "./file-rewrite";
+export { rewriteConfigFile, tomlText } from "./file-rewrite";
 export type { FileChange } from "./file-rewrite";
 export { defaultOf, optionsHelp, serverOptionsHelp } from "./help-text";
 export { loadOptions } from "./option-values";
 export { clientOptions, clusterOptions, jobOptions } from "./client-options";
 export { localClusterOptions } from "./local-cluster-options";
-export { accessKeyOptions, tokenOptions, exportOptions, importOptions } from "./transfer-options";
+export {
+  accessKeyOptions,
+  conversionOptions,
+  tokenOptions,
+  exportOptions,
+  importOptions,
+} from "./transfer-options";
 export { withoutSecrets } from "./secrets";
 export { nearest } from "./nearest-name";
 export { environmentName, optionName } from "./option-table";
@@ -29,3 +35,5 @@ export { mirrorUrlOf } from "./mirror-url";
 export type { MirrorUrl } from "./mirror-url";
 export { DEFAULT_METRICS_PORT, routerOptions } from "./router-options";
 export type { RouterConfig } from "./router-options";
+export { decodeText } from "./file-text";
+export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";

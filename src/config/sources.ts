@@ -9,6 +9,7 @@ import { nearest } from "./nearest-name";
 import type { OptionKind } from "./option-kinds";
 import { environmentName, optionName } from "./option-table";
 import type { OptionTable } from "./option-table";
+import { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";
 
 /** An option's value as text, and the place to name in an error: `--host`, `BASALT_HOST` or `host in basalt.toml`. */
 export interface GivenValue {
@@ -157,20 +158,16 @@ function keyNamed(table: OptionTable, name: string): string | undefined {
   return Object.keys(table).find((key) => optionName(key) === name);
 }
 
-/** Names in a redis.conf, and the options that do the same. */
-const REDIS_NAMES: ReadonlyMap<string, string> = new Map([
-  ["port", "redis-port"],
-  ["tls-port", "redis-tls-port"],
-  ["bind", "host"],
-  ["dir", "data-dir"],
-  ["appendfsync", "fsync"],
-  ["cluster-enabled", "cluster-mode"],
-]);
-
 function unknownName(table: OptionTable, place: string, name: string, prefix: string): string {
   const names = Object.keys(table).map(optionName);
   const written = name.toLowerCase().replaceAll("_", "-");
-  const guess = names.find((each) => each === REDIS_NAMES.get(written)) ?? nearest(written, names);
+  const same = names.find((each) => each === OPTIONS_BY_REDIS_NAME.get(written));
+  const reason = same === undefined && names.includes("redis-port") ? whyNoCounterpart(written) : undefined;
+  const near = nearest(written, names);
+  // A name of Basalt with a typing error may begin like one of Redis.
+  if (reason !== undefined && (near === undefined || /^(replicaof|slaveof)$/.test(written)))
+    return `Unknown option ${place}. ${reason}`;
+  const guess = same ?? near;
   return `Unknown option ${place}${guess === undefined ? "." : `: did you mean ${prefix}${guess}?`}`;
 }
 

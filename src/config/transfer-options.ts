@@ -1,4 +1,4 @@
-// The options of `basalt import`, `basalt export` and `basalt access-keys`.
+// The options of `basalt import`, `export`, `access-keys`, `tokens` and `config`.
 import { integerKind, passwordKind, textKind, wordKind } from "./option-kinds";
 import { option, secretFileOption } from "./option-table";
 import type { Option } from "./option-table";
@@ -90,5 +90,14 @@ export const tokenOptions = {
     default: { value: "http://127.0.0.1:8081" },
     meaning: "the manager's port on any node",
     owner: "http",
+  }),
+};
+
+export const conversionOptions = {
+  output: option<string>({
+    kind: textKind("FILE"),
+    default: { value: "basalt.toml" },
+    meaning: "the file to write",
+    owner: "redis",
   }),
 };

@@ -32,3 +32,5 @@ export { CommandRequests } from "./requests/command-requests";
 export { ParsedCommand } from "./requests/parsed-command";
 export type { RequestFailure, RequestOutcome } from "./requests/request-outcome";
 export type { CommandRequest } from "./requests/request-socket";
+export { ParameterRegistry } from "./parameters/parameter-registry";
+export { redisParameters } from "./parameters/redis-parameters";
