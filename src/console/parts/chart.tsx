@@ -115,7 +115,7 @@ function optionsOf(
       {
         ...axis,
         size: 24,
-        space: 84,
+        space: 68,
         grid: { show: false },
         values: (_, ticks, __, ___, step) => ticks.map((tick) => clockTime(tick * 1000, step < 60)),
       },

@@ -17,12 +17,20 @@ export function Dialog({ title, isWide, close, children }: DialogProps): JSX.Ele
     dialog.showModal();
     return () => dialog.close();
   }, []);
+  // A second Escape closes a dialog in any case. If its owner still shows it, it must come back.
+  const reopen = (): void => void (element.current?.isConnected && element.current.showModal());
   const cancel = (event: Event): void => {
     event.preventDefault();
     close();
   };
   return (
-    <dialog ref={element} class={isWide ? "wide" : undefined} aria-labelledby={id} onCancel={cancel}>
+    <dialog
+      ref={element}
+      class={isWide ? "wide" : undefined}
+      aria-labelledby={id}
+      onCancel={cancel}
+      onClose={reopen}
+    >
       <div>
         <h2 id={id}>{title}</h2>
         {children}

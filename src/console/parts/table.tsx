@@ -59,13 +59,15 @@ export function Table<Row>({ columns, rows, keyOf, pageSize = 20 }: TableProps<R
           <tbody>
             {shown.map((row, at) => (
               <tr key={keyOf?.(row) ?? at}>
-                {columns.map(({ cell, kind }) =>
+                {columns.map(({ title, cell, kind }) =>
                   kind === "actions" ? (
                     <td>
                       <div class="actions">{cell(row)}</div>
                     </td>
                   ) : (
-                    <td class={kind}>{cell(row)}</td>
+                    <td class={kind} data-title={title}>
+                      {cell(row)}
+                    </td>
                   ),
                 )}
               </tr>

@@ -191,6 +191,7 @@ step("a job is paused, resumed and cancelled, and another is merged and rolled b
   await tab.change("Roll back job 1");
   await tab.sees("Job 1 is being rolled back.");
   expect(await statusOf("3")).toBe("completed");
+  await tab.sees("Rolled back", tab.card("Earlier jobs"));
   await tab.follow("Shards");
   await tab.change("Merge shard 2", { "Number of the other shard": "3" });
   await tab.sees("Job 4 merges shards 2 and 3.");

@@ -12,15 +12,17 @@ import { largeCluster } from "./large-cluster";
 const MOST_ELEMENTS = 2000;
 
 const replies = largeCluster();
+const changes: string[] = [];
 const files = consoleFiles(pino());
 let failure: "silent" | "no leader" | undefined;
 const server = createServer((request, response) => {
   if (files(request, response) || failure === "silent") return;
   const path = request.url!.replace(/^\/api\/v1|\?.*/g, "");
+  if (request.method !== "GET") changes.push(`${request.method} ${path}`);
   const error = { code: "UNAVAILABLE", message: "Shard 1 has no leader." };
   if (failure === "no leader" && path === "/reshard/jobs")
     response.writeHead(503).end(JSON.stringify({ error }));
-  else response.end(JSON.stringify(replies[path]));
+  else response.end(JSON.stringify(replies[path] ?? {}));
 });
 let browser: Browser;
 let tab: Tab;
@@ -59,6 +61,28 @@ test("trouble comes first, and any shard or node can be found", async () => {
   await tab.sees("Node 100", firstRow("Nodes"));
   await firstRow("Nodes").getByRole("button", { name: "leads" }).click();
   await tab.sees("1–10 of 90", tab.card("Shards"));
+});
+
+test("a shard is made read-only, a node undrained and the balancer turned off, each by one request", async () => {
+  await tab.page.getByLabel("Filter nodes").fill("draining");
+  await tab.change("Undrain node 5");
+  await tab.sees("Node 5 takes copies again.");
+  await tab.page.getByLabel("Filter shards").fill("7");
+  await tab.page.getByRole("link", { name: "Shard 7" }).click();
+  await tab.change("Make read-only");
+  await tab.sees("Shard 7 is read-only.");
+  await tab.button("Close").click();
+  await tab.follow("Jobs");
+  await tab.change("Turn off");
+  await tab.sees("The balancer is off.");
+  expect(changes).toEqual(["POST /nodes/5/undrain", "PUT /shards/7/status", "POST /balancer/disable"]);
+});
+
+test("the other theme can be chosen, and survives a reload", async () => {
+  await tab.button("Switch between light and dark").click();
+  await tab.page.reload();
+  await tab.sees("Earlier jobs");
+  expect(await tab.page.evaluate("getComputedStyle(document.documentElement).colorScheme")).toBe("dark");
 });
 
 test("a call that fails is explained, and the page keeps what it had", async () => {

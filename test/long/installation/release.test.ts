@@ -18,6 +18,7 @@ const SESSION = String.raw`
   ask 'EVAL "return cjson.encode({bit.bor(1, 2)})" 0'
   ask 'INFO memory' | grep mem_allocator
   tr '\0' ' ' </proc/$!/cmdline
+  node -e 'fetch("http://127.0.0.1:8081/").then((page) => page.text()).then(console.log)'
   basalt raft status
   kill -TERM $!
   wait $!
@@ -68,6 +69,7 @@ test("a release answers within 15 seconds on a Debian 12 that has only Node.js",
   console.log(`From the package to the first PONG: ${elapsedMs} ms`);
   expect(elapsedMs).toBeLessThan(15_000);
   expect(said).toContain("\n[3]\n");
+  expect(said).toContain("<title>Basalt</title>");
   expect(said).toContain("mem_allocator:jemalloc-");
   expect(said).toContain("--min-semi-space-size");
   expect(said).toContain("stopped cleanly\nrefused with 1\n");

@@ -12,7 +12,7 @@ const READ_ONLY = [
   'mount --bind -o ro node_modules node_modules && exec node_modules/.bin/basalt "$@"',
   "basalt",
 ];
-const SERVE = ["serve", "--redis-port", "0", "--router-metrics-port", "off"];
+const SERVE = ["serve", "--redis-port", "0", "--router-metrics-port", "off", "--manager-port", "0"];
 
 const directory = temporaryDirectory("package");
 const started: StartedCommand[] = [];
@@ -54,6 +54,8 @@ test.each([
   expect(readFileSync(`/proc/${first.pid}/cmdline`, "utf8")).toContain("--min-semi-space-size");
   await writer.send("SET", "greeting", "hello");
   await writer.close();
+  const page = await fetch(`http://127.0.0.1:${/"manager":(\d+)/.exec(first.output)![1]}/console.js`);
+  expect(await page.text()).toContain("has stopped answering");
   first.signal("SIGTERM");
   expect(await first.exited).toBe(0);
 

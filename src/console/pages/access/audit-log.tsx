@@ -17,32 +17,35 @@ const HOUR_MS = 3_600_000;
 
 const COLUMNS: readonly TableColumn<AuditEntry>[] = [
   { title: "Time", cell: ({ timestamp }) => <span class="soft">{dateAndTime(timestamp)}</span> },
-  { title: "User", cell: ({ user }) => <strong>{shown(user, 24)}</strong> },
+  {
+    title: "User",
+    cell: ({ user, via, ip }) => (
+      <div class="two-lines">
+        <strong>{shown(user, 24)}</strong>
+        <span>{[via, ip].filter(Boolean).join(" · ")}</span>
+      </div>
+    ),
+  },
   { title: "Action", cell: ({ action }) => <code>{shown(action, 60)}</code> },
   {
-    title: "Target",
-    kind: "text",
-    cell: ({ resource, resource_id, detail }) => (
-      <>
-        {shown(`${resource} ${resource_id}`, 200)}
-        <p class="soft">{shown(detail, 300)}</p>
-      </>
+    title: "Result",
+    cell: ({ success, count }) => (
+      <Status tone={success ? "good" : "bad"}>
+        {success ? "Done" : "Failed"}
+        {count > 1 && ` ${count} times`}
+      </Status>
     ),
   },
   {
-    title: "Result",
+    title: "Details",
     kind: "text",
-    cell: ({ success, error, count }) => (
+    cell: ({ resource, resource_id, detail, error }) => (
       <>
-        <Status tone={success ? "good" : "bad"}>
-          {success ? "Done" : "Failed"}
-          {count > 1 && ` ${count} times`}
-        </Status>
+        {shown(`${resource} ${resource_id}`, 200)} <span class="soft">{shown(detail, 300)}</span>
         <p class="soft">{shown(error, 300)}</p>
       </>
     ),
   },
-  { title: "From", cell: ({ via, ip }) => <span class="soft">{[via, ip].filter(Boolean).join(" · ")}</span> },
 ];
 
 export function AuditLog(): JSX.Element {

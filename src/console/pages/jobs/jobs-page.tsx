@@ -41,13 +41,17 @@ const ENDED: readonly TableColumn<Job>[] = [
     cell: (job) => duration(Date.parse(job.completed_at!) - Date.parse(job.started_at)),
   },
   { title: "Ended", kind: "number", cell: (job) => <Ago time={job.completed_at!} /> },
-  { title: "Actions", kind: "actions", cell: (job) => <JobActions job={job} /> },
 ];
 
 export function JobsPage({ cluster: { jobs } }: PageProps): JSX.Element {
   const { may } = useSession();
   if (jobs.value === undefined) return <Pending error={jobs.error} />;
   const open = jobs.value.filter(isOpen).reverse();
+  const undone = new Set(
+    jobs.value.filter((job) => isOpen(job) || job.status === "completed").map((job) => job.rolls_back),
+  );
+  const actions = (job: Job): JSX.Element =>
+    undone.has(job.id) ? <span class="soft">Rolled back</span> : <JobActions job={job} />;
   const ended = jobs.value.filter((job) => !isOpen(job));
   return (
     <>
@@ -76,7 +80,12 @@ export function JobsPage({ cluster: { jobs } }: PageProps): JSX.Element {
       <BalancerCard />
       {ended.length > 0 && (
         <Card title="Earlier jobs" note={whole(ended.length)}>
-          <Table rows={ended} columns={ENDED} keyOf={({ id }) => id} pageSize={10} />
+          <Table
+            rows={ended}
+            columns={[...ENDED, { title: "Actions", kind: "actions", cell: actions }]}
+            keyOf={({ id }) => id}
+            pageSize={10}
+          />
         </Card>
       )}
     </>

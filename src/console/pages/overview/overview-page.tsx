@@ -61,7 +61,7 @@ function Summary({
     <section class="card summary" aria-label="Health">
       <div>
         <Status tone={HEALTH_TONES[health.status]}>{capitalized(health.status)}</Status>
-        <h1 aria-live="polite">{health.summary}</h1>
+        <h1 aria-live="polite">{withoutBreaksAtNumbers(health.summary)}</h1>
         <Facts
           facts={{
             "Nodes up": `${up} of ${nodes.length}`,
@@ -122,4 +122,8 @@ function Events({ events }: { events: readonly ClusterEvent[] }): JSX.Element {
       ))}
     </ol>
   );
+}
+
+function withoutBreaksAtNumbers(sentence: string): string {
+  return sentence.replace(/(?<=\d) (?=node|shard)/g, "\u00a0");
 }

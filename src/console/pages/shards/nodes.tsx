@@ -50,13 +50,13 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
       order: ({ replicas }) => replicas,
       cell: ({ id }) => <Holdings node={id} shards={held.get(id) ?? []} showAll={() => showShardsOf(id)} />,
     },
+    { title: "Disk", order: usedOf, cell: ifUp((node) => <Disk node={node} />) },
     {
       kind: "number",
       title: "Data",
       order: (node) => node.data_bytes,
       cell: (node) => bytes(node.data_bytes),
     },
-    { title: "Disk", order: usedOf, cell: ifUp((node) => <Disk node={node} />) },
     { title: "Rows/s", kind: "number", order: ({ load }) => load, cell: ifUp(({ load }) => compact(load)) },
     { title: "Lag", kind: "number", order: (node) => node.lag_ms, cell: (node) => lagText(node.lag_ms) },
     {
