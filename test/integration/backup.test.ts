@@ -88,7 +88,7 @@ test("chunks with other rows or a wrong checksum are refused", async () => {
 /** Rows that all shards share cannot be taken back. So only the same backup may follow. */
 async function interruptAfterSharing(): Promise<void> {
   const client = new AdminClient({ secret: "", tls: undefined });
-  const { id } = JSON.parse(textOf(MANIFEST)).backup;
+  const { id } = (JSON.parse(textOf(MANIFEST)) as { backup: { id: string } }).backup;
   const begin = (name: string) => client.call(address, "beginRestore", { id: name, level: 4 }, 5000);
   await begin("another");
   const { move, attempt } = await begin(id);

@@ -42,7 +42,7 @@ export function audited({ definition, implementation }: PortService, audit: Audi
     const describe = AUDITED_METHODS[name];
     if (describe === undefined) return [name, given] as const;
     const handle: handleUnaryCall<Fields, Fields> = (call, done) =>
-      (given as handleUnaryCall<Fields, Fields>)(call, (failure, response) => {
+      (given as handleUnaryCall<Fields, Fields>)(call, (failure, response?: Fields | null) => {
         const { code, details } = (failure ?? {}) as { code?: Status; details?: string };
         const [action, id = ""] = describe(call.request, response ?? {}) ?? [];
         if (action === undefined || REDIRECTION.test(details ?? "")) return done(failure, response);

@@ -4,7 +4,10 @@ export type { RouterBackend } from "./router/backend";
 export { DEFAULT_TIMEOUT_MS } from "./router/calls";
 export { routerRoutes, routerServer } from "./router/router-server";
 export type { Routes } from "./router/routes";
-export * from "./server/index";
+export { HttpServer, exactly, loginRoute, oneOf, route } from "./server/index";
+export { badRequest, conflict, forbidden, notFound, outcomeUnknown } from "./server/index";
+export { tooLarge, tooManyRequests, unavailable } from "./server/index";
+export type { Call, HttpError, HttpLogin, Route } from "./server/index";
 export type { RouterProxy } from "./proxy/proxy";
 export type { ProxyLogin } from "./proxy/proxy-login";
 

@@ -11,6 +11,7 @@ import {
   databaseOfKey,
   decodeValueHeader,
   getU32String,
+  groupRowKey,
   metaKey,
   notInMemory,
   userKeyOfHeader,
@@ -24,6 +25,19 @@ import { decodeValue } from "./stored-values";
 const FAMILIES: readonly (readonly [ByteString, ByteString])[] = [
   ["\0", String.fromCharCode(Space.tombstone)],
   [String.fromCharCode(Space.tombstone), String.fromCharCode(Space.tombstone + 1)],
+];
+
+/** The prefixes of rows that belong to no value, and may stay. */
+const OF_THE_CLUSTER: readonly ByteString[] = [
+  ...[MetaField.applied, MetaField.databases, MetaField.logEnds, MetaField.node, MetaField.departure].map(
+    (field) => metaKey(field),
+  ),
+  ...[MetaField.replicationFactor, MetaField.replicaEpoch, MetaField.failovers].map((field) =>
+    metaKey(field),
+  ),
+  ...[MetaField.shardFacts, MetaField.readOnlyGroups].map((field) => metaKey(field)),
+  String.fromCharCode(Space.receipt),
+  groupRowKey(1, "audit"),
 ];
 
 /** All rows of the group, by logical key. */
@@ -76,15 +90,8 @@ export function stateOfRows(rows: ReadonlyMap<ByteString, ByteString>, nowMs: nu
   const logical = logicalDatabases(rows.get(metaKey(MetaField.databases)));
   const values = new Map<string, Value>();
   const left = new Set(rows.keys());
-  left.delete(metaKey(MetaField.applied));
-  left.delete(metaKey(MetaField.databases));
-  left.delete(metaKey(MetaField.logEnds));
-  left.delete(metaKey(MetaField.replicationFactor));
-  left.delete(metaKey(MetaField.replicaEpoch));
-  left.delete(metaKey(MetaField.failovers));
   for (const key of rows.keys()) {
-    const isOfNode = key.startsWith(metaKey(MetaField.node)) || key.startsWith(metaKey(MetaField.departure));
-    if (isOfNode || key.charCodeAt(0) === Space.receipt) left.delete(key);
+    if (OF_THE_CLUSTER.some((prefix) => key.startsWith(prefix))) left.delete(key);
   }
   for (const [key, row] of rows) {
     if (key.charCodeAt(0) !== Space.header) continue;

@@ -4,7 +4,12 @@ import type { Static } from "@sinclair/typebox";
 import { ROLES } from "../../../access/index";
 import { exactly, oneOf, orNull } from "../server/index";
 
-const { Array: list, Boolean: flag, Integer: integer, Number: number, Object: object, String: text } = Type;
+const list = Type.Array.bind(Type);
+const flag = Type.Boolean.bind(Type);
+const integer = Type.Integer.bind(Type);
+const number = Type.Number.bind(Type);
+const object = Type.Object.bind(Type);
+const text = Type.String.bind(Type);
 
 export const ID = text({ pattern: "^[1-9][0-9]{0,15}$", description: "a positive number, as a string" });
 export const WITH_ID = exactly({ id: ID });

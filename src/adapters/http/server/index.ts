@@ -2,7 +2,8 @@
 export { Call } from "./call";
 export type { HttpLogin } from "./call";
 export { HTTP_LIMITS } from "./connections";
-export * from "./http-error";
+export { HttpError, badRequest, conflict, forbidden, notFound, outcomeUnknown } from "./http-error";
+export { tooLarge, tooManyRequests, unauthenticated, unavailable } from "./http-error";
 export { HttpServer, errorOfLogin } from "./http-server";
 export type { HttpServerOptions } from "./http-server";
 export { callbackRoute, route } from "./route";

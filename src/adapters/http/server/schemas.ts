@@ -17,7 +17,7 @@ export function oneOf<const W extends string>(
   options?: SchemaOptions,
 ): TUnion<TLiteral<W>[]> {
   const literals = words.map((word) => Type.Literal(word));
-  return Type.Union(literals, options) as TUnion<TLiteral<W>[]>;
+  return Type.Union<TLiteral<W>[]>(literals, options) as TUnion<TLiteral<W>[]>;
 }
 
 export function orNull<S extends TSchema>(schema: S): TUnion<[S, TNull]> {
@@ -46,7 +46,8 @@ export function checkerOf(schema: TSchema, part: RequestPart): (value: unknown) 
 /** A URL has only text. */
 function convertWords({ properties }: TObject, values: Record<string, unknown>): void {
   for (const name in properties) {
-    const [type, word]: unknown[] = [properties[name]!["type"], values[name]];
+    const type: unknown = properties[name]!["type"];
+    const word = values[name];
     if (typeof word !== "string") continue;
     if (type === "integer" && /^-?\d{1,15}$/.test(word)) values[name] = Number(word);
     if (type === "boolean" && (word === "true" || word === "false")) values[name] = word === "true";

@@ -57,7 +57,7 @@ export function auditAnswered(client: ClientContext, command: Command, replyAt: 
 
 function auditExec(client: ClientContext, reply: Reply | undefined): void {
   for (const [at, described] of queuedOf.get(client) ?? []) {
-    const own = Array.isArray(reply) ? (reply as Reply[])[at] : reply;
+    const own = Array.isArray(reply) ? reply[at] : reply;
     record(client, described, reply === null ? "EXECABORT" : errorIn(own));
   }
   queuedOf.delete(client);
