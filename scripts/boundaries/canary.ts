@@ -91,7 +91,7 @@ export const CANARIES: readonly Canary[] = [
       import { log } from "./log/raft-log";
       const limits = { Date: 1, process: 2 };
       class Raft { static readonly limit = 1; readonly async: boolean = true; process(): void { this.process(); } }
-      function f(raft: Raft) { let local = raft.async; return limits.Date + Math.max(1, 2); }
+      function f(raft: Raft) { let local = raft.async; return limits.Date + Math.max(1, +new Date(2)); }
       // Date.now() and Promise in a comment, "Math.random()" in a string
       const text = "Math.random()";
     `,

@@ -41,7 +41,7 @@ export function factsOf(path: string, text: string): SourceFacts {
   const visit = (node: ts.Node): void => {
     const module = importedModule(node);
     if (module !== undefined) facts.imports.push(fact(node, module));
-    if (ts.isIdentifier(node) && isName(node)) facts.names.push(fact(node, node.text));
+    if (ts.isIdentifier(node) && isName(node) && !isGivenDate(node)) facts.names.push(fact(node, node.text));
     if (ts.isPropertyAccessExpression(node) && ts.isIdentifier(node.expression)) {
       facts.members.push(fact(node, `${node.expression.text}.${node.name.text}`));
     }
@@ -106,4 +106,9 @@ function isAssignableStatic(node: ts.PropertyDeclaration): boolean {
 /** `declare let x` only says that a variable exists elsewhere. */
 function isDeclared(statement: ts.VariableStatement): boolean {
   return statement.modifiers?.some((modifier) => modifier.kind === ts.SyntaxKind.DeclareKeyword) ?? false;
+}
+
+/** `new Date(ms)` reads no clock. */
+function isGivenDate({ text, parent }: ts.Identifier): boolean {
+  return text === "Date" && ts.isNewExpression(parent) && (parent.arguments?.length ?? 0) === 1;
 }

@@ -92,7 +92,7 @@ export class Forwarder {
   ): void {
     if (span !== undefined)
       done = traced(
-        span.child("forward", { "basalt.shard": site.group, "basalt.node": node }),
+        span.child("forward", { "basalt.shard": site.group, "basalt.leader": node }),
         request,
         done,
       );

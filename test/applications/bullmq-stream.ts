@@ -16,7 +16,13 @@ export class JobStream {
   constructor(endpoint: Endpoint) {
     const connection = { ...endpoint, maxRetriesPerRequest: null };
     this.queue = new Queue(QUEUE, { connection });
-    const options = { connection, concurrency: 4, lockDuration: 5000, stalledInterval: 2000, maxStalledCount: 100 };
+    const options = {
+      connection,
+      concurrency: 4,
+      lockDuration: 5000,
+      stalledInterval: 2000,
+      maxStalledCount: 100,
+    };
     this.worker = new Worker<number, number>(QUEUE, async ({ data }) => data, options);
     // Both report lost connections. They reconnect by themselves.
     this.queue.on("error", () => undefined);
@@ -29,7 +35,9 @@ export class JobStream {
     const { queue } = this;
     this.isStopped = true;
     await this.adding;
-    await eventually(LIMIT_MS, "jobs are left", async () => ((await queue.getCompletedCount()) >= this.added ? true : undefined));
+    await eventually(LIMIT_MS, "jobs are left", async () =>
+      (await queue.getCompletedCount()) >= this.added ? true : undefined,
+    );
     const results = (await queue.getCompleted(0, -1)).map(({ returnvalue }) => returnvalue);
     return { added: this.added, results: results.sort((one, other) => one - other) };
   }
@@ -44,7 +52,9 @@ export class JobStream {
   private async add(): Promise<void> {
     for (; !this.isStopped; this.added++) {
       const options = { jobId: `job-${this.added}` };
-      await eventually(LIMIT_MS, "a job is refused", () => this.queue.add("job", this.added, options).catch(() => undefined));
+      await eventually(LIMIT_MS, "a job is refused", () =>
+        this.queue.add("job", this.added, options).catch(() => undefined),
+      );
       await pause(100);
     }
   }

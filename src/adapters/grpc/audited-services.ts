@@ -1,6 +1,6 @@
 // Records the calls of administration that change something. The port for nodes has no users: whoever has the cluster's secret may do everything.
 import { status as Status } from "@grpc/grpc-js";
-import type { ServerUnaryCall, handleUnaryCall } from "@grpc/grpc-js";
+import type { ServerUnaryCall, UntypedHandleCall, handleUnaryCall } from "@grpc/grpc-js";
 import type { Audit } from "../../access/index";
 import { CLIENT_HEADER } from "../../peers/index";
 import type { PortService } from "../../peers/index";
@@ -60,7 +60,7 @@ export function audited({ definition, implementation }: PortService, audit: Audi
       });
     return [name, handle] as const;
   });
-  return { definition, implementation: Object.fromEntries(wrapped) };
+  return { definition, implementation: Object.fromEntries<UntypedHandleCall>(wrapped) };
 }
 
 function callerOf(call: ServerUnaryCall<Fields, Fields>): { via: "cli" | "grpc"; ip: string } {

@@ -46,12 +46,11 @@ export function runConfig(words: readonly string[], line: ClusterCommandLine): n
 
 function tomlOf({ options, parameters, users }: Conversion): string {
   const tables = Object.entries({ redis: parameters, users }).filter(([, table]) => table.size > 0);
-  return tomlText(
-    Object.fromEntries([
-      ...options,
-      ...tables.map(([name, table]) => [name, Object.fromEntries(table)] as const),
-    ]),
-  );
+  const entries: (readonly [string, string | Record<string, string>])[] = [
+    ...options,
+    ...tables.map(([name, table]) => [name, Object.fromEntries(table)] as const),
+  ];
+  return tomlText(Object.fromEntries(entries));
 }
 
 /** Settings with the same reason stand together. */

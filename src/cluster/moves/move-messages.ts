@@ -52,9 +52,13 @@ export interface MoveCalls extends BackupCalls {
   readonly begin: { request: OfAttempt & Pick<MovePlan, "keys" | "targetKeys">; answer: true };
   /** The operations follow as the body. The answer is the number of chunks that the target has committed. */
   readonly chunk: {
-    request: OfAttempt & { readonly number: number; readonly count: number; readonly checksum: number;
-/** A validation will follow, so the rows are applied before anybody reads them. */
-readonly isBulk?: boolean | undefined };
+    request: OfAttempt & {
+      readonly number: number;
+      readonly count: number;
+      readonly checksum: number;
+      /** A validation will follow, so the rows are applied before anybody reads them. */
+      readonly isBulk?: boolean | undefined;
+    };
     answer: number;
   };
   /** The target pins its rows after this number of chunks, and hashes them. It answers "pending" until it has their digest. */

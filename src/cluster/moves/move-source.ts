@@ -169,9 +169,13 @@ class Driver {
     const clock = tenure.evaluator.hlc.read();
     while ((await ask(target, "own", { move, clock, facts })) === null) await tenure.sleep(RETRY_MS);
     const bytes = this.attempt?.bytes ?? 0;
-    const cutoverMs = this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);
+    const cutoverMs =
+      this.attempt && Math.round(tenure.evaluator.clock.monotonicMs() - this.attempt.frozenMs);
     this.scope.statistics.cutoverMsTotal += cutoverMs ?? 0;
-    this.scope.logger.info({ move, from: group, to: target, slots: keys.slotCount, bytes, cutoverMs }, "keys have moved");
+    this.scope.logger.info(
+      { move, from: group, to: target, slots: keys.slotCount, bytes, cutoverMs },
+      "keys have moved",
+    );
     this.outcome = { kind: "moved", bytes };
     do {
       announce({ move, keys, group: target });

@@ -75,7 +75,11 @@ export class RemovalChecks implements RequestServer {
     const { storage, scheduler } = this.options;
     if (!evaluator.available || !raft.hasLease) return "noAnswer";
     const { commitIndex } = raft.status;
-    const isApplied = await eventually(scheduler, ANSWER_TIMEOUT_MS, () => raft.status.appliedIndex >= commitIndex);
+    const isApplied = await eventually(
+      scheduler,
+      ANSWER_TIMEOUT_MS,
+      () => raft.status.appliedIndex >= commitIndex,
+    );
     if (!isApplied || !evaluator.available) return "noAnswer";
     if (takesPart(storage, [group], emptied)) return "transaction";
     return group === emptied && hasReceipts(storage, group) ? "receipts" : "none";

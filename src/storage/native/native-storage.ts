@@ -391,16 +391,7 @@ export class NativeStorage implements Storage {
     assert(maxRows >= 1, "a scan asks for at least one row");
     this.writeBounds(lower, upper);
     const flags = (reverse ? 1 : 0) | (request.isBulk ? 2 : 0);
-    return [
-      group,
-      lower.length,
-      upper.length,
-      maxRows,
-      maxBytes,
-      flags,
-      valuePrefixBytes,
-      snapshot?.id ?? 0,
-    ];
+    return [group, lower.length, upper.length, maxRows, maxBytes, flags, valuePrefixBytes, snapshot?.id ?? 0];
   }
 
   /** Registers a load and returns its number. After a failure, returns undefined: the load is never answered. */

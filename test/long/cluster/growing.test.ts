@@ -11,7 +11,12 @@ const SOON_MS = 240_000;
 const PHASES = ["pending", "precopy", "deltasync", "validation", "cutover"];
 
 /** Repeats a command with --json until its answer is as wanted. It fails while a shard has no leader. */
-function until<Answer>(cluster: ProcessCluster, command: string, problem: string, isSo: (answer: Answer) => boolean): Promise<Answer> {
+function until<Answer>(
+  cluster: ProcessCluster,
+  command: string,
+  problem: string,
+  isSo: (answer: Answer) => boolean,
+): Promise<Answer> {
   return eventually(SOON_MS, problem, async () => {
     const text = await cluster.administer(...command.split(" "), "--json").catch(() => undefined);
     const answer = text === undefined ? undefined : (JSON.parse(text) as Answer);
@@ -25,9 +30,15 @@ function say(text: string): void {
 
 /** A short phase may pass between two looks. Then the node dies in the next one. */
 async function addShardAndKill(cluster: ProcessCluster, phase: string, victim: number): Promise<void> {
-  const { id } = JSON.parse(await cluster.administer(..."shards add --move --detach --json --rate 2MiB".split(" "))) as JobMessage;
-  const jobIs = (problem: string, isSo: (job: JobMessage) => boolean) => cluster.watchJob(id, SOON_MS, problem, isSo);
-  const job = await jobIs(`the job never reaches ${phase}`, (each) => each.endedMs > 0 || PHASES.indexOf(each.phase) >= PHASES.indexOf(phase));
+  const { id } = JSON.parse(
+    await cluster.administer(..."shards add --move --detach --json --rate 2MiB".split(" ")),
+  ) as JobMessage;
+  const jobIs = (problem: string, isSo: (job: JobMessage) => boolean) =>
+    cluster.watchJob(id, SOON_MS, problem, isSo);
+  const job = await jobIs(
+    `the job never reaches ${phase}`,
+    (each) => each.endedMs > 0 || PHASES.indexOf(each.phase) >= PHASES.indexOf(phase),
+  );
   await cluster.kill(victim);
   say(`node ${victim} was killed in ${job.phase || job.state}`);
   await cluster.start(victim);
@@ -37,13 +48,16 @@ async function addShardAndKill(cluster: ProcessCluster, phase: string, victim: n
 test("a cluster grows, heals and shrinks, and nothing is lost or doubled", async () => {
   await withCluster({ size: 1, flags: ["--replace-after", "15"] }, async (cluster) => {
     const filler = await cluster.connect(1);
-    for (let at = 0; at < 400; at++) await filler.send("SET", `filler:${at}`, randomBytes(15_000).toString("base64"));
+    for (let at = 0; at < 400; at++)
+      await filler.send("SET", `filler:${at}`, randomBytes(15_000).toString("base64"));
     await filler.close();
     const queue = new JobStream(cluster.endpoint(1)!);
-    const hasCopies = (total: number) => ({ nodes }: NodeList): boolean => {
-      const counts = nodes.filter(({ state }) => state === "up").map(({ replicas }) => replicas);
-      return counts.reduce((sum, count) => sum + count, 0) === total && Math.min(...counts) >= 2;
-    };
+    const hasCopies =
+      (total: number) =>
+      ({ nodes }: NodeList): boolean => {
+        const counts = nodes.filter(({ state }) => state === "up").map(({ replicas }) => replicas);
+        return counts.reduce((sum, count) => sum + count, 0) === total && Math.min(...counts) >= 2;
+      };
     const isHealthy = ({ shards }: HealthList): boolean => shards.every(({ health }) => health === "healthy");
     try {
       const options = { accounts: 200, clients: 3, shards: 6, transfersAcrossShards: 200 };
@@ -68,7 +82,9 @@ test("a cluster grows, heals and shrinks, and nothing is lost or doubled", async
 
         for (const node of [5, 4]) {
           await cluster.administer("nodes", "drain", String(node));
-          await until<NodeList>(cluster, "nodes list", `node ${node} is not empty`, ({ nodes }) => nodes.some((each) => each.node === node && each.replicas <= 1));
+          await until<NodeList>(cluster, "nodes list", `node ${node} is not empty`, ({ nodes }) =>
+            nodes.some((each) => each.node === node && each.replicas <= 1),
+          );
           await cluster.removeRunning(node);
           say(`node ${node} is removed`);
           await transfersGoOn(load);

@@ -17,7 +17,7 @@ export function oneOf<const W extends string>(
   options?: SchemaOptions,
 ): TUnion<TLiteral<W>[]> {
   const literals = words.map((word) => Type.Literal(word));
-  return Type.Union<TLiteral<W>[]>(literals, options) as TUnion<TLiteral<W>[]>;
+  return Type.Union<TLiteral<W>[]>(literals, options);
 }
 
 export function orNull<S extends TSchema>(schema: S): TUnion<[S, TNull]> {

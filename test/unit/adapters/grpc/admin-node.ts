@@ -58,7 +58,16 @@ const NO_BALANCER = {
   getBalancer: refuse,
   setBalancer: refuse,
 };
-const UNPLACED = { shard: 1, leader: 1, address: "", isEverywhere: true, voters: [], learners: [], leaving: [], isChanging: false };
+const UNPLACED = {
+  shard: 1,
+  leader: 1,
+  address: "",
+  isEverywhere: true,
+  voters: [],
+  learners: [],
+  leaving: [],
+  isChanging: false,
+};
 const NO_PLACEMENT = {
   getPlacement: () => ({ value: { factor: 0, votingNodes: [], shards: [UNPLACED] } }),
   setReplicationFactor: refuse,

@@ -1,7 +1,12 @@
 // The frozen formats of moves and jobs, as fixed bytes.
 import { encodeJobRow, jobKey, readJobs } from "../../../../src/cluster/jobs/job";
 import { chunkOf, isIntact, putsOf } from "../../../../src/cluster/moves/chunk";
-import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "../../../../src/cluster/moves/move-messages";
+import {
+  CALL_FORMAT,
+  MOVED_FORMAT,
+  decodeMessage,
+  encodeMessage,
+} from "../../../../src/cluster/moves/move-messages";
 import { OWNERSHIP_ROW, decodeOwnership, encodeOwnership } from "../../../../src/kv/index";
 import { KeySet } from "../../../../src/routing/index";
 
@@ -30,11 +35,17 @@ test("the rows of jobs", () => {
 test("a chunk, in its request", () => {
   const chunk = chunkOf(putsOf({ keys: ["foo"], values: ["bar"] }));
   const head = { group: 2, name: "chunk", request: { move: 1, attempt: 1, number: 0, count: 1 } };
-  const bytes = '\x01\0\0\0\x50{"group":2,"name":"chunk","request":{"move":1,"attempt":1,"number":0,"count":1}}\0\x03foo\x03bar';
+  const bytes =
+    '\x01\0\0\0\x50{"group":2,"name":"chunk","request":{"move":1,"attempt":1,"number":0,"count":1}}\0\x03foo\x03bar';
   expect(encodeMessage(CALL_FORMAT, head, chunk.operations).toString("latin1")).toBe(bytes);
   expect(decodeMessage(CALL_FORMAT, Buffer.from(bytes, "latin1"))).toEqual({ head, body: chunk.operations });
-  expect([isIntact(chunk), isIntact({ ...chunk, operations: Buffer.from("\0\x03foo\x03baz") })]).toEqual([true, false]);
-  expect(() => decodeMessage(CALL_FORMAT, Buffer.from(bytes.slice(0, 20), "latin1"))).toThrow("cannot be decoded");
+  expect([isIntact(chunk), isIntact({ ...chunk, operations: Buffer.from("\0\x03foo\x03baz") })]).toEqual([
+    true,
+    false,
+  ]);
+  expect(() => decodeMessage(CALL_FORMAT, Buffer.from(bytes.slice(0, 20), "latin1"))).toThrow(
+    "cannot be decoded",
+  );
 });
 
 test("an announcement", () => {

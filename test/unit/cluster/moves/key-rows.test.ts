@@ -11,8 +11,14 @@ const DATABASES = [16, 1];
 
 const ROWS = [
   ...[0, 6, 7, 8, 9, 100, 16383].flatMap((slot) => [
-    ...[0, 1, 16].flatMap((id) => [Space.header, Space.element, Space.item].map((each) => `${space(each)}${u32String(id)}${u16String(slot)}key`)),
-    ...[Space.globalIndex, Space.streamRecord].map((each) => `${space(each)}${u32String(3)}entry${u16String(slot)}`),
+    ...[0, 1, 16].flatMap((id) =>
+      [Space.header, Space.element, Space.item].map(
+        (each) => `${space(each)}${u32String(id)}${u16String(slot)}key`,
+      ),
+    ),
+    ...[Space.globalIndex, Space.streamRecord].map(
+      (each) => `${space(each)}${u32String(3)}entry${u16String(slot)}`,
+    ),
     `${space(Space.clientTransaction)}${u16String(slot)}start`,
   ]),
   ...ORDERED.flatMap((key) => [
@@ -43,9 +49,11 @@ test.each([
   const found: string[] = [];
   for await (const page of pagesOf(keys, SOURCE, { maxRows: 2, maxBytes: 1000 })) {
     found.push(...page.values);
-    for (const key of page.keys) if (key.charCodeAt(0) <= Space.element) expect(key.charCodeAt(4)).toBeLessThan(2);
+    for (const key of page.keys)
+      if (key.charCodeAt(0) <= Space.element) expect(key.charCodeAt(4)).toBeLessThan(2);
   }
-  const isFlushed = (row: string): boolean => row.charCodeAt(0) <= Space.element && row.startsWith(u32String(0), 1);
+  const isFlushed = (row: string): boolean =>
+    row.charCodeAt(0) <= Space.element && row.startsWith(u32String(0), 1);
   expect(found.sort()).toEqual(ROWS.filter((row) => keys.hasRow(row) === true && !isFlushed(row)));
   expect(found.length).toBeGreaterThan(10);
 });
