@@ -8,6 +8,9 @@ import type { LoadRun } from "./http-load";
 /** CI runs on busy machines, so it only finds gross mistakes. */
 export const CI_SHARE_OF_FLOOR = 0.5;
 
+/** V8's compilers are busy for the first five seconds of a load on Basalt. */
+export const WARM_UP_SECONDS = 6;
+
 /** The runs of each load, in the order of the repetitions. */
 export type Results<Name> = ReadonlyMap<Name, readonly LoadRun[]>;
 

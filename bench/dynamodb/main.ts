@@ -2,7 +2,15 @@
 // shards cost. Writes a dated report with the floor and the aim of each figure.
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CI_SHARE_OF_FLOOR, CONNECTIONS, holdsInCi, measure, resultsText, whole } from "../autocannon/index";
+import {
+  CI_SHARE_OF_FLOOR,
+  CONNECTIONS,
+  WARM_UP_SECONDS,
+  holdsInCi,
+  measure,
+  resultsText,
+  whole,
+} from "../autocannon/index";
 import type { Results } from "../autocannon/index";
 import { Children } from "../children";
 import { runProgram, say } from "../command-line";
@@ -18,7 +26,7 @@ import { SMALL_ITEMS, Session } from "./session";
 /** This file is compiled to build/bench/dynamodb/main.js. */
 const ROOT = join(__dirname, "../../..");
 
-const WARM_UP_SECONDS = 2;
+const CI_WARM_UP_SECONDS = 2;
 const CI_LOADS: readonly LoadName[] = ["get", "getBare", "put", "putIndexed", "putBare"];
 
 const help = {
@@ -58,7 +66,8 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     });
     for (const name of names) await session.prepare(name);
     // The servers compile their hot code meanwhile.
-    for (const name of names) await session.run(name, Math.max(seconds, WARM_UP_SECONDS));
+    for (const name of names)
+      await session.run(name, options.has("ci") ? CI_WARM_UP_SECONDS : WARM_UP_SECONDS);
     const look = () => measure(names, repetitions, (name) => session.run(name, seconds));
     if (options.has("ci"))
       return holdsInCi(targets, await look()) || holdsInCi(targets, await look()) ? 0 : 1;

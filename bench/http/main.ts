@@ -2,7 +2,15 @@
 // report with the floor and the aim of each figure.
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CI_SHARE_OF_FLOOR, CONNECTIONS, holdsInCi, measure, resultsText, whole } from "../autocannon/index";
+import {
+  CI_SHARE_OF_FLOOR,
+  CONNECTIONS,
+  WARM_UP_SECONDS,
+  holdsInCi,
+  measure,
+  resultsText,
+  whole,
+} from "../autocannon/index";
 import { Children } from "../children";
 import { runProgram, say } from "../command-line";
 import type { GivenOptions, ProgramHelp } from "../command-line";
@@ -10,16 +18,16 @@ import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport } from "../report/index";
 import { serverKinds } from "../servers/index";
 import { KEYS, LOAD_NAMES, Session, VALUE_BYTES, loads, targets } from "./session";
-import type { LoadName } from "./session";
 
 /** This file is compiled to build/bench/http/main.js. */
 const ROOT = join(__dirname, "../../..");
 
-const CI_LOADS: readonly LoadName[] = ["getBare", "get", "getRouted", "setBare", "set"];
+const CI_LOADS = LOAD_NAMES.filter((name) => name !== "setRouted");
 
 const help = {
   command: "npm run bench:http",
-  summary: "Measures the router's HTTP API on one node. Takes about a minute and a half. Writes a report.",
+  summary:
+    "Measures the router's HTTP API on one node, and what traces and the console cost. Takes about three minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "2" },
@@ -46,7 +54,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   try {
     const session = await Session.start(children, serverKinds(ROOT).basalt, data.path);
     // The servers compile their hot code meanwhile.
-    for (const name of names) await session.run(name, seconds);
+    for (const name of names) await session.run(name, options.has("ci") ? seconds : WARM_UP_SECONDS);
     const look = () => measure(names, repetitions, (name) => session.run(name, seconds));
     if (options.has("ci"))
       return holdsInCi(targets, await look()) || holdsInCi(targets, await look()) ? 0 : 1;
@@ -54,6 +62,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
 
 All servers ran on one machine together with autocannon, which had ${CONNECTIONS} connections and sent a token. Basalt had one node, one shard, and
 ${whole(KEYS)} keys with values of ${VALUE_BYTES} bytes. The bare server is \`node:http\` with a constant reply. For \`basalt router\`, the CPU time is that of the router alone.
+The Redis loads have as many clients. "The console" makes the calls of its first page, without a browser.
 
 ${resultsText({ targets, loads }, await look(), environment, seconds)}`;
     say(`\n${text}`);

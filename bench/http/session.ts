@@ -7,6 +7,7 @@ import type { Children } from "../children";
 import type { Target } from "../report/index";
 import { ServerProcess, freePort } from "../servers/index";
 import type { ServerKind, ServerProgram } from "../servers/index";
+import { WatchedNodes } from "./watched-nodes";
 
 export const KEYS = 10_000;
 export const VALUE_BYTES = 64;
@@ -19,6 +20,9 @@ export const loads = {
   setBare: { title: "SET, bare server", system: "bare", command: "SET" },
   set: { title: "SET", system: "node", command: "SET" },
   setRouted: { title: "SET through `basalt router`", system: "router", command: "SET" },
+  redis: { title: "Redis SET", watcher: "nobody" },
+  redisTraced: { title: "Redis SET, one in a thousand traced", watcher: "traces" },
+  redisConsole: { title: "Redis SET with the console open", watcher: "console" },
 } as const;
 
 export type LoadName = keyof typeof loads;
@@ -30,6 +34,8 @@ export const targets: readonly Target<LoadName>[] = (
     ["SET, synced, against the bare server", "set", "setBare", 0.35, 0.6],
     ["GET through `basalt router` against the node's own port", "getRouted", "get", 0.5, 0.7],
     ["SET through `basalt router` against the node's own port", "setRouted", "set", 0.5, 0.7],
+    ["Redis SET with one trace in a thousand against none", "redisTraced", "redis", 0.95, 1],
+    ["Redis SET with the console open against without", "redisConsole", "redis", 0.95, 1],
   ] as const
 ).map(([title, load, other, floor, aim]) => ({ title, compares: "speed", pair: [load, other], floor, aim }));
 
@@ -49,6 +55,7 @@ export class Session {
   private constructor(
     private readonly servers: Readonly<Record<"bare" | "node" | "router", ServerProcess<ServerProgram>>>,
     private readonly authorization: string,
+    private readonly watched: WatchedNodes,
   ) {}
 
   static async start(children: Children, basalt: ServerKind, dataDir: string): Promise<Session> {
@@ -89,11 +96,14 @@ export class Session {
     const authorization = `Bearer ${token}`;
     const params = Array.from({ length: KEYS }, (_, at) => [`key:${at}`, newValue()]).flat();
     await post(`http://127.0.0.1:${node.port}/v1/execute`, { query: "MSET", params }, authorization);
-    return new Session({ bare, node, router }, authorization);
+    const watched = await WatchedNodes.start(children, basalt, dataDir, bare.port);
+    return new Session({ bare, node, router }, authorization, watched);
   }
 
   run(name: LoadName, seconds: number): Promise<LoadRun> {
-    const { system, command } = loads[name];
+    const load = loads[name];
+    if ("watcher" in load) return this.watched.run(load.watcher, seconds);
+    const { system, command } = load;
     const headers = { "Content-Type": "application/json", Authorization: this.authorization };
     const requests = () =>
       Array.from({ length: KEYS / CONNECTIONS }, () => {
