@@ -152,6 +152,19 @@ TEST(ElementKeysMatchTheVectors) {
   }
 }
 
+TEST(HashesWithExpiringFieldsMatchTheVectors) {
+  for (const Json& each : Vectors()["fieldTimes"].items) {
+    const std::string value = each["value"].bytes();
+    ValueHeader header;
+    CHECK(ReadValueHeader(value, &header));
+    CHECK(header.first_expiry_ms == each["firstExpiryMs"].number);
+    std::string companion = each["companion"].bytes();
+    CHECK(OwnsVersion(header, header.version) && OwnsVersion(header, companion));
+    companion[7] = 0;
+    CHECK(!OwnsVersion(header, companion));
+  }
+}
+
 TEST(ValueHeadersMatchTheVectors) {
   for (const Json& each : Vectors()["valueHeaders"].items) {
     const std::string value = each["value"].bytes();

@@ -28,8 +28,21 @@ const NAMES: Readonly<Record<string, string>> = {
     "cluster|replicate cluster|reset cluster|set-config-epoch cluster|setslot",
 };
 
+/** Commands that nodes below `Level.currentCommands` do not know. Such a node cannot read a user whose rules name one. */
+const CURRENT = String.raw`hp?expire(?:at|time)?|hp?ttl|hpersist|hgetdel|hgetex|hsetex|msetex|cluster\|slot-stats`;
+
 /** Commands of Basalt that Redis 7.0 does not have. */
-export const LATER_COMMANDS = /^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*)$/;
+export const LATER_COMMANDS = new RegExp(
+  String.raw`^(?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel.*|${CURRENT})$`,
+);
+
+/** The rules without those that name a command which older nodes do not know. Its categories then decide about it. */
+export function withoutCurrentCommands(rules: string): string {
+  return rules.replace(
+    new RegExp(String.raw`(?:^| |(?<=\())[+-](?:${CURRENT})(?:\|[^ )]*)?(?=[ )]|$)`, "gi"),
+    "",
+  );
+}
 
 export interface AbsentCommand {
   /** The full name: "module|load". */

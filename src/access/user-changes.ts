@@ -8,6 +8,7 @@ import { encodeUser, storeUsers, storedUser } from "./user-rows";
 import type { UserChanges } from "./user-rows";
 import type { UserRules } from "./user-rules";
 import type { Users } from "./users";
+import { withoutCurrentCommands } from "./absent-commands";
 
 export interface UserChange {
   readonly kind: "create" | "update" | "delete";
@@ -19,20 +20,31 @@ export interface UserChange {
 
 export type UserRefusal = "exists" | "absent" | { readonly rule: ByteString; readonly reason: string };
 
+/** The first rule that names a command which some node of the cluster may not know. */
+export function ruleAboveLevel(
+  rules: readonly ByteString[],
+  level: Pick<ClusterLevel, "use">,
+): { readonly rule: ByteString; readonly reason: string } | undefined {
+  const rule = rules.find((each) => withoutCurrentCommands(each) !== each);
+  if (rule === undefined || level.use(Level.currentCommands)) return undefined;
+  return { rule, reason: `This command needs cluster level ${Level.currentCommands} to be named in a rule` };
+}
+
 export function* changeUser(
   session: Session,
   users: Users,
-  level: Pick<ClusterLevel, "current">,
+  level: Pick<ClusterLevel, "current" | "use">,
   { kind, name, rules, roles }: UserChange,
 ): Steps<UserChanges | UserRefusal> {
   const row = yield* storedUser(session, name, users.unstored);
   if ((row === undefined) !== (kind === "create")) return row === undefined ? "absent" : "exists";
-  if (kind === "delete") return yield* storeUsers(session, new Map([[name, undefined]]), users.unstored);
+  if (kind === "delete")
+    return yield* storeUsers(session, level, new Map([[name, undefined]]), users.unstored);
   const after = users.rulesOf(name, row).copy(users.defaults);
-  const refused = after.applyAll(rules);
+  const refused = ruleAboveLevel(rules, level) ?? after.applyAll(rules);
   if (refused !== undefined) return refused;
   const changed = yield* rowOfChanged(session, users, level, name, after, roles);
-  return yield* storeUsers(session, new Map([[name, changed]]), users.unstored);
+  return yield* storeUsers(session, level, new Map([[name, changed]]), users.unstored);
 }
 
 /**

@@ -5,8 +5,8 @@
 // default user. The first change stores all of them.
 //
 // README.md in src/storage describes the formats.
-import { BasaltError, assert, prefixEnd } from "../base/index";
-import type { ByteString } from "../base/index";
+import { BasaltError, Level, assert, prefixEnd } from "../base/index";
+import type { ByteString, ClusterLevel } from "../base/index";
 import { allReady, eachPage, loaded } from "../kv/index";
 import type { Session, Steps } from "../kv/index";
 import { MetaField, metaKey, notInMemory, versionBytes } from "../storage/index";
@@ -16,6 +16,7 @@ import type { CommandCatalog } from "./command-catalog";
 import { ROLES } from "./roles";
 import { RULE_UNKNOWN } from "./rule-errors";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
+import { withoutCurrentCommands } from "./absent-commands";
 
 export const USERS_VERSION = metaKey(MetaField.user);
 /** The user's name follows. */
@@ -151,6 +152,7 @@ function* deletedOrNew(
 /** Stores changed users. A user without a row is deleted, with its access keys. */
 export function* storeUsers(
   session: Session,
+  level: Pick<ClusterLevel, "current">,
   changed: UserChanges["rows"],
   unstored: UnstoredUsers,
 ): Steps<UserChanges> {
@@ -159,7 +161,10 @@ export function* storeUsers(
   // A transaction must have read a plain row before it changes it.
   yield* loaded(() => allReady(keyRows.map((row) => session.get(row))));
   for (const row of keyRows) session.delete(row);
-  const rows = previous === "" ? new Map([...unstored(), ...changed]) : changed;
+  const rows = new Map(previous === "" ? [...unstored(), ...changed] : changed);
+  // The description of rules may name commands that nobody has asked for.
+  if (level.current < Level.currentCommands)
+    for (const [name, row] of rows) rows.set(name, row && withoutCurrentCommands(row));
   for (const [name, row] of rows) {
     if (row === undefined) session.delete(USER_PREFIX + name);
     else session.put(USER_PREFIX + name, row);

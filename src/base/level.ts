@@ -31,6 +31,10 @@ export const Level = {
   management: 4,
   /** Transactions that are rolled back if one of their commands fails. */
   allOrNothing: 4,
+  /** Fields of hashes that expire. */
+  fieldExpiry: 4,
+  /** Users whose rules name commands that are newer than Redis 7.2. */
+  currentCommands: 4,
 } as const;
 
 /** The highest level that this release can run. */

@@ -31,6 +31,11 @@ export interface Reader {
   /** The first `maxRows` headers of each slot in a range, to estimate how many keys the slot has. */
   sampleSlots(range: SlotRange): Steps<readonly SlotSample[]>;
   /**
+   * For a hash with due fields: deletes some of those that have expired, if this reader can, and fixes the time. Returns the
+   * header afterwards. Commands use `liveHashOf`, which also hides the others.
+   */
+  expireFields(hash: { database: number; key: ByteString; header: ValueHeader }): ValueHeader | NotReady;
+  /**
    * The reply depends on `nowMs` having passed. Logs that time, so that no later leader judges expiry by an earlier
    * one.
    */

@@ -10,9 +10,10 @@ import {
   notInMemory,
   rowBound,
 } from "../storage/index";
-import type { ReadTier, RowStorage, ScanRequest, SlotSample } from "../storage/index";
+import type { ReadTier, RowStorage, ScanRequest, SlotSample, ValueHeader } from "../storage/index";
 import { PLAIN_PHYSICAL } from "./databases";
 import type { Databases } from "./databases";
+import type { StoredHash } from "./hash-fields/stored-fields";
 import { sampleByPages } from "./long/slot-samples";
 import { countByPages } from "./reader";
 import type { Announcement, Reader, SlotRange } from "./reader";
@@ -214,6 +215,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     return sampleByPages(this, range);
   }
 
+  abstract expireFields(hash: StoredHash): ValueHeader | NotReady;
   abstract fixTime(): void;
   abstract announce(announcement: Announcement): void;
 

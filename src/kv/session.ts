@@ -15,11 +15,14 @@ import {
   MAX_KEY_BYTES,
   MetaField,
   collectionTombstoneKey,
+  companionOf,
   databaseTombstoneKey,
   elementPrefix,
   hasElementRows,
+  hasFieldTimes,
   headerKey,
   isPlainRow,
+  keyExpiryOf,
   mayBeRowKey,
   metaKey,
   rowBound,
@@ -31,6 +34,8 @@ import type { Batch, ChangeListener } from "./batches/batch";
 import type { HeldValue } from "./batches/held-value";
 import type { ReleaseSource, ReleaseWaiter } from "./batches/release";
 import { PLAIN_PHYSICAL } from "./databases";
+import { deleteExpiredFields } from "./hash-fields/expired-fields";
+import type { StoredHash } from "./hash-fields/stored-fields";
 import type { HybridClock } from "./hybrid-clock";
 import { authorRow } from "./key-events/key-changes";
 import type { Announcement } from "./reader";
@@ -46,6 +51,9 @@ export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
 /** A plain row has room for a value of that size, and for the fields around it. */
 const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
 
+/** A command deletes at most this many expired fields of a large hash that it uses. */
+const FIELDS_EXPIRED_BY_COMMAND = 100;
+
 /** Receives events about keys that commands do not report themselves. Databases are logical. */
 export interface KeyEvents {
   /** Whether `created` is wanted. */
@@ -58,6 +66,8 @@ export interface KeyEvents {
   created(session: Session, database: number, userKey: ByteString): void;
   /** An evaluation found an expired key and deleted it. */
   expired(session: Session, database: number, userKey: ByteString): void;
+  /** An evaluation deleted expired fields of a hash. If they were all its fields, the key is gone. */
+  fieldsExpired(session: Session, database: number, userKey: ByteString, wereAll: boolean): void;
 }
 
 /** A position within an evaluation, for `rollbackTo`. */
@@ -311,11 +321,23 @@ export class Session extends SessionReads<SessionScope> {
     if (!hasElementRows(header)) return;
     const version = versionBytes(header.versionMs, header.versionCounter);
     this.hlc.advance();
-    this.batch.put(
-      collectionTombstoneKey(elementPrefix(database, userKey, version)),
-      tombstoneValue(this.hlc.ms, this.hlc.counter),
-    );
+    const prefix = elementPrefix(database, userKey, version);
+    const tombstone = tombstoneValue(this.hlc.ms, this.hlc.counter);
+    this.batch.put(collectionTombstoneKey(prefix), tombstone);
+    if (hasFieldTimes(header)) this.batch.put(collectionTombstoneKey(companionOf(prefix)), tombstone);
     this.wrote();
+  }
+
+  expireFields(hash: StoredHash, maxFields = FIELDS_EXPIRED_BY_COMMAND): ValueHeader | NotReady {
+    const { database, key } = hash;
+    if (!this.mayDeleteExpired(database, key)) return notReady;
+    const header = deleteExpiredFields(this, hash, maxFields);
+    if (header === notReady) return notReady;
+    this.fixTime();
+    const logical = this.scope.databases.logical(database);
+    if (header.length < hash.header.length && logical >= 0)
+      this.scope.events?.fieldsExpired(this, logical, key, false);
+    return header;
   }
 
   /**
@@ -496,19 +518,26 @@ export class Session extends SessionReads<SessionScope> {
     this.observedSequence = this.batch.sequence;
   }
 
-  protected meetExpired(database: number, userKey: ByteString, row: HeaderRow): null | NotReady {
+  /** If not, the evaluation must end with `notReady`. */
+  private mayDeleteExpired(database: number, userKey: ByteString): boolean {
     if (this.committed) {
       this.latestNeeded = true;
-      return notReady;
+      return false;
     }
     // A transaction that has locked the key for reading has seen it alive.
-    if (this.locks.count !== 0 && this.awaits(this.locks.on(database, userKey, false, true))) return notReady;
+    return this.locks.count === 0 || !this.awaits(this.locks.on(database, userKey, false, true));
+  }
+
+  protected meetExpired(database: number, userKey: ByteString, row: HeaderRow): null | NotReady {
+    if (!this.mayDeleteExpired(database, userKey)) return notReady;
     this.removeHeader(database, userKey, row);
-    this.expiredKeys++;
+    const isByFields = keyExpiryOf(row) !== row.expiryMs;
+    if (!isByFields) this.expiredKeys++;
     const { events, databases } = this.scope;
     if (events !== undefined) {
       const logical = databases.logical(database);
-      if (logical >= 0) events.expired(this, logical, userKey);
+      if (logical >= 0 && isByFields) events.fieldsExpired(this, logical, userKey, true);
+      else if (logical >= 0) events.expired(this, logical, userKey);
     }
     return null;
   }

@@ -25,3 +25,4 @@ export { PAYLOAD_END_BYTES, hasChecksum, payloadEnd, payloadType } from "./paylo
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";
 export { fileEnd, fileHead, keyHead, sectionHead } from "./file-parts";
+export { FIELD_EXPIRY_VERSION, writeExpiringHash } from "./hash-writer";

@@ -132,6 +132,26 @@ export {
   withVersion,
 } from "./value-header";
 export type { ValueHeader } from "./value-header";
+export {
+  FieldRows,
+  companionOf,
+  fieldTimesOf,
+  firstExpiryOf,
+  hasFieldTimes,
+  hashInRows,
+  keyExpiryOf,
+  nextExpiryOf,
+  noFieldTimes,
+  owningVersion,
+  packedExpiries,
+  packedHash,
+  timeBytes,
+  timeIn,
+  withFieldTime,
+  withKeyExpiry,
+  withoutFieldTimes,
+} from "./field-times";
+export type { FieldTimes, HashContents } from "./field-times";
 export { NativeStorage, openNativeStorage } from "./native/native-storage";
 export type { NativeStorageOptions } from "./native/native-engine";
 export { MemoryDisk, MemoryStorage } from "./memory/index";

@@ -109,14 +109,14 @@ export interface GarbageRequest {
 
 /** Possible garbage. The evaluator checks each item again before it deletes anything. */
 export interface Garbage {
-  /** The header keys of expired keys. */
+  /** The header keys of expired keys, and of hashes that may have expired fields. */
   readonly expired: ByteString[];
   /** The element prefixes of incarnations that no longer have a header. */
   readonly orphans: ByteString[];
   /** The physical ids of deleted databases that still have rows. */
   readonly databases: number[];
   /**
-   * The next time at which one of the examined headers will expire, in milliseconds since the epoch. 0 if none will.
+   * The next time at which one of the examined keys or their fields may expire, in milliseconds since the epoch. 0 if none will.
    */
   readonly nextExpiryMs: number;
   /** Where to continue. undefined at the end of the pass. */

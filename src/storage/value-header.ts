@@ -27,9 +27,17 @@ export const VALUE_HEADER_FORMAT = 1;
 export const ValueType = { string: 1, hash: 2, list: 3, set: 4, sortedSet: 5, stream: 6 } as const;
 /**
  * inline: the string's bytes follow the header. chunked: they are in elements of 64 KiB each. elements: a collection with
- * rows of its own. packed: a small collection, whose elements follow the header (packed-strings.ts).
+ * rows of its own. packed: a small collection, whose elements follow the header (packed-strings.ts). The last two are
+ * the same for a hash whose fields expire (field-times.ts).
  */
-export const ValueEncoding = { inline: 0, chunked: 1, elements: 2, packed: 3 } as const;
+export const ValueEncoding = {
+  inline: 0,
+  chunked: 1,
+  elements: 2,
+  packed: 3,
+  packedWithTimes: 4,
+  elementsWithTimes: 5,
+} as const;
 /**
  * Longer strings are stored in chunks. This limit may be lowered: longer inline strings stay readable.
  *
@@ -65,7 +73,11 @@ export interface ValueHeader {
 
 /** Whether the value has rows beside its header. */
 export function hasElementRows({ encoding }: ValueHeader): boolean {
-  return encoding === ValueEncoding.chunked || encoding === ValueEncoding.elements;
+  return (
+    encoding === ValueEncoding.chunked ||
+    encoding === ValueEncoding.elements ||
+    encoding === ValueEncoding.elementsWithTimes
+  );
 }
 
 /** Copies a header and replaces the given fields. */

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
 import { ACCESS_ERRORS } from "./error-texts/access";
 import { CONNECTION_ERRORS } from "./error-texts/connections";
+import { CURRENT_ERRORS } from "./error-texts/current";
 import { ErrorClient, errorIn } from "./error-texts/error-client";
 import { errorTextsOf } from "./error-texts/error-source";
 import { POPULATION, wordsOf, wrongWords } from "./error-texts/error-text";
@@ -24,6 +25,7 @@ import { STREAM_ERRORS } from "./error-texts/streams";
 import { VALUE_ERRORS } from "./error-texts/strings";
 import { IS_CLUSTER, TestedServer } from "../cluster/tested-server";
 import { REPOSITORY } from "../integration/support/basalt-process";
+import { ADDED_COMMANDS } from "./newer-commands";
 import { ReferenceServer } from "./reference-server";
 import { itemsOf } from "./typed-client";
 
@@ -53,20 +55,10 @@ const ALL: readonly ErrorText[] = [
   ...ACCESS_ERRORS,
   ...SERVER_ERRORS,
   ...SCRIPT_ERRORS,
+  ...CURRENT_ERRORS,
   ...WRONG_WORDS,
   ...TOO_MANY_WORDS,
 ];
-
-/** Commands that redis-server 7.0.15 does not know, with their ids in differences.json. */
-const UNKNOWN_TO_REDIS: ReadonlyMap<string, string> = new Map([
-  ["cluster|myshardid", "cluster-myshardid"],
-  ["client|setinfo", "client-setinfo"],
-  ["client|no-touch", "client-no-touch"],
-  ["waitaof", "waitaof"],
-  ...new CommandTable(ALL_COMMANDS).everyCommand
-    .filter(({ name }) => name.startsWith("sentinel"))
-    .map(({ name }) => [name, "sentinel"] as const),
-]);
 
 interface Server {
   readonly port: number;
@@ -165,13 +157,12 @@ test("redis-server gives the same errors, except for the differences that differ
   const answers: Record<string, string | undefined> = {};
   const wanted: Record<string, string | undefined> = {};
   for (const each of ALL) {
-    if (UNKNOWN_TO_REDIS.has(/^ERR wrong number of arguments for '(.*)' command$/.exec(each.text)?.[1] ?? ""))
-      continue;
+    const tooFew = /^ERR wrong number of arguments for '(.*)' command$/.exec(each.text)?.[1] ?? "";
+    if (CURRENT_ERRORS.includes(each) || ADDED_COMMANDS.includes(tooFew)) continue;
     answers[shown(each)] = await provoke(server, each);
     wanted[shown(each)] = each.difference === undefined ? each.text : each.redisText;
     if (each.difference !== undefined) expect(ids).toContain(each.difference);
   }
-  for (const id of UNKNOWN_TO_REDIS.values()) expect(ids).toContain(id);
   server.admin.close();
   expect(answers).toEqual(wanted);
 }, 120_000);

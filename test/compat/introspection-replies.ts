@@ -1,22 +1,18 @@
 // Compares the replies in which a server describes itself: COMMAND and CONFIG GET. Basalt must show everything that Redis shows,
 // except the names that are listed here.
 import type { TypedReply } from "../../src/resp/index";
+import { ADDED_COMMANDS, isNewer } from "./newer-commands";
 import { fieldsOf, itemsOf, render } from "./typed-client";
 
 /** Commands of Redis 7.0 that Basalt does not have. */
 const ABSENT: ReadonlySet<string> = new Set([
-  ...["migrate", "module", "psync", "restore-asking"],
-  ...["help", "list", "load", "loadex", "unload"].map((name) => `module|${name}`),
+  ...["migrate", "psync", "restore-asking"],
+  ...["load", "loadex", "unload"].map((name) => `module|${name}`),
   ...[
     ...["addslots", "addslotsrange", "bumpepoch", "delslots", "delslotsrange", "failover"],
     ...["flushslots", "forget", "meet", "replicate", "reset", "set-config-epoch", "setslot"],
   ].map((name) => `cluster|${name}`),
 ]);
-
-/** Commands that Redis 7.2 has added or changed, and those of Redis Sentinel. */
-const NEWER = /^(client\|(setinfo|no-touch)|cluster\|myshardid|waitaof|zrank|zrevrank|sentinel\b.*)$/;
-/** Of these, WAITAOF and SENTINEL count as commands. */
-const ADDED_COMMANDS = 2;
 
 /** CONFIG GET: Basalt may show further parameters of its own. */
 export function sameOptions(redis: TypedReply, basalt: TypedReply): boolean {
@@ -32,13 +28,14 @@ export function sameOptions(redis: TypedReply, basalt: TypedReply): boolean {
 
 export function countsTheSame(redis: TypedReply, basalt: TypedReply): boolean {
   const absent = [...ABSENT].filter((name) => !name.includes("|")).length;
-  return redis.type === basalt.type && basalt.value === Number(redis.value) - absent + ADDED_COMMANDS;
+  const added = ADDED_COMMANDS.filter((name) => !name.includes("|")).length;
+  return redis.type === basalt.type && basalt.value === Number(redis.value) - absent + added;
 }
 
 /** Both have the same commands, in any order, apart from the known exceptions. */
 function sameNames(theirs: readonly string[], mine: readonly string[]): boolean {
   const expected = theirs.filter((name) => !ABSENT.has(name));
-  const found = mine.filter((name) => !NEWER.test(name) || theirs.includes(name));
+  const found = mine.filter((name) => !isNewer(name) || theirs.includes(name));
   return expected.sort().join() === found.sort().join();
 }
 
@@ -58,7 +55,7 @@ export function describesTheSame(redis: TypedReply, basalt: TypedReply): boolean
   if (redis.type !== basalt.type || !sameNames(theirs.map(nameOf), mine.map(nameOf))) return false;
   const originals = new Map(theirs.map((item) => [nameOf(item), item]));
   return mine.every((own) => {
-    if (NEWER.test(nameOf(own))) return true;
+    if (isNewer(nameOf(own))) return true;
     const original = originals.get(nameOf(own))!;
     const [mySubcommands, theirSubcommands] = [itemsOf(own)[9], itemsOf(original)[9]];
     if (mySubcommands === undefined || theirSubcommands === undefined) return false;
@@ -82,7 +79,7 @@ export function documentsTheSame(redis: TypedReply, basalt: TypedReply): boolean
     redis.type === basalt.type &&
     sameNames([...theirs.keys()], [...fieldsOf(basalt).keys()]) &&
     [...fieldsOf(basalt)].every(([name, document]) => {
-      if (NEWER.test(name)) return true;
+      if (isNewer(name)) return true;
       const original = theirs.get(name);
       return original !== undefined && documentsAlike(fieldsOf(original), fieldsOf(document));
     })

@@ -250,6 +250,40 @@ for unit, times in [(b"x", 65537), (b"\x00\xffjob", 20000), (b"ab", 8 * 2**20)]:
     sub_key = u32(murmur3(rest, SEED) ^ 0xFFFFFFFF) + rest
     vectors["longNames"].append({"unit": unit.hex(), "times": times, "subKey": sub_key.hex(), "lengthOfTail": varint(len(name) - 64).hex()})
 
+# Hashes whose fields expire. A field is (name, value, time or 0). Rows are given from the version in their keys on.
+vectors["fieldTimes"] = []
+T = 1_800_000_000_000
+for in_rows, key_expiry, fields in [
+    (False, 0, [(b"a", b"1", 0), (b"b", b"2", T + 1500)]),
+    (False, T + 9000, [(b"a", b"1", T + 2000), (b"", b"", T + 1000)]),
+    (False, T + 500, [(b"a", b"1", 2**53 - 1)]),
+    (True, 0, [(b"big", b"x" * 8192, 0), (b"a", b"1", T + 1000), (b"b", b"2", T + 2000)]),
+    (True, 0, [(b"big", b"x" * 8192, T + 3000), (b"a", b"1", T + 1000)]),
+]:
+    version, companion = hlc(T, 5), u64(1 << 63 | T << 16 | 5)
+    timed = [(time, murmur3(name, SEED)) for name, _, time in fields if time]
+    (first, _), (last, last_hash) = min(timed), max(timed)
+    expiry = min([time for time in [key_expiry, last if len(timed) == len(fields) else 0] if time], default=0)
+    rest = b"\x01" + u64(first) + u32(0) + u64(last) + u32(last_hash if in_rows else 0) + u64(key_expiry) + u64(len(timed))
+    rows = []
+    if in_rows:
+        for name, content, time in fields:
+            sub_key = u32(murmur3(name, SEED)) + name
+            rows.append((version + sub_key, content if name != b"big" else None))
+            if time:
+                rows += [(companion + b"\x01" + sub_key, u64(time)), (companion + b"\x02" + u64(time) + sub_key, b"")]
+    else:
+        rest += b"".join(u64(time) for _, _, time in fields) + b"".join(field(name) + field(content) for name, content, _ in fields)
+    value = bytes([1, 2, 5 if in_rows else 4, 1 if expiry else 0]) + version + (u64(expiry) if expiry else b"") + varint(len(fields)) + rest
+    vectors["fieldTimes"].append(
+        {
+            "keyExpiryMs": key_expiry, "firstExpiryMs": min(first, key_expiry or first), "versionMs": T, "versionCounter": 5,
+            "fields": [[name.decode(), content[:1].decode(), len(content), time] for name, content, time in fields],
+            "value": value.hex(), "companion": companion.hex(),
+            "rows": [[key.hex(), content.hex()] for key, content in sorted(rows) if content is not None],
+        }
+    )
+
 print("{")
 print(",\n".join(
     f" {json.dumps(name)}: [\n" + ",\n".join(f"  {json.dumps(row)}" for row in rows) + "\n ]" for name, rows in vectors.items()

@@ -6,6 +6,10 @@ namespace {
 constexpr uint8_t kRecordFormat = 1;
 constexpr uint8_t kValueHeaderFormat = 1;
 constexpr uint8_t kExpiryFlag = 1;
+constexpr uint8_t kPackedWithTimes = 4;
+constexpr uint8_t kElementsWithTimes = 5;
+constexpr uint8_t kFieldTimesFormat = 1;
+constexpr uint8_t kCompanionBit = 0x80;
 constexpr size_t kPlacementBytes = 10;
 constexpr size_t kVersionBytes = 8;
 
@@ -93,7 +97,19 @@ bool ReadValueHeader(Slice value, ValueHeader* header) {
   header->version = reader.Bytes(kVersionBytes);
   header->expiry_ms = (flags & kExpiryFlag) != 0 ? reader.U64() : 0;
   reader.Varint();
+  header->first_expiry_ms = header->expiry_ms;
+  if (header->encoding == kPackedWithTimes || header->encoding == kElementsWithTimes) {
+    if (reader.U8() != kFieldTimesFormat) return false;
+    const uint64_t field_ms = reader.U64();
+    if (header->expiry_ms == 0 || field_ms < header->expiry_ms) header->first_expiry_ms = field_ms;
+  }
   return !reader.failed() && format == kValueHeaderFormat && flags <= kExpiryFlag;
+}
+
+bool OwnsVersion(const ValueHeader& header, Slice version) {
+  std::string owner = version.ToString();
+  owner[0] = static_cast<char>(static_cast<uint8_t>(owner[0]) & ~kCompanionBit);
+  return header.version == Slice(owner);
 }
 
 }  // namespace basalt

@@ -98,8 +98,12 @@ std::string HeaderKeyOf(const ElementKey& parts);
 struct ValueHeader {
   uint8_t encoding = 0;
   uint64_t expiry_ms = 0;
+  /** The first time at which the key or one of its fields may expire. */
+  uint64_t first_expiry_ms = 0;
   Slice version;
 };
+/** Whether rows with this version belong to the header: those of its incarnation, and of that one's companion. */
+bool OwnsVersion(const ValueHeader& header, Slice version);
 bool ReadValueHeader(Slice value, ValueHeader* header);
 
 }  // namespace basalt

@@ -163,11 +163,11 @@ Outcome GarbageSearch::Examine(uint8_t space, Slice key, Slice value) {
   if (space == space::kElement) return ExamineElement(key);
   ValueHeader header;
   if (!ReadValueHeader(value, &header)) return DamagedHeader();
-  if (IsExpired(header, request_.now_ms)) {
+  if (header.first_expiry_ms == 0) return Outcome();
+  if (header.first_expiry_ms <= request_.now_ms) {
     garbage_->expired.push_back(key.ToString());
-  } else if (header.expiry_ms != 0 &&
-             (garbage_->next_expiry_ms == 0 || header.expiry_ms < garbage_->next_expiry_ms)) {
-    garbage_->next_expiry_ms = header.expiry_ms;
+  } else if (garbage_->next_expiry_ms == 0 || header.first_expiry_ms < garbage_->next_expiry_ms) {
+    garbage_->next_expiry_ms = header.first_expiry_ms;
   }
   return Outcome();
 }
@@ -236,7 +236,7 @@ Outcome GarbageSearch::IsOrphan(const ElementKey& parts, bool* orphan) {
   bool found = false;
   ValueHeader header;
   Outcome outcome = ReadHeader(HeaderKeyOf(parts), &found, &header);
-  *orphan = outcome.ok() && (!found || header.version != parts.version);
+  *orphan = outcome.ok() && (!found || !OwnsVersion(header, parts.version));
   return outcome;
 }
 

@@ -7,6 +7,7 @@ extern "C" {
 }
 
 #include <cmath>
+#include <ctime>
 
 #include "scripts/binary-struct.h"
 #include "scripts/guarded-tables.h"
@@ -60,6 +61,18 @@ int NewCoroutine(lua_State* lua) {
   return CallOriginal(lua);
 }
 
+int ProcessorSeconds(lua_State* lua) {
+  lua_pushnumber(lua, static_cast<lua_Number>(std::clock()) / CLOCKS_PER_SEC);
+  return 1;
+}
+
+/** As in Redis, the library `os` has nothing but `clock`. */
+int OpenOs(lua_State* lua) {
+  lua_createtable(lua, 0, 1);
+  SetFunction(lua, "clock", ProcessorSeconds);
+  return 1;
+}
+
 /** Opens a library of Lua or a module, which sets global variables. Leaves the stack as it is. */
 void Open(lua_State* lua, lua_CFunction open, const char* name) {
   lua_pushcfunction(lua, open);
@@ -78,6 +91,7 @@ void ScriptEnvironment::Install(lua_State* lua, const std::string& version) {
   Open(lua, luaopen_table, "table");
   Open(lua, luaopen_string, "string");
   Open(lua, luaopen_math, "math");
+  Open(lua, OpenOs, "os");
   Open(lua, luaopen_cjson, "cjson");
   Open(lua, luaopen_bit, "bit");
   Open(lua, OpenMessagePack, "cmsgpack");
@@ -114,7 +128,7 @@ void ScriptEnvironment::Install(lua_State* lua, const std::string& version) {
   MakeLibraryGlobals(lua);
   lua_setfield(lua, -2, "redis");
 
-  for (const char* name : {"string", "table", "math", "coroutine", "cjson", "cmsgpack", "struct", "bit", "redis"}) {
+  for (const char* name : {"string", "table", "math", "os", "coroutine", "cjson", "cmsgpack", "struct", "bit", "redis"}) {
     lua_getfield(lua, -1, name);
     Guard(lua);
     lua_setfield(lua, -2, name);

@@ -59,6 +59,31 @@ export const ERR_NOT_FINITE = "ERR increment would produce NaN or Infinity";
 export const ERR_INCREMENT_NOT_FINITE = "ERR value is NaN or Infinity";
 export const ERR_HASH_VALUE_NOT_INTEGER = "ERR hash value is not an integer";
 export const ERR_HASH_VALUE_NOT_FLOAT = "ERR hash value is not a float";
+export const ERR_PAIR_COUNT = "ERR invalid numkeys value";
+export const ERR_PAIRS_TOO_FEW = "ERR wrong number of key-value pairs";
+export const ERR_NO_VALUES = "ERR NOVALUES option can only be used in HSCAN";
+export const ERR_FIELDS_MISPLACED = "ERR Mandatory argument FIELDS is missing or not at the right position";
+export const ERR_FIELDS_MISSING = "ERR missing FIELDS argument";
+export const ERR_FIELDS_TWICE = "ERR FIELDS keyword specified multiple times";
+export const ERR_FIELDS_EMPTY = "ERR FIELDS requires at least numfields and one field argument";
+export const ERR_FIELDS_TOO_FEW = "ERR wrong number of arguments";
+export const ERR_FIELD_COUNT_MISMATCH = "ERR The `numfields` parameter must match the number of arguments";
+export const ERR_FIELD_COUNT_NOT_POSITIVE = "ERR Number of fields must be a positive integer";
+export const ERR_FIELD_COUNT_ZERO = "ERR Parameter `numFields` should be greater than 0";
+export const ERR_FIELD_COUNT_INVALID = "ERR invalid number of fields";
+export const ERR_FIELD_TIME_NEGATIVE = "ERR invalid expire time, must be >= 0";
+export const ERR_FIELD_TIME_MISSING = "ERR missing expire time";
+export const ERR_FIELD_CONDITIONS = "ERR Multiple condition flags specified";
+export const ERR_FXX_FNX = "ERR Only one of FXX or FNX arguments can be specified";
+
+export function onlyOneExpiry(alternative: string): string {
+  return `ERR Only one of EX, PX, EXAT, PXAT or ${alternative} arguments can be specified`;
+}
+
+export function unknownArgument(word: ByteString): string {
+  return `ERR unknown argument: ${shown(word, Infinity)}`;
+}
+
 export const ERR_OUT_OF_RANGE = "ERR value is out of range";
 export const ERR_LCS_NO_STRINGS = "ERR The specified keys must contain string values";
 export const ERR_LCS_LENGTH_AND_INDEXES = "ERR If you want both the length and indexes, please just use IDX.";
@@ -130,8 +155,6 @@ export const ERR_XREAD_UNBALANCED =
 export const ERR_GREATER_WITHOUT_GROUP =
   "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 export const ERR_GROUP_MISSING = "ERR Missing GROUP option for XREADGROUP";
-export const ERR_DOLLAR_IN_GROUP =
-  "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.";
 export const ERR_GROUP_EXISTS = "BUSYGROUP Consumer Group name already exists";
 export const ERR_GROUP_NEEDS_STREAM =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";
@@ -191,6 +214,8 @@ export const ERR_TIMEOUT_NEGATIVE = "ERR timeout is negative";
 export const ERR_PAUSE_MODE = "ERR CLIENT PAUSE mode must be WRITE or ALL";
 export const ERR_NO_SUCH_CLIENT = "ERR No such client";
 export const ERR_KILL_ID = "ERR client-id should be greater than 0";
+export const ERR_AGE_NOT_INTEGER = "ERR maxage is not an integer or out of range";
+export const ERR_AGE_NOT_POSITIVE = "ERR maxage should be greater than 0";
 export const ERR_CLIENT_ID = "ERR Invalid client ID";
 export const ERR_UNBLOCK_REASON = "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR";
 export const ERR_CACHING_WITHOUT_TRACKING =
@@ -217,6 +242,10 @@ export const ERR_MOVE_IN_CLUSTER = "ERR MOVE is not allowed in cluster mode";
 export const ERR_COPY_IN_CLUSTER = "ERR Copying to another database is not allowed in cluster mode";
 export const ERR_SLOT = "ERR Invalid slot";
 export const ERR_SLOT_OR_COUNT = "ERR Invalid slot or number of keys";
+export const ERR_SLOT_RANGE = "ERR Invalid or out of range slot";
+export const ERR_SLOT_METRIC = "ERR Unrecognized sort metric for ORDERBY.";
+export const ERR_SLOT_LIMIT = "ERR Limit has to lie in between 1 and 16384 (maximum number of slots).";
+export const ERR_SLOT_FILTERS = "ERR Multiple filters of the same type are disallowed.";
 export const ERR_NOT_A_MASTER = "ERR The specified node is not a master";
 export const ERR_FOLLOWS_LEADER =
   "ERR This node follows the leader of its cluster. Use `basalt raft transfer` to make it the leader";
@@ -323,6 +352,14 @@ export function noSamples(event: ByteString): string {
 /** For a known subcommand with a wrong number of arguments, and for DEBUG, which parses its arguments itself. */
 export function wrongSubcommandWords(container: string, word: ByteString): string {
   return `ERR unknown subcommand or wrong number of arguments for '${shown(word)}'. Try ${container} HELP.`;
+}
+
+export function lastIdInGroup(id: string): string {
+  return `ERR The ${id} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The ${id} ID would just return an empty result set.`;
+}
+
+export function slotsReversed(first: number, last: number): string {
+  return `ERR Start slot number ${first} is greater than end slot number ${last}`;
 }
 
 export function notWhileSubscribed(command: string): string {

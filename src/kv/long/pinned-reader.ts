@@ -132,6 +132,11 @@ export class PinnedReader implements Reader {
     return answerOf((done) => this.view.sampleSlots(range, done));
   }
 
+  expireFields({ header }: { header: ValueHeader }): ValueHeader {
+    this.fixTime();
+    return header;
+  }
+
   fixTime(): void {
     this.needsFixedTime = true;
   }

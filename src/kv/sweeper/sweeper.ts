@@ -1,4 +1,4 @@
-// The sweeper reclaims garbage in the background: expired keys, elements whose incarnation no header names any more,
+// The sweeper reclaims garbage in the background: expired keys and fields, elements whose incarnation no header names any more,
 // and flushed databases.
 //
 // 1. Storage looks through the rows on its loader threads, at a limited rate, and names candidates.
@@ -17,14 +17,16 @@ import {
   databaseRange,
   databaseTombstoneKey,
   elementPrefixLength,
+  hasElementRows,
+  owningVersion,
   parseElementKey,
   u32String,
   userKeyOfHeader,
   versionBytes,
-  hasElementRows,
 } from "../../storage/index";
 import type { Garbage, Storage } from "../../storage/index";
 import type { Evaluator } from "../evaluator";
+import { hasDueFields } from "../hash-fields/expired-fields";
 import { GarbagePass } from "./garbage-pass";
 import { SharedPause } from "./shared-pause";
 import { notReady } from "../steps";
@@ -58,6 +60,11 @@ const STEP_MS = 100;
 const IDLE_MS = 1000;
 /** The longest rest. If the rule for resting were ever wrong, garbage would still be found after this time. */
 const REST_MAX_MS = 60_000;
+/** Expired fields of hashes are deleted in turns of about this many, with a pause in between. */
+const FIELDS_A_TURN = 500;
+const FIELDS_PAUSE_MS = 5;
+/** Rewriting a header takes as long as deleting this many fields. */
+const FIELDS_OF_A_HEADER = 10;
 
 export function idlePause(scheduler: Scheduler): SharedPause {
   return new SharedPause(scheduler, IDLE_MS);
@@ -75,6 +82,9 @@ export class Sweeper {
   private settledIndex = -1;
   /** Candidates that wait for a header from disk. */
   private loading = 0;
+  /** The header keys of hashes with due fields. The pass goes on when none is left. */
+  private readonly dueHashes = new Set<ByteString>();
+  private fieldsInTurn = 0;
   private cancel: (() => void) | undefined;
   private stopped = false;
   /** If false, expired keys stay until a command meets them. */
@@ -124,7 +134,10 @@ export class Sweeper {
     const { evaluator } = this;
     const { storage, group, rowsPerSecond, isHeld } = this.options;
     if (!evaluator.available) return this.schedule(IDLE_MS);
-    if (evaluator.congested || this.loading > 0 || isHeld?.() === true) return this.schedule(STEP_MS);
+    if (evaluator.congested || isHeld?.() === true) return this.schedule(STEP_MS);
+    if (this.loading > 0) return this.schedule(this.fieldsInTurn > 0 ? FIELDS_PAUSE_MS : STEP_MS);
+    this.fieldsInTurn = 0;
+    if (this.dueHashes.size > 0) return this.sweepFields();
     if (this.next === undefined) {
       if (this.isResting) {
         this.restedMs += IDLE_MS;
@@ -192,8 +205,34 @@ export class Sweeper {
     if (ownership.hides(key)) return false;
     const header = session.header(databaseOfKey(key), userKeyOfHeader(key));
     if (header === notReady) return notReady;
-    if (!session.hasWritten) return false;
+    if (header !== null && hasDueFields(header, session.nowMs)) this.dueHashes.add(key);
+    if (!session.hasWritten) return this.dueHashes.has(key);
     this.statistics.expiredTotal++;
+    return true;
+  }
+
+  private sweepFields(): void {
+    for (const key of this.dueHashes) {
+      if (this.fieldsInTurn >= FIELDS_A_TURN) break;
+      this.dueHashes.delete(key);
+      this.fieldsInTurn += FIELDS_OF_A_HEADER;
+      if (this.expires) this.evaluate(() => this.expireFields(key));
+    }
+    this.schedule(FIELDS_PAUSE_MS);
+  }
+
+  /** A hash that still has due fields afterwards goes to the end of the queue. */
+  private expireFields(row: ByteString): boolean | typeof notReady {
+    const { session, ownership } = this.evaluator;
+    if (ownership.hides(row)) return false;
+    const [database, key] = [databaseOfKey(row), userKeyOfHeader(row)];
+    const header = session.header(database, key);
+    if (header === notReady) return notReady;
+    if (header === null || !hasDueFields(header, session.nowMs)) return false;
+    const changed = session.expireFields({ database, key, header }, FIELDS_A_TURN);
+    if (changed === notReady) return notReady;
+    this.fieldsInTurn += header.length - changed.length;
+    if (hasDueFields(changed, session.nowMs)) this.dueHashes.add(row);
     return true;
   }
 
@@ -207,7 +246,8 @@ export class Sweeper {
     const header = ownership.hides(prefix) ? null : session.header(parts.db, parts.userKey);
     if (header === notReady) return notReady;
     if (header !== null && hasElementRows(header)) {
-      if (versionBytes(header.versionMs, header.versionCounter) === parts.version) return false;
+      if (versionBytes(header.versionMs, header.versionCounter) === owningVersion(parts.version))
+        return false;
     }
     session.deleteGarbage(prefix, upper);
     session.delete(collectionTombstoneKey(prefix));

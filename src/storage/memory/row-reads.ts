@@ -31,6 +31,7 @@ import type {
 } from "../types";
 import { decodeValueHeader, versionBytes } from "../value-header";
 import type { RowImage } from "./ordered-map";
+import { firstExpiryOf, owningVersion } from "../field-times";
 
 /** Length of the group (u32) that precedes each logical key. */
 export const GROUP_PREFIX_BYTES = 4;
@@ -144,7 +145,7 @@ class GarbageSearch {
     const db = databaseOfKey(key);
     if (this.isDatabaseGone(db)) return databaseRange(space, db).upper;
     if (space === Space.header) {
-      const { expiryMs } = decodeValueHeader(value);
+      const expiryMs = firstExpiryOf(decodeValueHeader(value));
       if (expiryMs !== 0 && expiryMs <= this.request.nowMs) this.expired.push(key);
       else if (expiryMs !== 0 && (this.nextExpiryMs === 0 || expiryMs < this.nextExpiryMs))
         this.nextExpiryMs = expiryMs;
@@ -187,7 +188,7 @@ class GarbageSearch {
     const value = this.image.get(this.prefix + headerKeyOfElement(elements));
     if (value === undefined) return true;
     const { versionMs, versionCounter } = decodeValueHeader(value);
-    return versionBytes(versionMs, versionCounter) !== elements.slice(-VERSION_BYTES);
+    return versionBytes(versionMs, versionCounter) !== owningVersion(elements.slice(-VERSION_BYTES));
   }
 }
 

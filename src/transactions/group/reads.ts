@@ -7,7 +7,7 @@
 // does, locks all of them. These locks are only in the leader's memory. They let others read, but not write.
 import { assert } from "../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../base/index";
-import { Space, hasElementRows } from "../../storage/index";
+import { Space, hasElementRows, nextExpiryOf } from "../../storage/index";
 import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, notReady } from "../../kv/index";
 import type { NotReady, Session } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
@@ -278,9 +278,9 @@ function headerOf(
   if (header === notReady || header === null) return header;
   // Elements change without their header, and the client reads them from committed data. So WATCH waits for all earlier writes.
   if (isWatch && hasElementRows(header)) session.observeAll();
-  const { value, expiryMs } = header;
+  const { value } = header;
   assert(value !== null, "a live header has a value");
-  return { value, expiryMs };
+  return { value, expiryMs: nextExpiryOf(header, session.nowMs) };
 }
 
 function areReady<T>(answers: T[]): answers is Exclude<T, NotReady>[] {

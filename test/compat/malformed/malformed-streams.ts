@@ -123,7 +123,8 @@ export const MALFORMED_STREAM_COMMANDS: readonly (readonly ByteString[])[] = [
     ["XDEL", "m:x", id],
     ["XSETID", "m:x", id],
     ["XSETID", "m:x", "900", "MAXDELETEDID", id],
-    ["XREAD", "STREAMS", "m:x", id],
+    // Redis 7.0 does not know that "+" asks for the last entry.
+    ["XREAD", "STREAMS", "m:x", id === "+" ? "-" : id],
     ["DEL", "m:x"],
     ["XADD", "m:x", "5-5", "a", "b"],
   ]),

@@ -72,6 +72,7 @@ class Groups {
       wantsPrevious: false,
       created: () => undefined,
       expired: () => undefined,
+      fieldsExpired: () => undefined,
     },
     transport: {
       request: (_node, group, request, done) => {

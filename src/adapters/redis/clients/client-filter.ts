@@ -3,7 +3,14 @@ import type { Arguments } from "../../../resp/index";
 import type { ByteString } from "../../../base/index";
 import type { User, Users } from "../../../access/index";
 import type { ClientContext } from "../table/context";
-import { ERR_KILL_ID, ERR_SYNTAX, noSuchUser, unknownClientType } from "../errors";
+import {
+  ERR_AGE_NOT_INTEGER,
+  ERR_AGE_NOT_POSITIVE,
+  ERR_KILL_ID,
+  ERR_SYNTAX,
+  noSuchUser,
+  unknownClientType,
+} from "../errors";
 import { clientTypeNamed, typeOf } from "./client-listing";
 import type { ClientType } from "./client-listing";
 
@@ -13,6 +20,8 @@ export interface ClientFilter {
   address?: ByteString;
   localAddress?: ByteString;
   user?: User;
+  /** MAXAGE: spares the clients that are younger. */
+  minAgeMs?: number;
   /** Spares the client that sent the command. */
   skipsMe: boolean;
 }
@@ -27,6 +36,11 @@ export function parseFilter(args: Arguments, from: number, users: Users): Client
       const id = args.safeInteger(value);
       if (id === undefined || id < 1) return ERR_KILL_ID;
       filter.id = id;
+    } else if (args.isWord(i, "MAXAGE")) {
+      const seconds = args.bigInteger(value);
+      if (seconds === undefined) return ERR_AGE_NOT_INTEGER;
+      if (seconds < 1n) return ERR_AGE_NOT_POSITIVE;
+      filter.minAgeMs = Number(seconds) * 1000;
     } else if (args.isWord(i, "TYPE")) {
       const type = clientTypeNamed(args.string(value));
       if (type === undefined) return unknownClientType(args.string(value));
@@ -50,7 +64,13 @@ export function parseFilter(args: Arguments, from: number, users: Users): Client
   return filter;
 }
 
-export function isMeant(connection: ClientContext, filter: ClientFilter, me: ClientContext): boolean {
+export function isMeant(
+  connection: ClientContext,
+  filter: ClientFilter,
+  me: ClientContext,
+  nowMs: number,
+): boolean {
+  if (filter.minAgeMs !== undefined && nowMs - connection.createdAtMs < filter.minAgeMs) return false;
   if (filter.skipsMe && connection === me) return false;
   if (filter.id !== undefined && connection.id !== filter.id) return false;
   if (filter.user !== undefined && connection.user !== filter.user) return false;

@@ -17,6 +17,8 @@ import { CONNECTION_COMMANDS } from "./clients/connection-commands";
 import { COUNTER_COMMANDS } from "./strings/counters";
 import { DEBUG_COMMANDS } from "./server/debug";
 import { EXPIRY_COMMANDS } from "./keys/expiry";
+import { FIELD_EXPIRY_COMMANDS } from "./hashes/field-expiry";
+import { TIMED_FIELD_COMMANDS } from "./hashes/timed-fields";
 import { HASH_CONTENT_COMMANDS } from "./hashes/hash-contents";
 import { HASH_COUNTER_COMMANDS } from "./hashes/hash-counters";
 import { HASH_RANDOM_COMMANDS } from "./hashes/hash-random";
@@ -54,16 +56,19 @@ import { SCAN_COMMANDS } from "./keyspace/scan";
 import { GEO_COMMANDS } from "./geo/index";
 import { SORTED_SET_COMMANDS } from "./sorted-sets/index";
 import { LCS_COMMANDS } from "./strings/lcs";
+import { MODULE_COMMANDS } from "./server/modules";
 import { MONITOR_COMMANDS } from "./clients/monitor";
 import { PUBSUB_COMMANDS } from "./clients/pubsub";
 import { STREAM_COMMANDS } from "./streams/index";
 import { STRING_ENDING_COMMANDS } from "./strings/string-endings";
+import { STRING_PAIR_COMMANDS } from "./strings/string-pairs";
 import { STRING_RANGE_COMMANDS } from "./strings/string-ranges";
 import { STRING_COMMANDS } from "./strings/strings";
 import { TRANSACTION_COMMANDS } from "./transactions/transactions";
 
 export const ALL_COMMANDS: readonly CommandSpec[] = [
   ...STRING_COMMANDS,
+  ...STRING_PAIR_COMMANDS,
   ...STRING_ENDING_COMMANDS,
   ...STRING_RANGE_COMMANDS,
   ...LCS_COMMANDS,
@@ -77,6 +82,8 @@ export const ALL_COMMANDS: readonly CommandSpec[] = [
   ...HASH_COUNTER_COMMANDS,
   ...HASH_CONTENT_COMMANDS,
   ...HASH_RANDOM_COMMANDS,
+  ...FIELD_EXPIRY_COMMANDS,
+  ...TIMED_FIELD_COMMANDS,
   ...GEO_COMMANDS,
   ...SET_COMMANDS,
   ...SET_CONTENT_COMMANDS,
@@ -113,6 +120,7 @@ export const ALL_COMMANDS: readonly CommandSpec[] = [
   ...SENTINEL_COMMANDS,
   ...CONFIG_COMMANDS,
   ...PERSISTENCE_COMMANDS,
+  ...MODULE_COMMANDS,
   ...SLOWLOG_COMMANDS,
   ...LATENCY_COMMANDS,
   ...DEBUG_COMMANDS,

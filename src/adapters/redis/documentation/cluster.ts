@@ -15,6 +15,13 @@ export const CLUSTER_DOCUMENTATION: readonly DocumentationGroup[] = [
         "<node-id>",
       ],
       [
+        "cluster|slot-stats",
+        "8.2.0",
+        "O(N), N: keys in the slots",
+        "Counts the keys in each hash slot.",
+        "filter(SLOTSRANGE=slotsrange{<start-slot:integer> <end-slot:integer>} | ORDERBY=orderby{<metric> LIMIT=<limit:integer>? order(ASC | DESC)?})",
+      ],
+      [
         "cluster|countkeysinslot",
         "3.0.0",
         "O(N), N: keys in the slot",

@@ -167,6 +167,9 @@ export const SERVER_DOCUMENTATION: readonly DocumentationGroup[] = [
         "Estimates the memory of a key and its value.",
         "<key#0> SAMPLES=<count:integer>?",
       ],
+      ["module", "4.0.0", "Depends on the subcommand.", "Asks about modules.", ""],
+      ["module|help", "5.0.0", "O(1)", "Lists the subcommands of MODULE.", ""],
+      ["module|list", "4.0.0", "O(1)", "Lists the loaded modules. Basalt has none.", ""],
       ["monitor", "1.0.0", "-", "Shows all commands as they are executed.", ""],
       [
         "replicaof",

@@ -68,6 +68,13 @@ export const STRINGS_DOCUMENTATION: readonly DocumentationGroup[] = [
       ["mget", "1.0.0", "O(N), N: keys", "Returns the strings at several keys.", "<key#0>*"],
       ["mset", "1.0.1", "O(N), N: keys", "Sets the strings at several keys.", "key_value{<key#0> <value>}*"],
       [
+        "msetex",
+        "8.4.0",
+        "O(N), N: keys",
+        "Sets the strings at several keys, with one expiry for all.",
+        "<numkeys:integer> data{<key#0> <value>}* condition(NX | XX)? expiration(EX=<seconds:integer> | PX=<milliseconds:integer> | EXAT=<unix-time-seconds:unix-time> | PXAT=<unix-time-milliseconds:unix-time> | KEEPTTL)?",
+      ],
+      [
         "msetnx",
         "1.0.1",
         "O(N), N: keys",
@@ -86,7 +93,7 @@ export const STRINGS_DOCUMENTATION: readonly DocumentationGroup[] = [
         "1.0.0",
         "O(1)",
         "Sets the string at a key and replaces any other value.",
-        "<key#0> <value> condition(NX | XX)?@2.6.12 GET?@6.2.0 expiration(EX=<seconds:integer>@2.6.12 | PX=<milliseconds:integer>@2.6.12 | EXAT=<unix-time-seconds:unix-time>@6.2.0 | PXAT=<unix-time-milliseconds:unix-time>@6.2.0 | KEEPTTL@6.0.0)?",
+        "<key#0> <value> condition(NX | XX | IFEQ=<ifeq-value>@8.4.0)?@2.6.12 GET?@6.2.0 expiration(EX=<seconds:integer>@2.6.12 | PX=<milliseconds:integer>@2.6.12 | EXAT=<unix-time-seconds:unix-time>@6.2.0 | PXAT=<unix-time-milliseconds:unix-time>@6.2.0 | KEEPTTL@6.0.0)?",
       ],
       [
         "setex",

@@ -44,6 +44,11 @@ export class Notifications implements KeyEvents {
     if (this.wants(KeyspaceEvent.expired)) this.tell(session, database, "expired", key);
   }
 
+  fieldsExpired(session: Session, database: number, key: ByteString, wereAll: boolean): void {
+    if (this.wants(KeyspaceEvent.hash)) this.tell(session, database, "hexpired", key);
+    if (wereAll && this.wants(KeyspaceEvent.generic)) this.tell(session, database, "del", key);
+  }
+
   /** Publishes an event at the end of the evaluation, on the channels that are turned on. */
   tell(announcer: Announcer, database: number, event: string, key: ByteString): void {
     const places = this.settings.keyspaceEvents & PLACES;

@@ -239,5 +239,5 @@ function isRead({ commands }: CommandRequest): boolean {
 }
 
 function isProtocolError(reply: Reply): boolean {
-  return reply instanceof ReplyError && reply.message.startsWith("ERR Protocol error");
+  return reply instanceof ReplyError && /^ERR Protocol error/.test(reply.message);
 }

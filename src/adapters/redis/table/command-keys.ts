@@ -14,7 +14,8 @@ export function keyPositions(spec: CommandSpec, args: Arguments, nameAt = 0): re
 /** The positions of the keys that one specification describes. */
 export function positionsAt(keys: KeyPlaces, args: Arguments, nameAt: number): readonly number[] {
   if (keys === "unknown") return [];
-  if (typeof keys === "number") return countedKeys(args, nameAt + keys);
+  if (typeof keys === "number") return countedKeys(args, nameAt + keys, 1);
+  if ("countAt" in keys) return countedKeys(args, nameAt + keys.countAt, keys.step);
   if ("keyword" in keys) return keysBehind(keys, args, nameAt);
   const [first, lastKey, step] = keys;
   const positions: number[] = [];
@@ -25,10 +26,10 @@ export function positionsAt(keys: KeyPlaces, args: Arguments, nameAt: number): r
 }
 
 /** The keys behind the word that says how many there are. There are none if that word is wrong. */
-function countedKeys(args: Arguments, countAt: number): number[] {
+function countedKeys(args: Arguments, countAt: number, step: number): number[] {
   const count = countAt < args.count ? (args.safeInteger(countAt) ?? 0) : 0;
-  if (count < 1 || count >= args.count - countAt) return [];
-  return Array.from({ length: count }, (_, i) => countAt + 1 + i);
+  if (count < 1 || count * step >= args.count - countAt) return [];
+  return Array.from({ length: count }, (_, i) => countAt + 1 + i * step);
 }
 
 function keysBehind({ keyword, from, isHalf }: KeysBehindWord, args: Arguments, nameAt: number): number[] {

@@ -77,7 +77,13 @@ export type CommandFlag =
  * unknown if they depend on the data.
  */
 export type KeyPlaces =
-  readonly [first: number, last: number, step: number] | number | KeysBehindWord | "unknown";
+  readonly [first: number, last: number, step: number] | number | CountedKeys | KeysBehindWord | "unknown";
+
+/** Counted keys with other words between them. */
+export interface CountedKeys {
+  readonly countAt: number;
+  readonly step: number;
+}
 
 export interface KeysBehindWord {
   readonly keyword: string;

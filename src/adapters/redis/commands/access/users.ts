@@ -9,11 +9,12 @@ import type { Selector, UserChanges } from "../../../../access/index";
 import {
   DEFAULT_USER,
   encodeUser,
-  rowOfChanged,
   hasSpaces,
   joinSelectors,
   lineOfUser,
   readUsers,
+  rowOfChanged,
+  ruleAboveLevel,
   storeUsers,
   storedNames,
   storedUser,
@@ -36,7 +37,7 @@ import { beforeUnkeyedChange } from "../unkeyed-rows";
 
 /** Stores changed users. All nodes learn of them when that is committed, and this one immediately. */
 function* store({ connection, server, session }: CommandContext, changed: UserChanges["rows"]): Steps {
-  const changes = yield* storeUsers(session, changed, server.access.users.unstored);
+  const changes = yield* storeUsers(session, server.level, changed, server.access.users.unstored);
   session.announce((awaited) => {
     server.access.changed(changes, awaited);
     connection.awaitsAllNodes = true;
@@ -53,7 +54,7 @@ export function* setuser(context: CommandContext): Steps {
   if (!Array.isArray(rules)) return reply.error(unclosedSelector(rules.unclosed));
   yield* beforeUnkeyedChange(context);
   const user = users.rulesOf(name, yield* storedUser(session, name, users.unstored)).copy(users.defaults);
-  const refused = user.applyAll(rules);
+  const refused = ruleAboveLevel(rules, server.level) ?? user.applyAll(rules);
   if (refused !== undefined) return reply.error(refusedRule(refused.rule, refused.reason));
   yield* store(context, new Map([[name, yield* rowOfChanged(session, users, server.level, name, user)]]));
   reply.ok();

@@ -86,7 +86,7 @@ function kill(context: CommandContext): void {
   if (typeof filter === "string") return reply.error(filter);
   let killed = 0;
   for (const connection of server.clients.values()) {
-    if (connection.isClosed || !isMeant(connection, filter, me)) continue;
+    if (connection.isClosed || !isMeant(connection, filter, me, server.clock.wallMs())) continue;
     killed++;
     if (connection === me) me.closeAfterReply();
     else connection.cutOff();

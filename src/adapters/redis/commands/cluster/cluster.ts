@@ -23,6 +23,7 @@ import { helpOf } from "../introspection/containers";
 import { HEADER_PAGE, keysOf } from "../keyspace/header-page";
 import { readSlots } from "../read-steps";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
+import { slotStatistics } from "./slot-statistics";
 
 const BY_LEADER = "the leader always serves all slots";
 const BY_RAFT = "use `basalt raft` to add, remove or promote nodes and to choose the leader";
@@ -37,6 +38,7 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   flushslots: BY_LEADER,
   "set-config-epoch": BY_LEADER,
   setslot: BY_LEADER,
+  syncslots: "Basalt moves slots between its shards by itself",
   failover: BY_RAFT,
   forget: BY_RAFT,
   meet: BY_RAFT,
@@ -215,6 +217,15 @@ const SUBCOMMANDS: readonly CommandSpec[] = [
     ...OF_CLUSTER,
     ...UNSTEADY,
     function: { kind: "local", run: getkeysinslot },
+  },
+  {
+    name: "slot-stats",
+    arity: -4,
+    ...OF_CLUSTER,
+    flags: ["loading", "stale"],
+    tips: ["nondeterministic_output", "request_policy:all_shards"],
+    since: "8.2.0",
+    function: { kind: "local", run: slotStatistics },
   },
   {
     name: "replicas",

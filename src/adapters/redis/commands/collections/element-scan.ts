@@ -6,8 +6,8 @@
 // at 1,000 elements, whatever the parameters say. A collection in its header row is always returned whole.
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { loaded } from "../../../../kv/index";
-import type { Page, Steps } from "../../../../kv/index";
+import { liveHashOf, loaded } from "../../../../kv/index";
+import type { LiveHash, Page, Steps } from "../../../../kv/index";
 import {
   ValueEncoding,
   ValueType,
@@ -24,7 +24,7 @@ import { scanOptionsOf } from "../keyspace/scan-options";
 import type { ScanOptions } from "../keyspace/scan-options";
 import { countLookup, isWrongType } from "../lookup";
 import { elementsOf } from "../strings/string-values";
-import type { CollectionType, StoredValue } from "./collection-type";
+import type { CollectionType } from "./collection-type";
 import { ELEMENTS_A_TURN, eachNamedElement } from "./named-elements";
 
 /** One more than the highest hash. */
@@ -37,8 +37,8 @@ class ElementFilter {
   private readonly withContents: boolean;
   private readonly glob: ScanOptions["glob"];
 
-  constructor(type: number, { glob }: ScanOptions) {
-    this.withContents = type === ValueType.hash;
+  constructor(type: number, { glob, withoutValues }: ScanOptions) {
+    this.withContents = type === ValueType.hash && !withoutValues;
     this.glob = glob;
   }
 
@@ -77,27 +77,27 @@ export function* scanElements(context: CommandContext, type: number, ofType: Col
     replyCursor(context, HASHES_END);
     return reply.array(0);
   }
-  const options = scanOptionsOf(args, 3, false);
+  const options = scanOptionsOf(args, 3, type === ValueType.hash ? "NOVALUES" : undefined);
   if (typeof options === "string") return reply.error(options);
 
-  const value = { database, key, header };
+  const value = yield* loaded(() => liveHashOf(reader, { database, key, header }));
   const filter = new ElementFilter(type, options);
   if (header.length > ELEMENTS_A_TURN) yield "long";
   const isWhole =
-    header.encoding === ValueEncoding.packed ||
+    value.header.encoding === ValueEncoding.packed ||
     (header.length <= ELEMENTS_A_TURN &&
+      !value.isFiltered &&
       (yield* loaded(() => ofType.encodingName(reader, value, server.settings))) !== "hashtable");
   let next = HASHES_END;
   if (isWhole) yield* eachNamedElement(reader, value, (name, content) => filter.add([name], [content]));
-  else next = yield* findElements(context, value, cursor, options.count, filter);
+  else next = yield* findElements(value, cursor, options.count, filter);
   replyCursor(context, next);
   yield* filter.found.replyWith(reply);
 }
 
 /** Finds about `count` elements from a hash on. Returns the hash at which the next page begins. */
 function* findElements(
-  { reader }: CommandContext,
-  { database, key, header }: StoredValue,
+  { database, key, header, reader }: LiveHash,
   cursor: number,
   count: number,
   filter: ElementFilter,

@@ -1,14 +1,13 @@
 // HGETALL, HKEYS and HVALS, which return a whole hash.
 import type { ByteString } from "../../../../base/index";
-import { notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
+import { counted, notReady } from "../../../../kv/index";
+import type { LiveHash, NotReady, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ValueEncoding, ValueType } from "../../../../storage/index";
+import { ValueEncoding } from "../../../../storage/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
 import { ELEMENTS_A_TURN, eachNamedElement } from "../collections/named-elements";
 import { replyWithPacked } from "../collections/packed-elements";
-import { lookUpCollection } from "../lookup";
+import { lookUpHash } from "./hash-access";
 
 interface WholeHashReply {
   readonly head: (reply: ReplyWriter, length: number) => void;
@@ -21,7 +20,7 @@ interface WholeHashReply {
 function wholeHash(form: WholeHashReply): (context: CommandContext) => void | NotReady | Steps {
   return (context): void | NotReady | Steps => {
     const { reply } = context;
-    const hash = lookUpCollection(context, ValueType.hash, (to) => form.head(to, 0));
+    const hash = lookUpHash(context, (to) => form.head(to, 0));
     if (hash === notReady) return notReady;
     if (hash === undefined) return;
     const { encoding, length, rest } = hash.header;
@@ -31,11 +30,11 @@ function wholeHash(form: WholeHashReply): (context: CommandContext) => void | No
   };
 }
 
-function* largeHash({ reader, reply }: CommandContext, hash: StoredValue, form: WholeHashReply): Steps {
-  const { length } = hash.header;
-  if (length > ELEMENTS_A_TURN) yield "long";
-  form.head(reply, length);
-  yield* eachNamedElement(reader, hash, (field, value) => form.element(reply, field, value));
+function* largeHash({ reply }: CommandContext, found: LiveHash, form: WholeHashReply): Steps {
+  if (found.header.length > ELEMENTS_A_TURN) yield "long";
+  const hash = yield* counted(found);
+  form.head(reply, hash.header.length);
+  yield* eachNamedElement(hash.reader, hash, (field, value) => form.element(reply, field, value));
 }
 
 const hgetall = wholeHash({

@@ -14,11 +14,11 @@ import {
 } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { refusesNames } from "../collections/long-names";
-import { contentOf, putElements } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
 import { integerOf, sumOf } from "../strings/counters";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "../strings/long-double";
+import { changeValue } from "./hash-access";
 
 /**
  * Replaces the value of the field by the result of `change`, which gets null for a missing field. It returns undefined if
@@ -36,12 +36,8 @@ function changeField(
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return undefined;
   const field = args.string(2);
-  const old = header === null ? null : contentOf(session, { database, key, header }, field);
-  if (old === notReady) return notReady;
-  const value = change(old);
-  if (value === undefined) return undefined;
-  if (putElements(session, ValueType.hash, { database, key, header }, [field], [value]) === notReady)
-    return notReady;
+  const value = changeValue(session, { database, key, header }, field, change);
+  if (value === notReady || value === undefined) return value;
   notify(context, NotificationClass.hash, event, key);
   return value;
 }

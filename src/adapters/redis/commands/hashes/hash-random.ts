@@ -2,13 +2,12 @@
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { ValueType } from "../../../../storage/index";
 import { ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { contentOf } from "../collections/named-elements";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
 import { randomCountOf } from "../collections/random-count";
-import { lookUpCollection } from "../lookup";
+import { countedHash } from "./hash-access";
 
 /** Redis refuses more pairs than this, because a reply could not count them. */
 const MAX_PAIRS = 2n ** 62n - 1n;
@@ -16,10 +15,11 @@ const MAX_PAIRS = 2n ** 62n - 1n;
 const FIELDS_A_TURN = 1000;
 
 function* hrandfield(context: CommandContext): Steps {
-  const { args, connection, reader, reply } = context;
+  const { args, connection, reply } = context;
   if (args.count === 2) {
-    const hash = yield* loaded(() => lookUpCollection(context, ValueType.hash, (to) => to.null()));
-    if (hash !== undefined) reply.bulk(yield* new ElementLottery(reader, hash, connection.random).draw());
+    const hash = yield* countedHash(context, (to) => to.null());
+    if (hash !== undefined)
+      reply.bulk(yield* new ElementLottery(hash.reader, hash, connection.random).draw());
     return;
   }
   const count = randomCountOf(args);
@@ -28,9 +28,10 @@ function* hrandfield(context: CommandContext): Steps {
   if (args.count > 4 || (args.count === 4 && !withValues)) return reply.error(ERR_SYNTAX);
   const given = args.bigInteger(2) ?? 0n;
   if (withValues && (given > MAX_PAIRS || given < -MAX_PAIRS)) return reply.error(ERR_OUT_OF_RANGE);
-  const hash = yield* loaded(() => lookUpCollection(context, ValueType.hash, (to) => to.array(0)));
+  const hash = yield* countedHash(context, (to) => to.array(0));
   if (hash === undefined) return;
 
+  const { reader } = hash;
   const { length } = hash.header;
   const fields = count < 0 ? -count : Math.min(count, length);
   if (fields > FIELDS_A_TURN) yield "long";

@@ -1,5 +1,6 @@
 // The facts about hashes that commands for all types (RENAME, COPY, OBJECT …) need.
 import { notReady } from "../../../../kv/index";
+import { hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
 import type { CollectionType } from "../collections/collection-type";
 import { eachNamedElement, smallElements } from "../collections/named-elements";
 
@@ -10,8 +11,14 @@ export const HASH_TYPE: CollectionType = {
   eachElement: eachNamedElement,
 
   encodingName(reader, value, { hashMaxListpackEntries, hashMaxListpackValue }) {
-    const elements = smallElements(reader, value, hashMaxListpackEntries, hashMaxListpackValue);
+    const elements = smallElements(
+      reader,
+      { ...value, header: withoutFieldTimes(value.header) },
+      hashMaxListpackEntries,
+      hashMaxListpackValue,
+    );
     if (elements === notReady) return notReady;
-    return elements === undefined ? "hashtable" : "listpack";
+    if (elements === undefined) return "hashtable";
+    return hasFieldTimes(value.header) ? "listpackex" : "listpack";
   },
 };

@@ -2,18 +2,19 @@
 //
 // Their cost depends on the number of given fields, not on the size of the hash. Deleting the last field deletes the key.
 import type { ByteString } from "../../../../base/index";
-import { ELEMENT_MAX_BYTES, notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
-import { ValueType } from "../../../../storage/index";
+import { ELEMENT_MAX_BYTES, counted, notReady } from "../../../../kv/index";
+import type { FieldEditor, LiveHash, NotReady, Steps } from "../../../../kv/index";
+import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import { ERR_TOO_LARGE, wrongArity } from "../../dispatch-errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
-import { contentOf, contentsOf, putElements } from "../collections/named-elements";
+import { contentOf, contentsOf } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType, lookUpCollection } from "../lookup";
+import { isWrongType } from "../lookup";
 import { eachPart } from "../many-arguments";
+import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 
 /** Puts the pairs of field and value in the arguments. Then calls `done` with the number of new fields. */
 function putFields(
@@ -32,7 +33,9 @@ function putFields(
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return;
   const put = (from: number, to: number): number | NotReady => {
-    const present = from === 2 ? header : context.session.header(database, key);
+    // An earlier try may have deleted expired fields.
+    const isFirst = from === 2 && (header === null || !hasFieldTimes(header));
+    const present = isFirst ? header : context.session.header(database, key);
     if (present === notReady) return notReady;
     const fields: ByteString[] = [];
     const values: ByteString[] = [];
@@ -40,8 +43,7 @@ function putFields(
       fields.push(args.string(i));
       values.push(args.string(i + 1));
     }
-    const hash = { database, key, header: present };
-    return putElements(context.session, ValueType.hash, hash, fields, values);
+    return putValues(context.session, { database, key, header: present }, fields, values);
   };
   return writeInChunks(context, 2, put, (added) => {
     notify(context, NotificationClass.hash, "hset", key);
@@ -64,30 +66,29 @@ function hsetnx(context: CommandContext): void | NotReady {
   const header = session.header(database, key);
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return;
-  const field = args.string(2);
-  const old = header === null ? null : contentOf(session, { database, key, header }, field);
-  if (old === notReady) return notReady;
-  if (old !== null) return reply.integer(0);
-  const added = putElements(session, ValueType.hash, { database, key, header }, [field], [args.string(3)]);
+  const ifAbsent = (old: ByteString | null): ByteString | undefined =>
+    old === null ? args.string(3) : undefined;
+  const added = changeValue(session, { database, key, header }, args.string(2), ifAbsent);
   if (added === notReady) return notReady;
+  if (added === undefined) return reply.integer(0);
   notify(context, NotificationClass.hash, "hset", key);
   reply.integer(1);
 }
 
 function hget(context: CommandContext): void | NotReady {
-  const { args, reader, reply } = context;
-  const hash = lookUpCollection(context, ValueType.hash, (to) => to.null());
+  const { args, reply } = context;
+  const hash = lookUpHash(context, (to) => to.null());
   if (hash === notReady) return notReady;
   if (hash === undefined) return;
-  const value = contentOf(reader, hash, args.string(2));
+  const value = contentOf(hash.reader, hash, args.string(2));
   if (value === notReady) return notReady;
   if (value === null) reply.null();
   else reply.bulk(value);
 }
 
 function hmget(context: CommandContext): void | NotReady | Steps {
-  const { args, reader, reply } = context;
-  const hash = lookUpCollection(context, ValueType.hash, (to) => {
+  const { args, reply } = context;
+  const hash = lookUpHash(context, (to) => {
     to.array(args.count - 2);
     for (let i = 2; i < args.count; i++) to.null();
   });
@@ -95,7 +96,7 @@ function hmget(context: CommandContext): void | NotReady | Steps {
   if (hash === undefined) return;
   return eachPart(context, 2, (from, to): void | NotReady => {
     const fields = Array.from({ length: to - from }, (_, i) => args.string(from + i));
-    const values = contentsOf(reader, hash, fields);
+    const values = contentsOf(hash.reader, hash, fields);
     if (values === notReady) return notReady;
     if (from === 2) reply.array(args.count - 2);
     for (const value of values) {
@@ -106,33 +107,57 @@ function hmget(context: CommandContext): void | NotReady | Steps {
 }
 
 function hexists(context: CommandContext): void | NotReady {
-  const { args, reader, reply } = context;
-  const hash = lookUpCollection(context, ValueType.hash, (to) => to.integer(0));
+  const { args, reply } = context;
+  const hash = lookUpHash(context, (to) => to.integer(0));
   if (hash === notReady) return notReady;
   if (hash === undefined) return;
-  const value = contentOf(reader, hash, args.string(2));
+  const value = contentOf(hash.reader, hash, args.string(2));
   if (value === notReady) return notReady;
   reply.integer(value === null ? 0 : 1);
 }
 
 function hstrlen(context: CommandContext): void | NotReady {
-  const { args, reader, reply } = context;
-  const hash = lookUpCollection(context, ValueType.hash, (to) => to.integer(0));
+  const { args, reply } = context;
+  const hash = lookUpHash(context, (to) => to.integer(0));
   if (hash === notReady) return notReady;
   if (hash === undefined) return;
-  const value = contentOf(reader, hash, args.string(2));
+  const value = contentOf(hash.reader, hash, args.string(2));
   if (value === notReady) return notReady;
   reply.integer(value === null ? 0 : value.length);
 }
 
-function hlen(context: CommandContext): void | NotReady {
-  const hash = lookUpCollection(context, ValueType.hash, (to) => to.integer(0));
+function hlen(context: CommandContext): void | NotReady | Steps {
+  const hash = lookUpHash(context, (to) => to.integer(0));
   if (hash === notReady) return notReady;
-  if (hash !== undefined) context.reply.integer(hash.header.length);
+  if (hash === undefined) return;
+  if (hash.isFiltered) return replyWithCount(context, hash);
+  context.reply.integer(hash.header.length);
+}
+
+function* replyWithCount({ reply }: CommandContext, hash: LiveHash): Steps {
+  reply.integer((yield* counted(hash)).header.length);
 }
 
 function hdel(context: CommandContext): void | NotReady | Steps {
+  const { args, connection, session } = context;
+  const header = session.header(session.database(connection.database), args.string(1));
+  if (header === notReady) return notReady;
+  if (header !== null && hasFieldTimes(header)) return deleteFields(context);
   return removeNamed(context, ValueType.hash, NotificationClass.hash, "hdel");
+}
+
+/** HDEL for a hash whose fields have times. */
+function* deleteFields(context: CommandContext): Steps {
+  const fields = { first: 2, count: context.args.count - 2, width: 1 };
+  let removed = 0;
+  const remove = (editor: FieldEditor, name: ByteString): boolean => {
+    const exists = editor.get(name) !== undefined;
+    editor.remove(name);
+    return exists;
+  };
+  const exists = yield* editFields(context, fields, remove, (wasRemoved) => (removed += Number(wasRemoved)));
+  if (removed > 0) tellRemoval(context, exists);
+  context.reply.integer(removed);
 }
 
 export const HASH_COMMANDS: readonly CommandSpec[] = [

@@ -57,10 +57,11 @@ function describeKeysOf(reply: ReplyWriter, { keys, access, notes }: KeySpecific
     reply.bulk("find_keys");
     return search(reply, "unknown", {});
   }
-  if (typeof keys === "number") {
-    search(reply, "index", { index: keys });
+  if (typeof keys === "number" || "countAt" in keys) {
+    const { countAt, step } = typeof keys === "number" ? { countAt: keys, step: 1 } : keys;
+    search(reply, "index", { index: countAt });
     reply.bulk("find_keys");
-    return search(reply, "keynum", { keynumidx: 0, firstkey: 1, keystep: 1 });
+    return search(reply, "keynum", { keynumidx: 0, firstkey: 1, keystep: step });
   }
   if ("keyword" in keys) {
     search(reply, "keyword", { keyword: keys.keyword, startfrom: keys.from });

@@ -3,14 +3,14 @@
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
-import { changedHeader } from "../../../../storage/index";
+import { keyExpiryOf, withKeyExpiry } from "../../../../storage/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
 import { NotificationClass, notify } from "../key-events";
 import { expiryTime } from "./expiry-time";
 import { countLookup } from "../lookup";
 
-interface Conditions {
+export interface Conditions {
   onlyWithout: boolean;
   onlyWith: boolean;
   onlyLater: boolean;
@@ -34,8 +34,8 @@ function conditionsOf(context: CommandContext): Conditions | string {
   return conditions;
 }
 
-/** Whether the options allow the change. The key now expires at `presentMs`; 0 means never. */
-function permitted(conditions: Conditions, presentMs: number, newMs: number): boolean {
+/** Whether the options allow the change. The key or field now expires at `presentMs`; 0 means never. */
+export function permitted(conditions: Conditions, presentMs: number, newMs: number): boolean {
   if (conditions.onlyWithout && presentMs !== 0) return false;
   if (conditions.onlyWith && presentMs === 0) return false;
   if (conditions.onlyLater && (presentMs === 0 || newMs <= presentMs)) return false;
@@ -58,14 +58,17 @@ function expireIn(
   const key = args.string(1);
   const header = session.header(database, key);
   if (header === notReady) return notReady;
-  if (header === null || (conditions !== undefined && !permitted(conditions, header.expiryMs, expiryMs))) {
+  if (
+    header === null ||
+    (conditions !== undefined && !permitted(conditions, keyExpiryOf(header), expiryMs))
+  ) {
     return reply.integer(0);
   }
   if (expiryMs <= session.nowMs) {
     session.removeHeader(database, key, header);
     notify(context, NotificationClass.generic, "del", key);
   } else {
-    session.putHeader(database, key, changedHeader(header, { expiryMs }));
+    session.putHeader(database, key, withKeyExpiry(header, expiryMs));
     notify(context, NotificationClass.generic, "expire", key);
   }
   reply.integer(1);
@@ -94,8 +97,9 @@ function expiry(context: CommandContext, unitMs: number, baseMs: number): void |
   if (header === notReady) return notReady;
   countLookup(context, header !== null);
   if (header === null) return reply.integer(-2);
-  if (header.expiryMs === 0) return reply.integer(-1);
-  const ms = header.expiryMs - baseMs;
+  const expiryMs = keyExpiryOf(header);
+  if (expiryMs === 0) return reply.integer(-1);
+  const ms = expiryMs - baseMs;
   reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / unitMs));
 }
 
@@ -121,8 +125,8 @@ function persist(context: CommandContext): void | NotReady {
   const key = args.string(1);
   const header = session.header(database, key);
   if (header === notReady) return notReady;
-  if (header === null || header.expiryMs === 0) return reply.integer(0);
-  session.putHeader(database, key, changedHeader(header, { expiryMs: 0 }));
+  if (header === null || keyExpiryOf(header) === 0) return reply.integer(0);
+  session.putHeader(database, key, withKeyExpiry(header, 0));
   notify(context, NotificationClass.generic, "persist", key);
   reply.integer(1);
 }

@@ -9,7 +9,10 @@ import type { Arguments } from "../../../../resp/index";
 import {
   HEADER_KEY_PREFIX_BYTES,
   ValueEncoding,
+  companionOf,
+  fieldTimesOf,
   hasElementRows,
+  hasFieldTimes,
   valueHeaderLength,
 } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
@@ -79,6 +82,10 @@ function* usage(context: CommandContext): Steps {
   if (kinds.some(({ count }) => Math.min(count, samples) > PAGE.maxRows)) yield "long";
   const elements = elementsOf(database, key, header);
   for (const kind of kinds) total += yield* bytesOfRows(reader, elements, kind, samples);
+  if (hasElementRows(header) && hasFieldTimes(header)) {
+    const times = { prefix: "", count: 2 * fieldTimesOf(header).count };
+    total += yield* bytesOfRows(reader, companionOf(elements), times, samples);
+  }
   reply.integer(total);
 }
 

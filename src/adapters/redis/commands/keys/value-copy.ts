@@ -8,7 +8,7 @@ import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Page, Reader, Steps } from "../../../../kv/index";
-import { ValueEncoding, hasElementRows } from "../../../../storage/index";
+import { ValueEncoding, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { CommandContext } from "../../table/context";
 import { STEP_BYTES } from "../pace";
@@ -39,7 +39,10 @@ export function* copyElements(
   const copy = { type, encoding, expiryMs, length, rest, ...session.newVersion() };
   const prefix = elementsOf(from.database, from.key, source);
   const target = elementsOf(to.database, to.key, copy);
-  const rows = (reader: Reader): Steps => copyRows(context, reader, prefix, target);
+  const rows = function* (reader: Reader): Steps {
+    yield* copyRows(context, reader, prefix, target);
+    if (hasFieldTimes(copy)) yield* copyRows(context, reader, companionOf(prefix), companionOf(target));
+  };
   yield* isLarge ? readPinned(context, rows) : rows(session);
   return copy;
 }

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import { bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { LOGICAL_DATABASES, isLive, loaded } from "../../../../kv/index";
+import { LOGICAL_DATABASES, eachField, isLive, liveHashOf, loaded } from "../../../../kv/index";
 import type { Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
 import {
   Space,
@@ -13,6 +13,8 @@ import {
   ValueType,
   databaseRange,
   decodeValueHeader,
+  hasFieldTimes,
+  keyExpiryOf,
   u32String,
   userKeyOfHeader,
 } from "../../../../storage/index";
@@ -76,7 +78,7 @@ function* valueDigest(
   header: ValueHeader,
 ): Steps<Buffer> {
   const hash = createHash("sha1");
-  hash.update(Buffer.of(header.type, header.expiryMs === 0 ? 0 : 1));
+  hash.update(Buffer.of(header.type, keyExpiryOf(header) === 0 ? 0 : 1));
   if (header.encoding === ValueEncoding.inline) {
     hash.update(bytesOf(header.rest));
     return hash.digest();
@@ -108,12 +110,17 @@ function* addInOrder(reader: Reader, hash: Hash, value: StoredValue): Steps {
 /** The combined digest of elements whose order does not matter. */
 function* unorderedElements(reader: Reader, value: StoredValue): Steps<Buffer> {
   const sum = Buffer.alloc(DIGEST_BYTES);
-  yield* collectionTypeOf(value.header.type).eachElement(reader, value, (name, content) => {
+  const add = (name: ByteString, content: ByteString, expires = false): void => {
     const hash = createHash("sha1");
     addBytes(hash, name);
     addBytes(hash, content);
+    if (expires) addBytes(hash, "expires");
     combine(sum, hash.digest());
-  });
+  };
+  if (hasFieldTimes(value.header)) {
+    const hash = yield* loaded(() => liveHashOf(reader, value));
+    yield* eachField(hash, (name, field) => add(name, field.value, field.expiryMs !== 0));
+  } else yield* collectionTypeOf(value.header.type).eachElement(reader, value, add);
   return sum;
 }
 

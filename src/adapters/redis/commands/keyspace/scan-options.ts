@@ -1,7 +1,7 @@
-// Parses the options of SCAN and HSCAN: MATCH, COUNT, and TYPE for SCAN alone.
+// Parses the options of SCAN and HSCAN: MATCH, COUNT, TYPE for SCAN alone, and NOVALUES for HSCAN alone.
 import type { ByteString } from "../../../../base/index";
 import type { Arguments } from "../../../../resp/index";
-import { ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
+import { ERR_NOT_INTEGER, ERR_NO_VALUES, ERR_SYNTAX } from "../../errors";
 import { Glob } from "../../../../base/index";
 
 const DEFAULT_COUNT = 10;
@@ -11,14 +11,26 @@ export interface ScanOptions {
   readonly glob: Glob | undefined;
   /** The name of a type in lower case. Unknown names are allowed, and match no key. */
   readonly type: ByteString | undefined;
+  readonly withoutValues: boolean;
 }
 
-/** The options from argument `from` on, or the error to reply with. */
-export function scanOptionsOf(args: Arguments, from: number, takesType: boolean): ScanOptions | string {
+/** The options from argument `from` on, or the error to reply with. `own` is the option that only this command has. */
+export function scanOptionsOf(
+  args: Arguments,
+  from: number,
+  own?: "TYPE" | "NOVALUES",
+): ScanOptions | string {
   let count = DEFAULT_COUNT;
   let glob: Glob | undefined;
   let type: ByteString | undefined;
+  let withoutValues = false;
   for (let i = from; i < args.count; i += 2) {
+    if (args.isWord(i, "NOVALUES")) {
+      if (own !== "NOVALUES") return ERR_NO_VALUES;
+      withoutValues = true;
+      i--;
+      continue;
+    }
     if (i + 1 === args.count) return ERR_SYNTAX;
     if (args.isWord(i, "COUNT")) {
       const wanted = args.safeInteger(i + 1) ?? args.bigInteger(i + 1);
@@ -27,11 +39,11 @@ export function scanOptionsOf(args: Arguments, from: number, takesType: boolean)
       count = Number(wanted);
     } else if (args.isWord(i, "MATCH")) {
       glob = new Glob(args.string(i + 1));
-    } else if (takesType && args.isWord(i, "TYPE")) {
+    } else if (own === "TYPE" && args.isWord(i, "TYPE")) {
       type = args.string(i + 1).toLowerCase();
     } else {
       return ERR_SYNTAX;
     }
   }
-  return { count, glob, type };
+  return { count, glob, type, withoutValues };
 }

@@ -24,7 +24,7 @@ import { scanOptionsOf } from "./scan-options";
 function* scan({ args, connection, reply }: CommandContext, views: readonly GroupView[]): Steps {
   const cursor = cursorOf(args.string(1), CURSOR_END);
   if (cursor === undefined) return reply.error(ERR_CURSOR);
-  const options = scanOptionsOf(args, 2, true);
+  const options = scanOptionsOf(args, 2, "TYPE");
   if (typeof options === "string") return reply.error(options);
 
   const { count, glob, type } = options;

@@ -16,9 +16,10 @@ import {
   databaseRange,
   decodeValueHeader,
   hasElementRows,
+  keyExpiryOf,
   userKeyOfHeader,
 } from "../../../../storage/index";
-import { rdbTypeOf, writeValue } from "./value-writer";
+import { rdbTypeOf, valueToWrite, writeValue } from "./value-writer";
 
 const HEADER_PAGE: ScanLimits = { maxRows: 1000, maxBytes: 256 * 1024 };
 const PART_BYTES = 64 * 1024;
@@ -77,9 +78,9 @@ function* writeKeys(reader: Reader, database: number, output: RdbOutput, flush: 
       const header = decodeValueHeader(page.values[at]!);
       if (!isLive(reader, header)) continue;
       const key = userKeyOfHeader(page.keys[at]!);
-      const value = { database, key, header };
-      keyHead(output, rdbTypeOf(value), key, header.expiryMs);
-      yield* writeValue(reader, value, output, flush);
+      const value = yield* valueToWrite(reader, { database, key, header });
+      keyHead(output, rdbTypeOf(value), key, keyExpiryOf(header));
+      yield* writeValue(value, output, flush);
       flush();
       if (hasElementRows(header)) yield "pause";
     }

@@ -1,17 +1,24 @@
-// DUMP returns a value in the form in which Redis serializes it. Redis 7.0 and later can restore it.
+// DUMP returns a value in the form in which Redis serializes it. Redis 7.0 and later can restore it, and Redis 7.4
+// and later a hash whose fields expire.
 //
 // The reply begins with the length of the whole. So a value of more than 16 MiB is serialized twice: first to measure it, and
 // then to send it. The first pass sees the same value as the second, because a long read uses a snapshot.
 import { loaded } from "../../../../kv/index";
-import type { Reader, Steps } from "../../../../kv/index";
-import { Crc64, PAYLOAD_END_BYTES, RdbOutput, payloadEnd } from "../../../../rdb/index";
-import { hasElementRows } from "../../../../storage/index";
+import type { LiveHash, Steps } from "../../../../kv/index";
+import {
+  Crc64,
+  FIELD_EXPIRY_VERSION,
+  PAYLOAD_END_BYTES,
+  RdbOutput,
+  WRITTEN_VERSION,
+  payloadEnd,
+} from "../../../../rdb/index";
+import { hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { FOUND_MAX_BYTES } from "../keyspace/found-items";
 import { countLookup } from "../lookup";
-import { rdbTypeOf, writeValue } from "./value-writer";
+import { rdbTypeOf, valueToWrite, writeValue } from "./value-writer";
 
 /** The output is passed on when it has this size. */
 const PART_BYTES = 64 * 1024;
@@ -23,13 +30,13 @@ function* dump(context: CommandContext): Steps {
   const header = yield* loaded(() => reader.header(database, key));
   countLookup(context, header !== null);
   if (header === null) return reply.null();
-  const value = { database, key, header };
   if (hasElementRows(header) && header.length > ELEMENTS_A_TURN) yield "long";
+  const value = yield* valueToWrite(reader, { database, key, header });
 
   const { rdbCompression } = context.server.settings;
   let parts: Buffer[] = [];
   let length = PAYLOAD_END_BYTES;
-  yield* eachPart(reader, value, rdbCompression, (part) => {
+  yield* eachPart(value, rdbCompression, (part) => {
     length += part.length;
     if (length <= FOUND_MAX_BYTES) parts.push(part);
     else parts = [];
@@ -40,23 +47,18 @@ function* dump(context: CommandContext): Steps {
     sum.add(part);
     reply.bytesFrom(part, 0, part.length);
   };
-  if (length > FOUND_MAX_BYTES) yield* eachPart(reader, value, rdbCompression, send);
+  if (length > FOUND_MAX_BYTES) yield* eachPart(value, rdbCompression, send);
   else for (const part of parts) send(part);
-  const end = payloadEnd(sum);
+  const end = payloadEnd(sum, hasFieldTimes(value.stored) ? FIELD_EXPIRY_VERSION : WRITTEN_VERSION);
   reply.bytesFrom(end, 0, end.length);
   reply.raw("\r\n");
 }
 
 /** Serializes a value and visits the result in parts. */
-function* eachPart(
-  reader: Reader,
-  value: StoredValue,
-  compresses: boolean,
-  visit: (part: Buffer) => void,
-): Steps {
+function* eachPart(value: LiveHash, compresses: boolean, visit: (part: Buffer) => void): Steps {
   const output = new RdbOutput(compresses);
   output.byte(rdbTypeOf(value));
-  yield* writeValue(reader, value, output, () => {
+  yield* writeValue(value, output, () => {
     if (output.size >= PART_BYTES) visit(output.take());
   });
   visit(output.take());

@@ -11,7 +11,12 @@ export interface RestoreTarget {
   readonly maxResultBytes: number;
   /** The error for a field or member of this length; undefined if it may be stored. */
   readonly nameRefusal: (bytes: number) => string | undefined;
+  /** The error for a field that expires; undefined if it may be stored. */
+  readonly timeRefusal: () => string | undefined;
 }
 
 /** The parts of a header that depend on the value. */
-export type RestoredValue = Pick<ValueHeader, "type" | "encoding" | "length" | "rest">;
+export type RestoredValue = Pick<ValueHeader, "type" | "encoding" | "length" | "rest"> & {
+  /** When the last field of a hash expires, if all do. */
+  readonly expiryMs?: number;
+};

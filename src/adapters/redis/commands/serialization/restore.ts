@@ -4,7 +4,7 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { PAYLOAD_END_BYTES, RdbInput, payloadType } from "../../../../rdb/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueEncoding, ValueType } from "../../../../storage/index";
+import { ValueEncoding, ValueType, withKeyExpiry } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { ERR_TOO_LARGE } from "../../dispatch-errors";
 import {
@@ -20,6 +20,7 @@ import {
 } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { nameRefusal } from "../collections/long-names";
+import { fieldTimeRefusal } from "../hashes/field-expiry";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { expiryTime } from "../keys/expiry-time";
 import { STEP_BYTES } from "../pace";
@@ -94,14 +95,18 @@ function* restore(context: CommandContext): Steps {
     prefix: elementsOf(database, key, version),
     maxResultBytes: server.settings.maxResultBytes,
     nameRefusal: (bytes: number) => nameRefusal(context, bytes),
+    timeRefusal: () => fieldTimeRefusal(context),
   };
   const value = yield* restored(target, args);
-  const isExpired = expiryMs !== 0 && expiryMs <= session.nowMs;
-  if (typeof value === "string" || isExpired) {
-    // Some rows may have been written. The sweeper will find them.
-    session.abandonElements(database, key, { ...NO_VALUE, ...version });
+  // Some rows may have been written. The sweeper will find them.
+  const abandon = (): void => session.abandonElements(database, key, { ...NO_VALUE, ...version });
+  if (typeof value === "string") {
+    abandon();
+    return reply.error(value);
   }
-  if (typeof value === "string") return reply.error(value);
+  const header = withKeyExpiry({ expiryMs: 0, ...version, ...value }, expiryMs);
+  const isExpired = header.expiryMs !== 0 && header.expiryMs <= session.nowMs;
+  if (isExpired) abandon();
 
   // Like SET, this replaces a value without reading it. Only events need to know whether there was one. A locked key must be
   // read, too, because that waits for the lock.
@@ -109,7 +114,7 @@ function* restore(context: CommandContext): Steps {
   const replaced = looks ? yield* loaded(() => session.header(database, key)) : null;
   if (replaced !== null) session.removeHeader(database, key, replaced);
   if (!isExpired) {
-    session.putHeader(database, key, { expiryMs, ...version, ...value });
+    session.putHeader(database, key, header);
     notify(context, NotificationClass.generic, "restore", key);
   } else if (replaced !== null) notify(context, NotificationClass.generic, "del", key);
   reply.ok();

@@ -2,9 +2,9 @@
 // puts the header when the value is complete, or leaves the rows to the sweeper.
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { eachPage } from "../../../../kv/index";
+import { HashBuilder, eachPage } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
-import { LzfDecoder, elementPages, kindOf } from "../../../../rdb/index";
+import { LzfDecoder, elementPages, hasFieldExpiries, kindOf } from "../../../../rdb/index";
 import type { ElementPage, RdbInput } from "../../../../rdb/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, isLongName } from "../../../../storage/index";
 import { ERR_BAD_DATA, resultTooLarge } from "../../errors";
@@ -41,6 +41,7 @@ export function restoredValue(
     case "list":
       return restoredList(target, elementPages(input, type));
     case "hash":
+      if (hasFieldExpiries(type)) return restoredFields(target, elementPages(input, type));
       return restoredNames(target, ValueType.hash, elementPages(input, type));
     case "set":
       return restoredNames(target, ValueType.set, elementPages(input, type));
@@ -99,9 +100,8 @@ function* restoredNames(
   const builder = new NamedBuilder(session, type, prefix);
   const names = new DistinctNames(maxResultBytes);
   const width = type === ValueType.hash ? 2 : 1;
-  for (const { strings, expiries } of pages) {
+  for (const { strings } of pages) {
     if (builder.length > 0) yield "stage";
-    if (expiries.some((expiryMs) => expiryMs !== 0)) return ERR_BAD_DATA;
     for (let at = 0; at < strings.length; at += width) {
       const name = strings[at]!;
       const refusal = nameRefusal(name.length);
@@ -113,6 +113,25 @@ function* restoredNames(
   const { length } = builder;
   if (length === 0 || !(yield* names.areAllDistinct(session, prefix))) return ERR_BAD_DATA;
   return { type, length, ...builder.finish() };
+}
+
+/** A hash whose fields may expire. Those that have expired are stored, too, and go like any others. */
+function* restoredFields(target: RestoreTarget, pages: Pages): Steps<RestoredValue | string> {
+  const { session, prefix, maxResultBytes, nameRefusal, timeRefusal } = target;
+  const builder = new HashBuilder(session, prefix);
+  const names = new DistinctNames(maxResultBytes);
+  for (const { strings, expiries } of pages) {
+    if (builder.length > 0) yield "stage";
+    for (const [at, expiryMs] of expiries.entries()) {
+      const name = strings[2 * at]!;
+      const refusal = nameRefusal(name.length) ?? (expiryMs === 0 ? undefined : timeRefusal());
+      if (refusal !== undefined) return refusal;
+      if (!names.add(name)) return ERR_BAD_DATA;
+      builder.add(name, { value: strings[2 * at + 1]!, expiryMs });
+    }
+  }
+  if (builder.length === 0 || !(yield* names.areAllDistinct(session, prefix))) return ERR_BAD_DATA;
+  return builder.finish();
 }
 
 function* restoredSortedSet(target: RestoreTarget, pages: Pages): Steps<RestoredValue | string> {

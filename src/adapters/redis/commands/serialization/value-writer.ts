@@ -1,9 +1,10 @@
 // Serializes a stored value for DUMP and for dump files. It uses the plain encodings, which every version of Redis reads.
-// Redis packs small collections again when it loads them.
-import type { Reader, Steps } from "../../../../kv/index";
-import { RdbType } from "../../../../rdb/index";
+// Redis packs small collections again when it loads them. Only a hash whose fields expire needs Redis 7.4.
+import { counted, eachField, liveHashOf, loaded } from "../../../../kv/index";
+import type { LiveHash, Reader, Steps } from "../../../../kv/index";
+import { RdbType, writeExpiringHash } from "../../../../rdb/index";
 import type { RdbOutput } from "../../../../rdb/index";
-import { ValueEncoding, ValueType } from "../../../../storage/index";
+import { ValueEncoding, ValueType, fieldTimesOf, hasFieldTimes } from "../../../../storage/index";
 import type { StoredValue } from "../collections/collection-type";
 import { collectionTypeOf } from "../collections/collection-types";
 import { memberOf, scoreOf } from "../sorted-sets/scores";
@@ -23,19 +24,32 @@ const PLAIN_TYPES: ReadonlyMap<number, number> = new Map([
   [ValueType.stream, RdbType.stream2],
 ]);
 
+/** A value of any type, without the fields that have expired. */
+export function* valueToWrite(reader: Reader, value: StoredValue): Steps<LiveHash> {
+  return yield* counted(yield* loaded(() => liveHashOf(reader, value)));
+}
+
 /** The byte that begins the serialized value. */
-export function rdbTypeOf({ header }: StoredValue): number {
-  return PLAIN_TYPES.get(header.type)!;
+export function rdbTypeOf({ stored }: LiveHash): number {
+  return hasFieldTimes(stored) ? RdbType.hashWithExpiries : PLAIN_TYPES.get(stored.type)!;
 }
 
 /**
  * Writes a value behind the byte of its type. A large one takes several steps. `flush` is called again and again, so that
  * the output does not have to hold the whole value.
  */
-export function* writeValue(reader: Reader, value: StoredValue, output: RdbOutput, flush: () => void): Steps {
+export function* writeValue(value: LiveHash, output: RdbOutput, flush: () => void): Steps {
+  const { reader, stored } = value;
   const { type, length } = value.header;
   if (type === ValueType.string) return yield* writeString(reader, value, output, flush);
   if (type === ValueType.stream) return yield* writeStream(reader, value, output, flush);
+  if (hasFieldTimes(stored)) {
+    const writeField = writeExpiringHash(output, length, fieldTimesOf(stored).firstMs);
+    return yield* eachField(value, (name, field) => {
+      writeField(name, field.value, field.expiryMs);
+      flush();
+    });
+  }
   output.length(length);
   if (type === ValueType.sortedSet) {
     const set = viewOf(reader, value);

@@ -39,7 +39,7 @@ function* zscan(context: CommandContext): Steps {
   const found = new FoundItems();
   let next = HASHES_END;
   if (header !== null) {
-    const options = scanOptionsOf(args, 3, false);
+    const options = scanOptionsOf(args, 3);
     if (typeof options === "string") return reply.error(options);
     const add = (members: readonly ByteString[], scores: readonly ByteString[]): void => {
       found.add(matching(members, scores, options));

@@ -1,6 +1,6 @@
 // Looks up the values that the patterns of SORT name.
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
+import { liveHashOf, loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
 import type { CommandContext } from "../../table/context";
@@ -57,9 +57,9 @@ function valueOf(
     return null;
   }
   if (pattern.field !== undefined) {
-    return header.type === ValueType.hash
-      ? contentOf(reader, { database, key, header }, pattern.field)
-      : null;
+    if (header.type !== ValueType.hash) return null;
+    const hash = liveHashOf(reader, { database, key, header });
+    return hash === notReady ? notReady : contentOf(hash.reader, hash, pattern.field);
   }
   if (header.type !== ValueType.string) return null;
   return header.encoding === ValueEncoding.inline ? header.rest : { database, key, header };

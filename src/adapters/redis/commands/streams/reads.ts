@@ -20,6 +20,8 @@ interface Source {
   readonly stream: StreamView | null;
   /** The last entry that the client knows. */
   readonly after: StreamId;
+  /** The id is "+": the client wants the last entry, if there is one. */
+  readonly wantsLast: boolean;
 }
 
 /** Finds the streams; after a wait, only the one that has ended it. Returns undefined after replying with an error. */
@@ -43,12 +45,13 @@ function sourcesOf(
     }
     if (stream === undefined) return undefined;
     const text = args.string(keyAt + streams);
-    const after = text === "$" ? (stream?.facts.lastId ?? LOWEST_ID) : idOf(text);
+    const wantsLast = text === "+";
+    const after = text === "$" || wantsLast ? (stream?.facts.lastId ?? LOWEST_ID) : idOf(text);
     if (after === undefined) {
       reply.error(text === ">" ? ERR_GREATER_WITHOUT_GROUP : ERR_STREAM_ID);
       return undefined;
     }
-    sources.push({ keyAt, stream, after });
+    sources.push({ keyAt, stream, after, wantsLast });
   }
   return sources;
 }
@@ -61,7 +64,9 @@ function* xread(context: CommandContext): Steps {
   const sources = yield* loaded(() => sourcesOf(context, options));
   if (sources === undefined) return;
   const found: { keyAt: number; stream: StreamView; from: number }[] = [];
-  for (const { keyAt, stream, after } of sources) {
+  for (const { keyAt, stream, after, wantsLast } of sources) {
+    if (wantsLast && stream !== null && stream.length > 0)
+      found.push({ keyAt, stream, from: stream.length - 1 });
     if (stream === null || after >= stream.facts.lastId) continue;
     const from = yield* loaded(() => stream.rankOf(idAfter(after)));
     if (from < stream.length) found.push({ keyAt, stream, from });

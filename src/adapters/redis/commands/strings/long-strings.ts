@@ -59,16 +59,17 @@ export function putShortArgument(
 }
 
 /**
- * Stages the chunks of every argument of more than 1 MiB among the values of MSET. Returns their headers, by the key's
- * place.
+ * Stages the chunks of every argument of more than 1 MiB among the pairs of key and value in the arguments [from, to).
+ * Returns their headers, by the key's place.
  */
 export function* stageLongValues(
   session: Session,
   database: number,
   args: Arguments,
+  { from, to }: { readonly from: number; readonly to: number },
 ): Steps<ReadonlyMap<number, ValueHeader>> {
   const headers = new Map<number, ValueHeader>();
-  for (let i = 1; i < args.count; i += 2) {
+  for (let i = from; i < to; i += 2) {
     if (args.length(i + 1) <= STEP_BYTES) continue;
     yield "long";
     const header = newHeader(session, args.length(i + 1), 0);

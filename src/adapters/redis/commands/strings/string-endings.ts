@@ -26,7 +26,7 @@ function* getex(context: CommandContext): Steps {
   const { args, connection, reply, session } = context;
   // Without options it changes nothing.
   if (args.count === 2) return yield* get(context);
-  const options = stringOptionsOf(args, 2, false);
+  const options = stringOptionsOf(args, 2, "getex");
   if (options === undefined) return reply.error(ERR_SYNTAX);
   const database = session.database(connection.database);
   const key = args.string(1);

@@ -1,4 +1,4 @@
-// Parses the options of SET and GETEX: conditions, GET, and the time to live.
+// Parses the options of SET, MSETEX and GETEX: conditions, GET, and the time to live.
 import type { Arguments } from "../../../../resp/index";
 import type { CommandContext } from "../../table/context";
 import { expiryTime } from "../keys/expiry-time";
@@ -6,6 +6,8 @@ import { expiryTime } from "../keys/expiry-time";
 export interface StringOptions {
   onlyIfAbsent: boolean;
   onlyIfPresent: boolean;
+  /** The position of the value that the key must have (IFEQ); 0 if there is none. */
+  expectedAt: number;
   wantsOld: boolean;
   keepsExpiry: boolean;
   persists: boolean;
@@ -20,10 +22,16 @@ const TIME_UNITS = ["EX", "PX", "EXAT", "PXAT"] as const;
  * Parses the options from argument `from` on. Returns undefined for a syntax error. An option may be repeated, and the
  * last time counts.
  */
-export function stringOptionsOf(args: Arguments, from: number, isSet: boolean): StringOptions | undefined {
+export function stringOptionsOf(
+  args: Arguments,
+  from: number,
+  command: "set" | "msetex" | "getex",
+): StringOptions | undefined {
+  const isSet = command !== "getex";
   const options: StringOptions = {
     onlyIfAbsent: false,
     onlyIfPresent: false,
+    expectedAt: 0,
     wantsOld: false,
     keepsExpiry: false,
     persists: false,
@@ -32,11 +40,15 @@ export function stringOptionsOf(args: Arguments, from: number, isSet: boolean): 
   };
   for (let i = from; i < args.count; i++) {
     const hasTime = options.timeAt > 0;
-    if (isSet && args.isWord(i, "NX") && !options.onlyIfPresent) {
+    const compares = options.expectedAt > 0;
+    if (isSet && args.isWord(i, "NX") && !options.onlyIfPresent && !compares) {
       options.onlyIfAbsent = true;
-    } else if (isSet && args.isWord(i, "XX") && !options.onlyIfAbsent) {
+    } else if (isSet && args.isWord(i, "XX") && !options.onlyIfAbsent && !compares) {
       options.onlyIfPresent = true;
-    } else if (isSet && args.isWord(i, "GET")) {
+    } else if (command === "set" && args.isWord(i, "IFEQ") && i + 1 < args.count) {
+      if (options.onlyIfAbsent || options.onlyIfPresent) return undefined;
+      options.expectedAt = ++i;
+    } else if (command === "set" && args.isWord(i, "GET")) {
       options.wantsOld = true;
     } else if (isSet && args.isWord(i, "KEEPTTL") && !hasTime) {
       options.keepsExpiry = true;

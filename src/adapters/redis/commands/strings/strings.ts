@@ -1,10 +1,9 @@
-// GET and SET, with their variants for several keys, for conditions and for times to live. A SET without conditions
+// GET, MGET, SET, and the variants of SET for conditions and for times to live. A SET without conditions
 // reads nothing, because it replaces any old value.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ValueEncoding, ValueType } from "../../../../storage/index";
-import { wrongArity } from "../../dispatch-errors";
+import { ValueEncoding, ValueType, keyExpiryOf } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { useSteps } from "../../table/context";
@@ -12,16 +11,17 @@ import type { CommandContext, CommandSpec, UseSteps } from "../../table/context"
 import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType } from "../lookup";
 import { Pace, STEP_BYTES } from "../pace";
-import { putArgument, putShortArgument, stageLongValues } from "./long-strings";
-import { LONG_STRING_BYTES, replyWithString } from "./string-chunks";
+import { putArgument, putShortArgument } from "./long-strings";
+import { LONG_STRING_BYTES, eachChunk, replyWithString } from "./string-chunks";
 import type { StoredString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import type { StringOptions } from "./string-options";
+import { CHUNK_BYTES } from "./string-values";
 
 /** The headers of this many keys are read together. */
-const KEYS_AT_ONCE = 64;
+export const KEYS_AT_ONCE = 64;
 /** The cost of putting a key and a short value in MSET, expressed in bytes of copying. */
-const PAIR_BYTES = 1024;
+export const PAIR_BYTES = 1024;
 /** The longest frame of a bulk string: "$536870912" and two line ends. */
 const BULK_FRAME_BYTES = 14;
 
@@ -83,9 +83,10 @@ function setShort(context: CommandContext): void | NotReady | UseSteps {
   if (args.length(2) > STEP_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
   let expiryMs: number | string = 0;
   if (args.count > 3) {
-    const options = stringOptionsOf(args, 3, true);
+    const options = stringOptionsOf(args, 3, "set");
     if (options === undefined || options.wantsOld || options.keepsExpiry || options.onlyIfPresent)
       return useSteps;
+    if (options.expectedAt > 0) return useSteps;
     expiryMs = expiryOf(context, options, "set");
     if (typeof expiryMs === "string") return reply.error(expiryMs);
     if (options.onlyIfAbsent) {
@@ -105,27 +106,30 @@ function setShort(context: CommandContext): void | NotReady | UseSteps {
 
 function* set(context: CommandContext): Steps {
   const { args, connection, reply, session } = context;
-  const options = stringOptionsOf(args, 3, true);
+  const options = stringOptionsOf(args, 3, "set");
   if (options === undefined) return reply.error(ERR_SYNTAX);
   const expiryMs = expiryOf(context, options, "set");
   if (typeof expiryMs === "string") return reply.error(expiryMs);
 
-  const { wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent, timeAt } = options;
+  const { wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent, expectedAt, timeAt } = options;
   const database = session.database(connection.database);
   if (readsOld(options)) {
     const key = args.string(1);
     const header = yield* loaded(() => session.header(database, key));
+    if ((wantsOld || expectedAt > 0) && isWrongType(context, header, ValueType.string)) return;
+    const differs =
+      expectedAt > 0 &&
+      (header === null || !(yield* isEqual(context, { database, key, header }, expectedAt)));
     if (wantsOld) {
-      if (isWrongType(context, header, ValueType.string)) return;
       if (header === null) reply.null();
       else yield* replyWithOld(session, reply, { database, key, header });
       countLookup(context, header !== null);
     }
-    if (header === null ? onlyIfPresent : onlyIfAbsent) {
+    if (differs || (header === null ? onlyIfPresent : onlyIfAbsent)) {
       if (!wantsOld) reply.null();
       return;
     }
-    const expiry = header !== null && keepsExpiry ? header.expiryMs : expiryMs;
+    const expiry = header !== null && keepsExpiry ? keyExpiryOf(header) : expiryMs;
     yield* putArgument(session, database, args, 1, 2, expiry);
     if (header !== null) session.abandonElements(database, key, header);
   } else {
@@ -136,8 +140,28 @@ function* set(context: CommandContext): Steps {
 }
 
 /** Whether SET depends on the old value. */
-function readsOld({ wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent }: StringOptions): boolean {
-  return wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent;
+function readsOld({
+  wantsOld,
+  keepsExpiry,
+  onlyIfAbsent,
+  onlyIfPresent,
+  expectedAt,
+}: StringOptions): boolean {
+  return wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent || expectedAt > 0;
+}
+
+/** Whether a string has the bytes of argument `at`. */
+function* isEqual({ args, session }: CommandContext, string: StoredString, at: number): Steps<boolean> {
+  const { length } = string.header;
+  let isSame = length === args.length(at);
+  if (!isSame) return false;
+  const offset = args.start(at);
+  yield* eachChunk(session, string, 0, length, (start, bytes) => {
+    const end = Math.min(start + CHUNK_BYTES, length);
+    const stored = bytes.padEnd(end - start, "\0").slice(0, end - start);
+    return (isSame = stored === args.buffer.toString("latin1", offset + start, offset + end));
+  });
+  return isSame;
 }
 
 /**
@@ -154,7 +178,7 @@ export function* replyWithOld(reader: Reader, reply: ReplyWriter, string: Stored
 }
 
 /** Publishes the events of a SET of the key in argument `keyAt`. */
-function tellSet(context: CommandContext, keyAt: number, hasTime = false): void {
+export function tellSet(context: CommandContext, keyAt: number, hasTime = false): void {
   if (!tellsEvents(context)) return;
   const key = context.args.string(keyAt);
   notify(context, NotificationClass.string, "set", key);
@@ -198,72 +222,6 @@ function* getset(context: CommandContext): Steps {
   yield* putArgument(session, database, args, 1, 2, 0);
   if (header !== null) session.abandonElements(database, key, header);
   tellSet(context, 1);
-}
-
-// ── MSET and MSETNX ─────────────────────────────────────────────────────────────────────────────────────────────────
-
-function* mset(context: CommandContext): Steps {
-  const { args, reply } = context;
-  if (args.count % 2 === 0) return reply.error(wrongArity("mset"));
-  yield* putPairs(context);
-  reply.ok();
-}
-
-function* msetnx(context: CommandContext): Steps {
-  const { args, connection, reply, session } = context;
-  if (args.count % 2 === 0) return reply.error(wrongArity("msetnx"));
-  const database = session.database(connection.database);
-  for (let from = 1; from < args.count; from += 2 * KEYS_AT_ONCE) {
-    const to = Math.min(args.count, from + 2 * KEYS_AT_ONCE);
-    if (!(yield* loaded(() => areAbsent(context, database, from, to)))) return reply.integer(0);
-    if (to < args.count) yield "pause";
-  }
-  yield* putPairs(context);
-  reply.integer(1);
-}
-
-/** Whether none of the keys in arguments [from, to) exists. Keys and values alternate. */
-function areAbsent(
-  { args, session }: CommandContext,
-  database: number,
-  from: number,
-  to: number,
-): boolean | NotReady {
-  let isReady = true;
-  for (let i = from; i < to; i += 2) {
-    const header = session.header(database, args.string(i));
-    if (header === notReady) isReady = false;
-    else if (header !== null) return false;
-  }
-  return isReady || notReady;
-}
-
-/** Long values are staged first. Then all keys are put, so that they become visible together. */
-function* putPairs(context: CommandContext): Steps {
-  const { args, connection, session } = context;
-  const database = session.database(connection.database);
-  const longValues = yield* stageLongValues(session, database, args);
-  const looks = session.hasLocks || tellsEvents(context);
-  if (looks) yield* loaded(() => areReadyForPut(context, database) || notReady);
-  const pace = new Pace();
-  for (let i = 1; i < args.count; i += 2) {
-    // For each key, events about the old value precede events about the new one.
-    if (looks) yield* loaded(() => session.beforePut(database, args.string(i)));
-    const header = longValues.get(i);
-    if (header === undefined) putShortArgument(session, database, args, i, i + 1, 0);
-    else session.putHeader(database, args.string(i), header);
-    tellSet(context, i);
-    const isLast = i + 2 === args.count;
-    if (pace.isSpent(header === undefined ? args.length(i + 1) + PAIR_BYTES : PAIR_BYTES) && !isLast)
-      yield "pause";
-  }
-}
-
-function areReadyForPut({ args, session }: CommandContext, database: number): boolean {
-  let isReady = true;
-  for (let i = 1; i < args.count; i += 2)
-    if (!session.isReadyForPut(database, args.string(i))) isReady = false;
-  return isReady;
 }
 
 const STRING = { group: "string" } as const;
@@ -341,27 +299,5 @@ export const STRING_COMMANDS: readonly CommandSpec[] = [
     tips: ["request_policy:multi_shard"],
     since: "1.0.0",
     function: { kind: "evaluated", run: mget },
-  },
-  {
-    ...STRING,
-    ...SLOW_WRITE,
-    name: "mset",
-    arity: -3,
-    keys: [1, -1, 2],
-    keyAccess: ["OW", "update"],
-    tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
-    since: "1.0.1",
-    function: { kind: "evaluated", run: mset },
-  },
-  {
-    ...STRING,
-    ...SLOW_WRITE,
-    name: "msetnx",
-    arity: -3,
-    keys: [1, -1, 2],
-    keyAccess: ["OW", "insert"],
-    tips: ["request_policy:multi_shard", "response_policy:agg_min"],
-    since: "1.0.1",
-    function: { kind: "evaluated", run: msetnx },
   },
 ];

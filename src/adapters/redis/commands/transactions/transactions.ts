@@ -2,7 +2,7 @@
 // clients see all effects or none, because they are logged in one batch.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Savepoint, Steps, WatchedKey } from "../../../../kv/index";
-import { hasElementRows } from "../../../../storage/index";
+import { hasElementRows, nextExpiryOf } from "../../../../storage/index";
 import {
   ERR_DISCARD_WITHOUT_MULTI,
   ERR_EXEC_ABORTED,
@@ -42,7 +42,12 @@ function watch({ args, connection, reply, session }: CommandContext): void | Not
     // be committed yet. After this reply, a read of committed state must not show anything older than WATCH has seen.
     // So the reply waits for all earlier writes.
     if (header !== null && hasElementRows(header)) session.observeAll();
-    keys.push({ logical, physical, userKey, seen: header === null ? null : { expiryMs: header.expiryMs } });
+    keys.push({
+      logical,
+      physical,
+      userKey,
+      seen: header === null ? null : { expiryMs: nextExpiryOf(header, session.nowMs) },
+    });
   }
   if (keys.length < args.count - 1) return notReady;
   const watcher = connection.transaction.watch();

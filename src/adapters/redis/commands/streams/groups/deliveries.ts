@@ -7,8 +7,8 @@ import { ValueType } from "../../../../../storage/index";
 import {
   ERR_AWAITED_GROUP_GONE,
   ERR_AWAITED_STREAM_GONE,
-  ERR_DOLLAR_IN_GROUP,
   ERR_STREAM_ID,
+  lastIdInGroup,
   noGroupToRead,
 } from "../../../errors";
 import type { CommandContext, CommandSpec } from "../../../table/context";
@@ -67,7 +67,7 @@ function sourcesOf(context: CommandContext, options: ReadOptions): Source[] | un
       return fail(hasWaited ? ERR_AWAITED_GROUP_GONE : noGroupToRead(args.string(keyAt), options.group));
     }
     const text = args.string(keyAt + streams);
-    if (text === "$") return fail(ERR_DOLLAR_IN_GROUP);
+    if (text === "$" || text === "+") return fail(lastIdInGroup(text));
     const after = text === ">" ? NEW_ENTRIES : idOf(text);
     if (after === undefined) return fail(ERR_STREAM_ID);
     sources.push({ keyAt, stream: new StreamView(session, value), group, after });

@@ -102,7 +102,7 @@ test("TIME, ROLE, LOLWUT and MEMORY answer with plausible values", () => {
   const [seconds] = client.call("TIME") as string[];
   expect(Number(seconds)).toBe(Math.floor(node.kv.clock.wallMs() / 1000));
   expect(client.call("ROLE")).toEqual(["master", expect.any(Number), []]);
-  expect(String(client.call("LOLWUT", "VERSION", 5, 4, 3))).toMatch(/\(Redis ver\. 7\.2\.0\)\n$/);
+  expect(String(client.call("LOLWUT", "VERSION", 5, 4, 3))).toMatch(/\(Redis ver\. 7\.4\.0\)\n$/);
   expect(client.call("LOLWUT", "VERSION", "x")).toBe("ERR value is not an integer or out of range");
   const stats = client.call("MEMORY", "STATS") as Reply[];
   expect(stats[stats.indexOf("keys.count") + 1]).toBe(1);

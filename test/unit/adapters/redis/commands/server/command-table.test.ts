@@ -1,6 +1,7 @@
 // Tests the command table. If redis-server is installed, the metadata must equal its COMMAND INFO and COMMAND DOCS.
 import type { Command, CommandSpec } from "../../../../../../src/adapters/redis/index";
 import { ALL_COMMANDS, CommandTable } from "../../../../../../src/adapters/redis/index";
+import { isNewer } from "../../../../../compat/newer-commands";
 import { ReferenceServer } from "../../../../../compat/reference-server";
 import { TypedClient, itemsOf, render } from "../../../../../compat/typed-client";
 import type { TypedReply } from "../../../../../../src/resp/index";
@@ -71,16 +72,6 @@ function theirFacts(description: TypedReply): string {
     : render(description);
 }
 
-/** Commands of Redis 7.2, which the reference server may not know. */
-const NEWER: readonly string[] = [
-  ...["client|setinfo", "client|no-touch", "cluster|myshardid", "waitaof"],
-  // Only Redis Sentinel has it.
-  "sentinel",
-  // These have had the option WITHSCORE since Redis 7.2.
-  "zrank",
-  "zrevrank",
-];
-
 test("the metadata of every command equal those of redis-server", async () => {
   const redis = await ReferenceServer.start();
   if (redis === undefined) {
@@ -90,14 +81,14 @@ test("the metadata of every command equal those of redis-server", async () => {
   const client = await TypedClient.connect(redis.port);
   try {
     for (const { spec } of table.all) {
-      if (NEWER.includes(spec.name)) continue;
+      if (isNewer(spec.name)) continue;
       const [description] = itemsOf(await client.call("COMMAND", "INFO", spec.name));
       expect([spec.name, ownFacts(spec)]).toEqual([spec.name, theirFacts(description!)]);
       const [, docs] = itemsOf(await client.call("COMMAND", "DOCS", spec.name));
       expect([spec.name, documented(docs!)]).toEqual([spec.name, { since: spec.since, group: spec.group }]);
       for (const subcommand of spec.subcommands ?? []) {
         const name = `${spec.name}|${subcommand.name}`;
-        if (NEWER.includes(name)) continue;
+        if (isNewer(name)) continue;
         const [found] = itemsOf(await client.call("COMMAND", "INFO", name));
         expect([name, ownFacts(subcommand)]).toEqual([name, theirFacts(found!)]);
       }

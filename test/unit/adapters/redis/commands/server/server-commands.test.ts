@@ -64,7 +64,7 @@ test("INFO returns the requested sections with correct figures", () => {
   );
   client.pipeline(["GET", "a"], ["GET", "none"], ["EXISTS", "a", "none", "b"]);
   const info = String(client.call("INFO"));
-  expect(info).toContain("# Server\r\nredis_version:7.2.0\r\n");
+  expect(info).toContain("# Server\r\nredis_version:7.4.0\r\n");
   expect(info).toContain("\r\nconnected_clients:1\r\n");
   expect(info).toContain("\r\nkeyspace_hits:3\r\nkeyspace_misses:2\r\n");
   expect(info).toContain(

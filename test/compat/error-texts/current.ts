@@ -1,0 +1,165 @@
+// Errors of the commands and options that are newer than Redis 7.2. test/long/compat.test.ts compares them with a current Redis.
+import type { ErrorText } from "./error-text";
+import { NOT_INTEGER, SYNTAX, WRONG_TYPE, each, invalidExpireTime } from "./error-text";
+
+const FIELDS: readonly ErrorText[] = [
+  ...each(
+    WRONG_TYPE,
+    "HEXPIRE s x FIELDS 2 f",
+    "HTTL s FOO 1 f",
+    "HPERSIST s FIELDS 2 f",
+    "HGETEX s FOO 1 f",
+  ),
+  ...each(WRONG_TYPE, "HGETDEL s FIELDS 1 f g", "HSETEX s FIELDS 1 f v"),
+  ...each(
+    NOT_INTEGER,
+    "HEXPIRE nosuch x FIELDS 1 f",
+    "HGETEX h EX x FIELDS 1 f",
+    "HSETEX s EX x FIELDS 1 f v",
+  ),
+  ...each(
+    "ERR invalid expire time, must be >= 0",
+    "HPEXPIREAT h -1 FIELDS 1 f",
+    "HGETEX h PX -1 FIELDS 1 f",
+    "HSETEX h EXAT -1 FIELDS 1 f v",
+  ),
+  ...each(invalidExpireTime("hexpire"), "HEXPIRE h 9223372036854775807 FIELDS 1 f"),
+  ...each(invalidExpireTime("hgetex"), "HGETEX h EX 9223372036854775807 FIELDS 1 f"),
+  ...each(
+    "ERR Parameter `numFields` should be greater than 0",
+    "HEXPIRE h 9 FIELDS 0 f",
+    "HEXPIRE h 9 FIELDS x f",
+  ),
+  ...each(
+    "ERR invalid number of fields",
+    "HGETEX h FIELDS 0 f",
+    "HSETEX h FIELDS x f v",
+    "HSETEX h FIELDS 2147483648 f v",
+  ),
+  ...each(
+    "ERR Number of fields must be a positive integer",
+    "HTTL h FIELDS 0 f",
+    "HPERSIST h FIELDS x f",
+    "HGETDEL h FIELDS -1 f",
+  ),
+  ...each(
+    "ERR The `numfields` parameter must match the number of arguments",
+    "HPTTL h FIELDS 2 f",
+    "HPERSIST h FIELDS 1 f g",
+    "HGETDEL nosuch FIELDS 2 f",
+  ),
+  ...each(
+    "ERR Mandatory argument FIELDS is missing or not at the right position",
+    "HEXPIRETIME h FOO 1 f",
+    "HPERSIST h FOO 1 f",
+    "HGETDEL h FOO 1 f",
+  ),
+  ...each(
+    "ERR wrong number of arguments",
+    "HEXPIRE h 9 FIELDS 2 f",
+    "HGETEX h FIELDS 2 f",
+    "HSETEX h FIELDS 2 f v g",
+  ),
+  ...each(
+    "ERR unknown argument: g",
+    "HEXPIRE h 9 FIELDS 1 f g",
+    "HEXPIRE h 9 g FIELDS 1 f",
+    "HGETEX h FIELDS 1 f g",
+    "HSETEX h FIELDS 1 f v g",
+  ),
+  ...each("ERR unknown argument: KEEPTTL", "HGETEX h KEEPTTL FIELDS 1 f"),
+  ...each("ERR unknown argument: PERSIST", "HSETEX h PERSIST FIELDS 1 f v"),
+  ...each(
+    "ERR FIELDS requires at least numfields and one field argument",
+    "HEXPIRE h 9 NX FIELDS 1",
+    "HGETEX h PERSIST FIELDS 1",
+  ),
+  ...each(
+    "ERR FIELDS keyword specified multiple times",
+    "HEXPIRE h 9 FIELDS 1 f FIELDS 1 g",
+    "HGETEX h FIELDS 1 f FIELDS 1 g",
+  ),
+  ...each("ERR missing FIELDS argument", "HEXPIRE h 9 NX NX NX"),
+  ...each(
+    "ERR Multiple condition flags specified",
+    "HEXPIRE h 9 NX XX FIELDS 1 f",
+    "HEXPIRE h 9 XX FIELDS 1 f GT",
+  ),
+  ...each("ERR missing expire time", "HGETEX h FIELDS 1 f EX", "HSETEX h FIELDS 1 f v PX"),
+  ...each(
+    "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified",
+    "HGETEX h EX 1 PERSIST FIELDS 1 f",
+  ),
+  ...each(
+    "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified",
+    "HSETEX h KEEPTTL EX 1 FIELDS 1 f v",
+  ),
+  ...each(
+    "ERR Only one of FXX or FNX arguments can be specified",
+    "HSETEX h FNX FXX FIELDS 1 f v",
+    "HSETEX h FNX FNX FIELDS 1 f v",
+  ),
+  ...each(
+    "ERR NOVALUES option can only be used in HSCAN",
+    "SCAN 0 NOVALUES",
+    "SSCAN t 0 NOVALUES",
+    "ZSCAN z 0 NOVALUES",
+  ),
+];
+
+const OTHERS: readonly ErrorText[] = [
+  ...each(WRONG_TYPE, "SET h v IFEQ v"),
+  ...each(
+    SYNTAX,
+    "SET s v XX IFEQ v",
+    "SET s v NX IFEQ v",
+    "SET s v IFEQ",
+    "MSETEX 1 a 1 NX XX",
+    "MSETEX 1 a 1 GET",
+    "MSETEX 1 a 1 EX 1 KEEPTTL",
+  ),
+  ...each("ERR invalid numkeys value", "MSETEX 0 a 1", "MSETEX x a 1", "MSETEX 9999999999999 a 1"),
+  ...each("ERR wrong number of key-value pairs", "MSETEX 2 a 1", "MSETEX 2 a 1 b"),
+  ...each(invalidExpireTime("msetex"), "MSETEX 1 a 1 EX 0"),
+  ...each("ERR maxage is not an integer or out of range", "CLIENT KILL MAXAGE x"),
+  ...each("ERR maxage should be greater than 0", "CLIENT KILL MAXAGE 0", "CLIENT KILL MAXAGE -1"),
+  ...each(
+    "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
+    "XREADGROUP GROUP g c STREAMS x +",
+  ),
+];
+
+/** Redis gives these only in cluster mode. */
+export const SLOT_ERRORS: readonly ErrorText[] = [
+  ...each(
+    "ERR Invalid or out of range slot",
+    "CLUSTER SLOT-STATS SLOTSRANGE 0 16384",
+    "CLUSTER SLOT-STATS SLOTSRANGE x 1",
+  ),
+  ...each("ERR Start slot number 2 is greater than end slot number 1", "CLUSTER SLOT-STATS SLOTSRANGE 2 1"),
+  ...each(
+    "ERR unknown subcommand or wrong number of arguments for 'SLOT-STATS'. Try CLUSTER HELP.",
+    "CLUSTER SLOT-STATS SLOTSRANGE 1",
+  ),
+  ...each("ERR Unrecognized sort metric for ORDERBY.", "CLUSTER SLOT-STATS ORDERBY CPU-USEC"),
+  ...each(
+    "ERR Limit has to lie in between 1 and 16384 (maximum number of slots).",
+    "CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 0",
+  ),
+  ...each(
+    "ERR Multiple filters of the same type are disallowed.",
+    "CLUSTER SLOT-STATS ORDERBY KEY-COUNT ASC DESC",
+  ),
+  ...each(SYNTAX, "CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT"),
+];
+
+/** Redis has these commands. */
+export const OWN_ERRORS: readonly ErrorText[] = [
+  ...each("ERR MODULE LOAD is not supported: Basalt cannot load the modules of Redis", "MODULE LOAD x.so"),
+  ...each(
+    "ERR CLUSTER SYNCSLOTS is not supported: Basalt moves slots between its shards by itself",
+    "CLUSTER SYNCSLOTS x",
+  ),
+];
+
+export const CURRENT_ERRORS: readonly ErrorText[] = [...FIELDS, ...OTHERS, ...SLOT_ERRORS, ...OWN_ERRORS];

@@ -1,0 +1,15 @@
+// The commands that Debian's redis-server 7.0.15 does not know, or describes differently. test/long/compat.test.ts compares them
+// with current servers.
+import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
+
+/** Full names, such as "client|setinfo". */
+export const ADDED_COMMANDS: readonly string[] = new CommandTable(ALL_COMMANDS).everyCommand
+  .filter(({ name, spec }) => parseFloat(spec.since) > 7 || name.startsWith("sentinel"))
+  .map(({ name }) => name);
+
+/** These have further options. */
+const EXTENDED_COMMANDS: readonly string[] = ["zrank", "zrevrank", "hscan", "set", "client|kill"];
+
+export function isNewer(name: string): boolean {
+  return ADDED_COMMANDS.includes(name) || EXTENDED_COMMANDS.includes(name);
+}
