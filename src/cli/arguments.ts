@@ -5,13 +5,13 @@ export interface GivenArguments {
   readonly flags: string[];
 }
 
-/** Options may stand anywhere. Each has a value, either after `=` or as the next word. */
+/** Options may stand anywhere. Each has a value, either after `=` or as the next word. A lone `-` is an argument. */
 export function separateArguments(words: readonly string[]): GivenArguments {
   const given: string[] = [];
   const flags: string[] = [];
   for (let at = 0; at < words.length; at++) {
     const word = words[at]!;
-    if (!word.startsWith("-")) given.push(word);
+    if (!word.startsWith("-") || word === "-") given.push(word);
     else if (word.includes("=") || word === "-h" || word === "--help") flags.push(word);
     else flags.push(...words.slice(at, ++at + 1));
   }

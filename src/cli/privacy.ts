@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { errorText } from "../base/index";
-import { routerOptions, serverOptions, withoutSecrets } from "../config/index";
+import { importOptions, routerOptions, serverOptions, withoutSecrets } from "../config/index";
 import type { Logger } from "../observability/index";
 
 const GROUP = 0o070;
@@ -14,7 +14,10 @@ const PROCESS_NAME = "/proc/self/comm";
 /** Overwrites the secrets in the command line that `ps` shows. Returns false if there are none. */
 export function hideSecrets(): boolean {
   const given = [process.argv0, ...process.execArgv, ...process.argv.slice(1)];
-  const shown = withoutSecrets({ ...routerOptions, ...serverOptions }, given);
+  const shown = withoutSecrets(
+    { masterPassword: importOptions.masterPassword, ...routerOptions, ...serverOptions },
+    given,
+  );
   if (shown.every((word, at) => word === given[at])) return false;
   // A title also replaces the short name, by which tools find the process.
   const name = existsSync(PROCESS_NAME) ? readFileSync(PROCESS_NAME, "utf8").trimEnd() : undefined;

@@ -1,5 +1,6 @@
 // The options of `basalt import`, `export`, `access-keys`, `tokens` and `config`.
 import { integerKind, passwordKind, textKind, wordKind } from "./option-kinds";
+import type { OptionKind } from "./option-kinds";
 import { option, secretFileOption } from "./option-table";
 import type { Option } from "./option-table";
 
@@ -11,6 +12,23 @@ function certificateOption(meaning: string): Option<string | undefined> {
     owner: "redis",
   });
 }
+
+const DATABASES = 16;
+
+const databaseMapKind: OptionKind<ReadonlyMap<number, number> | undefined> = {
+  placeholder: "FROM:TO,…",
+  takesNumber: false,
+  parse(text) {
+    const pairs = text.split(",").map((pair) => /^(\d{1,9}):(\d{1,9})$/.exec(pair));
+    const value = new Map(pairs.map((pair) => [Number(pair?.[1]), Number(pair?.[2])]));
+    const targets = new Set([...value.values()].filter((target) => target < DATABASES));
+    if (targets.size === pairs.length) return { value };
+    return {
+      expected: `pairs such as 20:1,21:2, in which no source and no target occurs twice, with targets below ${DATABASES}`,
+    };
+  },
+  show: (value) => [...(value ?? [])].map((pair) => pair.join(":")).join(","),
+};
 
 const server = option<string>({
   kind: textKind("ADDRESS"),
@@ -64,9 +82,40 @@ export const importOptions = {
   replaceAll: option<"yes" | "no">({
     kind: wordKind("yes", "no"),
     default: { value: "no" },
-    meaning: "with --follow: yes deletes the data that Basalt already has",
+    meaning: "with --follow or an append-only file: yes deletes the data that Basalt already has",
     owner: "redis",
   }),
+  databaseMap: option<ReadonlyMap<number, number> | undefined>({
+    kind: databaseMapKind,
+    default: { value: undefined },
+    meaning: "gives databases of the source other numbers in Basalt, such as 20:1,21:2",
+    owner: "redis",
+  }),
+  copyBy: option<"auto" | "scan">({
+    kind: wordKind("auto", "scan"),
+    default: { value: "auto" },
+    meaning: "scan copies a live source key by key, even if it would send a dump",
+    owner: "redis",
+  }),
+  masterName: option<string | undefined>({
+    kind: textKind("NAME"),
+    default: { value: undefined },
+    meaning: "the master to copy, if the source is a Sentinel that watches several",
+    owner: "redis",
+  }),
+  masterUser: option<string | undefined>({
+    kind: textKind("NAME"),
+    default: { value: undefined },
+    meaning: "user who logs in at that master, if the login in the address is only the Sentinel's",
+    owner: "redis",
+  }),
+  masterPassword: option<string>({
+    kind: passwordKind,
+    default: { value: "" },
+    meaning: "password at that master",
+    owner: "redis",
+  }),
+  masterPasswordFile: secretFileOption("masterPassword", "redis"),
   table: option<string | undefined>({
     kind: textKind("NAME"),
     default: { value: undefined },

@@ -25,8 +25,8 @@ export type RdbRecord =
   | { readonly kind: "function"; readonly code: ByteString }
   /** A fact about the file, such as redis-ver. */
   | { readonly kind: "fact"; readonly name: ByteString; readonly value: ByteString }
-  /** Data that a module has stored beside its keys, or attached to the next key. */
-  | { readonly kind: "module" }
+  /** Data that a module has stored beside its keys, or attached to the next key. Only the former have a name. */
+  | { readonly kind: "module"; readonly name: string | undefined }
   | { readonly kind: "end" };
 
 export interface KeyRecord {
@@ -43,6 +43,7 @@ export interface KeyRecord {
 const HEAD = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/;
 export const HEAD_BYTES = 9;
 const MODULE_CLASS_BYTES = 4;
+const MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const NO_PAYLOAD = Buffer.alloc(0);
 /** From this version on, a file ends with a checksum. */
 const FIRST_VERSION_WITH_CHECKSUM = 5;
@@ -141,17 +142,18 @@ export class RdbFileReader {
           input.skip(MODULE_CLASS_BYTES);
           skipModule(input);
         }
-        return { kind: "module" };
+        return { kind: "module", name: undefined };
       case Opcode.auxiliary:
         return { kind: "fact", name: input.string(), value: input.string() };
       case Opcode.function:
         return { kind: "function", code: input.string() };
       case Opcode.oldFunction:
         throw unsupported("A function of a release candidate of Redis 7.0");
-      case Opcode.moduleAuxiliary:
-        input.length64();
+      case Opcode.moduleAuxiliary: {
+        const name = moduleName(input.length64());
         skipModule(input);
-        return { kind: "module" };
+        return { kind: "module", name };
+      }
       case Opcode.end:
         this.end();
         return { kind: "end" };
@@ -191,4 +193,11 @@ export class RdbFileReader {
     }
     this.hasEnded = true;
   }
+}
+
+/** The id of a module's type is nine letters of six bits, and ten bits for its version. */
+function moduleName(id: bigint): string {
+  return Array.from({ length: 9 }, (_, at) => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * at)) & 63n)]).join(
+    "",
+  );
 }

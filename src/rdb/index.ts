@@ -26,3 +26,4 @@ export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";
 export { fileEnd, fileHead, keyHead, sectionHead } from "./file-parts";
 export { FIELD_EXPIRY_VERSION, writeExpiringHash } from "./hash-writer";
+export { withFieldExpiries } from "./field-expiries";

@@ -5,13 +5,13 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { runExport, runImport } from "../../src/cli/transfer/transfer";
+import { runExport } from "../../src/cli/transfer/transfer";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { CuttingProxy } from "./support/cutting-proxy";
+import { ImportRun } from "./support/import-run";
 
-const EVERYTHING = "Basalt has everything";
 const directory = temporaryDirectory("follow-faults");
 const cleanUps: (() => unknown)[] = [];
 let server: BasaltProcess;
@@ -31,28 +31,9 @@ afterAll(async () => {
   directory.remove();
 });
 
-class Import {
-  printed = "";
-  interrupt = (): void => undefined;
-  readonly code: Promise<number>;
-
+class Import extends ImportRun {
   constructor(...words: string[]) {
-    this.code = runImport([...words, "--server", `127.0.0.1:${server.redisPort}`], {
-      environment: {},
-      print: (text) => (this.printed += text),
-      complain: (sentence) => (this.printed += `${sentence}\n`),
-      onInterrupt: (handler) => (this.interrupt = handler),
-    });
-  }
-
-  async says(text: string): Promise<void> {
-    while (!this.printed.includes(text)) await sleep(10);
-  }
-
-  /** Presses Ctrl-C. Returns the exit code, and whether the import says that it is complete. */
-  async end(): Promise<[number, boolean]> {
-    this.interrupt();
-    return [await this.code, this.printed.includes(EVERYTHING)];
+    super(server.redisPort, ...words);
   }
 }
 
@@ -178,22 +159,27 @@ test("a change that is too large is named, the others are applied, and a later r
   expect(await valueOf("GET", "counter")).toBe("2");
 }, 30_000);
 
-test("a Redis Cluster is copied only if the given node has all of its slots", async () => {
+test("all masters of a Redis Cluster are copied, but not while slots move", async () => {
   const [first, second] = [
     await source("--cluster-enabled", "yes"),
     await source("--cluster-enabled", "yes"),
   ];
-  await first.redis.call("CLUSTER", "ADDSLOTSRANGE", "0", "16000");
-  expect(await new Import(first.url).code).toBe(0);
-  await second.redis.call("CLUSTER", "ADDSLOTSRANGE", "16001", "16383");
+  await first.redis.call("CLUSTER", "ADDSLOTSRANGE", "0", "8000");
+  await second.redis.call("CLUSTER", "ADDSLOTSRANGE", "8001", "16383");
   await first.redis.call("CLUSTER", "MEET", "127.0.0.1", String(second.proxy.port));
-  while (!String((await first.redis.call("CLUSTER", "NODES")).value).includes("16001-16383")) await sleep(20);
-  await basalt.call("SET", "own", "1");
+  while ((await first.redis.call("SET", "b", "first")).value !== "OK") await sleep(20);
+  while ((await second.redis.call("SET", "a", "second")).value !== "OK") await sleep(20);
+  expect(await new Import(first.url).code).toBe(0);
+  expect([await valueOf("GET", "b"), await valueOf("GET", "a")]).toEqual(["first", "second"]);
+
+  const id = String((await first.redis.call("CLUSTER", "MYID")).value);
+  await second.redis.call("CLUSTER", "SETSLOT", "9000", "MIGRATING", id);
+  await basalt.call("SET", "a", "own");
   for (const more of [[], ["--follow", "--replace-all", "yes"]]) {
     const run = new Import(first.url, ...more);
-    expect([await run.code, run.printed]).toEqual([1, expect.stringContaining("Redis Cluster")]);
+    expect([await run.code, run.printed]).toEqual([1, expect.stringContaining("Slots are moving")]);
   }
-  expect(await valueOf("GET", "own")).toBe("1");
+  expect(await valueOf("GET", "a")).toBe("own");
 }, 20_000);
 
 /** A dump file with the key "own", whose value is "theirs". Basalt then has the value "ours". */
@@ -212,7 +198,11 @@ const DAMAGES: [string, (file: Buffer) => Buffer, string][] = [
     (file) => Buffer.from(file.toString("latin1").replace("theirs", "theirz"), "latin1"),
     "checksum",
   ],
-  ["an unknown type", (file) => Buffer.concat([file.subarray(0, -9), Buffer.of(99, 1, 65, 0)]), "type 99"],
+  [
+    "an unknown type",
+    (file) => Buffer.concat([file.subarray(0, -9), Buffer.of(99, 1, 65, 0)]),
+    '"A" in database 0 has a value of the unknown type 99',
+  ],
   ["a missing end", (file) => file.subarray(0, -9), "ends too early"],
 ];
 
@@ -241,16 +231,4 @@ test.each(DAMAGES)("a source with %s changes nothing", async (_, damage, complai
     expect([await run.code, run.printed]).toEqual([1, expect.stringContaining(complaint)]);
     expect(await valueOf("GET", "own")).toBe("ours");
   }
-});
-
-test("a file that goes on behind its dump is refused, unless that is the mark of a replica", async () => {
-  const file = await dumpFile();
-  const path = join(directory.path, "appendonly.aof");
-  writeFileSync(path, Buffer.concat([file, Buffer.from("*2\r\n$3\r\nDEL\r\n$3\r\nown\r\n")]));
-  const run = new Import(path);
-  expect([await run.code, run.printed]).toEqual([1, expect.stringContaining("append-only file")]);
-  expect(await valueOf("GET", "own")).toBe("ours");
-  writeFileSync(path, Buffer.concat([file, Buffer.from("ab".repeat(20))]));
-  expect(await new Import(path).code).toBe(0);
-  expect(await valueOf("GET", "own")).toBe("theirs");
 });

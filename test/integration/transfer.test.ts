@@ -2,7 +2,8 @@
 // shows that nothing was lost on the way.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { importFile } from "../../src/cli/transfer/import-file";
+import { importFile } from "../../src/cli/transfer/files/import-file";
+import { DatabaseMap } from "../../src/cli/transfer/database-map";
 import { redisAddress } from "../../src/cli/transfer/redis-address";
 import { runExport, runImport } from "../../src/cli/transfer/transfer";
 import { ReferenceServer } from "../compat/reference-server";
@@ -106,6 +107,8 @@ test("a dump file of Redis is imported into a running server, and an exported on
       address: redisAddress(`127.0.0.1:${server.redisPort}`),
       certificates: { ca: undefined, cert: undefined, key: undefined },
       connections: 2,
+      databases: new DatabaseMap(),
+      mayDelete: false,
       maxPayloadBytes: 500,
     };
     const output = { isTerminal: false, print: () => undefined };

@@ -1,12 +1,12 @@
 // Reads a dump file that comes in pieces, from a file or from a live server. An import reads it twice: first to check it, then
-// to store its keys. So a dump that is damaged, cut short or too new changes nothing in Basalt.
+// to store its keys. So a dump that is damaged or cut short changes nothing in Basalt.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
-import { RdbFileReader } from "../../rdb/index";
-import type { RdbRecord } from "../../rdb/index";
-import type { KeyLoader } from "./key-loader";
-import { perSecond } from "./load-report";
-import type { LoadReport } from "./load-report";
+import { RdbFileReader, RdbUnknownValue } from "../../rdb/index";
+import type { KeyRecord, RdbRecord } from "../../rdb/index";
+import { KeyLoader } from "./key-loader";
+import type { TargetOptions } from "./key-loader";
+import { LoadReport, perSecond, shownName } from "./load-report";
 import { count } from "./progress-line";
 import type { ProgressLine } from "./progress-line";
 import type { SpillQueue } from "./spill-queue";
@@ -21,14 +21,6 @@ export interface CheckedDump {
   readonly keys: number;
   /** The bytes of the last piece that follow the dump. */
   readonly rest: Buffer;
-}
-
-export interface DumpLoad {
-  readonly loader: KeyLoader;
-  readonly report: LoadReport;
-  readonly progress: ProgressLine;
-  /** The times at which the keys are to expire, by those of the dump. */
-  readonly expiryOf?: (expiryMs: number) => number;
 }
 
 export function piecesOf(queue: SpillQueue): Pieces {
@@ -59,31 +51,106 @@ export function keptIn(kept: SpillQueue, pieces: Pieces): Pieces {
 export async function checkDump(pieces: Pieces, progress: ProgressLine): Promise<CheckedDump> {
   progress.postpone();
   let keys = 0;
-  const rest = await eachRecord(pieces, new RdbFileReader("check"), (record) => {
-    if (record.kind === "key") keys++;
-    progress.show(undefined, () => `Checking the data: ${count(keys)} keys`);
-  });
-  return { keys, rest };
+  try {
+    const rest = await eachRecord(pieces, new RdbFileReader("check"), (record) => {
+      if (record.kind === "key") keys++;
+      progress.show(undefined, () => `Checking the data: ${count(keys)} keys`);
+    });
+    return { keys, rest };
+  } catch (error) {
+    if (!(error instanceof RdbUnknownValue)) throw error;
+    const { database, key, typeByte } = error;
+    const sentence = `The key ${shownName(key)} in database ${database} has a value of the unknown type ${typeByte}, and a dump cannot be read past it.`;
+    throw new BasaltError("UNKNOWN_VALUE", sentence, { cause: error });
+  }
 }
 
-/** Resolves when Basalt has answered for every key. */
-export async function loadDump(pieces: Pieces, { keys }: CheckedDump, load: DumpLoad): Promise<void> {
-  const { expiryOf, loader, progress, report } = load;
-  await eachRecord(pieces, new RdbFileReader("load"), async (record) => {
+/** Stores the records of one or more dumps, and shows the progress. */
+export class DumpLoad {
+  private readonly modules = new Set<string | undefined>();
+  private expectedKeys = 0;
+
+  private constructor(
+    private readonly loader: KeyLoader,
+    readonly report: LoadReport,
+    private readonly progress: ProgressLine,
+    private readonly change: (key: KeyRecord) => KeyRecord,
+  ) {}
+
+  /** `change` returns the key as it is to be stored. If it throws a BasaltError, the key is refused. */
+  static async open(
+    target: TargetOptions,
+    progress: ProgressLine,
+    change = (key: KeyRecord) => key,
+  ): Promise<DumpLoad> {
+    const report = new LoadReport(progress);
+    const loader = await KeyLoader.open({ ...target, refused: (refusal) => report.refuse(refusal) });
+    return new DumpLoad(loader, report, progress, change);
+  }
+
+  get stored(): number {
+    return this.loader.stored;
+  }
+
+  /** With the number of keys, the progress has a bar. */
+  expect({ keys }: { readonly keys: number }): void {
+    this.expectedKeys += keys;
+  }
+
+  /** Returns the bytes of the last piece that follow the dump. Its keys replace those of the dumps before. */
+  async addDump(pieces: Pieces): Promise<Buffer> {
+    const rest = await eachRecord(pieces, new RdbFileReader("load"), (record) => this.add(record));
+    await this.loader.settle();
+    return rest;
+  }
+
+  /** Resolves when there is room for another record. */
+  async add(record: RdbRecord): Promise<void> {
+    const { expectedKeys, loader, progress, stored } = this;
     if (record.kind === "key") {
-      const { key } = record;
-      await loader.load(expiryOf === undefined ? key : { ...key, expiryMs: expiryOf(key.expiryMs) });
+      const key = this.changed(record.key);
+      if (key !== undefined) await loader.load(key);
     } else if (record.kind === "function") await loader.loadFunctions(record.code);
-    else if (record.kind === "module")
-      report.refuse({ database: 0, name: "", error: "the data of a module" });
-    const { stored } = loader;
-    progress.show(stored / Math.max(1, keys), () => `${count(stored)} keys, ${perSecond(stored, progress)}`);
-  });
-  await loader.settle();
+    else if (record.kind === "module") this.warnOfModule(record.name);
+    const share = expectedKeys === 0 ? undefined : stored / expectedKeys;
+    progress.show(share, () => `${count(stored)} keys, ${perSecond(stored, progress)}`);
+  }
+
+  /** Waits until Basalt has answered for every key, and prints the result. Returns whether all were stored. */
+  async finish(): Promise<boolean> {
+    await this.loader.settle();
+    this.report.finish(this.stored);
+    return this.report.refusals === 0;
+  }
+
+  close(): void {
+    this.loader.close();
+  }
+
+  /** This is no failure: the modules that come with Redis 8 may save their state even if nobody uses them. */
+  private warnOfModule(name: string | undefined): void {
+    if (this.modules.has(name)) return;
+    this.modules.add(name);
+    const what =
+      name === undefined
+        ? "that modules have attached to keys"
+        : `that the module type ${name} keeps beside its keys`;
+    this.progress.say(`Warning: Basalt has no modules, so the data ${what} are left out.`);
+  }
+
+  private changed(key: KeyRecord): KeyRecord | undefined {
+    try {
+      return this.change(key);
+    } catch (error) {
+      if (!(error instanceof BasaltError)) throw error;
+      this.report.refuse({ ...key, error: error.message });
+      return undefined;
+    }
+  }
 }
 
 /** Returns the bytes of the last piece that follow the dump. */
-async function eachRecord(
+export async function eachRecord(
   pieces: Pieces,
   reader: RdbFileReader,
   visit: (record: RdbRecord) => Promise<void> | void,

@@ -2,9 +2,12 @@
 // again. So a lost connection or a change of leaders only delays the work.
 import { BasaltError } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import { RdbType, kindOf } from "../../rdb/index";
 import type { KeyRecord } from "../../rdb/index";
 import { ReplyError } from "../../resp/index";
 import type { Reply } from "../../resp/index";
+import { noDatabase } from "./database-map";
+import type { DatabaseMap } from "./database-map";
 import { canBeDivided, storeByPages } from "./large-value";
 import { RedisConnection } from "./redis-connection";
 import type { Words } from "./redis-connection";
@@ -32,18 +35,23 @@ export interface Refusal {
 
 interface Task {
   readonly isKey: boolean;
+  /** Of Basalt. */
   readonly database: number;
   readonly name: ByteString;
   readonly words: Words;
   readonly bytes: number;
 }
 
-export interface LoaderOptions {
+export interface TargetOptions {
   readonly address: RedisAddress;
   readonly certificates: Certificates;
   readonly connections: number;
+  readonly databases: DatabaseMap;
   /** Larger collections are stored page by page. */
   readonly maxPayloadBytes?: number;
+}
+
+interface LoaderOptions extends TargetOptions {
   /** A key was not stored. */
   readonly refused: (refusal: Refusal) => void;
 }
@@ -51,7 +59,7 @@ export interface LoaderOptions {
 export class KeyLoader {
   private readonly lanes: Lane[];
   private readonly waiting: (() => void)[] = [];
-  /** For each database of the file: undefined, or why Basalt does not have it. */
+  /** For each database: undefined, or why Basalt does not have it. */
   private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private failure: Error | undefined;
   /** The keys that Basalt has stored. */
@@ -75,10 +83,13 @@ export class KeyLoader {
 
   /** Resolves when there is room for another key. */
   async load(key: KeyRecord): Promise<void> {
-    const { database, name, expiryMs, payload } = key;
+    const { name, expiryMs, payload, type } = key;
+    const database = this.options.databases.targetOf(key.database);
     const missing = await this.missingDatabase(database);
-    if (missing !== undefined) return this.options.refused({ database, name, error: missing });
-    if (payload.length > (this.options.maxPayloadBytes ?? MAX_PAYLOAD_BYTES)) return this.loadLarge(key);
+    const error = missing === undefined ? whyNoType(type) : noDatabase(missing);
+    if (error !== undefined) return this.options.refused({ database: key.database, name, error });
+    if (payload.length > (this.options.maxPayloadBytes ?? MAX_PAYLOAD_BYTES))
+      return this.loadLarge({ ...key, database });
     const words = ["RESTORE", name, expiryMs, payload, "REPLACE", ...(expiryMs === 0 ? [] : ["ABSTTL"])];
     await this.add({ isKey: true, database, name, words, bytes: payload.length + name.length });
   }
@@ -93,10 +104,9 @@ export class KeyLoader {
   }
 
   async loadFunctions(code: ByteString): Promise<void> {
-    const name = /name=(\S+)/.exec(code)?.[1] ?? "";
     const words = ["FUNCTION", "LOAD", "REPLACE", code];
     const bytes = code.length;
-    await this.add({ isKey: false, database: 0, name: `the library of functions ${name}`, words, bytes });
+    await this.add({ isKey: false, database: 0, name: libraryName(code), words, bytes });
   }
 
   /** Resolves when Basalt has answered everything. */
@@ -111,7 +121,8 @@ export class KeyLoader {
 
   /** Called by a lane. */
   answered({ isKey, database, name }: Omit<Task, "words" | "bytes">, error: string | undefined): void {
-    if (error !== undefined) this.options.refused({ database, name, error });
+    if (error !== undefined)
+      this.options.refused({ database: this.options.databases.sourceOf(database) ?? database, name, error });
     else if (isKey) this.stored++;
     this.changed();
   }
@@ -245,6 +256,19 @@ class Lane {
     connection.close();
     void this.reconnect();
   }
+}
+
+/** For messages. */
+export function libraryName(code: ByteString): string {
+  return `the library of functions ${/name=(\S+)/.exec(code)?.[1] ?? ""}`;
+}
+
+function whyNoType(type: number): string | undefined {
+  if (kindOf(type) !== undefined) return undefined;
+  if (type === RdbType.array) return "it is an array, which Basalt does not have";
+  return type === RdbType.module
+    ? "it belongs to a module, such as JSON or a vector set"
+    : "its type is unknown";
 }
 
 function refusedData({ message }: ReplyError): BasaltError {

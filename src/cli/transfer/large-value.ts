@@ -72,6 +72,9 @@ function* commandsFor({ name, expiryMs, type, payload }: KeyRecord): Generator<W
   yield ["DEL", name];
   for (const page of elementPages(new RdbInput(payload, 1), type)) {
     if (page.strings.length > 0) yield [command, name, ...argumentsOf(page)];
+    for (const [at, fieldMs] of page.expiries.entries()) {
+      if (fieldMs !== 0) yield ["HPEXPIREAT", name, fieldMs, "FIELDS", 1, page.strings[2 * at]!];
+    }
   }
   if (expiryMs !== 0) yield ["PEXPIREAT", name, expiryMs];
 }

@@ -40,6 +40,11 @@ export class ProgressLine {
     this.shownMs = Date.now();
   }
 
+  /** The next line does not wait. For news that the user is waiting for. */
+  hurry(): void {
+    this.shownMs = 0;
+  }
+
   /** Prints a line that stays. */
   say(text: string): void {
     this.output.print(`${this.isShown ? "\r\x1b[K" : ""}${text}\n`);

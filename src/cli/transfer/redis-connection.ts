@@ -6,7 +6,7 @@ import { BasaltError, RingQueue, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { PushReply, ReplyError, ReplyParser, encodeCommand } from "../../resp/index";
 import type { Reply } from "../../resp/index";
-import { shownAddress } from "./redis-address";
+import { redisAddress, shownAddress } from "./redis-address";
 import type { Certificates, RedisAddress } from "./redis-address";
 
 export type Words = readonly (ByteString | Buffer | number)[];
@@ -15,8 +15,18 @@ const CONNECT_TIMEOUT_MS = 10_000;
 /** A dead peer that sends nothing is noticed after this time. */
 const KEEP_ALIVE_MS = 15_000;
 
+/** With these errors, a server says that it cannot serve yet. */
+const NOT_READY = new Set(["TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNKNOWN"]);
+
 /** The name of these connections in CLIENT LIST. */
 export const CLIENT_NAME = "basalt-transfer";
+
+export interface ConnectionOptions {
+  /** Texts in replies come as Buffers. */
+  readonly buffers?: boolean;
+  /** The connection ends if a reply is due and nothing arrives for this long. */
+  readonly timeoutMs?: number;
+}
 
 interface Request {
   readonly done: (reply: Reply) => void;
@@ -25,7 +35,7 @@ interface Request {
 }
 
 export class RedisConnection {
-  private readonly parser = new ReplyParser();
+  private readonly parser: ReplyParser;
   private readonly requests = new RingQueue<Request>();
   private receiveBytes: ((bytes: Buffer) => void) | undefined;
   private isCorked = false;
@@ -36,7 +46,12 @@ export class RedisConnection {
   private constructor(
     private readonly socket: Socket,
     readonly address: RedisAddress,
+    { buffers = false, timeoutMs = 0 }: ConnectionOptions,
   ) {
+    this.parser = new ReplyParser({ buffers });
+    socket.setTimeout(timeoutMs).on("timeout", () => {
+      if (this.requests.length > 0) this.lost("it does not answer");
+    });
     socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
     socket.on("data", (bytes: Buffer) => this.received(bytes));
     socket.on("error", (error) => this.lost(error.message));
@@ -44,14 +59,21 @@ export class RedisConnection {
   }
 
   /** Connects and authenticates. Throws BasaltError with one of the codes UNREACHABLE and REFUSED. */
-  static async open(address: RedisAddress, certificates: Certificates): Promise<RedisConnection> {
-    const connection = new RedisConnection(await openSocket(address, certificates), address);
+  static async open(
+    address: RedisAddress,
+    certificates: Certificates,
+    options: ConnectionOptions = {},
+  ): Promise<RedisConnection> {
+    const connection = new RedisConnection(await openSocket(address, certificates), address, options);
     const { user, password } = address;
-    if (password !== "") {
+    try {
       const words = [user, password].filter((word) => word !== "").map(bytesOfText);
-      await connection.demand("AUTH", ...words);
+      if (password !== "") await connection.demand("AUTH", ...words);
+      await connection.demand("PING");
+    } catch (error) {
+      connection.close();
+      throw error;
     }
-    await connection.demand("PING");
     // A user may lack the right to do this. The name only helps people who look at the server.
     await connection.call("CLIENT", "SETNAME", CLIENT_NAME);
     return connection;
@@ -98,6 +120,7 @@ export class RedisConnection {
     throw new BasaltError(
       "REFUSED",
       `${place} refuses ${String(words[0])}: ${reply.message.replace(/\.$/, "")}.${hint}`,
+      { retryable: NOT_READY.has(reply.code) },
     );
   }
 
@@ -165,6 +188,30 @@ export class RedisConnection {
     const sentence = `The connection to ${shownAddress(this.address)} ended: ${oneLine(reason)}.`;
     return new BasaltError("UNREACHABLE", sentence, { retryable: true });
   }
+}
+
+/** Connects to the node of Basalt that runs `probe`. That is another one if the given node redirects its clients. */
+export async function connectToLeader(
+  address: RedisAddress,
+  certificates: Certificates,
+  probe: Words,
+): Promise<RedisConnection> {
+  const connection = await RedisConnection.open(address, certificates);
+  const reply = await connection.call(...probe);
+  if (!(reply instanceof ReplyError)) return connection;
+  connection.close();
+  if (reply.code === "MOVED") {
+    const { host, port } = redisAddress(reply.message.split(" ")[2] ?? "");
+    return RedisConnection.open({ ...address, host, port }, certificates);
+  }
+  throw new BasaltError("REFUSED", `${shownAddress(address)}: ${reply.message}`, {
+    retryable: NOT_READY.has(reply.code),
+  });
+}
+
+/** Whether a later attempt may succeed. */
+export function isPassing(error: unknown): error is BasaltError {
+  return error instanceof BasaltError && error.retryable;
 }
 
 /** Errors of TLS contain line breaks. */

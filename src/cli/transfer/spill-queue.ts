@@ -13,6 +13,13 @@ export interface SpillLimits {
 }
 
 const LIMITS: SpillLimits = { memoryBytes: 32 * 1024 * 1024, fileBytes: 16 * 1024 * 1024 };
+const MIN_BYTES = 1024 * 1024;
+
+/** The limits for each of several queues, which together take about the memory of one. */
+export function sharedLimits(queues: number): SpillLimits {
+  const share = (bytes: number): number => Math.max(MIN_BYTES, bytes / queues);
+  return { memoryBytes: share(LIMITS.memoryBytes), fileBytes: share(LIMITS.fileBytes) };
+}
 
 export class SpillQueue {
   private head: Buffer[] = [];

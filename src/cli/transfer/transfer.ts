@@ -4,15 +4,22 @@ import { exportOptions, importOptions, loadOptions, optionsHelp } from "../../co
 import { ExitCode } from "../serve";
 import { DynamoDbClient } from "../dynamodb-client";
 import { importTable } from "../tables/import-table";
-import { exportFile } from "./export-file";
-import { importFile } from "./import-file";
-import { importLive } from "./live-copy";
-import { follow } from "./follow";
-import { isRedisAddress, readCertificates, redisAddress } from "./redis-address";
-import { MARKER } from "./stream-applier";
 import { separateArguments } from "../arguments";
+import { follow } from "./changes/follow";
+import { MARKER } from "./changes/marker";
+import { checkFile } from "./check/check-file";
+import { checkLive } from "./check/check-live";
+import { DatabaseMap } from "./database-map";
+import { exportFile } from "./export-file";
+import { importFile } from "./files/import-file";
+import { isRedisAddress, readCertificates, redisAddress } from "./redis-address";
+import { importLive } from "./servers/live-copy";
 
 const FOLLOW = "--follow";
+const CHECK = "--check";
+
+type ImportOptions = Exclude<ReturnType<typeof loadOptions<typeof importOptions>>, "help">;
+type Mode = "copy" | "follow" | "check";
 
 export interface TransferCommandLine {
   readonly environment: NodeJS.ProcessEnv;
@@ -27,49 +34,72 @@ export interface TransferCommandLine {
 /** Runs `basalt import WORDS` and returns the exit code. */
 export function runImport(words: readonly string[], line: TransferCommandLine): Promise<number> {
   return answering(line, async () => {
-    const { given, flags } = separateArguments(words.filter((word) => word !== FOLLOW));
+    const { given, flags } = separateArguments(words.filter((word) => word !== FOLLOW && word !== CHECK));
     const options = loadOptions(importOptions, flags, line.environment, "import");
     if (options === "help") return helped(line, importHelp());
     const [source] = named("import", "dump.rdb", given);
-    const { table, key, connections } = options;
-    if (table !== undefined) {
-      if (words.includes(FOLLOW) || isRedisAddress(source))
-        throw new BasaltError(
-          "BAD_OPTION",
-          "--table takes the files of an export, and neither an address nor --follow.",
-        );
-      const client = new DynamoDbClient(options);
-      const isComplete = await importTable(source, { client, table, key, connections }, outputOf(line));
-      return isComplete ? ExitCode.stopped : ExitCode.cannotStart;
-    }
-    if (key !== undefined || /\.json(\.gz)?$/.test(source))
-      throw new BasaltError("BAD_OPTION", "An export of DynamoDB needs the name of its table. Give --table.");
-    const target = {
-      address: redisAddress(options.server),
-      certificates: readCertificates(options),
-      connections: options.connections,
-    };
-    if (words.includes(FOLLOW)) {
-      if (!isRedisAddress(source)) throw notLive(source);
-      const isComplete = await follow(
-        {
-          source: redisAddress(source),
-          target: target.address,
-          certificates: target.certificates,
-          connections: target.connections,
-          mayDelete: options.replaceAll === "yes",
-          onInterrupt: line.onInterrupt ?? (() => undefined),
-        },
-        outputOf(line),
-      );
-      return isComplete ? ExitCode.stopped : ExitCode.cannotStart;
-    }
-    if (isRedisAddress(source)) {
-      const isComplete = await importLive(redisAddress(source), target, outputOf(line));
-      return isComplete ? ExitCode.stopped : ExitCode.cannotStart;
-    }
-    return (await importFile(source, target, outputOf(line))) ? ExitCode.stopped : ExitCode.cannotStart;
+    const mode = modeOf(words);
+    const run = options.table === undefined ? importRedis : importDynamoDb;
+    return (await run(source, mode, options, line)) ? ExitCode.stopped : ExitCode.cannotStart;
   });
+}
+
+function modeOf(words: readonly string[]): Mode {
+  if (!words.includes(CHECK)) return words.includes(FOLLOW) ? "follow" : "copy";
+  if (!words.includes(FOLLOW)) return "check";
+  throw badOption("--check only compares. Run it as a second command, beside the one with --follow.");
+}
+
+function importDynamoDb(
+  source: string,
+  mode: Mode,
+  options: ImportOptions,
+  line: TransferCommandLine,
+): Promise<boolean> {
+  const { table = "", key, connections } = options;
+  if (mode === "check") throw badOption("--check compares the keys of Redis, and no tables.");
+  if (mode === "follow" || isRedisAddress(source))
+    throw badOption("--table takes the files of an export, and neither an address nor --follow.");
+  return importTable(
+    source,
+    { client: new DynamoDbClient(options), table, key, connections },
+    outputOf(line),
+  );
+}
+
+function importRedis(
+  given: string,
+  mode: Mode,
+  options: ImportOptions,
+  line: TransferCommandLine,
+): Promise<boolean> {
+  const { connections, copyBy, masterName, masterUser, masterPassword } = options;
+  if (options.key !== undefined || /\.json(\.gz)?$/.test(given))
+    throw badOption("An export of DynamoDB needs the name of its table. Give --table.");
+  const [certificates, output] = [readCertificates(options), outputOf(line)];
+  const target = {
+    address: redisAddress(options.server),
+    certificates,
+    connections,
+    databases: new DatabaseMap(options.databaseMap),
+    mayDelete: options.replaceAll === "yes",
+  };
+  const masterLogin =
+    masterUser === undefined && masterPassword === ""
+      ? undefined
+      : { user: masterUser ?? "", password: masterPassword };
+  if (!isRedisAddress(given)) {
+    if (mode === "follow") throw notLive(FOLLOW, given);
+    if (copyBy === "scan") throw notLive("--copy-by", given);
+    if ((masterName ?? masterLogin) !== undefined) throw notLive("--master-…", given);
+    return mode === "check" ? checkFile(given, target, output) : importFile(given, target, output);
+  }
+  const source = { address: redisAddress(given), certificates, masterName, masterLogin };
+  if (mode === "check") return checkLive(source, target, output);
+  if (mode === "copy") return importLive(source, target, copyBy, output);
+  if (copyBy === "scan")
+    throw badOption("--follow cannot use --copy-by scan, because only a replica gets the changes.");
+  return follow({ source, target, onInterrupt: line.onInterrupt ?? (() => undefined) }, output);
 }
 
 /** Runs `basalt export WORDS` and returns the exit code. */
@@ -111,29 +141,40 @@ function named(command: string, example: string, given: readonly string[]): [str
   throw new BasaltError("BAD_OPTION", `The command is \`${command} ${example}\`, but ${problem}.`);
 }
 
-function notLive(source: string): BasaltError {
-  return new BasaltError(
-    "BAD_OPTION",
-    `--follow needs the address of a Redis server, such as redis://host:6379, and not \`${source}\`.`,
+function badOption(sentence: string): BasaltError {
+  return new BasaltError("BAD_OPTION", sentence);
+}
+
+function notLive(option: string, source: string): BasaltError {
+  return badOption(
+    `${option} needs the address of a Redis server, such as redis://host:6379, and not \`${source}\`.`,
   );
 }
 
 function importHelp(): string {
-  return `Usage: basalt import FILE [OPTIONS]
-       basalt import redis://HOST:PORT [--follow] [OPTIONS]
+  return `Usage: basalt import FILE [--check] [OPTIONS]
+       basalt import redis://HOST:PORT [--follow | --check] [OPTIONS]
        basalt import PATH --table NAME [--key KEY] [OPTIONS]
 
-Loads a dump file of Redis (dump.rdb), or the data of a live Redis server, into a running Basalt. Keys that exist are replaced,
-and all others stay. The command can be repeated. It names each key that could not be stored, and then its exit code is 1.
-Nothing is changed before the whole dump has been checked. The dump of a live server waits in TMPDIR meanwhile. Of a Redis
-Cluster with several masters, import the dump file of each master.
+Loads the data of Redis or Valkey into a running Basalt. Keys that exist are replaced, and all others stay. The command can be
+repeated. It names each key that could not be stored, and then its exit code is 1.
 
-With --follow, it then copies every change, until you switch over:
+FILE is a dump (dump.rdb), an append-only file or its folder, or a tar archive of these. It may be compressed, and - is the
+standard input. Nothing is changed before all of it has been checked. An append-only file needs an empty Basalt.
+
+The address is that of a server, of any node of a Redis Cluster, or of a Sentinel. Its data wait in TMPDIR. If it takes no
+replicas, the keys are copied one by one, and not as they are at one moment.
+
+With --check, nothing is changed. The command compares the source with Basalt, lists the keys that differ, and then its exit
+code is 1. It can run beside an import with --follow.
+
+With --follow, it copies all data and then every change, until you switch over:
 
   1. Start the command, and wait until it says that Basalt is up to date.
   2. Stop the applications that write to Redis.
   3. Press Ctrl-C. The command ends when Basalt has everything. Redis must still run and answer INFO, or the exit code is 1.
-  4. Start the applications with the address of Basalt.
+  4. Compare: run the command with --check instead of --follow.
+  5. Start the applications with the address of Basalt.
 
 If the command is interrupted in another way, start it again: it goes on where it has stopped. Until it ends, only it may write
 to Basalt, and keys do not expire by themselves. The key ${MARKER} notes how far it is.

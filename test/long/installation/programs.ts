@@ -22,6 +22,14 @@ const SOURCES = {
     path: "grpcurl/bin/grpcurl",
     fetch: "micromamba create --yes --prefix ./grpcurl --channel conda-forge grpcurl",
   },
+  "redis-8": {
+    path: "redis-8/bin/redis-server",
+    fetch: "micromamba create --yes --prefix ./redis-8 --channel conda-forge redis-server=8.8",
+  },
+  "valkey-9": {
+    path: "valkey-9/bin/valkey-server",
+    fetch: "micromamba create --yes --prefix ./valkey-9 --channel conda-forge valkey-server=9.1",
+  },
   "python-with-grpc": {
     path: "grpc-venv/bin/python3",
     fetch: "python3 -m venv grpc-venv && grpc-venv/bin/pip install grpcio-tools==1.86.0",

@@ -1,7 +1,7 @@
 // Asks the Redis server how far its history is: every second to show the lag, and at the end to know what Basalt must have.
-import { errorText } from "../../base/index";
-import { RedisConnection } from "./redis-connection";
-import type { Certificates, RedisAddress } from "./redis-address";
+import { errorText } from "../../../base/index";
+import { RedisConnection } from "../redis-connection";
+import type { Certificates, RedisAddress } from "../redis-address";
 import type { Position } from "./replication-link";
 
 const ASK_MS = 1000;
@@ -17,7 +17,8 @@ export class SourceWatch {
   offset: number | undefined;
 
   constructor(
-    private readonly address: RedisAddress,
+    /** Another server may become the master. */
+    private readonly address: () => RedisAddress,
     private readonly certificates: Certificates,
   ) {
     this.timer = setInterval(() => {
@@ -34,10 +35,15 @@ export class SourceWatch {
 
   private async ask(): Promise<Position | string> {
     this.isAsking = true;
-    let timer: NodeJS.Timeout | undefined;
     try {
-      const connection = (this.connection ??= await RedisConnection.open(this.address, this.certificates));
-      timer = setTimeout(() => connection.close(), this.isClosed ? 0 : ANSWER_TIMEOUT_MS);
+      const address = this.address();
+      if (this.connection?.address !== address) {
+        this.connection?.close();
+        this.connection = await RedisConnection.open(address, this.certificates, {
+          timeoutMs: ANSWER_TIMEOUT_MS,
+        });
+      }
+      const { connection } = this;
       const info = await connection.demandText("INFO", "replication");
       const offset = /^master_repl_offset:(\d+)/m.exec(info)?.[1];
       // Before version 4, Redis names its history after the process, and not here.
@@ -52,7 +58,6 @@ export class SourceWatch {
       this.connection = this.offset = undefined;
       return errorText(error);
     } finally {
-      clearTimeout(timer);
       this.isAsking = false;
       if (this.isClosed) this.connection?.close();
     }

@@ -6,12 +6,12 @@
 //
 // Each byte of the commands counts as one in the offset. A link that was interrupted can continue where it stopped, as long as
 // the server still has these bytes. Otherwise it sends a new file.
-import { BasaltError } from "../../base/index";
-import { checkHasAllKeys } from "./cluster-check";
-import { RedisConnection } from "./redis-connection";
-import { shownAddress } from "./redis-address";
-import type { Certificates, RedisAddress } from "./redis-address";
-import type { SpillQueue } from "./spill-queue";
+import { BasaltError } from "../../../base/index";
+import { ReplyError } from "../../../resp/index";
+import { RedisConnection } from "../redis-connection";
+import { shownAddress } from "../redis-address";
+import type { Certificates, RedisAddress } from "../redis-address";
+import type { SpillQueue } from "../spill-queue";
 
 /** A place in the history of a server's data. */
 export interface Position {
@@ -24,6 +24,8 @@ const MARK_BYTES = 40;
 const ACKNOWLEDGE_MS = 1000;
 /** A server says something at least every ten seconds, unless it was configured otherwise. */
 const SILENCE_MS = 60_000;
+/** Valkey writes the dump for the version that its replica names. Those before 9 get none if a field of a hash expires. */
+const VALKEY_VERSION = "9.1.0";
 
 type Phase = "answer" | "length" | "counted file" | "marked file" | "commands";
 
@@ -55,7 +57,7 @@ export class ReplicationLink {
 
   /**
    * Continues from a position, or begins with a file if there is none or the server no longer has it. Everything that is
-   * received goes to `queue`, which is cleared before a file.
+   * received goes to `queue`, which is cleared before a file. Throws BasaltError NO_REPLICATION if the server takes no replicas.
    */
   static async open(
     address: RedisAddress,
@@ -63,11 +65,13 @@ export class ReplicationLink {
     queue: SpillQueue,
     from: Position | undefined,
   ): Promise<ReplicationLink> {
-    const connection = await RedisConnection.open(address, certificates);
+    const connection = await RedisConnection.open(address, certificates, { timeoutMs: SILENCE_MS });
     const link = new ReplicationLink(connection, queue, from ?? { history: "?", offset: -2 });
     try {
-      await checkHasAllKeys(connection);
-      await connection.demand("REPLCONF", "capa", "eof", "capa", "psync2");
+      const reply = await connection.call("REPLCONF", "capa", "eof", "capa", "psync2");
+      if (reply instanceof ReplyError) throw refusal(address, "REPLCONF", reply.message);
+      // Redis does not know this option.
+      await connection.call("REPLCONF", "version", VALKEY_VERSION);
       await link.begin();
     } catch (error) {
       link.close();
@@ -97,18 +101,19 @@ export class ReplicationLink {
     const { connection, received } = this;
     return new Promise((resolve, reject) => {
       this.settle = (error) => (error === undefined ? resolve() : reject(error));
-      connection.onLost = (reason) => this.lost(reason);
+      connection.onLost = (reason) => this.lose(reason);
       connection.receiveRaw((bytes) => this.receive(bytes));
       const words = ["PSYNC", received.history, String(received.offset + 1)];
       connection.write(Buffer.from(`${words.join(" ")}\r\n`, "latin1"));
       this.timer = setInterval(() => {
-        if (Date.now() - this.lastHeardMs > SILENCE_MS) this.lost("it is silent");
+        if (Date.now() - this.lastHeardMs > SILENCE_MS) this.lose("it is silent");
         else this.acknowledge();
       }, ACKNOWLEDGE_MS);
     });
   }
 
-  private lost(reason: string): void {
+  /** Ends the link, and notes why. */
+  lose(reason: string): void {
     if (this.lostBecause !== undefined) return;
     this.lostBecause = reason;
     this.close();
@@ -172,10 +177,10 @@ export class ReplicationLink {
       const length = /^\$(\d+)$/.exec(line);
       if (mark !== null) [this.phase, this.mark] = ["marked file", mark[1]!];
       else if (length !== null) [this.phase, this.left] = ["counted file", Number(length[1])];
-      else return this.lost(`it has sent \`${line}\` instead of its data`);
+      else return this.lose(`it has sent \`${line}\` instead of its data`);
+      this.queue.clear();
       this.settle?.();
     } else if (words[0] === "+FULLRESYNC") {
-      this.queue.clear();
       this.fileAt = this.received = { history: words[1] ?? "?", offset: Number(words[2]) };
       this.appliedOffset = this.received.offset;
       this.phase = "length";
@@ -183,14 +188,7 @@ export class ReplicationLink {
       this.received = { history: words[1] ?? this.received.history, offset: this.received.offset };
       this.phase = "commands";
       this.settle?.();
-    } else {
-      const place = shownAddress(this.connection.address);
-      const isPassing = /^-(LOADING|NOMASTERLINK|MASTERDOWN)/.test(line);
-      const error = new BasaltError("REFUSED", `${place} refuses PSYNC: ${line.slice(1)}`, {
-        retryable: isPassing,
-      });
-      this.settle?.(error);
-    }
+    } else this.settle?.(refusal(this.connection.address, "PSYNC", line.slice(1)));
   }
 
   private beginCommands(): void {
@@ -198,4 +196,10 @@ export class ReplicationLink {
     this.tail = Buffer.alloc(0);
     this.acknowledge();
   }
+}
+
+function refusal(address: RedisAddress, command: string, error: string): BasaltError {
+  const sentence = `${shownAddress(address)} refuses ${command}: ${error.replace(/, with args.*|[. ]+$/, "")}.`;
+  const isPassing = /^(LOADING|NOMASTERLINK|MASTERDOWN|BUSY)/.test(error);
+  return new BasaltError(isPassing ? "REFUSED" : "NO_REPLICATION", sentence, { retryable: isPassing });
 }

@@ -1,59 +1,46 @@
-// Applies the changes of a Redis server to Basalt, each exactly once. They run in transactions of up to a thousand commands. The
-// last command of each transaction notes in a key how far the changes have been applied:
+// Applies the changes of a source to Basalt, each exactly once. They run in transactions of up to a thousand commands. The
+// last command of each transaction notes in a key how far the changes have been applied (marker.ts):
 //
 //   WATCH marker      sent behind the transaction before, so that it is in force when this one leaves
-//   MULTI · SELECT 3 · INCR a · … · SELECT 0 · SET marker "<history> <offset> <database> [<refusals>]" · EXEC
+//   MULTI · SELECT 3 · INCR a · … · SELECT 0 · SET marker "<history> <offset> <database>" · EXEC
 //
 // If the outcome of a transaction is unknown, the marker tells it. A late copy of the transaction cannot run after that,
 // because its WATCH has seen the marker change.
 //
+// Each master of a cluster has a stream of its own. Their keys are disjoint, so their changes may be mixed in any way.
+//
 // The marker also counts the keys and commands that Basalt has refused, so that a later run does not report success either.
-import { BasaltError } from "../../base/index";
-import { ReplyError } from "../../resp/index";
-import type { Reply } from "../../resp/index";
+import { BasaltError } from "../../../base/index";
+import { ReplyError } from "../../../resp/index";
+import type { Reply } from "../../../resp/index";
+import { noDatabase } from "../database-map";
+import { shownName } from "../load-report";
+import type { RedisConnection, Words } from "../redis-connection";
 import { ChangeReader, cannotApply } from "./change-reader";
 import type { Change, SourceCommand } from "./change-reader";
-import type { RedisConnection, Words } from "./redis-connection";
-import type { Position } from "./replication-link";
+import { MARKER, markerText, placeIn } from "./marker";
+import type { Place } from "./marker";
+import { Translator } from "./translator";
+import type { Translation, TranslatorOptions } from "./translator";
 
-export const MARKER = "basalt:import";
-/** The marker while the first copy is not complete. */
-export const COPYING = "copying";
 /** These errors concern the server and not the command. */
 const PASSING = new Set(["MOVED", "TRYAGAIN", "CLUSTERDOWN", "LOADING", "OOM"]);
 const GROUP_COMMANDS = 1000;
 const GROUP_BYTES = 4 * 1024 * 1024;
 
-export interface Place extends Position {
-  /** The database that the next command uses. */
-  readonly database: number;
-  /** The number of keys and commands up to here that Basalt has refused. */
-  readonly refusals: number;
-}
-
-export function markerText({ history, offset, database, refusals }: Place): string {
-  return `${history} ${offset} ${database}${refusals === 0 ? "" : ` ${refusals}`}`;
-}
-
-export function placeIn(marker: Reply): Place | undefined {
-  const match = typeof marker === "string" ? /^(\w+) (\d+) (\d+)(?: (\d+))?$/.exec(marker) : null;
-  if (match === null) return undefined;
-  const [, history = "", offset, database, refusals = 0] = match;
-  return { history, offset: Number(offset), database: Number(database), refusals: Number(refusals) };
-}
-
-export interface ApplierListener {
-  /** Basalt has refused a command. */
-  readonly refused: (command: SourceCommand, error: string) => void;
+/** A change, and the index of its stream. */
+interface StreamChange extends Change {
+  readonly stream: number;
 }
 
 export class StreamApplier {
-  private readonly reader: ChangeReader;
+  private readonly readers: readonly ChangeReader[];
+  private readonly translator: Translator;
   /** The changes that are read but not applied, in groups of one transaction each. They stay until their outcome is known. */
-  private readonly groups: Change[][] = [];
+  private readonly groups: StreamChange[][] = [];
   /** Commands in these groups that are left out. */
   private readonly refused = new WeakSet<SourceCommand>();
-  /** For each database of the source: undefined, or why Basalt does not have it. */
+  /** For each database: undefined, or why Basalt does not have it. */
   private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private connection: RedisConnection | undefined;
   /** The place in the marker. */
@@ -64,25 +51,27 @@ export class StreamApplier {
 
   constructor(
     place: Place,
-    private readonly listener: ApplierListener,
+    private readonly options: Omit<TranslatorOptions, "isSharded">,
   ) {
     this.applied = place;
     this.refusals = place.refusals;
-    this.reader = new ChangeReader(place.offset, place.database);
+    this.readers = place.streams.map(({ offset, database }) => new ChangeReader(offset, database));
+    this.translator = new Translator({ ...options, isSharded: place.streams.length > 1 });
   }
 
-  /** The history has got another id, because another server has become the master. */
-  rename(history: string): void {
-    this.applied = { ...this.applied, history };
+  /** The history of a stream has got another id, because another server has become its master. */
+  rename(stream: number, history: string): void {
+    const streams = this.applied.streams.map((each, at) => (at === stream ? { ...each, history } : each));
+    this.applied = { ...this.applied, streams };
   }
 
-  push(bytes: Buffer): void {
-    this.reader.push(bytes);
+  push(stream: number, bytes: Buffer): void {
+    this.readers[stream]!.push(bytes);
   }
 
   /**
    * Applies the pushed commands. If the connection is lost, this throws, and has to be called again with a new one. A command
-   * or transaction that is incomplete waits for more bytes.
+   * or transaction that is incomplete waits for more bytes. After `CopyOutdated`, the applier is of no more use.
    */
   async apply(connection: RedisConnection): Promise<void> {
     if (connection !== this.connection) {
@@ -103,26 +92,41 @@ export class StreamApplier {
     await connection.demand("WATCH", MARKER);
     // Unlike GET, this sees transactions that wait for their commit.
     const marker = placeIn(await connection.demand("GETEX", MARKER, "PERSIST"));
-    if (marker?.offset === this.applied.offset) return;
-    if (marker === undefined || marker.offset !== this.groups[0]?.at(-1)?.offset) {
+    if (marker !== undefined && offsetsOf(marker) === offsetsOf(this.applied)) return;
+    const next = this.placeAfter(this.groups[0] ?? []);
+    if (marker === undefined || offsetsOf(marker) !== offsetsOf(next)) {
       throw new BasaltError(
         "MARKER_CHANGED",
         `The key ${MARKER}, which notes how far Basalt has followed Redis, was changed by somebody else.`,
       );
     }
-    this.finishGroup({ ...marker, history: this.applied.history });
+    this.finishGroup({ ...marker, streams: next.streams });
   }
 
-  private nextGroup(): Change[] {
-    const group: Change[] = [];
-    for (let commands = 0; commands < GROUP_COMMANDS;) {
-      const change = this.reader.next();
-      if (change === undefined) break;
-      group.push(change);
-      commands += change.commands.length;
-      if (change.offset - this.applied.offset >= GROUP_BYTES) break;
-    }
+  private nextGroup(): StreamChange[] {
+    const group: StreamChange[] = [];
+    let [commands, bytes] = [0, 0];
+    this.readers.forEach((reader, stream) => {
+      let { offset } = this.applied.streams[stream]!;
+      while (commands < GROUP_COMMANDS && bytes < GROUP_BYTES) {
+        const change = reader.next();
+        if (change === undefined) break;
+        group.push({ ...change, stream });
+        commands += change.commands.length;
+        bytes += change.offset - offset;
+        offset = change.offset;
+      }
+    });
     return group;
+  }
+
+  private placeAfter(group: readonly StreamChange[]): Place {
+    const { applied, refusals, translator } = this;
+    const streams = applied.streams.map((before, at) => {
+      const { offset, database } = group.findLast(({ stream }) => stream === at) ?? before;
+      return { history: before.history, offset, database };
+    });
+    return { ...applied, streams, refusals, defersFields: applied.defersFields || translator.defersFields };
   }
 
   private finishGroup(place: Place): void {
@@ -131,36 +135,36 @@ export class StreamApplier {
   }
 
   /** Tries the first group. If it is not applied, it has become smaller for the next attempt. */
-  private async run(connection: RedisConnection, group: readonly Change[]): Promise<void> {
+  private async run(connection: RedisConnection, group: readonly StreamChange[]): Promise<void> {
     const requests: Words[] = [["MULTI"]];
     /** The commands of the source, by their places among the requests. */
     const commands = new Map<number, SourceCommand>();
-    let selected = 0;
+    let [selected, sent] = [0, 0];
     const select = (database: number): void => {
       if (database !== selected) requests.push(["SELECT", (selected = database)]);
     };
     for (const command of group.flatMap((change) => change.commands)) {
-      const { database, name, words } = command;
+      const translation = this.translated(command);
+      if (translation === undefined) continue;
+      const { database } = translation;
       // A refused SELECT would not stop the commands behind it. They would run in the wrong database.
-      const missing = await this.missingDatabase(connection, database);
-      if (missing !== undefined) this.refuse(command, missing);
+      if (!this.databases.has(database))
+        this.databases.set(database, await connection.whyNoDatabase(database));
+      const missing = this.databases.get(database);
+      if (missing !== undefined) this.refuse(command, noDatabase(missing));
       if (this.refused.has(command)) continue;
       select(database);
-      // The marker must not wander into another database.
-      if (name === "SWAPDB") requests.push(["DEL", MARKER]);
-      commands.set(requests.push(words) - 1, command);
-      // The key has left its database, even if Basalt lacks the other one.
-      if (name === "MOVE") requests.push(["DEL", words[1] ?? ""]);
+      for (const words of translation.commands) commands.set(requests.push(words) - 1, command);
+      sent++;
     }
     select(0);
-    const { offset, database } = group.at(-1) ?? this.applied;
-    const to = { history: this.applied.history, offset, database, refusals: this.refusals };
+    const to = this.placeAfter(group);
     requests.push(["SET", MARKER, markerText(to)], ["EXEC"], ["WATCH", MARKER]);
     const answers = await connection.pipeline(requests);
     const [outcome, watched] = answers.splice(-2);
     if (Array.isArray(outcome)) {
       // The reply to MULTI is not among those of EXEC.
-      this.commandsApplied += commands.size - this.refuseFailed(commands, [null, ...outcome]);
+      this.commandsApplied += sent - this.refuseFailed(commands, [null, ...outcome]);
       this.finishGroup(to);
     } else if (outcome instanceof ReplyError && outcome.code === "EXECABORT") {
       const trouble = answers.find((answer) => answer instanceof ReplyError && PASSING.has(answer.code));
@@ -175,8 +179,19 @@ export class StreamApplier {
     if (watched instanceof ReplyError) throw passing(watched.message);
   }
 
+  /** Undefined if the command is refused. */
+  private translated(command: SourceCommand): Translation | undefined {
+    try {
+      return this.translator.translate(command, Date.now());
+    } catch (error) {
+      if (!(error instanceof BasaltError)) throw error;
+      this.refuse(command, error.message);
+      return undefined;
+    }
+  }
+
   /** The transaction exceeds a limit, and nothing was changed. Halves the group, until the change that is to blame is alone. */
-  private narrow(group: readonly Change[], error: string): void {
+  private narrow(group: readonly StreamChange[], error: string): void {
     const half = group.length >> 1;
     if (half > 0) this.groups.splice(0, 1, group.slice(0, half), group.slice(half));
     else for (const command of group[0]!.commands) this.refuse(command, error);
@@ -184,28 +199,27 @@ export class StreamApplier {
 
   /** Refuses the commands whose replies are errors, and returns their number. */
   private refuseFailed(commands: ReadonlyMap<number, SourceCommand>, replies: readonly Reply[]): number {
-    let failed = 0;
+    const before = this.refusals;
     replies.forEach((reply, place) => {
       if (!(reply instanceof ReplyError)) return;
       const command = commands.get(place);
       if (command === undefined) throw cannotApply(reply.message);
-      this.refuse(command, reply.message);
-      failed++;
+      if (!this.translator.isHarmless(command, reply.message)) this.refuse(command, reply.message);
     });
-    return failed;
+    return this.refusals - before;
   }
 
   private refuse(command: SourceCommand, error: string): void {
     if (this.refused.has(command)) return;
     this.refused.add(command);
     this.refusals++;
-    this.listener.refused(command, error);
+    const shown = command.words.slice(0, 2).map(shownName).join(" ");
+    this.options.warn(`Not applied in database ${command.database}: ${shown} …: ${error}`);
   }
+}
 
-  private async missingDatabase(connection: RedisConnection, database: number): Promise<string | undefined> {
-    if (!this.databases.has(database)) this.databases.set(database, await connection.whyNoDatabase(database));
-    return this.databases.get(database);
-  }
+function offsetsOf({ streams }: Place): string {
+  return streams.map(({ offset }) => offset).join();
 }
 
 function passing(reason: string): BasaltError {

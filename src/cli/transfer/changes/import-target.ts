@@ -1,39 +1,57 @@
-// Basalt, as the target of a copy that follows a Redis server: the marker that notes how far the copy is, and the checks before
-// old data are deleted.
-import { BasaltError } from "../../base/index";
-import { ReplyError } from "../../resp/index";
-import type { Reply } from "../../resp/index";
+// Basalt, as the target of an import that applies changes: the marker that notes how far it is, and the checks before old data
+// are deleted.
+import { setTimeout as sleep } from "node:timers/promises";
+import { BasaltError } from "../../../base/index";
+import type { Reply } from "../../../resp/index";
+import type { TargetOptions } from "../key-loader";
+import { count } from "../progress-line";
+import type { ProgressLine } from "../progress-line";
+import { CLIENT_NAME, connectToLeader, isPassing } from "../redis-connection";
+import type { RedisConnection } from "../redis-connection";
 import { endDeferral } from "./deferred-expiry";
-import { CLIENT_NAME, RedisConnection } from "./redis-connection";
-import { redisAddress, shownAddress } from "./redis-address";
-import type { Certificates, RedisAddress } from "./redis-address";
-import { COPYING, MARKER, markerText, placeIn } from "./stream-applier";
-import type { Place } from "./stream-applier";
+import { COPYING, MARKER, markerText, placeIn } from "./marker";
+import type { Place } from "./marker";
+import type { StreamApplier } from "./stream-applier";
 
+const RETRY_MS = 250;
 /** Commands that may write, beside those of the category `write`. */
 const MAY_WRITE = ["exec", "eval", "evalsha", "fcall"];
 
-export class ImportTarget {
-  constructor(
-    private readonly address: RedisAddress,
-    private readonly certificates: Certificates,
-    /** The user has agreed that data from elsewhere are deleted. */
-    private mayDelete: boolean,
-  ) {}
+export interface ReplacingOptions extends TargetOptions {
+  /** The user has agreed that data from elsewhere are deleted. */
+  readonly mayDelete: boolean;
+}
 
-  /** Connects to the node that leads. */
-  async connect(): Promise<RedisConnection> {
-    const { address, certificates } = this;
-    const connection = await RedisConnection.open(address, certificates);
-    const reply = await connection.call("GETEX", MARKER, "PERSIST");
-    if (!(reply instanceof ReplyError)) return connection;
-    connection.close();
-    if (reply.code === "MOVED") {
-      const { host, port } = redisAddress(reply.message.split(" ")[2] ?? "");
-      return RedisConnection.open({ ...address, host, port }, certificates);
+export class ImportTarget {
+  private mayDelete: boolean;
+  /** The one that the applier uses. */
+  private connection: RedisConnection | undefined;
+
+  constructor(
+    private readonly options: ReplacingOptions,
+    private readonly progress: ProgressLine,
+  ) {
+    this.mayDelete = options.mayDelete;
+  }
+
+  close(): void {
+    this.connection?.close();
+    this.connection = undefined;
+  }
+
+  /** Applies what was pushed to the applier. Waits for Basalt if it is away. */
+  async apply(applier: StreamApplier): Promise<void> {
+    for (let hasComplained = false; ; hasComplained = true) {
+      try {
+        this.connection ??= await this.connect();
+        return await applier.apply(this.connection);
+      } catch (error) {
+        this.close();
+        if (!isPassing(error)) throw error;
+        if (!hasComplained) this.progress.say(`${error.message} Trying again.`);
+      }
+      await sleep(RETRY_MS);
     }
-    const isPassing = /^(TRYAGAIN|CLUSTERDOWN|LOADING|UNKNOWN)/.test(reply.message);
-    throw new BasaltError("REFUSED", `${shownAddress(address)}: ${reply.message}`, { retryable: isPassing });
   }
 
   /** Where an earlier run has stopped, if it has not ended regularly. */
@@ -45,13 +63,20 @@ export class ImportTarget {
     return this.with(async (connection) => void (await connection.demand("SET", MARKER, markerText(place))));
   }
 
-  /** The copy has ended regularly. Keys expire from now on, and a later copy begins anew. */
-  finish(show: (keys: number) => void): Promise<void> {
-    return this.with(async (connection) => {
-      await endDeferral(connection, show);
+  /** The import has ended regularly. Keys expire from now on, and a later one begins anew. Returns false if Basalt has refused data. */
+  async finish({ defersFields, refusals }: Place): Promise<boolean> {
+    const { progress } = this;
+    await this.with(async (connection) => {
+      await endDeferral(connection, defersFields, (keys) => {
+        progress.show(undefined, () => `Setting the times to live: ${count(keys)} keys.`);
+      });
       await connection.demand("SELECT", 0);
       await connection.demand("DEL", MARKER);
     });
+    if (refusals === 0) return true;
+    const what = refusals === 1 ? "1 key or change" : `${count(refusals)} keys or changes`;
+    progress.say(`Basalt differs from Redis: it has refused ${what} of this import.`);
+    return false;
   }
 
   /** Refuses a new copy if Basalt has data that do not come from an earlier one. */
@@ -62,13 +87,15 @@ export class ImportTarget {
       if (keys === 0) return;
       throw new BasaltError(
         "NOT_EMPTY",
-        `Basalt already has ${keys} keys. A copy that follows Redis replaces all data: add --replace-all yes if that is right.`,
+        `Basalt already has ${keys} keys. An import with --follow, or of an append-only file, replaces all data: add --replace-all yes if that is right.`,
       );
     });
   }
 
   /** Deletes all data before a new copy. */
   async clear(): Promise<void> {
+    // Its WATCH belongs to the old copy.
+    this.close();
     await this.check();
     await this.with(async (connection) => {
       const marker = await connection.demand("GET", MARKER);
@@ -85,6 +112,10 @@ export class ImportTarget {
       await connection.demand("SET", MARKER, COPYING);
       this.mayDelete = false;
     });
+  }
+
+  private connect(): Promise<RedisConnection> {
+    return connectToLeader(this.options.address, this.options.certificates, ["GETEX", MARKER, "PERSIST"]);
   }
 
   private async with<T>(use: (connection: RedisConnection) => Promise<T>): Promise<T> {

@@ -1,0 +1,122 @@
+// Condenses a serialized value, so that two servers' encodings of it can be compared. Sets, hashes and sorted sets have no order
+// in a dump, so the hashes of their elements are combined with XOR. That is safe, because their elements are distinct.
+import { createHash } from "node:crypto";
+import type { Hash } from "node:crypto";
+import type { ByteString } from "../../../base/index";
+import {
+  LzfDecoder,
+  PAYLOAD_END_BYTES,
+  RdbInput,
+  StreamReader,
+  elementPages,
+  kindOf,
+} from "../../../rdb/index";
+import type { KeyRecord, ValueKind } from "../../../rdb/index";
+import { deferredField, realField } from "../changes/deferred-expiry";
+
+const DIGEST_BYTES = 32;
+/** A HyperLogLog caches its last count in these bytes, so reading it changes them. */
+const HYPERLOGLOG = { magic: "HYLL", cacheStart: 8, cacheEnd: 16 } as const;
+
+export interface ValueSummary {
+  readonly kind: ValueKind;
+  /** Bytes of a string, or elements. */
+  readonly size: number;
+  readonly content: string;
+  /** The times of a hash's fields, or the groups of a stream. */
+  readonly details: string;
+}
+
+/** Fields that have expired by `nowMs` do not count. Undefined for a type that Basalt lacks. Throws the errors of rdb/. */
+export function summaryOf(
+  { type, payload }: KeyRecord,
+  nowMs: number,
+  mayBeDeferred: boolean,
+): ValueSummary | undefined {
+  const input = new RdbInput(payload, 1, payload.length - PAYLOAD_END_BYTES);
+  const kind = kindOf(type);
+  if (kind === undefined) return undefined;
+  if (kind === "string") return stringSummary(input);
+  if (kind === "stream") return streamSummary(input, type);
+  if (kind === "list") return listSummary(input, type);
+  const [content, details] = [new UnorderedHash(), new UnorderedHash()];
+  const width = kind === "hash" ? 2 : 1;
+  for (const { strings, scores, expiries } of elementPages(input, type)) {
+    for (let at = 0; at * width < strings.length; at++) {
+      const name = strings[at * width]!;
+      const storedMs = expiries[at] ?? 0;
+      const expiryMs = realField(mayBeDeferred ? storedMs : deferredField(storedMs));
+      if (expiryMs !== 0 && expiryMs <= nowMs) continue;
+      content.add(name, kind === "hash" ? strings[at * width + 1]! : String(scores[at] ?? ""));
+      if (expiryMs !== 0) details.add(name, String(expiryMs));
+    }
+  }
+  return { kind, size: content.count, content: content.text, details: details.text };
+}
+
+function stringSummary(input: RdbInput): ValueSummary {
+  const blob = input.blob();
+  if (blob instanceof LzfDecoder) blob.decode(Infinity);
+  const bytes = blob instanceof LzfDecoder ? blob.target : blob.bytes.subarray(blob.start, blob.end);
+  const { magic, cacheStart, cacheEnd } = HYPERLOGLOG;
+  const hash = createHash("sha256");
+  if (bytes.toString("latin1", 0, magic.length) !== magic) hash.update(bytes);
+  else hash.update(bytes.subarray(0, cacheStart)).update(bytes.subarray(cacheEnd));
+  return { kind: "string", size: bytes.length, content: hash.digest("hex"), details: "" };
+}
+
+function listSummary(input: RdbInput, type: number): ValueSummary {
+  const hash = createHash("sha256");
+  let size = 0;
+  for (const { strings } of elementPages(input, type)) {
+    feed(hash, strings);
+    size += strings.length;
+  }
+  return { kind: "list", size, content: hash.digest("hex"), details: "" };
+}
+
+/**
+ * Leaves out what even a replica of Redis need not share with its master: idle consumers, the times and counts of deliveries, and
+ * pending entries that were deleted. Redis 8.8 does not pass XDELEX … DELREF on for those, and nobody can claim them.
+ */
+function streamSummary(input: RdbInput, type: number): ValueSummary {
+  const again = new StreamReader(new RdbInput(input.bytes, input.at, input.end), type);
+  const reader = new StreamReader(input, type);
+  const [hash, details] = [createHash("sha256"), new UnorderedHash()];
+  for (const entries of reader.entries()) {
+    for (const { id, fields } of entries) feed(hash, [id, String(fields.length), ...fields]);
+  }
+  const { length, lastId } = reader.state();
+  /** For each pending entry, its groups and consumers. */
+  const owners = new Map<ByteString, ByteString[][]>();
+  for (const group of reader.groups(Infinity)) {
+    if (group === undefined) continue;
+    details.add(group.name, group.lastId);
+    for (const { id, consumer } of group.pending) {
+      owners.set(id, [...(owners.get(id) ?? []), [group.name, group.consumers[consumer]!.name]]);
+    }
+  }
+  for (const entries of owners.size === 0 ? [] : again.entries()) {
+    for (const { id } of entries) owners.get(id)?.forEach((owner) => details.add(id, ...owner));
+  }
+  return { kind: "stream", size: length, content: feed(hash, [lastId]).digest("hex"), details: details.text };
+}
+
+function feed(hash: Hash, texts: readonly ByteString[]): Hash {
+  return hash.update(texts.map((text) => `${text.length}:${text}`).join(""), "latin1");
+}
+
+class UnorderedHash {
+  private readonly sum = Buffer.alloc(DIGEST_BYTES);
+  count = 0;
+
+  add(...texts: readonly ByteString[]): void {
+    const digest = feed(createHash("sha256"), texts).digest();
+    for (let at = 0; at < DIGEST_BYTES; at++) this.sum[at]! ^= digest[at]!;
+    this.count++;
+  }
+
+  get text(): string {
+    return this.sum.toString("hex");
+  }
+}

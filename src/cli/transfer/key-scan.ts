@@ -1,0 +1,153 @@
+// Reads the keys of a server with the commands that every client may use: SCAN, DUMP and PTTL.
+import { BasaltError, RingQueue } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { PAYLOAD_END_BYTES, RdbInput, payloadType, readLibraries } from "../../rdb/index";
+import type { KeyRecord } from "../../rdb/index";
+import { ReplyError } from "../../resp/index";
+import type { Reply } from "../../resp/index";
+import { shownAddress } from "./redis-address";
+import type { Certificates, RedisAddress } from "./redis-address";
+import { RedisConnection } from "./redis-connection";
+
+const KEYS_A_PAGE = 1000;
+/** About this many bytes of values are asked for at once, and no more wait here. */
+const BATCH_BYTES = 8 * 1024 * 1024;
+const MAX_BATCH_KEYS = 250;
+/** Without INFO, SELECT finds the databases. Some proxies accept every number. */
+const MAX_TRIED_DATABASES = 256;
+
+export interface UsedDatabase {
+  readonly database: number;
+  /** False if it is known that no key in it expires. */
+  readonly hasExpiries: boolean;
+}
+
+/** The databases that may have keys. */
+export async function databasesOf(connection: RedisConnection): Promise<UsedDatabase[]> {
+  const info = await connection.call("INFO", "keyspace");
+  if (typeof info === "string" && /^# Keyspace/im.test(info)) {
+    const lines = [...info.matchAll(/^db(\d+):keys=\d+,expires=(\d+)/gm)];
+    return lines.map(([, database, expiring]) => ({
+      database: Number(database),
+      hasExpiries: expiring !== "0",
+    }));
+  }
+  let count = 1;
+  while (count < MAX_TRIED_DATABASES && (await connection.whyNoDatabase(count)) === undefined) count++;
+  return Array.from({ length: count }, (_, database) => ({ database, hasExpiries: true }));
+}
+
+/** The names of the keys in the selected database. A name may come twice. */
+export async function* keyPages(
+  connection: RedisConnection,
+  { type, count = KEYS_A_PAGE }: { readonly type?: string; readonly count?: number } = {},
+): AsyncGenerator<ByteString[], void, void> {
+  let cursor = "0";
+  do {
+    const page = await connection.demand(
+      "SCAN",
+      cursor,
+      "COUNT",
+      count,
+      ...(type === undefined ? [] : ["TYPE", type]),
+    );
+    if (!Array.isArray(page))
+      throw new BasaltError("REFUSED", `${shownAddress(connection.address)} has no SCAN.`);
+    const [next, names] = page as [string, string[]];
+    cursor = next;
+    if (names.length > 0) yield names;
+  } while (cursor !== "0");
+}
+
+/** What a server says about a key: its value, that it has none, or an error. */
+export type FetchedKey = KeyRecord | undefined | ReplyError;
+
+/** Fetches keys over a connection of its own. */
+export class KeyFetcher {
+  private database = 0;
+  private batchKeys = 1;
+
+  private constructor(
+    private readonly connection: RedisConnection,
+    /** Before Redis 7, a server only tells how long a key has left. */
+    readonly hasExactTimes: boolean,
+  ) {}
+
+  static async open(address: RedisAddress, certificates: Certificates): Promise<KeyFetcher> {
+    const connection = await RedisConnection.open(address, certificates, { buffers: true });
+    const reply = await connection.call("PEXPIRETIME", "");
+    return new KeyFetcher(connection, !(reply instanceof ReplyError) || reply.code === "MOVED");
+  }
+
+  /** Yields one result for each name, in their order. It must be read to its end, unless the fetcher is closed then. */
+  async *fetch(database: number, names: readonly ByteString[]): AsyncGenerator<FetchedKey, void, void> {
+    if (database !== this.database) await this.connection.demand("SELECT", (this.database = database));
+    for (let at = 0; at < names.length;) {
+      const batch = names.slice(at, (at += this.batchKeys));
+      const bytes = yield* this.fetchBatch(batch);
+      const fitting = Math.floor((BATCH_BYTES * batch.length) / (bytes + 1));
+      this.batchKeys = Math.max(1, Math.min(MAX_BATCH_KEYS, 4 * this.batchKeys, fitting));
+    }
+  }
+
+  /** The code of the libraries of functions, or the error if the server keeps it to itself. */
+  async libraries(): Promise<ByteString[] | ReplyError> {
+    const reply = await this.connection.call("FUNCTION", "DUMP");
+    if (Buffer.isBuffer(reply))
+      return readLibraries(new RdbInput(reply, 0, reply.length - PAYLOAD_END_BYTES));
+    return reply instanceof ReplyError && !/unknown command/i.test(reply.message) ? reply : [];
+  }
+
+  close(): void {
+    this.connection.close();
+  }
+
+  /** Returns the size of the values. The sizes are not known in advance, so reading pauses if too much has arrived. */
+  private async *fetchBatch(names: readonly ByteString[]): AsyncGenerator<FetchedKey, number, void> {
+    const { connection } = this;
+    const answers = new RingQueue<Promise<[Reply, Reply]>>();
+    let [receivedBytes, takenBytes] = [0, 0];
+    for (const name of names) {
+      // The value comes last, so a pause never holds up the rest of its answer.
+      const time = this.expiryOf(name);
+      const value = connection.call("DUMP", name).then((reply) => {
+        receivedBytes += bytesIn(reply);
+        if (receivedBytes - takenBytes > BATCH_BYTES) connection.pause();
+        return reply;
+      });
+      const answer = Promise.all([value, time]);
+      // After a lost connection, only the first of these is awaited.
+      answer.catch(() => undefined);
+      answers.push(answer);
+    }
+    for (const name of names) {
+      const [value, time] = await answers.shift()!;
+      takenBytes += bytesIn(value);
+      if (receivedBytes - takenBytes <= BATCH_BYTES) connection.resume();
+      yield this.keyOf(name, value, time);
+    }
+    return receivedBytes;
+  }
+
+  /** As the reply to PEXPIRETIME. */
+  private async expiryOf(name: ByteString): Promise<Reply> {
+    if (this.hasExactTimes) return this.connection.call("PEXPIRETIME", name);
+    const left = await this.connection.call("PTTL", name);
+    return typeof left === "number" && left >= 0 ? left + Date.now() : left;
+  }
+
+  private keyOf(name: ByteString, payload: Reply, time: Reply): FetchedKey {
+    if (payload instanceof ReplyError) return payload;
+    if (time instanceof ReplyError) return time;
+    if (!Buffer.isBuffer(payload) || time === -2) return undefined;
+    if (payload.length <= PAYLOAD_END_BYTES)
+      return new ReplyError("ERR The reply to DUMP is no serialized value");
+    const ms = Math.min(Number(time), Number.MAX_SAFE_INTEGER);
+    const type = payloadType(payload, 0, payload.length);
+    return { database: this.database, name, expiryMs: time === -1 ? 0 : ms, type, payload };
+  }
+}
+
+function bytesIn(reply: Reply): number {
+  return Buffer.isBuffer(reply) ? reply.length : 0;
+}

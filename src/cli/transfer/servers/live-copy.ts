@@ -1,0 +1,102 @@
+// `basalt import redis://…` without --follow: copies all data once. A server sends them as a dump, as it does to its replicas. If
+// it refuses that, the keys are fetched one by one.
+import { BasaltError } from "../../../base/index";
+import { ReplyError } from "../../../resp/index";
+import { DumpLoad, checkDump, keptIn, piecesOf } from "../dump-reading";
+import type { TargetOptions } from "../key-loader";
+import { KeyFetcher, databasesOf, keyPages } from "../key-scan";
+import { ProgressLine } from "../progress-line";
+import type { Output } from "../progress-line";
+import { shownAddress } from "../redis-address";
+import type { Certificates, RedisAddress } from "../redis-address";
+import { RedisConnection } from "../redis-connection";
+import { Feed, receiveDumps } from "./feed";
+import { SourceServers } from "./source-servers";
+import type { SourceOptions } from "./source-servers";
+
+const NOT_OF_ONE_MOMENT =
+  "The keys are copied one by one, with SCAN and DUMP. Such a copy is not of one moment: it may lack writes that happen meanwhile. " +
+  "Stop the writers for an exact copy, and compare with --check.";
+/** With these errors, the dump is of no use, but single keys may be. */
+const NO_DUMP = new Set(["NO_REPLICATION", "UNKNOWN_VALUE"]);
+
+/** Returns whether Basalt has stored all data. */
+export async function importLive(
+  source: SourceOptions,
+  target: TargetOptions,
+  method: "auto" | "scan",
+  output: Output,
+): Promise<boolean> {
+  const progress = new ProgressLine(output);
+  const load = await DumpLoad.open(target, progress);
+  try {
+    const servers = await SourceServers.find(source);
+    await servers.checkSlotsRest();
+    if (servers.masters.length > 1) progress.say(`Copying all data of ${servers.name}.`);
+    if (method === "scan" || !(await copyDumps(servers, source.certificates, load, progress))) {
+      progress.say(NOT_OF_ONE_MOMENT);
+      for (const { address } of servers.masters) await copyKeys(address, source.certificates, load, progress);
+      await servers.checkSlotsRest();
+    }
+    return await load.finish();
+  } finally {
+    load.close();
+  }
+}
+
+/** Returns false if nothing was copied, because the keys have to be fetched one by one. */
+async function copyDumps(
+  servers: SourceServers,
+  certificates: Certificates,
+  load: DumpLoad,
+  progress: ProgressLine,
+): Promise<boolean> {
+  const feeds = servers.masters.map(({ address }) => new Feed(address, certificates, servers.masters.length));
+  try {
+    await receiveDumps(feeds, progress);
+    for (const { link } of feeds) link?.close();
+    await servers.checkSlotsRest();
+    for (const { checked, queue } of feeds)
+      load.expect(await checkDump(keptIn(checked, piecesOf(queue)), progress));
+    for (const { checked } of feeds) await load.addDump(piecesOf(checked));
+    return true;
+  } catch (error) {
+    if (!(error instanceof BasaltError) || !NO_DUMP.has(error.code)) throw error;
+    progress.say(error.message);
+    return false;
+  } finally {
+    for (const feed of feeds) feed.close();
+  }
+}
+
+async function copyKeys(
+  address: RedisAddress,
+  certificates: Certificates,
+  load: DumpLoad,
+  progress: ProgressLine,
+): Promise<void> {
+  const scanner = await RedisConnection.open(address, certificates);
+  let fetcher: KeyFetcher | undefined;
+  try {
+    fetcher = await KeyFetcher.open(address, certificates);
+    for (const { database } of await databasesOf(scanner)) {
+      if (database !== 0) await scanner.demand("SELECT", database);
+      for await (const names of keyPages(scanner)) {
+        let at = 0;
+        for await (const key of fetcher.fetch(database, names)) {
+          const name = names[at++]!;
+          if (key instanceof ReplyError)
+            load.report.refuse({ database, name, error: `Redis answers: ${key.message}` });
+          else if (key !== undefined) await load.add({ kind: "key", key });
+        }
+      }
+    }
+    const libraries = await fetcher.libraries();
+    if (libraries instanceof ReplyError)
+      progress.say(`Warning: no functions are copied from ${shownAddress(address)}: ${libraries.message}`);
+    else for (const code of libraries) await load.add({ kind: "function", code });
+  } finally {
+    scanner.close();
+    fetcher?.close();
+  }
+}
