@@ -1,12 +1,24 @@
-// A connection that sends one command at a time, for example INFO. Not meant for load.
+// Asks a server one thing at a time, for example INFO. Not meant for a load that saturates it.
 import { once } from "node:events";
+import { request as httpRequest } from "node:http";
+import type { IncomingMessage, RequestOptions } from "node:http";
 import { connect } from "node:net";
 import type { Socket } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { BasaltError } from "../src/base/index";
 import { ReplyError, ReplyParser, encodeCommand } from "../src/resp/index";
 import type { Reply } from "../src/resp/index";
 
 const ANSWER_LIMIT_MS = 60_000;
+
+/** Sends JSON to 127.0.0.1, and returns the reply. Throws unless its status is 200. */
+export async function post(options: RequestOptions, body: object): Promise<string> {
+  const sent = httpRequest({ ...options, host: "127.0.0.1", method: "POST" });
+  const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [IncomingMessage];
+  const reply = await textOf(response);
+  if (response.statusCode !== 200) throw new BasaltError("WRONG_REPLY", `A request has failed: ${reply}`);
+  return reply;
+}
 
 export class Questions {
   private readonly parser = new ReplyParser();

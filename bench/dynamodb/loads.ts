@@ -64,7 +64,10 @@ export const targets: readonly Target<LoadName>[] = [
 ];
 
 const partitionOf = (number: number) => ({ S: `p${Math.floor(number / PARTITION_ITEMS)}` });
-const keyOf = (number: number) => ({ pk: partitionOf(number), sk: { N: String(number % PARTITION_ITEMS) } });
+export const keyOf = (number: number) => ({
+  pk: partitionOf(number),
+  sk: { N: String(number % PARTITION_ITEMS) },
+});
 
 /**
  * Ten attributes. The text is random, so that compression does not help. Within each 400 items, the partitions of the index `byA` cut across
@@ -106,7 +109,7 @@ export function tableRequest(TableName: TableName): object {
 
 /** The action and the request of a load, for the item with this number. */
 export function requestOf(
-  { table: TableName, call }: Load,
+  { table: TableName, call }: Pick<Load, "table" | "call">,
   number: number,
   version: number,
 ): readonly [string, object] {

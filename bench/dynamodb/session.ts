@@ -1,8 +1,4 @@
 // Starts the servers that the loads need, fills their tables, and runs the loads with autocannon.
-import { once } from "node:events";
-import { request as httpRequest } from "node:http";
-import type { IncomingMessage } from "node:http";
-import { text } from "node:stream/consumers";
 import type autocannon from "autocannon";
 import { BasaltError } from "../../src/base/index";
 import {
@@ -17,7 +13,8 @@ import type { Children } from "../children";
 import { untilQuiet } from "../measure/index";
 import { ServerProcess } from "../servers/index";
 import type { ServerKind, ServerProgram } from "../servers/index";
-import { ITEM_BYTES, PARTITION_ITEMS, itemOf, loads, requestOf, tableRequest } from "./loads";
+import { ask, createTable, headersOf } from "./calls";
+import { ITEM_BYTES, PARTITION_ITEMS, itemOf, loads, requestOf } from "./loads";
 import type { Load, LoadName, System, TableName } from "./loads";
 
 export const SMALL_ITEMS = 10_000;
@@ -32,24 +29,6 @@ export interface SessionOptions {
   readonly basalt: ServerKind;
   readonly dataDir: string;
   readonly largeItems: number;
-}
-
-function headersOf(action: string): Record<string, string> {
-  return {
-    "Content-Type": "application/x-amz-json-1.0",
-    "X-Amz-Target": `DynamoDB_20120810.${action}`,
-    "X-Amz-Date": "20260101T000000Z",
-    Authorization:
-      "AWS4-HMAC-SHA256 Credential=dummy/20260101/local/dynamodb/aws4_request, SignedHeaders=host, Signature=dummy",
-  };
-}
-
-async function ask(port: number, action: string, request: object): Promise<string> {
-  const sent = httpRequest({ host: "127.0.0.1", port, method: "POST", headers: headersOf(action) });
-  const [response] = (await once(sent.end(JSON.stringify(request)), "response")) as [IncomingMessage];
-  const reply = await text(response);
-  if (response.statusCode !== 200) throw new BasaltError("WRONG_REPLY", `${action} has failed: ${reply}`);
-  return reply;
 }
 
 function programOf(system: System, basalt: ServerKind): ServerProgram {
@@ -86,10 +65,7 @@ export class Session {
     this.servers.set(system, server);
     if (system === "bare" || this.tables.has(`${system} ${table}`)) return;
     this.tables.add(`${system} ${table}`);
-    await ask(server.port, "CreateTable", tableRequest(table));
-    while (
-      !(await ask(server.port, "DescribeTable", { TableName: table })).includes('"TableStatus":"ACTIVE"')
-    );
+    await createTable(server.port, table);
     if (call === "put") return;
     await fill(server.port, table, this.itemsOf(table));
     await untilQuiet(server.pid, QUIET_WINDOW_MS, FILLED_LIMIT_MS);

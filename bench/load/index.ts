@@ -3,6 +3,7 @@ export { GeneratorProcess } from "./generator-process";
 export type { GrpcCallName } from "./grpc-calls";
 export { DISTRIBUTIONS, HOT_KEYS, ZIPFIAN_EXPONENT, keySource } from "./workloads/key-source";
 export type { Distribution, KeySource } from "./workloads/key-source";
+export { LatencyRecord } from "./latency-record";
 export { LATENCY_PERCENTILES } from "./load-messages";
 export type { LatencySummary, LoadResult, LoadSpec, OpenLoopFigures, SlotRange } from "./load-messages";
 export { OpenLoopSchedule } from "./open-loop-schedule";

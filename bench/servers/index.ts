@@ -2,3 +2,5 @@
 export { SERVER_NAMES, serverKinds, withSmallCaches } from "./server-kinds";
 export type { ServerKind, ServerName, ServerProgram } from "./server-kinds";
 export { ServerProcess, freePort } from "./server-process";
+export { PROTOCOLS, PROTOCOL_TITLES, portsOf, withAllProtocols } from "./protocols";
+export type { Protocol, ProtocolPorts } from "./protocols";

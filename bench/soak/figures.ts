@@ -1,17 +1,14 @@
 // The figures that a soak observes: the source of each, and the rise that is tolerated over the judged part of the run.
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+// The figures of the nodes are added up, so that they do not depend on which node leads.
+import { PROTOCOLS, PROTOCOL_TITLES } from "../servers/index";
 import type { LoadSample } from "./load-messages";
+import type { NodeSample } from "./soak-cluster";
 
 const MIB = 2 ** 20;
 
 export interface SoakSample {
   readonly seconds: number;
-  readonly residentBytes: number;
-  readonly descriptors: number;
-  readonly directoryBytes: number;
-  /** The fields of INFO memory, storage and clients. */
-  readonly info: ReadonlyMap<string, string>;
+  readonly nodes: readonly NodeSample[];
   readonly keys: number;
   readonly load: LoadSample;
   /** Duration of the load since the previous sample. */
@@ -28,11 +25,15 @@ export interface SoakFigure {
   readonly tolerance?: (level: number) => number;
 }
 
-const info =
-  (...names: readonly string[]) =>
-  ({ info: lines }: SoakSample): number =>
-    names.reduce((sum, name) => sum + Number(lines.get(name) ?? NaN), 0);
+export const total =
+  (value: (node: NodeSample) => number) =>
+  ({ nodes }: SoakSample): number =>
+    nodes.reduce((sum, node) => sum + value(node), 0);
 
+const info = (...names: readonly string[]) =>
+  total((node) => names.reduce((sum, name) => sum + Number(node.info.get(name) ?? NaN), 0));
+
+const resident = total(({ residentBytes }) => residentBytes);
 const rocksDbBytes = info("used_memory_block_cache", "used_memory_memtables", "used_memory_table_readers");
 const heapBytes = info("used_memory_heap_committed", "used_memory_external");
 const accountedBytes = (sample: SoakSample): number => rocksDbBytes(sample) + heapBytes(sample);
@@ -48,7 +49,7 @@ export const soakFigures: readonly SoakFigure[] = [
   {
     name: "resident",
     chart: "memory",
-    value: mebibytes(({ residentBytes }) => residentBytes),
+    value: mebibytes(resident),
     tolerance: orAtLeast(0.08, 16),
   },
   {
@@ -63,6 +64,7 @@ export const soakFigures: readonly SoakFigure[] = [
     value: mebibytes(info("used_memory_external")),
     tolerance: orAtLeast(0.15, 8),
   },
+  { name: "hot rows", chart: "memory", value: mebibytes(info("used_memory_hot_rows")) },
   {
     name: "RocksDB memory",
     chart: "memory",
@@ -74,13 +76,13 @@ export const soakFigures: readonly SoakFigure[] = [
     // Code, stacks and the allocator's own memory. A leak in memory that no other figure counts appears here.
     name: "resident, not accounted for",
     chart: "memory",
-    value: mebibytes((sample) => sample.residentBytes - accountedBytes(sample)),
+    value: mebibytes((sample) => resident(sample) - accountedBytes(sample)),
     tolerance: orAtLeast(0.15, 16),
   },
   {
     name: "directory",
     chart: "rocksdb",
-    value: mebibytes(({ directoryBytes }) => directoryBytes),
+    value: mebibytes(total(({ directoryBytes }) => directoryBytes)),
     tolerance: orAtLeast(0.3, 64),
   },
   {
@@ -93,17 +95,27 @@ export const soakFigures: readonly SoakFigure[] = [
   {
     name: "descriptors",
     chart: "descriptors",
-    value: ({ descriptors }) => descriptors,
+    value: total(({ descriptors }) => descriptors),
     tolerance: orAtLeast(0.1, 8),
   },
   { name: "clients", chart: "descriptors", value: info("connected_clients") },
-  { name: "p50", chart: "latency", value: ({ load }) => load.p50Ms, tolerance: orAtLeast(0.25, 0.5) },
-  { name: "p99", chart: "latency", value: ({ load }) => load.p99Ms, tolerance: orAtLeast(0.5, 5) },
-  { name: "p99.9", chart: "latency", value: ({ load }) => load.p999Ms },
   {
-    name: "commands per second",
+    name: "p50 of Redis",
+    chart: "latency",
+    value: ({ load }) => load.redis.p50Ms,
+    tolerance: orAtLeast(0.25, 0.5),
+  },
+  ...PROTOCOLS.map((protocol): SoakFigure => ({
+    name: `p99 of ${PROTOCOL_TITLES[protocol]}`,
+    chart: "latency",
+    value: ({ load }) => load[protocol].p99Ms,
+    tolerance: orAtLeast(0.5, 5),
+  })),
+  {
+    name: "requests per second",
     chart: "load",
-    value: ({ load, loadSeconds }) => load.commands / loadSeconds,
+    value: ({ load, loadSeconds }) =>
+      Object.values(load).reduce((sum, { requests }) => sum + requests, 0) / loadSeconds,
   },
   {
     name: "keys",
@@ -112,17 +124,3 @@ export const soakFigures: readonly SoakFigure[] = [
     tolerance: orAtLeast(0.05, 100),
   },
 ];
-
-/** Total size of all files below a directory. Ignores files that disappear in the meantime. */
-export function directoryBytes(directory: string): number {
-  let bytes = 0;
-  for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
-    if (!entry.isFile()) continue;
-    bytes += statSync(join(entry.parentPath, entry.name), { throwIfNoEntry: false })?.blocks ?? 0;
-  }
-  return bytes * 512;
-}
-
-export function descriptorsOf(pid: number): number {
-  return readdirSync(`/proc/${pid}/fd`).length;
-}

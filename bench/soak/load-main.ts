@@ -1,101 +1,92 @@
-// Main program of the soak's load. Its clients send mixed commands at a fixed rate. After a while, each drops its
-// connection and opens another. An error reply, or a connection that the server closes, ends the soak. Latency lasts
-// from the write of a pipeline to its last reply. A client that is late sends its next pipeline at once but does not
-// catch up on missed ones.
-import { once } from "node:events";
-import { connect } from "node:net";
+// Main program of the soak's load. Its clients send mixed requests at a fixed rate. After a while, each drops its connection and opens
+// another. Failures are counted, and the client goes on with a new connection. A client that is late sends its next request at once but
+// does not catch up on missed ones.
 import { setTimeout as sleep } from "node:timers/promises";
-import { build } from "hdr-histogram-js";
-import { BasaltError, SeededRandom, errorText } from "../../src/base/index";
-import { ReplyCounter } from "../../src/resp/index";
-import type { LoadSample, SoakAnswer, SoakLoadSpec, SoakRequest } from "./load-messages";
-import { mixedCommands } from "./mixed-commands";
+import { SeededRandom, errorText } from "../../src/base/index";
+import { LatencyRecord } from "../load/index";
+import { PROTOCOLS } from "../servers/index";
+import type { Protocol } from "../servers/index";
+import { connectors } from "./connections";
+import type { ProtocolSample, SoakLoadSpec, SoakRequest } from "./load-messages";
 
-/** Number of pipelines in the life of a connection. */
-const LIFE_LEAST = 20;
-const LIFE_MOST = 400;
-const LONGEST_US = 60_000_000;
+/** Number of round trips in the life of a connection. */
+const LIFE_LEAST = 5;
+const LIFE_MOST = 200;
 
-const latencies = build({
-  lowestDiscernibleValue: 1,
-  highestTrackableValue: LONGEST_US,
-  numberOfSignificantValueDigits: 3,
-});
-let commands = 0;
-let connections = 0;
+/** The clients of one protocol. */
+class Clients {
+  private readonly latencies = new LatencyRecord();
+  private requests = 0;
+  private connections = 0;
+  private failures: string[] = [];
+  private readonly requestsPerTrip: number;
+  private readonly everyMs: number;
 
-async function client(spec: SoakLoadSpec, number: number): Promise<never> {
-  const random = new SeededRandom(spec.seed + number);
-  const everyMs = (1000 * spec.clients * spec.pipeline) / spec.rate;
-  // Spreads the starts of the clients.
-  await sleep(random.below(Math.ceil(everyMs) + 1));
-  for (;;) await connection(spec, random, everyMs);
-}
-
-/** Runs one connection from its start to its end. */
-async function connection(spec: SoakLoadSpec, random: SeededRandom, everyMs: number): Promise<void> {
-  const socket = connect({ host: "127.0.0.1", port: spec.port, noDelay: true });
-  const counter = new ReplyCounter();
-  let outstanding = 0;
-  let answered: () => void = () => undefined;
-  let broken: (error: Error) => void = () => undefined;
-  socket.on("data", (chunk) => {
-    outstanding -= counter.push(chunk);
-    if (counter.errors > 0) {
-      broken(new BasaltError("ERROR_REPLY", `The server answered with an error: ${counter.firstError}`));
-    } else if (outstanding === 0) {
-      answered();
-    }
-  });
-  await once(socket, "connect");
-  connections++;
-  socket.on("error", (error) => broken(error));
-  socket.on("end", () => broken(new BasaltError("CONNECTION_CLOSED", "The server closed a connection.")));
-  const life = LIFE_LEAST + random.below(LIFE_MOST - LIFE_LEAST);
-  let next = performance.now();
-  for (let batch = 0; batch < life; batch++) {
-    const bytes = mixedCommands(random, spec.pipeline, spec.keys, spec.valueBytes);
-    const begun = performance.now();
-    await new Promise<void>((done, fail) => {
-      answered = done;
-      broken = fail;
-      outstanding = spec.pipeline;
-      socket.write(bytes);
-    });
-    const now = performance.now();
-    latencies.recordValue(Math.min(LONGEST_US, Math.max(1, Math.round((now - begun) * 1000))));
-    commands += spec.pipeline;
-    next = Math.max(next + everyMs, now);
-    await sleep(next - now);
+  constructor(
+    readonly protocol: Protocol,
+    private readonly spec: SoakLoadSpec,
+    seeds: SeededRandom,
+  ) {
+    const isRedis = protocol === "redis";
+    const count = isRedis ? spec.clients : Math.ceil(spec.clients / 4);
+    this.requestsPerTrip = isRedis ? spec.pipeline : 1;
+    this.everyMs = (1000 * count * this.requestsPerTrip) / (isRedis ? spec.rate : spec.apiRate);
+    for (let client = 0; client < count; client++) void this.runClient(new SeededRandom(seeds.next32()));
   }
-  // Half of the connections end properly, half are cut off.
-  if (random.below(2) === 0) socket.end();
-  else socket.destroy();
+
+  sample(): ProtocolSample {
+    const { requests, connections, failures } = this;
+    const { percentilesUs } = this.latencies.summary();
+    this.latencies.reset();
+    this.requests = this.connections = 0;
+    this.failures = [];
+    return {
+      requests,
+      connections,
+      failures,
+      p50Ms: percentilesUs[50]! / 1000,
+      p99Ms: percentilesUs[99]! / 1000,
+    };
+  }
+
+  private async runClient(random: SeededRandom): Promise<never> {
+    for (;;) {
+      // Spreads the requests of the clients.
+      await sleep(random.below(Math.ceil(this.everyMs) + 1));
+      await this.runConnection(random).catch((error: unknown) => this.failures.push(errorText(error)));
+    }
+  }
+
+  private async runConnection(random: SeededRandom): Promise<void> {
+    const { protocol, spec } = this;
+    const port = spec.nodes[random.below(spec.nodes.length)]![protocol];
+    const connection = await connectors[protocol](port, spec, random);
+    this.connections++;
+    try {
+      let next = performance.now();
+      for (let left = random.between(LIFE_LEAST, LIFE_MOST); left > 0; left--) {
+        const begun = performance.now();
+        await connection.roundTrip();
+        const now = performance.now();
+        this.latencies.record((now - begun) * 1000);
+        this.requests += this.requestsPerTrip;
+        next = Math.max(next + this.everyMs, now);
+        await sleep(next - now);
+      }
+    } finally {
+      connection.close();
+    }
+  }
 }
 
-function sample(): LoadSample {
-  const at = (percentile: number) => latencies.getValueAtPercentile(percentile) / 1000;
-  const answer = {
-    ...{ commands, connections },
-    ...{ p50Ms: at(50), p99Ms: at(99), p999Ms: at(99.9), maxMs: latencies.maxValue / 1000 },
-  };
-  latencies.reset();
-  commands = connections = 0;
-  return answer;
-}
-
-function answer(message: SoakAnswer): void {
-  process.send?.(message);
-}
+let running: readonly Clients[] = [];
 
 process.on("message", (request: SoakRequest) => {
   if (request.type === "sample") {
-    answer({ type: "sample", sample: sample() });
+    process.send?.(Object.fromEntries(running.map((clients) => [clients.protocol, clients.sample()])));
     return;
   }
-  const { spec } = request;
-  Promise.all(Array.from({ length: spec.clients }, (_, number) => client(spec, number))).catch(
-    (error: unknown) => answer({ type: "failed", message: errorText(error) }),
-  );
+  const seeds = new SeededRandom(request.spec.seed);
+  running = PROTOCOLS.map((protocol) => new Clients(protocol, request.spec, seeds));
 });
 process.on("disconnect", () => process.exit(0));

@@ -1,5 +1,6 @@
 // The commands of a soak. They add and remove every kind of row: strings that stay, strings that expire, deletions,
-// counters, and hashes that grow and shrink. Each kind has its own keys, so no command meets a wrong type. Any error
+// counters, and hashes that grow and shrink. Some concern several shards.
+// Each kind has its own keys, so no command meets a wrong type. Any error
 // reply is therefore a failure.
 import type { SeededRandom } from "../../src/base/index";
 import { encodeCommand } from "../../src/resp/index";
@@ -13,7 +14,16 @@ interface Kind {
   readonly words: (random: SeededRandom, keys: number, value: Buffer) => (string | Buffer)[];
 }
 
+const COPY_SCRIPT = `
+local old = redis.call("GET", KEYS[1])
+redis.call("SET", KEYS[2], old or ARGV[1])`;
+
 const key = (kind: string, random: SeededRandom, keys: number): string => `${kind}:${random.below(keys)}`;
+
+const twoStrings = (random: SeededRandom, keys: number): string[] => [
+  key("string", random, keys),
+  key("string", random, keys),
+];
 
 const kinds: readonly Kind[] = [
   { weight: 30, words: (random, keys) => ["GET", key("string", random, keys)] },
@@ -42,6 +52,15 @@ const kinds: readonly Kind[] = [
       key("hash", random, Math.ceil(keys / 10)),
       `field:${random.below(FIELDS)}`,
     ],
+  },
+  { weight: 1, words: (random, keys) => ["MGET", ...twoStrings(random, keys)] },
+  {
+    weight: 1,
+    words: (random, keys, value) => ["MSET", ...twoStrings(random, keys).flatMap((name) => [name, value])],
+  },
+  {
+    weight: 1,
+    words: (random, keys, value) => ["EVAL", COPY_SCRIPT, "2", ...twoStrings(random, keys), value],
   },
   { weight: 1, words: (random, keys) => ["HGETALL", key("hash", random, Math.ceil(keys / 10))] },
   { weight: 1, words: (random, keys) => ["DEL", key("hash", random, Math.ceil(keys / 10))] },

@@ -1,7 +1,8 @@
 // Writes the report of a soak: the verdicts first, then the figures, then the charts.
 import { lineChart } from "../charts/index";
 import type { Environment } from "../report/index";
-import { soakFigures } from "./figures";
+import { PROTOCOLS, PROTOCOL_TITLES } from "../servers/index";
+import { soakFigures, total } from "./figures";
 import type { ChartName, SoakFigure, SoakSample } from "./figures";
 import type { SoakLoadSpec } from "./load-messages";
 import { trendOf } from "./trend";
@@ -11,9 +12,11 @@ const CHARTS: Readonly<Record<ChartName, { readonly title: string; readonly axis
   memory: { title: "Memory", axis: "MiB" },
   rocksdb: { title: "RocksDB on disk", axis: "MiB" },
   descriptors: { title: "Descriptors and clients", axis: "" },
-  latency: { title: "Latency of a pipeline", axis: "ms" },
-  load: { title: "Commands per second, keys", axis: "" },
+  latency: { title: "Latency of a round trip", axis: "ms" },
+  load: { title: "Requests per second, keys", axis: "" },
 };
+
+const LISTED_FAILURES = 10;
 
 export interface FigureTrend {
   readonly figure: SoakFigure;
@@ -47,6 +50,15 @@ export function soakCharts(stem: string, samples: readonly SoakSample[]): Readon
   return charts;
 }
 
+/** Everything that a soak has observed. */
+export interface SoakRun {
+  readonly spec: SoakLoadSpec;
+  readonly samples: readonly SoakSample[];
+  readonly moves: number;
+  /** The message of each failed request or move. */
+  readonly failures: readonly string[];
+}
+
 export function conclusion(trends: readonly FigureTrend[]): string {
   const names = (verdict: Trend["verdict"]) =>
     trends.filter(({ trend }) => trend.verdict === verdict).map(({ figure }) => figure.name);
@@ -58,19 +70,27 @@ export function conclusion(trends: readonly FigureTrend[]): string {
   return "Flat: none of the judged figures grows.";
 }
 
+function failureText(failures: readonly string[]): string {
+  if (failures.length === 0) return "No request and no move has failed.";
+  const kinds = [...new Set(failures)].slice(0, LISTED_FAILURES).map((message) => `- ${message}`);
+  return `**${failures.length} requests or moves have failed**, with messages such as these:\n\n${kinds.join("\n")}`;
+}
+
 export function soakReport(
   environment: Environment,
-  spec: SoakLoadSpec,
-  samples: readonly SoakSample[],
+  { spec, samples, moves, failures }: SoakRun,
   trends: readonly FigureTrend[],
   charts: Iterable<string>,
 ): string {
   const { startedAt, commit, modified, processor, cores, kernel, node, dataFileSystem, loadAverage } =
     environment;
   const minutes = (samples.at(-1)!.seconds / 60).toFixed(0);
-  const commands = samples.reduce((sum, { load }) => sum + load.commands, 0);
-  const connections = samples.reduce((sum, { load }) => sum + load.connections, 0);
-  const seconds = samples.reduce((sum, { loadSeconds }) => sum + loadSeconds, 0);
+  const corePercent = total(({ cpuUs }) => cpuUs)(samples.at(-1)!) / samples.at(-1)!.seconds / 1e4;
+  const counts = PROTOCOLS.map((protocol) => {
+    const sum = (name: "requests" | "connections"): number =>
+      samples.reduce((before, { load }) => before + load[protocol][name], 0);
+    return `| ${PROTOCOL_TITLES[protocol]} | ${sum("requests")} | ${sum("connections")} |`;
+  });
   const judged = ((trends[0]?.trend.judgedSeconds ?? 0) / 60).toFixed(1);
   const figure = (value: number) => (Math.abs(value) >= 100 ? value.toFixed(0) : value.toFixed(2));
   const rows = trends.map(
@@ -81,10 +101,15 @@ export function soakReport(
 
 **${conclusion(trends)}**
 
-${spec.clients} clients, pipelines of ${spec.pipeline}, at most ${spec.rate} commands per second. The commands set, read and delete strings, set strings
-that expire after 0.5 to 20 s, increment counters, and change hashes that grow and shrink. Each client drops its connection after 20 to
-400 pipelines and opens a new one. In all, there were ${commands} commands (${Math.round(commands / seconds)} per second) over ${connections} connections, without an
-error reply or a lost connection.
+Three nodes with two shards served all protocols, and keys moved between the shards ${moves} times. The nodes used ${corePercent.toFixed(0)} % of a core together.
+${spec.clients} Redis clients sent at most ${spec.rate} commands per second, in pipelines of ${spec.pipeline}. Each other protocol got at most ${spec.apiRate} requests per second.
+All clients kept dropping their connections and opening new ones. The figures are sums over the nodes.
+
+| protocol | requests | connections |
+| --- | ---: | ---: |
+${counts.join("\n")}
+
+${failureText(failures)}
 
 | figure | level | rise over the last ${judged} minutes (95 %) | tolerated | verdict |
 | --- | ---: | ---: | ---: | --- |

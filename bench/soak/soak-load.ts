@@ -4,19 +4,12 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError } from "../../src/base/index";
-import type { LoadSample, SoakAnswer, SoakLoadSpec } from "./load-messages";
+import type { LoadSample, SoakLoadSpec } from "./load-messages";
 
 const ANSWER_LIMIT_MS = 30_000;
 
 export class SoakLoad {
-  private failure: string | undefined;
-
-  private constructor(private readonly child: ChildProcess) {
-    child.on("message", (answer: SoakAnswer) => {
-      if (answer.type === "failed") this.failure = answer.message;
-    });
-    child.once("exit", () => (this.failure ??= "its process exited"));
-  }
+  private constructor(private readonly child: ChildProcess) {}
 
   static async start(spec: SoakLoadSpec, environment: NodeJS.ProcessEnv): Promise<SoakLoad> {
     const child = fork(join(__dirname, "load-main.js"), [], {
@@ -30,17 +23,13 @@ export class SoakLoad {
     return load;
   }
 
-  /** Returns the figures since the last call. Throws if the load has failed. */
+  /** Returns the figures since the last call. */
   async sample(): Promise<LoadSample> {
+    if (!this.child.connected) throw new BasaltError("LOAD_FAILED", "The process of the load has ended.");
     this.child.send({ type: "sample" });
-    for (;;) {
-      if (this.failure !== undefined)
-        throw new BasaltError("LOAD_FAILED", `The load failed: ${this.failure}`);
-      const [answer] = (await once(this.child, "message", {
-        signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
-      })) as [SoakAnswer];
-      if (answer.type === "sample") return answer.sample;
-    }
+    const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+    const [sample] = (await once(this.child, "message", { signal })) as [LoadSample];
+    return sample;
   }
 
   async stop(): Promise<void> {

@@ -87,10 +87,11 @@ test("the cluster bench compares loads, and measures how long clients wait for a
   ]);
 });
 
-test("the soak writes a report with five charts", () => {
+test("the soak drives all protocols, moves keys, and writes a report with five charts", () => {
   const out = join(directory, "reports");
   const { status, stderr, stdout } = run(
-    ...["soak", "--minutes", "0.1", "--keys", "500", "--rate", "3000", "--clients", "8"],
+    ...["soak", "--minutes", "0.1", "--keys", "500", "--rate", "1000", "--clients", "8"],
+    ...["--api-rate", "50", "--move-seconds", "1"],
     ...["--out", out, "--dir", dataDir],
   );
   // A figure may well grow within six seconds, so both verdicts are fine. An error is not.
@@ -101,9 +102,10 @@ test("the soak writes a report with five charts", () => {
   expect(files.filter((name) => name.endsWith(".svg"))).toHaveLength(5);
   const page = readFileSync(join(out, files.find((name) => name.endsWith(".md")) ?? ""), "utf8");
   expect(stdout).toContain(page);
-  const [, commands, connections] = /(\d+) commands \(.* over (\d+) connections/.exec(page) ?? [];
-  expect(Number(commands)).toBeGreaterThan(1000);
-  expect(Number(connections)).toBeGreaterThan(8);
+  expect(page).toContain("No request and no move has failed.");
+  expect(page).toMatch(/between the shards [1-9]\d* times/);
+  for (const protocol of ["Redis", "DynamoDB", "gRPC", "HTTP"])
+    expect(page).toMatch(new RegExp(`\\| ${protocol} \\| [1-9]\\d+ \\|`));
   for (const file of files.filter((name) => name.endsWith(".svg"))) {
     expect(page).toContain(`](${file})`);
     expect(readFileSync(join(out, file), "utf8")).not.toContain("NaN");
