@@ -1,10 +1,10 @@
 // Commands with half a million arguments or elements run beside a client that sends PING. A leader that stops for half a second loses its
 // leadership, so the report has the longest wait of a PING during each command. No time is asserted.
 import { setTimeout as sleep } from "node:timers/promises";
-import { reportLine } from "../../scripts/test-reporter/report-line";
-import { ReplyError } from "../../src/resp/index";
-import { BasaltProcess, temporaryDirectory } from "../integration/support/basalt-process";
-import { RedisClient } from "../integration/support/redis-client";
+import { reportLine } from "../../../scripts/test-reporter/report-line";
+import { ReplyError } from "../../../src/resp/index";
+import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
+import { RedisClient } from "../../integration/support/redis-client";
 
 const COUNT = 500_000;
 
