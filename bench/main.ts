@@ -53,9 +53,10 @@ function availableServers(options: BenchOptions): Available {
     } else if (options.optionalServers.includes(name)) {
       missing.push(name);
     } else {
-      const remedy =
-        name === "basalt" ? "run scripts/setup first" : "install redis-server, or omit it from --server";
-      throw new BasaltError("NOT_INSTALLED", `${kind.title} is not installed: ${remedy}.`);
+      throw new BasaltError(
+        "NOT_INSTALLED",
+        `${kind.title} is not installed: ${kind.remedy}, or omit it from --server.`,
+      );
     }
   }
   return { kinds, servers, missing };
@@ -86,7 +87,7 @@ async function bench(words: readonly string[]): Promise<void> {
   }
   const { reportDir, dataDir, hasHttpApis, ...load } = options;
   const { kinds, servers, missing } = availableServers(options);
-  for (const name of missing) say(`${name} is skipped: redis-server is not installed`);
+  for (const name of missing) say(`${name} is skipped: it is not installed`);
   const places = dataDir === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [dataDir];
   const data = diskDirectory(places);
   // Created before the runs, so that a wrong directory is noticed now and not after half an hour.

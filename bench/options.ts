@@ -91,7 +91,7 @@ const entries = {
   },
   server: {
     placeholder: "S[,S…]",
-    meaning: `${SERVER_NAMES.join(", ")}; both: basalt, and redis if installed; all: also redis-memory`,
+    meaning: `${SERVER_NAMES.join(", ")}; both: basalt, and redis if installed; all: also redis-memory and both forms of Kvrocks, if installed`,
     fallback: "both",
   },
   seed: { placeholder: "N", meaning: "seed of the random keys and values", fallback: "1" },
@@ -282,7 +282,8 @@ function isOption(name: string): name is OptionName {
 function serversOf(text: string): Pick<BenchOptions, "servers" | "optionalServers"> {
   if (text === "both") return { servers: ["basalt", "redis"], optionalServers: ["redis"] };
   if (text === "all") {
-    return { servers: ["basalt", "redis", "redis-memory"], optionalServers: ["redis", "redis-memory"] };
+    const peers = ["redis", "redis-memory", "kvrocks", "kvrocks-no-sync"] as const;
+    return { servers: ["basalt", ...peers], optionalServers: peers };
   }
   const named = wordsOf("server", text, SERVER_NAMES);
   // In the order of SERVER_NAMES, because the first server is compared with each of the others.

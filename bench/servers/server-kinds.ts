@@ -1,5 +1,6 @@
 // The servers that can be measured: how each is started for a benchmark, and how its version is found. redis-server
-// runs without snapshots and without AOF rewrites. Its durable form syncs before every reply, as Basalt does.
+// runs without snapshots and without AOF rewrites. Its durable form syncs before every reply, as Basalt does. So does Kvrocks
+// with `rocksdb.write_options.sync`, which is off by default. Its other settings are the defaults.
 //
 // The order of SERVER_NAMES matters: reports compare the first measured server with each of the others.
 import { spawnSync } from "node:child_process";
@@ -7,7 +8,15 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { BasaltError } from "../../src/base/index";
 
-export const SERVER_NAMES = ["basalt", "basalt-epoll", "basalt-net", "redis", "redis-memory"] as const;
+export const SERVER_NAMES = [
+  "basalt",
+  "basalt-epoll",
+  "basalt-net",
+  "redis",
+  "redis-memory",
+  "kvrocks",
+  "kvrocks-no-sync",
+] as const;
 export type ServerName = (typeof SERVER_NAMES)[number];
 
 /** How to start a server. */
@@ -28,8 +37,11 @@ export interface ServerKind extends ServerProgram {
   readonly cacheArgs?: (bytes: number) => string[];
   /** The installed version, or undefined if the server is not installed. */
   readonly version: () => string | undefined;
+  /** What to do if it is not installed. */
+  readonly remedy: string;
 }
 
+const REDIS_REMEDY = "install redis-server";
 const redisShared = ["--bind", "127.0.0.1", "--save", "", "--loglevel", "warning", "--daemonize", "no"];
 
 /** All servers, as built or installed on this machine. `root` is the project's directory. */
@@ -44,6 +56,7 @@ export function serverKinds(root: string): Record<ServerName, ServerKind> {
     args: (port, dataDir) => [basaltEntry, "serve", ...basaltArgs(port, dataDir)],
     cacheArgs: basaltCacheArgs,
     version: () => (existsSync(basaltEntry) ? packageVersion(root) : undefined),
+    remedy: "run scripts/setup first",
   };
   return {
     basalt,
@@ -68,6 +81,7 @@ export function serverKinds(root: string): Record<ServerName, ServerKind> {
         ...["--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0"],
       ],
       version: redisVersion,
+      remedy: REDIS_REMEDY,
     },
     "redis-memory": {
       name: "redis-memory",
@@ -83,7 +97,22 @@ export function serverKinds(root: string): Record<ServerName, ServerKind> {
         "no",
       ],
       version: redisVersion,
+      remedy: REDIS_REMEDY,
     },
+    kvrocks: kvrocks("kvrocks", "Kvrocks, with syncs", "yes"),
+    "kvrocks-no-sync": kvrocks("kvrocks-no-sync", "Kvrocks, without syncs", "no"),
+  };
+}
+
+function kvrocks(name: ServerName, title: string, sync: "yes" | "no"): ServerKind {
+  return {
+    ...{ name, title, program: "kvrocks" },
+    args: (port, dataDir) => [
+      ...["--bind", "127.0.0.1", "--port", String(port), "--dir", dataDir],
+      ...["--rocksdb.write_options.sync", sync],
+    ],
+    version: () => versionOf("kvrocks", /version (\S+)/),
+    remedy: "install kvrocks from conda-forge, and put it on the PATH",
   };
 }
 
@@ -124,7 +153,11 @@ function packageVersion(root: string): string {
 }
 
 function redisVersion(): string | undefined {
-  const answer = spawnSync("redis-server", ["--version"], { encoding: "utf8" });
+  return versionOf("redis-server", /v=(\S+)/);
+}
+
+function versionOf(program: string, pattern: RegExp): string | undefined {
+  const answer = spawnSync(program, ["--version"], { encoding: "utf8" });
   if (answer.status !== 0) return undefined;
-  return /v=(\S+)/.exec(answer.stdout)?.[1] ?? "unknown";
+  return pattern.exec(answer.stdout)?.[1] ?? "unknown";
 }

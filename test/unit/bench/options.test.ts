@@ -79,10 +79,10 @@ test("--full and --collections select their plans", () => {
   expect(parsed("--collections").plan).toBe(COLLECTIONS_PLAN);
 });
 
-test("--server all measures every server, and redis-server may be missing", () => {
+test("--server all measures every server, and all but Basalt may be missing", () => {
   expect(parsed("--server", "all")).toMatchObject({
-    servers: ["basalt", "redis", "redis-memory"],
-    optionalServers: ["redis", "redis-memory"],
+    servers: ["basalt", "redis", "redis-memory", "kvrocks", "kvrocks-no-sync"],
+    optionalServers: ["redis", "redis-memory", "kvrocks", "kvrocks-no-sync"],
   });
 });
 
@@ -137,7 +137,7 @@ describe("a wrong command line is refused with a sentence", () => {
     [["--workload", "set,scan"], `--workload accepts ${WORKLOAD_NAMES.join(", ")}, not "scan".`],
     [
       ["--server", "memcached"],
-      '--server accepts basalt, basalt-epoll, basalt-net, redis, redis-memory, not "memcached".',
+      '--server accepts basalt, basalt-epoll, basalt-net, redis, redis-memory, kvrocks, kvrocks-no-sync, not "memcached".',
     ],
     [["--tiny=yes"], "--tiny takes no value."],
     [

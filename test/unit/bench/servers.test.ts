@@ -70,6 +70,12 @@ test("Basalt runs with its own defaults and only its Redis port open", () => {
   );
 });
 
+test("Kvrocks is measured with and without syncs", () => {
+  const kinds = serverKinds("/nowhere");
+  expect(kinds.kvrocks.args(7000, "/data").join(" ")).toContain("--rocksdb.write_options.sync yes");
+  expect(kinds["kvrocks-no-sync"].args(7000, "/data").join(" ")).toContain("--rocksdb.write_options.sync no");
+});
+
 test("a small cache size is split among Basalt's caches, and redis-server has none", () => {
   expect(
     withSmallCaches(kinds.basalt, 48 * 2 ** 20)
