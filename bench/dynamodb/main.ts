@@ -26,7 +26,7 @@ import { SMALL_ITEMS, Session } from "./session";
 /** This file is compiled to build/bench/dynamodb/main.js. */
 const ROOT = join(__dirname, "../../..");
 
-const CI_WARM_UP_SECONDS = 2;
+const CI_WARM_UP_SECONDS = 1.5;
 const CI_LOADS: readonly LoadName[] = ["get", "getBare", "put", "putIndexed", "putBare"];
 
 const help = {

@@ -6,6 +6,8 @@ import { WORKLOAD_NAMES } from "../load/index";
 import type { WorkloadName } from "../load/index";
 import type { FigureName, Limit } from "./decision";
 import { moreIsBetter } from "./decision";
+import { PATH_NAMES } from "./paths";
+import type { PathName } from "./paths";
 
 export const FORMS = ["full", "ci", "base"] as const;
 export type FormName = (typeof FORMS)[number];
@@ -19,6 +21,13 @@ export interface GateLoad {
   readonly pipeline: number;
   readonly valueBytes: number;
   readonly limits: readonly Limit[];
+}
+
+/** Limits of the latencies of paths, relative to their bases. */
+export interface PathBudgets {
+  readonly seconds: number;
+  readonly warmUpSeconds: number;
+  readonly paths: readonly { readonly name: PathName; readonly limits: readonly Limit[] }[];
 }
 
 /** Limit of the resident memory after `sets` SETs over `keys` keys, once the server is quiet. */
@@ -45,6 +54,7 @@ export interface GateForm {
   readonly warmUpSeconds: number;
   readonly keys: number;
   readonly loads: readonly GateLoad[];
+  readonly latency: PathBudgets | undefined;
   readonly memory: MemoryBudget | undefined;
   readonly start: StartBudget | undefined;
 }
@@ -75,6 +85,7 @@ export function parseBudgets(content: unknown, name: FormName): GateForm {
     warmUpSeconds: form.number("warmUpSeconds", 0),
     keys: form.number("keys", 1),
     loads: loads.names().map((load) => gateLoad(load, loads.child(load))),
+    latency: form.has("latency") ? pathBudgets(form.child("latency")) : undefined,
     memory: form.has("memory") ? memoryBudget(form.child("memory")) : undefined,
     start: form.has("start") ? startBudget(form.child("start")) : undefined,
   };
@@ -106,6 +117,28 @@ function gateLoad(name: string, reader: Reader): GateLoad {
   reader.end();
   if (limits.length === 0) throw bad(`the load ${name} has no limits`);
   return load;
+}
+
+/** Every path needs its limits. */
+function pathBudgets(reader: Reader): PathBudgets {
+  const all = reader.child("paths");
+  const paths = PATH_NAMES.map((name) => {
+    const path = all.child(name);
+    const limits = (["p50Ratio", "p99Ratio"] as const).map((figure) => ({
+      figure,
+      bound: path.number(`${figure}Max`, 0),
+    }));
+    path.end();
+    return { name, limits };
+  });
+  const budgets = {
+    seconds: reader.number("seconds", 0.05),
+    warmUpSeconds: reader.number("warmUpSeconds", 0.05),
+    paths,
+  };
+  all.end();
+  reader.end();
+  return budgets;
 }
 
 function memoryBudget(reader: Reader): MemoryBudget {

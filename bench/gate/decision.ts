@@ -8,6 +8,8 @@ import { median } from "../statistics";
 export const FIGURE_NAMES = [
   "throughputRatio",
   "cpuRatio",
+  "p50Ratio",
+  "p99Ratio",
   "cpuUs",
   "p99Ms",
   "residentMiB",
@@ -22,6 +24,10 @@ export interface Limit {
   readonly bound: number;
 }
 
+export function isRatio(figure: FigureName): boolean {
+  return figure.endsWith("Ratio");
+}
+
 /** For throughput, more is better. For all other figures, less is better. */
 export function moreIsBetter(figure: FigureName): boolean {
   return figure === "throughputRatio";
@@ -33,9 +39,7 @@ export function moreIsBetter(figure: FigureName): boolean {
  */
 export function lookFigure(figure: FigureName, values: readonly number[]): number {
   assert(values.length > 0, "a look has values");
-  return figure === "throughputRatio" || figure === "cpuRatio"
-    ? Math.exp(median(values.map(Math.log)))
-    : median(values);
+  return isRatio(figure) ? Math.exp(median(values.map(Math.log))) : median(values);
 }
 
 /** Whether the result of the look is beyond the limit. */

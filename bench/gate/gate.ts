@@ -2,9 +2,11 @@
 import type { Children } from "../children";
 import { GateSession } from "./session";
 import type { Pair, Sample, Sides } from "./session";
-import type { GateForm, GateLoad } from "./budgets";
-import { isMissed, ratios, secondLookPairs } from "./decision";
+import type { GateForm } from "./budgets";
+import { isMissed, isRatio, ratios, secondLookPairs } from "./decision";
 import type { FigureName, Limit, Verdict } from "./decision";
+import { PathSession } from "./path-session";
+import { paths } from "./paths";
 
 /** Number of measurements of memory, start and restart in a look. */
 const SINGLE_FIRST = 1;
@@ -12,8 +14,14 @@ const SINGLE_SECOND = 3;
 
 /** A verdict and its subject. */
 export interface GateVerdict extends Verdict {
-  /** The name of a load, `memory` or `start`. */
+  /** The name of a load or a path, `memory` or `start`. */
   readonly subject: string;
+}
+
+/** A load or a path. */
+interface Limited {
+  readonly name: string;
+  readonly limits: readonly Limit[];
 }
 
 export class Gate {
@@ -22,8 +30,8 @@ export class Gate {
   constructor(
     private readonly form: GateForm,
     private readonly sides: Sides,
-    dataDir: string,
-    children: Children,
+    private readonly dataDir: string,
+    private readonly children: Children,
     private readonly progress: (text: string) => void,
   ) {
     this.session = new GateSession(form, sides, dataDir, children, progress);
@@ -31,29 +39,62 @@ export class Gate {
 
   /** Measures everything and returns the verdicts. Without a reference, limits of ratios are skipped. */
   async run(): Promise<GateVerdict[]> {
-    return [...(await this.loads()), ...(await this.memory()), ...(await this.starts())];
+    return [
+      ...(await this.loads()),
+      ...(await this.latencies()),
+      ...(await this.memory()),
+      ...(await this.starts()),
+    ];
   }
 
-  private async loads(): Promise<GateVerdict[]> {
+  private loads(): Promise<GateVerdict[]> {
+    const hasReference = this.sides.reference !== undefined;
+    const loads = this.form.loads.map((load) => ({
+      ...load,
+      limits: load.limits.filter(({ figure }) => hasReference || !isRatio(figure)),
+    }));
+    return this.inPairs(loads, (some, count) => this.session.pairs(some, count));
+  }
+
+  private async latencies(): Promise<GateVerdict[]> {
+    const { form, sides, dataDir, children, progress } = this;
+    const { latency } = form;
+    if (latency === undefined) return [];
+    const hasRedis = sides.reference?.name === "redis";
+    const measurable = latency.paths.filter(
+      ({ name }) => hasRedis || paths[name].base.system !== "redis-server",
+    );
+    return this.inPairs(measurable, (some, count) => {
+      const names = some.map(({ name }) => name);
+      return new PathSession(latency, sides, dataDir, children, progress).pairs(names, count);
+    });
+  }
+
+  /** Looks at all loads, and again at those that have missed a limit. */
+  private async inPairs<Load extends Limited>(
+    loads: readonly Load[],
+    measure: (loads: readonly Load[], count: number) => Promise<Pair[]>,
+  ): Promise<GateVerdict[]> {
+    if (loads.length === 0) return [];
     const { form } = this;
-    const first = await this.session.pairs(form.loads, form.pairs);
-    const missed = form.loads.flatMap((load) =>
-      this.limitsOf(load)
+    const first = await measure(loads, form.pairs);
+    const missed = loads.flatMap((load) =>
+      load.limits
         .map((limit) => ({ load, limit, values: valuesOf(first, load, limit.figure) }))
         .filter(({ limit, values }) => isMissed(limit, values)),
     );
     let second: Pair[] = [];
     if (missed.length > 0) {
-      const suspects = form.loads.filter((load) => missed.some((one) => one.load === load));
+      const suspects = loads.filter((load) => missed.some((one) => one.load === load));
       const pairs = missed.map(({ values }) => secondLookPairs(values, form.secondPairs, form.mostPairs));
       const count = Math.max(...pairs);
       this.progress(
         `second look at ${suspects.map(({ name }) => name).join(", ")}, with fresh servers and ${count} pairs`,
       );
-      second = await this.session.pairs(suspects, count);
+      second = await measure(suspects, count);
     }
-    return form.loads.flatMap((load) =>
-      this.limitsOf(load).map((limit) => {
+    return loads.flatMap((load) =>
+      load.limits.map((limit) => {
         const values = valuesOf(first, load, limit.figure);
         const again = isMissed(limit, values) ? valuesOf(second, load, limit.figure) : undefined;
         return { subject: load.name, limit, first: values, second: again };
@@ -90,12 +131,6 @@ export class Gate {
       };
     });
   }
-
-  private limitsOf(load: GateLoad): readonly Limit[] {
-    return this.sides.reference === undefined
-      ? load.limits.filter(({ figure }) => figure !== "throughputRatio" && figure !== "cpuRatio")
-      : load.limits;
-  }
 }
 
 async function repeated<Value>(count: number, measure: () => Promise<Value>): Promise<Value[]> {
@@ -113,19 +148,22 @@ async function twice(
   return { subject, limit, first, second: isMissed(limit, first) ? await measure(SINGLE_SECOND) : undefined };
 }
 
-const sampleFigures: Partial<Record<FigureName, (sample: Sample) => number>> = {
-  throughputRatio: (sample) => sample.operationsPerSecond,
-  cpuRatio: (sample) => sample.cpuUs,
-  cpuUs: (sample) => sample.cpuUs,
-  p99Ms: (sample) => sample.p99Ms,
+const sampleFigures: Partial<Record<FigureName, keyof Sample>> = {
+  throughputRatio: "operationsPerSecond",
+  cpuRatio: "cpuUs",
+  cpuUs: "cpuUs",
+  p50Ratio: "p50Ms",
+  p99Ratio: "p99Ms",
+  p99Ms: "p99Ms",
 };
 
 /** The values of a figure over all pairs of a load. */
-export function valuesOf(pairs: readonly Pair[], load: Pick<GateLoad, "name">, figure: FigureName): number[] {
-  const of = sampleFigures[figure];
-  if (of === undefined) return [];
+export function valuesOf(pairs: readonly Pair[], load: Limited, figure: FigureName): number[] {
+  const field = sampleFigures[figure];
+  if (field === undefined) return [];
+  const of = (sample: Sample): number => sample[field] ?? NaN;
   const own = pairs.filter((pair) => pair.load === load.name);
-  if (figure !== "throughputRatio" && figure !== "cpuRatio") return own.map(({ subject }) => of(subject));
+  if (!isRatio(figure)) return own.map(({ subject }) => of(subject));
   return ratios(
     own.map(({ subject, reference }) => ({
       subject: of(subject),

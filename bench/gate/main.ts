@@ -33,7 +33,7 @@ installed, or a commit of this repository with --base. The gate fails only if a 
       meaning: "compare the working tree with this commit, built in a temporary directory",
     },
     "base-dir": { placeholder: "DIR", meaning: "like --base, with a source tree that is already built" },
-    load: { placeholder: "L[,L…]", meaning: "only these loads; skips memory and start times" },
+    load: { placeholder: "L[,L…]", meaning: "only these loads and paths; skips memory and start times" },
     pairs: { placeholder: "N", meaning: "pairs of the first look; results need at least 5" },
     repeat: {
       placeholder: "N",
@@ -60,14 +60,21 @@ function formOf(options: Options): GateForm {
   if (compared && options.has("ci")) throw usage("--ci cannot be combined with --base or --base-dir.");
   const name: FormName = compared ? "base" : options.has("ci") ? "ci" : "full";
   const form = readBudgets(options.text("budgets") ?? join(ROOT, "bench/budgets.json"), name);
-  const wanted = options.list(
-    "load",
-    form.loads.map((load) => load.name),
-  );
+  const { latency } = form;
+  const names = [...form.loads, ...(latency?.paths ?? [])].map((load) => load.name);
+  const wanted = options.list("load", names);
   const pairs = options.has("pairs") ? options.integer("pairs", 1, 1000) : form.pairs;
   if (wanted === undefined) return { ...form, pairs };
   const loads = form.loads.filter((load) => wanted.includes(load.name));
-  return { ...form, pairs, loads, memory: undefined, start: undefined };
+  const paths = latency?.paths.filter((path) => wanted.includes(path.name)) ?? [];
+  return {
+    ...form,
+    pairs,
+    loads,
+    latency: latency && { ...latency, paths },
+    memory: undefined,
+    start: undefined,
+  };
 }
 
 /** The Basalt of a source tree. Loads `script` into its process if one is given. */

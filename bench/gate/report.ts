@@ -1,6 +1,6 @@
 // Formats the verdicts of the gate as a table, and its conclusion as a sentence.
 import { boundText } from "./budgets";
-import { lookFigure, outcomeOf } from "./decision";
+import { isRatio, lookFigure, outcomeOf } from "./decision";
 import type { FigureName } from "./decision";
 import type { GateVerdict } from "./gate";
 import { medianInterval } from "../statistics";
@@ -8,6 +8,8 @@ import { medianInterval } from "../statistics";
 const TITLES: Readonly<Record<FigureName, string>> = {
   throughputRatio: "throughput, ratio",
   cpuRatio: "CPU per operation, ratio",
+  p50Ratio: "median latency, ratio",
+  p99Ratio: "p99, ratio",
   cpuUs: "CPU per operation, µs",
   p99Ms: "p99, ms",
   residentMiB: "resident memory, MiB",
@@ -17,7 +19,7 @@ const TITLES: Readonly<Record<FigureName, string>> = {
 
 function figureText(figure: FigureName, values: readonly number[]): string {
   if (values.length === 0) return "–";
-  const digits = figure.endsWith("Ratio") || figure === "cpuUs" || figure === "p99Ms" ? 2 : 0;
+  const digits = isRatio(figure) || figure === "cpuUs" || figure === "p99Ms" ? 2 : 0;
   const text = (value: number) => value.toFixed(digits);
   const middle = text(lookFigure(figure, values));
   if (values.length === 1) return middle;

@@ -25,7 +25,7 @@ const SEED = 1;
 const SLICES = 10;
 
 /** The figures of one server under one load, over all slices of a pair. */
-export interface Sample {
+interface LoadSample {
   readonly operationsPerSecond: number;
   /** CPU time per operation, including the background work that it caused. */
   readonly cpuUs: number;
@@ -33,10 +33,14 @@ export interface Sample {
   readonly p99Ms: number;
 }
 
-export interface Pair {
+/** A load has no median latency, and a path has only latencies. */
+export type Sample = Partial<LoadSample & { readonly p50Ms: number }>;
+
+export interface Pair<Figures = Sample> {
+  /** The name of a load or a path. */
   readonly load: string;
-  readonly subject: Sample;
-  readonly reference: Sample | undefined;
+  readonly subject: Figures;
+  readonly reference: Figures | undefined;
 }
 
 export interface Sides {
@@ -64,7 +68,7 @@ export class GateSession {
     const subject = await this.start(this.sides.subject, loads);
     const reference =
       this.sides.reference === undefined ? undefined : await this.start(this.sides.reference, loads);
-    const pairs: Pair[] = [];
+    const pairs: Pair<LoadSample>[] = [];
     for (let pair = 0; pair < count; pair++) {
       for (const [at, load] of loads.entries()) {
         pairs.push(await this.pair(load, subject, reference, (pair + at) % 2 === 1));
@@ -146,7 +150,7 @@ export class GateSession {
     subject: Side,
     reference: Side | undefined,
     referenceFirst: boolean,
-  ): Promise<Pair> {
+  ): Promise<Pair<LoadSample>> {
     const sides = [subject, ...(reference === undefined ? [] : [reference])].map((side) => new Slices(side));
     if (referenceFirst) sides.reverse();
     for (let slice = 0; slice < SLICES; slice++) {
@@ -155,7 +159,7 @@ export class GateSession {
         side.add(await generatorOf(side.side, load).closedLoop(this.form.seconds / SLICES));
       }
     }
-    for (const { side } of sides) await this.quiet(side.server);
+    await Promise.all(sides.map(({ side }) => this.quiet(side.server)));
     const sampleOf = (wanted: Side) => sides.find(({ side }) => side === wanted)!.sample();
     return {
       load: load.name,
@@ -222,7 +226,7 @@ class Slices {
     this.p99Ms.push((latency.percentilesUs[99] ?? NaN) / 1000);
   }
 
-  sample(): Sample {
+  sample(): LoadSample {
     const cpuUs = totalUs(cpuBetween(this.before, processUsage(this.side.server.pid)));
     return {
       operationsPerSecond: (this.operations / this.elapsedUs) * 1e6,
@@ -232,8 +236,8 @@ class Slices {
   }
 }
 
-function pairText({ load, subject, reference }: Pair, pair: number, count: number): string {
-  const side = ({ operationsPerSecond, cpuUs, p99Ms }: Sample) =>
+function pairText({ load, subject, reference }: Pair<LoadSample>, pair: number, count: number): string {
+  const side = ({ operationsPerSecond, cpuUs, p99Ms }: LoadSample) =>
     `${Math.round(operationsPerSecond).toString().padStart(7)}/s ${cpuUs.toFixed(2).padStart(6)} µs p99 ${p99Ms.toFixed(2)} ms`;
   const other = reference === undefined ? "" : `  |  ${side(reference)}`;
   return `  pair ${pair} of ${count}, ${load.padEnd(8)} ${side(subject)}${other}`;

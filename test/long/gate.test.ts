@@ -1,14 +1,16 @@
 // Tests the speed gate itself, end to end. The gate must fail if the server is made 30 % slower from outside, and must
 // hold without that. The base of the comparison is this very build. The test measures speed, so nothing else may run
-// beside it.
+// beside it. It must also fail by the latency budgets of CI if one protocol is slowed, or the network of a cluster.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PATH_NAMES } from "../../bench/gate/paths";
 
 const ROOT = join(__dirname, "../../..");
 const ENTRY = join(ROOT, "build/bench/gate/main.js");
 const SLOW_DOWN = join(__dirname, "slow-down.js");
+const SLOW_PATH = join(__dirname, "slow-path.js");
 
 const limits = { clients: 20, valueBytes: 64, throughputRatioMin: 0.5, cpuRatioMax: 1.15 };
 const budgets = {
@@ -37,13 +39,21 @@ interface Verdict {
 
 function gate(...words: string[]) {
   const file = join(directory, "budgets.json");
-  const json = join(directory, "verdicts.json");
   writeFileSync(file, JSON.stringify(budgets));
+  return run(["--base-dir", ROOT, "--budgets", file, ...words]);
+}
+
+function run(words: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+  const json = join(directory, "verdicts.json");
   const data = mkdtempSync(join(directory, "data-"));
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    [ENTRY, "--base-dir", ROOT, "--budgets", file, "--dir", data, "--json", json, ...words],
-    { encoding: "utf8", timeout: 110_000 },
+    [ENTRY, "--dir", data, "--json", json, ...words],
+    {
+      encoding: "utf8",
+      timeout: 110_000,
+      env: { ...process.env, ...environment },
+    },
   );
   expect(stderr).toBe("");
   expect(readdirSync(data)).toEqual([]);
@@ -72,4 +82,22 @@ test("the same tree without the slow-down passes the gate", () => {
     ...["cpuRatio", "cpuRatio"],
     ...["throughputRatio", "throughputRatio"],
   ]);
+});
+
+test.each(["redis", "dynamodb", "grpc", "http", "cluster"])(
+  "a millisecond more on the path of %s misses CI's latency budgets for its reads and its writes",
+  (path) => {
+    const loads = `${path}-read,${path}-write`;
+    const { status, stdout } = run(["--ci", "--load", loads, "--require", SLOW_PATH], { SLOW_PATH: path });
+    expect(stdout).toMatch(
+      new RegExp(`missed twice: .*${path}-read: median latency.*${path}-write: median latency`),
+    );
+    expect(status).toBe(1);
+  },
+);
+
+test("without a slow-down, all paths are within CI's latency budgets", () => {
+  const { status, stdout } = run(["--ci", "--load", PATH_NAMES.join(",")]);
+  expect(stdout).toContain("The gate holds: 20 figures within their limits.");
+  expect(status).toBe(0);
 });

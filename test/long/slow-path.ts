@@ -1,0 +1,50 @@
+// Makes one path of a server slower by a millisecond, and no other. Load it with `node --require`, and name the path in SLOW_PATH.
+// This file contains no test.
+import { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import type { Http2Stream } from "node:http2";
+import { CommandExecution } from "../../src/adapters/redis/connection/command-execution";
+
+const DELAY_MS = 1;
+
+function portAfter(flag: string): number {
+  return Number(process.argv[process.argv.indexOf(flag) + 1]);
+}
+
+/** Blocks the thread before each call of a method, if `isSlow` accepts the object. */
+function slow<T extends object>(prototype: T, method: keyof T, isSlow: (object: T) => boolean): void {
+  const original = prototype[method] as (...args: unknown[]) => unknown;
+  Reflect.set(prototype, method, function (this: T, ...args: unknown[]): unknown {
+    const untilMs = isSlow(this) ? performance.now() + DELAY_MS : 0;
+    while (performance.now() < untilMs);
+    return original.apply(this, args);
+  });
+}
+
+/** Undefined unless the stream belongs to a TCP connection. */
+function localPortOf(stream: Duplex): number | undefined {
+  return (stream instanceof Socket ? stream : (stream as Partial<Http2Stream>).session?.socket)?.localPort;
+}
+
+function slowWrites(isSlow: (localPort: number) => boolean): void {
+  for (const method of ["write", "end"] as const) {
+    slow(Duplex.prototype, method, (stream) => {
+      const port = localPortOf(stream);
+      return port !== undefined && isSlow(port);
+    });
+  }
+}
+
+const FLAGS = new Map([
+  ["dynamodb", "--dynamodb-port"],
+  ["grpc", "--kv-port"],
+  ["http", "--router-port"],
+]);
+const path = process.env["SLOW_PATH"] ?? "";
+const flag = FLAGS.get(path);
+
+if (flag !== undefined) slowWrites((port) => port === portAfter(flag));
+else if (path === "redis") slow(CommandExecution.prototype, "run", () => true);
+// The members of the gate's cluster use Node's sockets only among themselves.
+else if (path === "cluster") slowWrites(() => process.argv.includes("--cluster"));
+else throw new Error(`SLOW_PATH names no path: ${path}`);
