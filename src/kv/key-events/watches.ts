@@ -16,26 +16,16 @@ export class Watcher {
   /** Called when a key changes, within the evaluator's call. */
   onTouch: (() => void) | undefined;
   readonly keys: WatchedKey[] = [];
-  private readonly names = new Set<string>();
   /** Where the keys are registered: one for each group. */
   private readonly places = new Set<Watches>();
 
-  /**
-   * `seesAll`: a transaction also heeds the changes that WATCH ignores, such as those of consumer groups. It never names a key
-   * twice.
-   */
+  /** `seesAll`: a transaction also heeds the changes that WATCH ignores, such as those of consumer groups. */
   constructor(readonly seesAll = false) {}
 
-  /** Adds a key and where it is registered. Returns false if it is watched already. */
-  add(key: WatchedKey, watches: Watches): boolean {
-    if (!this.seesAll) {
-      const name = `${key.logical}:${key.userKey}`;
-      if (this.names.has(name)) return false;
-      this.names.add(name);
-    }
+  /** Adds a key and where it is registered. */
+  add(key: WatchedKey, watches: Watches): void {
     this.keys.push(key);
     this.places.add(watches);
-    return true;
   }
 
   touch(): void {
@@ -46,7 +36,6 @@ export class Watcher {
   end(): void {
     for (const watches of this.places) watches.unwatch(this);
     this.places.clear();
-    this.names.clear();
     this.keys.length = 0;
   }
 }
@@ -93,9 +82,9 @@ export class Watches {
     if (this.asked.length === 0) return;
     for (const { watcher, key } of this.asked.splice(0)) {
       const { logical, userKey, seen, physical } = key;
-      if (!isWell || !watcher.add({ logical, userKey, seen, physical, moved: false }, this)) continue;
+      if (!isWell || !this.watchers.add(physical, userKey, watcher)) continue;
+      watcher.add({ logical, userKey, seen, physical, moved: false }, this);
       this.all.add(watcher);
-      this.watchers.add(key.physical, key.userKey, watcher);
     }
   }
 
@@ -115,6 +104,7 @@ export class Watches {
   /** Logical databases may have other physical ids now. A watched key that existed counts as changed. */
   databasesChanged(physicalOf: (logical: number) => number): void {
     for (const watcher of this.all) {
+      const moved: WatchedKey[] = [];
       for (const key of watcher.keys) {
         if (key.logical === PLAIN_DATABASE) continue;
         const physical = physicalOf(key.logical);
@@ -123,8 +113,10 @@ export class Watches {
         this.watchers.delete(key.physical, key.userKey, watcher);
         key.physical = physical;
         key.moved = true;
-        this.watchers.add(physical, key.userKey, watcher);
+        moved.push(key);
       }
+      // After all deletions, because a key of one database may take the place of its namesake in another.
+      for (const { physical, userKey } of moved) this.watchers.add(physical, userKey, watcher);
     }
   }
 

@@ -61,7 +61,7 @@ export function divideEffects(
     return effects;
   };
   const toAllGroups = (effects: readonly Effect[]): void => {
-    for (const group of allGroups) effectsOf(group).push(...effects);
+    for (const group of allGroups) for (const effect of effects) effectsOf(group).push(effect);
   };
   if (physical !== undefined) {
     for (const key of flushedHeaders(payload, operations(), physical))

@@ -10,6 +10,7 @@ export class ConnectionLost extends Error {}
 interface Waiting {
   readonly resolve: (reply: Reply) => void;
   readonly reject: (error: Error) => void;
+  replies: number;
 }
 
 export class RedisClient {
@@ -26,7 +27,8 @@ export class RedisClient {
     socket.on("data", (bytes: Buffer) => {
       this.parser.push(bytes);
       for (let reply = this.parser.next(); reply !== undefined; reply = this.parser.next()) {
-        this.waiting.shift()?.resolve(reply);
+        const first = this.waiting[0];
+        if (first !== undefined && --first.replies === 0) this.waiting.shift()!.resolve(reply);
       }
     });
     socket.on("error", () => undefined);
@@ -56,11 +58,11 @@ export class RedisClient {
     return this.sendWords(words);
   }
 
-  /** The same for more words than a call can have arguments. */
-  sendWords(words: readonly (string | number)[]): Promise<Reply> {
+  /** The same for more words than a call can have arguments. Of several replies, as SUBSCRIBE has, it returns the last. */
+  sendWords(words: readonly (string | number)[], replies = 1): Promise<Reply> {
     if (this.isClosed) return Promise.reject(new ConnectionLost("the connection has ended"));
     return new Promise((resolve, reject) => {
-      this.waiting.push({ resolve, reject });
+      this.waiting.push({ resolve, reject, replies });
       this.socket.write(encodeCommand(words.map(String)));
     });
   }

@@ -1,11 +1,12 @@
 // Shared by commands on single keys: the check of the type, and the statistics and events of lookups.
 import type { ByteString } from "../../../base/index";
-import { notReady } from "../../../kv/index";
-import type { NotReady } from "../../../kv/index";
+import { loaded, notReady } from "../../../kv/index";
+import type { NotReady, Steps } from "../../../kv/index";
 import type { ReplyWriter } from "../../../resp/index";
 import type { ValueHeader } from "../../../storage/index";
 import { ERR_WRONG_TYPE } from "../errors";
 import { NotificationClass, notify } from "./key-events";
+import { ITEMS_A_STEP } from "./many-arguments";
 import type { CommandContext } from "../table/context";
 import type { StoredValue } from "./collections/collection-type";
 
@@ -34,6 +35,24 @@ export function areHeadersReady(
   let isReady = true;
   for (let i = from; i < to; i++) if (!reader.isHeaderReady(database, args.string(i))) isReady = false;
   return isReady;
+}
+
+/** Loads the first of those headers: as many as a loop reads until `isPauseDue`. */
+export function loadHeaders(
+  context: CommandContext,
+  database: number,
+  from: number,
+  to: number,
+): Steps<unknown> {
+  return loaded(
+    () => areHeadersReady(context, database, from, Math.min(to, from + ITEMS_A_STEP)) || notReady,
+  );
+}
+
+/** The pause of that loop, before it goes on at `from`. Headers that were loaded earlier might have left the memory again. */
+export function* pauseForHeaders(context: CommandContext, database: number, from: number, to: number): Steps {
+  yield "pause";
+  yield* loadHeaders(context, database, from, to);
 }
 
 /** Whether clients have subscribed to events of missing keys. */

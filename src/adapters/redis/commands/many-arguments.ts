@@ -1,5 +1,6 @@
 // Commands such as DEL and HMGET take any number of keys or names. Half a million would stop the node for a second, and the other
 // nodes would elect a new leader. So a very long list is worked through in parts.
+import { assert } from "../../../base/index";
 import { loaded, notReady } from "../../../kv/index";
 import type { NotReady, Steps } from "../../../kv/index";
 import type { CommandContext } from "../table/context";
@@ -7,6 +8,27 @@ import type { CommandContext } from "../table/context";
 /** Up to this many arguments are handled in one turn. Reading in parts is slower (perf-reports/rows.md). */
 export const MAX_ARGUMENTS_AT_ONCE = 10_000;
 const ARGUMENTS_A_PART = 250;
+
+export const ITEMS_A_STEP = 1000;
+
+/** Whether a loop over arguments or elements pauses at this position. */
+export function isPauseDue(at: number): boolean {
+  return at % ITEMS_A_STEP === ITEMS_A_STEP - 1;
+}
+
+/** A loop with pauses, for work that reads no rows. */
+export function* eachInSteps<T>(items: readonly T[], visit: (item: T, at: number) => void): Steps {
+  for (let at = 0; at < items.length; at++) {
+    visit(items[at]!, at);
+    if (isPauseDue(at)) yield "pause";
+  }
+}
+
+/** For a command that reads no rows. Steps would suspend its connection, so they are run at once if the items are few. */
+export function atOnceIfFew(items: number, steps: Steps): void | Steps {
+  if (items > MAX_ARGUMENTS_AT_ONCE) return steps;
+  for (const step of steps) assert(step === "pause", "these steps wait for nothing");
+}
 
 /** Handles the arguments [from, to). After `notReady`, its part of the reply is dropped, and it may be called again with the same range. */
 type Part = (from: number, to: number) => void | NotReady;

@@ -114,7 +114,8 @@ export function keysOf({ args, database, transaction }: ClientContext, command: 
   for (const { command: queued, args: words } of transaction.queued) {
     const index = queued.name === "select" ? words.safeInteger(1) : undefined;
     if (index !== undefined && isDatabase(index)) selected = index;
-    if (queued.spec.function.kind === "evaluated") keys.push(...namedKeys(queued, words, selected));
+    if (queued.spec.function.kind === "evaluated")
+      for (const key of namedKeys(queued, words, selected)) keys.push(key);
   }
   return keys;
 }

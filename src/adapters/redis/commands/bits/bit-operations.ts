@@ -3,14 +3,15 @@
 //
 // Shorter sources are extended with zeros. A chunk of the result that contains only zeros is not written.
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
+import { loaded } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_BITOP_NOT, ERR_SYNTAX, ERR_WRONG_TYPE } from "../../errors";
 import { NotificationClass, notify } from "../key-events";
-import { areHeadersReady, countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
+import { countQuietLookup, loadHeaders, notifyMiss, pauseForHeaders, tellsMisses } from "../lookup";
+import { isPauseDue } from "../many-arguments";
 import { Pace } from "../pace";
 import { CHUNK_BYTES, chunkNumber, elementsOf } from "../strings/string-values";
 
@@ -36,7 +37,7 @@ function* bitop(context: CommandContext): Steps {
   if (sources.some(({ header }) => header !== null && header.type !== ValueType.string)) {
     return reply.error(ERR_WRONG_TYPE);
   }
-  const length = Math.max(...sources.map(({ header }) => header?.length ?? 0));
+  const length = sources.reduce((longest, { header }) => Math.max(longest, header?.length ?? 0), 0);
   const target = args.string(2);
   if (length === 0) {
     const old = yield* loaded(() => session.header(database, target));
@@ -54,12 +55,13 @@ function* bitop(context: CommandContext): Steps {
 /** Reads the headers of the sources, up to the first that is not a string. Publishes events of missing keys. */
 function* readSources(context: CommandContext, database: number): Steps<readonly Source[]> {
   const { args, session } = context;
-  yield* loaded(() => areHeadersReady(context, database, 3, args.count) || notReady);
+  yield* loadHeaders(context, database, 3, args.count);
   const sources: Source[] = [];
   for (let i = 3; i < args.count; i++) {
     const key = args.string(i);
     const header = yield* loaded(() => session.header(database, key));
     sources.push({ key, header });
+    if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, args.count);
     if (header === null) {
       if (tellsMisses(context)) notifyMiss(context, key);
     } else if (header.type !== ValueType.string) break;
@@ -96,12 +98,13 @@ function* putResult(
       const source = sources[i]!;
       if (i > 0 && (source.header?.length ?? 0) <= from) {
         if (operation === "AND") result.clear();
+        if (pace.isSpent(operation === "AND" ? to - from : 1)) yield "pause";
         continue;
       }
       yield* readWindow(session, database, source, i === 0 ? result : operand, from, to);
       if (operation === "NOT") result.invert();
       else if (i > 0) result.combine(operation, operand);
-      if (pace.isSpent(to - from)) yield "pause";
+      if (pace.isSpent(to - from) || isPauseDue(i)) yield "pause";
     }
     if (isInline) break;
     const chunks = putChunks(session, prefix, result, from, to);

@@ -7,6 +7,7 @@
 // node counts only its own subscribers, as in Redis Cluster.
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
@@ -14,6 +15,7 @@ import { ERR_CHANNEL_TOO_LONG, wrongSubcommandWords } from "../../errors";
 import { Glob } from "../../../../base/index";
 import type { SubscriptionKind } from "../../pubsub/subscriptions";
 import { containerOf, helpOf } from "../introspection/containers";
+import { atOnceIfFew, eachInSteps } from "../many-arguments";
 
 /** The prefix of each kind in the names of commands and messages: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE. */
 const PREFIX: Readonly<Record<SubscriptionKind, string>> = { channel: "", pattern: "p", shard: "s" };
@@ -35,46 +37,57 @@ function answer(
   kind: SubscriptionKind,
   word: string,
   name: ByteString | undefined,
+  count = countShown(context, kind),
 ): void {
   const { reply } = context;
   reply.push(3);
   reply.bulk(PREFIX[kind] + word);
   if (name === undefined) reply.null();
   else reply.bulk(name);
-  reply.integer(countShown(context, kind));
+  reply.integer(count);
 }
 
-function subscribing(kind: SubscriptionKind): (context: CommandContext) => void {
+function subscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
   return (context) => {
     const { args, connection, reply, server } = context;
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
-    for (let i = 1; i < args.count; i++) {
-      const name = args.string(i);
-      server.subscriptions.add(kind, name, connection);
-      answer(context, kind, "subscribe", name);
-    }
     connection.isSubscribed = true;
     connection.awaitsAllNodes ||= !server.settings.clusterMode;
+    const steps = eachInSteps(namesIn(args), (name) => {
+      // A transaction goes on after its client has left.
+      if (!connection.isClosed) server.subscriptions.add(kind, name, connection);
+      answer(context, kind, "subscribe", name);
+    });
+    return atOnceIfFew(args.count, steps);
   };
 }
 
-function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => void {
+function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
   return (context) => {
     const { args, connection, reply, server } = context;
-    const { subscriptions } = server;
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
-    const names =
-      args.count > 1
-        ? Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1))
-        : subscriptions.namesOf(kind, connection);
-    for (const name of names) {
-      subscriptions.remove(kind, name, connection);
-      answer(context, kind, "unsubscribe", name);
-    }
-    if (names.length === 0) answer(context, kind, "unsubscribe", undefined);
-    connection.isSubscribed = subscriptions.has(connection);
-    connection.awaitsAllNodes ||= !server.settings.clusterMode;
+    const names = args.count > 1 ? namesIn(args) : server.subscriptions.namesOf(kind, connection);
+    return atOnceIfFew(names.length, unsubscribe(context, kind, names));
   };
+}
+
+/** The reply begins when all subscriptions have ended. A message that arrived during the reply would follow it. */
+function* unsubscribe(context: CommandContext, kind: SubscriptionKind, names: readonly ByteString[]): Steps {
+  const { connection, server } = context;
+  const { subscriptions } = server;
+  const counts: number[] = [];
+  yield* eachInSteps(names, (name) => {
+    subscriptions.remove(kind, name, connection);
+    counts.push(countShown(context, kind));
+  });
+  yield* eachInSteps(names, (name, at) => answer(context, kind, "unsubscribe", name, counts[at]));
+  if (names.length === 0) answer(context, kind, "unsubscribe", undefined);
+  connection.isSubscribed = subscriptions.has(connection);
+  connection.awaitsAllNodes ||= !server.settings.clusterMode;
+}
+
+function namesIn(args: Arguments): ByteString[] {
+  return Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1));
 }
 
 function publishing(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {

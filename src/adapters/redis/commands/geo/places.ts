@@ -5,7 +5,7 @@ import type { ReplyWriter } from "../../../../resp/index";
 import { ERR_SYNTAX, ERR_UNIT } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { eachPart } from "../many-arguments";
-import { addMembers } from "../sorted-sets/additions";
+import { addGiven } from "../sorted-sets/additions";
 import type { Option } from "../sorted-sets/additions";
 import { scoreOf } from "../sorted-sets/scores";
 import { readSortedSet } from "../sorted-sets/sorted-set-view";
@@ -31,13 +31,10 @@ function geoadd(context: CommandContext): void | NotReady | Steps {
   }
   const isWhole = at < args.count && (args.count - at) % 3 === 0;
   if (!isWhole || (options.has("NX") && options.has("XX"))) return reply.error(ERR_SYNTAX);
-  const scores: number[] = [];
-  for (let i = at; i < args.count; i += 3) {
-    const position = positionAt(args, i);
-    if (typeof position === "string") return reply.error(position);
-    scores.push(scoreAt(position));
-  }
-  return addMembers(context, { options, membersAt: at + 2, memberStep: 3, scores });
+  return addGiven(context, { options, membersAt: at + 2, memberStep: 3 }, (memberAt) => {
+    const position = positionAt(args, memberAt - 2);
+    return typeof position === "string" ? position : scoreAt(position);
+  });
 }
 
 /** The positions of the members in the arguments [from, to); null for a member that does not exist. */

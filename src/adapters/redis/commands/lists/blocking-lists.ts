@@ -5,6 +5,7 @@ import { ValueType } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import { awaitData, isPassedOver, timeoutOf } from "../blocking";
+import { isPauseDue } from "../many-arguments";
 import { openList, saveShortened } from "./list-editor";
 import { POP_EVENT, listEndOf } from "./list-end";
 import type { ListEnd } from "./list-end";
@@ -21,6 +22,7 @@ function popFirst(end: ListEnd): CommandFunction {
       if (typeof timeoutMs === "string") return reply.error(timeoutMs);
       for (let at = 1; at < keysEnd; at++) {
         if (isPassedOver(context, at)) continue;
+        if (isPauseDue(at)) yield "pause";
         const list = yield* loaded(() => openList(context, at));
         if (list === undefined) return;
         if (!list.exists) continue;

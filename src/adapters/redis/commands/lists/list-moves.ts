@@ -6,6 +6,7 @@ import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { isPassedOver } from "../blocking";
 import { NotificationClass, notify } from "../key-events";
+import { isPauseDue } from "../many-arguments";
 import { openList, saveShortened } from "./list-editor";
 import { POP_EVENT, PUSH_EVENT, listEndOf } from "./list-end";
 import type { ListEnd } from "./list-end";
@@ -85,6 +86,7 @@ export function* popSeveral(context: CommandContext, pop: MultiPop): Steps<void 
   const { reply } = context;
   for (let at = pop.firstKey; at < pop.keysEnd; at++) {
     if (isPassedOver(context, at)) continue;
+    if (isPauseDue(at)) yield "pause";
     const list = yield* loaded(() => openList(context, at));
     if (list === undefined) return;
     if (!list.exists) continue;

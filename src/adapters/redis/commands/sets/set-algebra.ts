@@ -14,6 +14,7 @@ import { hasElementRows } from "../../../../storage/index";
 import type { StoredValue } from "../collections/collection-type";
 import { contentsOf, eachPageOfNames } from "../collections/named-elements";
 import { unpackElements } from "../collections/packed-elements";
+import { eachInSteps, isPauseDue } from "../many-arguments";
 
 /** `visit` receives different members with each call. It returns false to end early. */
 export type SetOperation = (
@@ -25,9 +26,13 @@ export type SetOperation = (
 /** A set with rows, or the members of small sets. */
 type Members = StoredValue | ReadonlySet<ByteString>;
 
-function membersOf(set: StoredValue): Members {
-  if (hasElementRows(set.header)) return set;
-  return new Set(unpackElements(set.header.type, set.header.rest).keys());
+function* membersOf(sets: readonly StoredValue[]): Steps<Members[]> {
+  const all: Members[] = [];
+  yield* eachInSteps(sets, (set) => {
+    const { header } = set;
+    all.push(hasElementRows(header) ? set : new Set(unpackElements(header.type, header.rest).keys()));
+  });
+  return all;
 }
 
 /** Those of the names that all `others` have, or that none of them has. */
@@ -38,13 +43,14 @@ function* selected(
   isWanted: boolean,
 ): Steps<readonly ByteString[]> {
   let left = names;
-  for (const other of others) {
+  for (const [at, other] of others.entries()) {
     if (left.length === 0) break;
+    if (isPauseDue(at)) yield "pause";
     if (other instanceof Set) left = left.filter((name) => other.has(name) === isWanted);
     else {
       const asked = left;
       const contents = yield* loaded(() => contentsOf(reader, other as StoredValue, asked));
-      left = asked.filter((_, at) => (contents[at] !== null) === isWanted);
+      left = asked.filter((_, i) => (contents[i] !== null) === isWanted);
       yield "pause";
     }
   }
@@ -55,7 +61,7 @@ export const intersection: SetOperation = function* (reader, sets, visit) {
   const present = sets.filter((set) => set !== undefined);
   if (present.length < sets.length) return;
   const [smallest, ...others] = present.sort((a, b) => a.header.length - b.header.length);
-  const members = others.map(membersOf);
+  const members = yield* membersOf(others);
   yield* eachPageOfNames(reader, smallest!, function* (names) {
     return yield* visit(yield* selected(reader, names, members, true));
   });
@@ -63,7 +69,7 @@ export const intersection: SetOperation = function* (reader, sets, visit) {
 
 export const difference: SetOperation = function* (reader, [first, ...others], visit) {
   if (first === undefined) return;
-  const members = others.filter((set) => set !== undefined).map(membersOf);
+  const members = yield* membersOf(others.filter((set) => set !== undefined));
   yield* eachPageOfNames(reader, first, function* (names) {
     return yield* visit(yield* selected(reader, names, members, false));
   });
@@ -72,11 +78,13 @@ export const difference: SetOperation = function* (reader, [first, ...others], v
 export const union: SetOperation = function* (reader, sets, visit) {
   const present = sets.filter((set) => set !== undefined);
   const small = new Set<ByteString>();
-  for (const { header } of present) {
+  for (const [at, { header }] of present.entries()) {
     if (hasElementRows(header)) continue;
-    for (const name of unpackElements(header.type, header.rest).keys()) small.add(name);
+    const fresh = [...unpackElements(header.type, header.rest).keys()].filter((name) => !small.has(name));
+    for (const name of fresh) small.add(name);
+    if (fresh.length > 0) yield* visit(fresh);
+    if (isPauseDue(at)) yield "pause";
   }
-  if (small.size > 0) yield* visit([...small]);
   const visited: Members[] = [small];
   for (const set of present) {
     if (!hasElementRows(set.header)) continue;

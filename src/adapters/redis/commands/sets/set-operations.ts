@@ -1,6 +1,6 @@
 // SINTER, SUNION and SDIFF, their STORE forms, and SINTERCARD. set-algebra.ts computes the results.
-import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Reader, Steps } from "../../../../kv/index";
+import { loaded } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType, isLongName } from "../../../../storage/index";
 import { ERR_KEY_COUNT, ERR_KEY_COUNT_TOO_HIGH, ERR_LIMIT_NEGATIVE, ERR_SYNTAX } from "../../errors";
@@ -10,7 +10,8 @@ import { NamedBuilder } from "../collections/named-builder";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "../keyspace/found-items";
-import { areHeadersReady, countLookup, isWrongType } from "../lookup";
+import { countLookup, isWrongType, loadHeaders, pauseForHeaders } from "../lookup";
+import { isPauseDue } from "../many-arguments";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import { difference, intersection, union } from "./set-algebra";
@@ -19,18 +20,18 @@ import type { SetOperation } from "./set-algebra";
 type Sets = readonly (StoredValue | undefined)[];
 
 /** The sets in arguments [from, to). A missing key is undefined. If a key has another type, replies with the error. */
-function setsIn(context: CommandContext, from: number, to: number): Sets | undefined | NotReady {
+function* setsIn(context: CommandContext, from: number, to: number): Steps<Sets | undefined> {
   const { args, connection, reader } = context;
   const database = reader.database(connection.database);
-  if (!areHeadersReady(context, database, from, to)) return notReady;
+  yield* loadHeaders(context, database, from, to);
   const sets: (StoredValue | undefined)[] = [];
   for (let i = from; i < to; i++) {
     const key = args.string(i);
-    const header = reader.header(database, key);
-    if (header === notReady) return notReady;
+    const header = yield* loaded(() => reader.header(database, key));
     countLookup(context, header !== null, i);
     if (isWrongType(context, header, ValueType.set)) return undefined;
     sets.push(header === null ? undefined : { database, key, header });
+    if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, to);
   }
   return sets;
 }
@@ -46,7 +47,7 @@ function haveManyMembers(sets: Sets): boolean {
 function showing(operation: SetOperation): (context: CommandContext) => Steps {
   return function* (context) {
     const { args, reader, reply } = context;
-    const sets = yield* loaded(() => setsIn(context, 1, args.count));
+    const sets = yield* setsIn(context, 1, args.count);
     if (sets === undefined) return;
     if (haveManyMembers(sets)) yield "long";
     const found = new FoundItems();
@@ -65,7 +66,7 @@ function showing(operation: SetOperation): (context: CommandContext) => Steps {
 function storing(operation: SetOperation, event: string): (context: CommandContext) => Steps {
   return function* (context) {
     const { args, connection, reply } = context;
-    const sets = yield* loaded(() => setsIn(context, 2, args.count));
+    const sets = yield* setsIn(context, 2, args.count);
     if (sets === undefined) return;
     const isLong = haveManyMembers(sets);
     if (isLong) yield "long";
@@ -122,7 +123,7 @@ function* sintercard(context: CommandContext): Steps {
   const request = cardinalityRequestOf(args);
   if (typeof request === "string") return reply.error(request);
   const { keys, limit } = request;
-  const sets = yield* loaded(() => setsIn(context, 2, 2 + keys));
+  const sets = yield* setsIn(context, 2, 2 + keys);
   if (sets === undefined) return;
   let count = 0;
   yield* intersection(reader, sets, function* (members) {

@@ -23,21 +23,27 @@ const OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"] as const;
 const OPTION_MAX_BYTES = 4;
 export type Option = (typeof OPTIONS)[number];
 
-/** The elements that a command adds to a sorted set. */
-export interface Additions {
+/** The members that a command adds to a sorted set. */
+interface Given {
   readonly options: ReadonlySet<Option>;
   /** The position of the first member. */
   readonly membersAt: number;
   /** The distance from one member to the next. */
   readonly memberStep: number;
+}
+
+interface Additions extends Given {
   readonly scores: readonly number[];
 }
+
+/** The score of the member in this argument, or the error to reply with. */
+type ScoreReader = (memberAt: number, args: Arguments) => number | string;
 
 const ZADD: ReadonlySet<Option> = new Set();
 const ZINCRBY: ReadonlySet<Option> = new Set(["INCR"]);
 
 /** The arguments behind the key, or the error to reply with. Like Redis, ZINCRBY takes the options of ZADD. */
-function additionsOf(args: Arguments, implied: ReadonlySet<Option>): Additions | string {
+function givenOf(args: Arguments, implied: ReadonlySet<Option>): Given | string {
   let options = implied;
   let at = 2;
   for (; at < args.count && args.length(at) <= OPTION_MAX_BYTES; at++) {
@@ -53,14 +59,11 @@ function additionsOf(args: Arguments, implied: ReadonlySet<Option>): Additions |
     if ((nx && (gt || lt)) || (gt && lt)) return ERR_ZADD_GT_LT;
     if (options.has("INCR") && words > 2) return ERR_ZADD_INCR;
   }
-  const scores: number[] = [];
-  for (let i = at; i < args.count; i += 2) {
-    const score = args.safeInteger(i) ?? args.float(i);
-    if (score === undefined) return ERR_NOT_FLOAT;
-    scores.push(score);
-  }
-  return { options, membersAt: at + 1, memberStep: 2, scores };
+  return { options, membersAt: at + 1, memberStep: 2 };
 }
+
+const scoreBefore: ScoreReader = (memberAt, args) =>
+  args.safeInteger(memberAt - 1) ?? args.float(memberAt - 1) ?? ERR_NOT_FLOAT;
 
 /** The new score of a member; undefined if the options leave it alone. `old` is null for a new member. */
 function resultOf(options: ReadonlySet<Option>, old: number | null, given: number): number | undefined {
@@ -131,26 +134,48 @@ class Adding {
 
 function adding(implied: ReadonlySet<Option>): (context: CommandContext) => void | NotReady | Steps {
   return (context) => {
-    const additions = additionsOf(context.args, implied);
-    return typeof additions === "string" ? context.reply.error(additions) : addMembers(context, additions);
+    const given = givenOf(context.args, implied);
+    return typeof given === "string" ? context.reply.error(given) : addGiven(context, given, scoreBefore);
   };
 }
 
-/** Adds members to the sorted set in argument 1, and replies. */
-export function addMembers(context: CommandContext, additions: Additions): void | NotReady | Steps {
-  const { length } = additions.scores;
-  const set = openSortedSet(context);
-  if (set === notReady) return notReady;
-  if (set === undefined || refusesNames(context, additions.membersAt, additions.memberStep)) return;
-  const run = new Adding(context, set, additions);
-  if (length > ELEMENTS_A_TURN) return addMany(run, length);
-  for (let i = 0; i < length; i++) if (run.add(i) === notReady) return run.request(i);
+/** Adds members to the sorted set in argument 1, and replies. All scores are read first, because a wrong one must change nothing. */
+export function addGiven(context: CommandContext, given: Given, read: ScoreReader): void | NotReady | Steps {
+  const { args, reply } = context;
+  const { options, membersAt, memberStep } = given;
+  if (args.count - membersAt > ELEMENTS_A_TURN * memberStep) return addMany(context, given, read);
+  const scores: number[] = [];
+  for (let at = membersAt; at < args.count; at += memberStep) {
+    const score = read(at, args);
+    if (typeof score === "string") return reply.error(score);
+    scores.push(score);
+  }
+  const run = addingOf(context, { options, membersAt, memberStep, scores });
+  if (run === notReady || run === undefined) return run;
+  for (let i = 0; i < scores.length; i++) if (run.add(i) === notReady) return run.request(i);
   run.reply();
 }
 
-function* addMany(run: Adding, length: number): Steps {
+/** Returns undefined after replying with an error. */
+function addingOf(context: CommandContext, additions: Additions): Adding | undefined | NotReady {
+  const set = openSortedSet(context);
+  if (set === notReady) return notReady;
+  if (set === undefined || refusesNames(context, additions.membersAt, additions.memberStep)) return;
+  return new Adding(context, set, additions);
+}
+
+function* addMany(context: CommandContext, given: Given, read: ScoreReader): Steps {
+  const { args, reply } = context;
   yield "long";
-  for (let i = 0; i < length; i++) {
+  const scores: number[] = [];
+  for (let at = given.membersAt; at < args.count; at += given.memberStep) {
+    const score = read(at, args);
+    if (typeof score === "string") return reply.error(score);
+    if (scores.push(score) % ELEMENTS_A_TURN === 0) yield "pause";
+  }
+  const run = yield* loaded(() => addingOf(context, { ...given, scores }));
+  if (run === undefined) return;
+  for (let i = 0; i < scores.length; i++) {
     yield* loaded(() => (run.add(i) === notReady ? run.request(i) : undefined));
     if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
   }

@@ -4,6 +4,7 @@ import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import { awaitData, isPassedOver, timeoutOf } from "../blocking";
+import { isPauseDue } from "../many-arguments";
 import { multiPopOf, nothingFound, popOne, popSeveral } from "./pops";
 import type { SetEnd } from "./pops";
 import { openSortedSet } from "./sorted-set-editor";
@@ -19,6 +20,7 @@ function popFirst(end: SetEnd): CommandFunction {
       if (typeof timeoutMs === "string") return reply.error(timeoutMs);
       for (let at = 1; at < keysEnd; at++) {
         if (isPassedOver(context, at)) continue;
+        if (isPauseDue(at)) yield "pause";
         const set = yield* loaded(() => openSortedSet(context, at));
         if (set === undefined) return;
         if (!set.exists) continue;

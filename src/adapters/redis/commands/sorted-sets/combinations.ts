@@ -17,7 +17,8 @@ import {
   resultTooLarge,
 } from "../../errors";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
-import { areHeadersReady, countLookup } from "../lookup";
+import { countLookup, loadHeaders, pauseForHeaders } from "../lookup";
+import { isPauseDue } from "../many-arguments";
 import { NO_MEMBERS, sourceOf } from "./member-source";
 import type { MemberSource, ScoredMember } from "./member-source";
 import { replyCount, replyElements } from "./ranges";
@@ -40,6 +41,9 @@ const AGGREGATES: Readonly<Record<string, Aggregate>> = {
   MAX: (total, score) => (score > total ? score : total),
 };
 
+/** Each member of the first input may be looked up in all others. */
+const LOOKUPS_A_STEP = 4000;
+
 function numberOr0(score: number): number {
   return Number.isNaN(score) ? 0 : score;
 }
@@ -60,7 +64,7 @@ interface Options {
 function* inputsOf(context: CommandContext, from: number, to: number): Steps<Input[] | undefined> {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
-  yield* loaded(() => areHeadersReady(context, database, from, to) || notReady);
+  yield* loadHeaders(context, database, from, to);
   const inputs: Input[] = [];
   for (let i = from; i < to; i++) {
     const key = args.string(i);
@@ -72,18 +76,19 @@ function* inputsOf(context: CommandContext, from: number, to: number): Steps<Inp
     }
     const source = header === null ? NO_MEMBERS : sourceOf(reader, { database, key, header });
     inputs.push({ source, weight: 1 });
+    if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, to);
   }
   return inputs;
 }
 
 /** Parses the arguments behind the keys, and sets the weights. Returns the error if they are wrong. */
-function optionsOf(
+function* optionsOf(
   args: Arguments,
   from: number,
   inputs: readonly Input[],
   operation: Operation,
   outcome: Outcome,
-): Options | string {
+): Steps<Options | string> {
   const options: Options = { aggregate: AGGREGATES["SUM"]!, withScores: false, limit: 0 };
   const combinesScores = operation !== "diff" && outcome !== "count";
   for (let i = from; i < args.count; i++) {
@@ -93,6 +98,7 @@ function optionsOf(
         const weight = args.float(++i);
         if (weight === undefined) return ERR_WEIGHT;
         input.weight = weight;
+        if (isPauseDue(i)) yield "pause";
       }
     } else if (combinesScores && left >= 1 && args.isWord(i, "AGGREGATE")) {
       const aggregate = AGGREGATES[args.string(++i).toUpperCase()];
@@ -122,6 +128,7 @@ function* unionOf(
   const pace = new MemberPace();
   for (const { source, weight } of inputs) {
     if (isTooLarge) return undefined;
+    if (pace.isSpent(1)) yield "pause";
     yield* source.eachPage(function* (members) {
       for (const { member, score } of members) {
         const weighted = numberOr0(weight * score);
@@ -140,21 +147,25 @@ function* unionOf(
 
 /** Visits the members of the first input that `judge` accepts, with the score that it returns. */
 function* eachAccepted(
-  first: MemberSource,
+  inputs: readonly Input[],
   judge: (candidate: ScoredMember) => number | undefined | NotReady,
   visit: (member: ByteString, score: number) => boolean | void,
 ): Steps {
   const pace = new MemberPace();
-  yield* first.eachPage(function* (members) {
-    const scores = yield* loaded(() => {
-      const judged = members.map(judge);
-      return judged.includes(notReady) ? notReady : (judged as (number | undefined)[]);
-    });
-    for (let i = 0; i < members.length; i++) {
-      const score = scores[i];
-      if (score !== undefined && visit(members[i]!.member, score) === false) return false;
+  const membersAStep = Math.ceil(LOOKUPS_A_STEP / inputs.length);
+  yield* inputs[0]!.source.eachPage(function* (page) {
+    for (let from = 0; from < page.length; from += membersAStep) {
+      const members = page.slice(from, from + membersAStep);
+      const scores = yield* loaded(() => {
+        const judged = members.map(judge);
+        return judged.includes(notReady) ? notReady : (judged as (number | undefined)[]);
+      });
+      for (let i = 0; i < members.length; i++) {
+        const score = scores[i];
+        if (score !== undefined && visit(members[i]!.member, score) === false) return false;
+      }
+      if (pace.isSpent(members.length * inputs.length)) yield "pause";
     }
-    if (pace.isSpent(members.length)) yield "pause";
     return true;
   });
 }
@@ -202,10 +213,10 @@ function* resultOf(
     return !isTooLarge;
   };
   if (operation === "inter") {
-    yield* eachAccepted(sorted[0]!.source, (each) => commonScore(each, sorted, aggregate), add);
+    yield* eachAccepted(sorted, (each) => commonScore(each, sorted, aggregate), add);
   } else {
     const others = inputs.slice(1);
-    yield* eachAccepted(inputs[0]!.source, (each) => ownScore(each, others), add);
+    yield* eachAccepted(inputs, (each) => ownScore(each, others), add);
   }
   return isTooLarge ? undefined : result;
 }
@@ -223,7 +234,7 @@ function* replyWithCount(
   const sorted = byLength(inputs);
   let count = 0;
   yield* eachAccepted(
-    sorted[0]!.source,
+    sorted,
     (each) => commonScore(each, sorted, aggregate),
     () => ++count !== limit,
   );
@@ -242,7 +253,10 @@ function* replyWith({ reply }: CommandContext, elements: readonly ByteString[], 
 function workOf(operation: Operation, inputs: readonly Input[]): number {
   const lengths = inputs.map(({ source }) => source.length);
   if (operation === "union") return lengths.reduce((sum, length) => sum + length, 0);
-  return inputs.length * (operation === "inter" ? Math.min(...lengths) : lengths[0]!);
+  return (
+    inputs.length *
+    (operation === "inter" ? lengths.reduce((one, other) => Math.min(one, other)) : lengths[0]!)
+  );
 }
 
 function combination(name: string, operation: Operation, outcome: Outcome): CommandFunction {
@@ -258,7 +272,7 @@ function combination(name: string, operation: Operation, outcome: Outcome): Comm
       const optionsAt = countAt + 1 + Number(keys);
       const inputs = yield* inputsOf(context, countAt + 1, optionsAt);
       if (inputs === undefined) return;
-      const options = optionsOf(args, optionsAt, inputs, operation, outcome);
+      const options = yield* optionsOf(args, optionsAt, inputs, operation, outcome);
       if (typeof options === "string") return reply.error(options);
       if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";
       if (outcome === "count") return yield* replyWithCount(context, inputs, options);

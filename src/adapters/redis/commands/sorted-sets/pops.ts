@@ -6,6 +6,7 @@ import type { Arguments, ReplyWriter } from "../../../../resp/index";
 import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import { isPassedOver } from "../blocking";
+import { isPauseDue } from "../many-arguments";
 import { memberOf, scoreOf } from "./scores";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
@@ -112,6 +113,7 @@ export function* popSeveral(context: CommandContext, pop: MultiPop): Steps<void 
   const { reply } = context;
   for (let at = pop.firstKey; at < pop.keysEnd; at++) {
     if (isPassedOver(context, at)) continue;
+    if (isPauseDue(at)) yield "pause";
     const set = yield* loaded(() => openSortedSet(context, at));
     if (set === undefined) return;
     if (!set.exists) continue;

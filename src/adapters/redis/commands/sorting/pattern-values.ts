@@ -6,6 +6,7 @@ import { ValueEncoding, ValueType } from "../../../../storage/index";
 import type { CommandContext } from "../../table/context";
 import { contentOf } from "../collections/named-elements";
 import { countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
+import { MemberPace } from "../sorted-sets/result-order";
 import { eachChunk } from "../strings/string-chunks";
 import type { StoredString } from "../strings/string-chunks";
 import { CHUNK_BYTES } from "../strings/string-values";
@@ -40,6 +41,21 @@ export function* valuesOf(
     if (missing.has(key) && tellsMisses(context)) notifyMiss(context, key);
   }
   return values;
+}
+
+/** The values of each pattern. */
+export function* columnsOf(
+  context: CommandContext,
+  patterns: readonly KeyPattern[],
+  elements: readonly ByteString[],
+): Steps<(readonly PatternValue[])[]> {
+  const columns: (readonly PatternValue[])[] = [];
+  const pace = new MemberPace();
+  for (const pattern of patterns) {
+    columns.push(yield* valuesOf(context, pattern, elements));
+    if (pace.isSpent(elements.length)) yield "pause";
+  }
+  return columns;
 }
 
 function valueOf(

@@ -19,9 +19,10 @@ import type { StoredValue } from "../collections/collection-type";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { storeList } from "../lists/list-builder";
 import { countLookup } from "../lookup";
+import { MemberPace } from "../sorted-sets/result-order";
 import { ResultSize } from "../sorted-sets/result-size";
 import { replyWithString } from "../strings/string-chunks";
-import { textOfValue, valuesOf } from "./pattern-values";
+import { columnsOf, textOfValue } from "./pattern-values";
 import { sortKeys, sortOptionsOf } from "./sort-options";
 import type { DeniedLookups, SortOptions } from "./sort-options";
 import { inOrder } from "./sort-order";
@@ -98,6 +99,7 @@ function* sortedElements(
 
 function* show(context: CommandContext, elements: readonly ByteString[], { get }: SortOptions): Steps {
   const { reader, reply } = context;
+  const pace = new MemberPace();
   reply.array(elements.length * Math.max(get.length, 1));
   for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
     if (from > 0) yield "pause";
@@ -106,8 +108,7 @@ function* show(context: CommandContext, elements: readonly ByteString[], { get }
       for (const element of some) reply.bulk(element);
       continue;
     }
-    const columns = [];
-    for (const pattern of get) columns.push(yield* valuesOf(context, pattern, some));
+    const columns = yield* columnsOf(context, get, some);
     for (let i = 0; i < some.length; i++) {
       for (const values of columns) {
         const value = values[i]!;
@@ -115,6 +116,7 @@ function* show(context: CommandContext, elements: readonly ByteString[], { get }
         else if (typeof value === "string") reply.bulk(value);
         else yield* replyWithString(reader, reply, value, 0, value.header.length);
       }
+      if (pace.isSpent(columns.length)) yield "pause";
     }
   }
 }
@@ -129,8 +131,7 @@ function store(
     for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
       const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
       if (get.length === 0) for (const element of some) builder.add(element);
-      const columns = [];
-      for (const pattern of get) columns.push(yield* valuesOf(context, pattern, some));
+      const columns = yield* columnsOf(context, get, some);
       for (let i = 0; i < some.length; i++) {
         for (const values of columns) builder.add((yield* textOfValue(context, values[i]!)) ?? "");
       }

@@ -1,11 +1,12 @@
 // XREAD returns the entries behind given ids, and waits for new ones if there are none.
-import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_GREATER_WITHOUT_GROUP, ERR_STREAM_ID } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { awaitData, isPassedOver } from "../blocking";
-import { areHeadersReady } from "../lookup";
+import { loadHeaders, pauseForHeaders } from "../lookup";
+import { eachInSteps, isPauseDue } from "../many-arguments";
 import { replyEntries } from "./ranges";
 import { readKeys, readOptionsOf } from "./read-options";
 import type { ReadOptions } from "./read-options";
@@ -25,24 +26,22 @@ interface Source {
 }
 
 /** Finds the streams; after a wait, only the one that has ended it. Returns undefined after replying with an error. */
-function sourcesOf(
-  context: CommandContext,
-  { keysAt, streams }: ReadOptions,
-): Source[] | undefined | NotReady {
+function* sourcesOf(context: CommandContext, { keysAt, streams }: ReadOptions): Steps<Source[] | undefined> {
   const { args, connection, reader, reply } = context;
-  if (!areHeadersReady(context, reader.database(connection.database), keysAt, keysAt + streams))
-    return notReady;
+  const database = reader.database(connection.database);
+  yield* loadHeaders(context, database, keysAt, keysAt + streams);
   const sources: Source[] = [];
   for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
     if (isPassedOver(context, keyAt)) continue;
-    const mark = reply.length;
-    let stream = readStream(context, keyAt);
-    if (stream === notReady) return notReady;
-    if (stream === undefined && connection.hasWaited) {
+    if (isPauseDue(keyAt)) yield* pauseForHeaders(context, database, keyAt, keysAt + streams);
+    const stream = yield* loaded(() => {
+      const mark = reply.length;
+      const found = readStream(context, keyAt);
+      if (found !== undefined || !connection.hasWaited) return found;
       // As in Redis, a value of another type does not end the wait.
       reply.rollback(mark);
-      stream = null;
-    }
+      return null;
+    });
     if (stream === undefined) return undefined;
     const text = args.string(keyAt + streams);
     const wantsLast = text === "+";
@@ -61,10 +60,11 @@ function* xread(context: CommandContext): Steps {
   const { args, reply } = context;
   const options = readOptionsOf(args, false);
   if (typeof options === "string") return reply.error(options);
-  const sources = yield* loaded(() => sourcesOf(context, options));
+  const sources = yield* sourcesOf(context, options);
   if (sources === undefined) return;
   const found: { keyAt: number; stream: StreamView; from: number }[] = [];
   for (const { keyAt, stream, after, wantsLast } of sources) {
+    if (isPauseDue(keyAt)) yield "pause";
     if (wantsLast && stream !== null && stream.length > 0)
       found.push({ keyAt, stream, from: stream.length - 1 });
     if (stream === null || after >= stream.facts.lastId) continue;
@@ -74,17 +74,20 @@ function* xread(context: CommandContext): Steps {
   if (found.length > 0) {
     replyStreams(context, found.length);
     for (const { keyAt, stream, from } of found) {
+      if (isPauseDue(keyAt)) yield "pause";
       replyKey(context, keyAt);
       yield* replyEntries(context, stream, from, Math.min(stream.length, from + options.count));
     }
     return;
   }
   const { keysAt, streams, timeoutMs } = options;
+  if (timeoutMs === undefined) return reply.nullArray();
   const keys = Array.from({ length: streams }, (_, i) => args.string(keysAt + i));
+  const lastWords: string[] = [];
   // After a wait, the words are ids already.
-  const lastWords = sources.length === streams ? sources.map(({ after }) => idText(after)) : [];
-  const wait = { type: ValueType.stream, keys, timeoutMs: timeoutMs ?? 0, lastWords };
-  if (timeoutMs === undefined || !awaitData(context, wait)) reply.nullArray();
+  if (sources.length === streams) yield* eachInSteps(sources, ({ after }) => lastWords.push(idText(after)));
+  const wait = { type: ValueType.stream, keys, timeoutMs, lastWords };
+  if (!awaitData(context, wait)) reply.nullArray();
 }
 
 /** Begins the reply of XREAD. In RESP3 it is a map. */

@@ -15,6 +15,7 @@ import {
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { NotificationClass, notify } from "../key-events";
 import { ELEMENTS_A_TURN } from "../lists/list-view";
+import { isPauseDue } from "../many-arguments";
 import { openStream } from "./stream-editor";
 import type { StreamFacts } from "./stream-facts";
 import { LOWEST_ID, idOf } from "./stream-ids";
@@ -23,12 +24,13 @@ import { idOfEntry } from "./stream-view";
 import { Trimming } from "./trimming";
 
 /** The ids in the arguments from `at` on; undefined if one of them is none. */
-export function idsFrom(args: Arguments, at: number): StreamId[] | undefined {
+export function* idsFrom(args: Arguments, at: number): Steps<StreamId[] | undefined> {
   const ids: StreamId[] = [];
   for (; at < args.count; at++) {
     const id = idOf(args.string(at));
     if (id === undefined) return undefined;
     ids.push(id);
+    if (isPauseDue(at)) yield "pause";
   }
   return ids;
 }
@@ -39,7 +41,7 @@ function* xdel(context: CommandContext): Steps {
   const stream = yield* loaded(() => openStream(context));
   if (stream === undefined) return;
   if (!stream.exists) return reply.integer(0);
-  const ids = idsFrom(args, 2);
+  const ids = yield* idsFrom(args, 2);
   if (ids === undefined) return reply.error(ERR_STREAM_ID);
   if (ids.length > ELEMENTS_A_TURN) yield "long";
   let removed = 0;

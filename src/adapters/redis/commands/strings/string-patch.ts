@@ -14,6 +14,14 @@ interface Chunk {
   isChanged: boolean;
 }
 
+/** Appends zeros. The memory doubles, because BITFIELD may lengthen a chunk with each of its operations. */
+function lengthened(bytes: Buffer, length: number): Buffer {
+  if (bytes.buffer.byteLength >= length) return Buffer.from(bytes.buffer, 0, length);
+  const longer = Buffer.from(new ArrayBuffer(Math.min(CHUNK_BYTES, 2 * length)), 0, length);
+  bytes.copy(longer);
+  return longer;
+}
+
 export class StringPatch {
   private readonly reader: Reader;
   private readonly database: number;
@@ -53,9 +61,7 @@ export class StringPatch {
         chunk.bytes.write(text, "latin1");
         this.chunks.set(number, chunk);
       } else if (chunk.bytes.length < needed) {
-        const longer = Buffer.alloc(needed);
-        chunk.bytes.copy(longer);
-        chunk.bytes = longer;
+        chunk.bytes = lengthened(chunk.bytes, needed);
       }
     }
     return ready || notReady;

@@ -1,7 +1,7 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. EXEC is one evaluation: its commands see one another's effects. Other
 // clients see all effects or none, because they are logged in one batch.
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Savepoint, Steps, WatchedKey } from "../../../../kv/index";
+import type { NotReady, Savepoint, Session, Steps, WatchedKey } from "../../../../kv/index";
 import { hasElementRows, nextExpiryOf } from "../../../../storage/index";
 import {
   ERR_DISCARD_WITHOUT_MULTI,
@@ -11,11 +11,13 @@ import {
   ERR_WATCH_IN_MULTI,
 } from "../../errors";
 import { innerDenial } from "../../clients/denials";
-import type { Command, CommandContext, CommandSpec } from "../../table/context";
+import type { ClientContext, Command, CommandContext, CommandSpec } from "../../table/context";
 import { innerSteps } from "../inner-steps";
+import { eachPart } from "../many-arguments";
 import { ALL_OR_NOTHING, rolledBack } from "./all-or-nothing";
 
 const MINUS = 0x2d;
+const WATCHED_KEYS_A_STEP = 1000;
 
 function multi({ connection, reply }: CommandContext): void {
   if (connection.transaction.isOpen) return reply.error(ERR_NESTED_MULTI);
@@ -29,30 +31,34 @@ function discard({ connection, reply }: CommandContext): void {
   reply.ok();
 }
 
-function watch({ args, connection, reply, session }: CommandContext): void | NotReady {
+function watch(context: CommandContext): void | NotReady | Steps {
+  const { args, connection, reply, session } = context;
   if (connection.transaction.isOpen) return reply.error(ERR_WATCH_IN_MULTI);
   const logical = connection.database;
   const physical = session.database(logical);
   const keys: Omit<WatchedKey, "moved">[] = [];
-  for (let i = 1; i < args.count; i++) {
-    const userKey = args.string(i);
-    const header = session.header(physical, userKey);
-    if (header === notReady) continue;
-    // The elements of a collection may change without its header. Later changes are noticed, but earlier ones may not
-    // be committed yet. After this reply, a read of committed state must not show anything older than WATCH has seen.
-    // So the reply waits for all earlier writes.
-    if (header !== null && hasElementRows(header)) session.observeAll();
-    keys.push({
-      logical,
-      physical,
-      userKey,
-      seen: header === null ? null : { expiryMs: nextExpiryOf(header, session.nowMs) },
-    });
-  }
-  if (keys.length < args.count - 1) return notReady;
-  const watcher = connection.transaction.watch();
-  for (const key of keys) connection.evaluator.watches.watch(watcher, key);
-  reply.ok();
+  const read = (from: number, to: number): void | NotReady => {
+    keys.length = from - 1;
+    for (let i = from; i < to; i++) {
+      const userKey = args.string(i);
+      const header = session.header(physical, userKey);
+      if (header === notReady) continue;
+      // The elements of a collection may change without its header. Later changes are noticed, but earlier ones may not
+      // be committed yet. After this reply, a read of committed state must not show anything older than WATCH has seen.
+      // So the reply waits for all earlier writes.
+      if (header !== null && hasElementRows(header)) session.observeAll();
+      const seen = header === null ? null : { expiryMs: nextExpiryOf(header, session.nowMs) };
+      keys.push({ logical, physical, userKey, seen });
+    }
+    if (keys.length < to - 1) return notReady;
+  };
+  return eachPart(context, 1, read, () => {
+    // A client may leave during a long WATCH. Nobody would end its watch.
+    if (connection.isClosed) return;
+    const watcher = connection.transaction.watch();
+    for (const key of keys) connection.evaluator.watches.watch(watcher, key);
+    reply.ok();
+  });
 }
 
 function unwatch({ connection, reply }: CommandContext): void {
@@ -62,16 +68,31 @@ function unwatch({ connection, reply }: CommandContext): void {
 }
 
 /** Whether a watched key has changed. */
-function hasChanged({ connection, session }: CommandContext): boolean | NotReady {
+function* hasChanged({ connection, session }: CommandContext): Steps<boolean> {
   const { watcher, watchedAt } = connection.transaction;
   // The keys were watched on another node, which led then.
   if (watchedAt !== 0) return true;
   if (watcher === undefined) return false;
   if (watcher.touched) return true;
+  const { keys } = watcher;
+  for (let from = 0; from < keys.length; from += WATCHED_KEYS_A_STEP) {
+    if (from > 0) yield "pause";
+    const some = keys.slice(from, from + WATCHED_KEYS_A_STEP);
+    if (yield* loaded(() => hasOneChanged(connection, session, some))) return true;
+  }
+  return watcher.touched;
+}
+
+/** Finds the changes that touch no watcher. */
+function hasOneChanged(
+  connection: ClientContext,
+  session: Session,
+  keys: readonly WatchedKey[],
+): boolean | NotReady {
   // A FLUSHALL over several groups may have its OK while it has only locked the keys. Reading one waits for its end.
   const mayBeLocked = connection.evaluator.locks.count !== 0;
   let ready = true;
-  for (const { physical, userKey, seen, moved } of watcher.keys) {
+  for (const { physical, userKey, seen, moved } of keys) {
     if (seen !== null && seen.expiryMs !== 0 && seen.expiryMs <= session.nowMs) return true;
     if (mayBeLocked && session.header(physical, userKey) === notReady) return notReady;
     if (!moved) continue;
@@ -109,7 +130,7 @@ function* exec(context: CommandContext): Steps {
   if (isRefused(context)) return;
   const { connection, reply } = context;
   const { transaction, args, database } = connection;
-  if (yield* loaded(() => hasChanged(context))) {
+  if (yield* hasChanged(context)) {
     transaction.discard();
     return reply.nullArray();
   }

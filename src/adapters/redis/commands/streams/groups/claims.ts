@@ -15,6 +15,7 @@ import {
 import type { CommandContext, CommandSpec } from "../../../table/context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
+import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf, replyEntry } from "../stream-view";
@@ -44,13 +45,14 @@ interface ClaimOptions extends Terms {
 }
 
 /** The ids and options of XCLAIM, or the error to reply with. */
-function claimOptionsOf(args: Arguments, nowMs: number): ClaimOptions | string {
+function* claimOptionsOf(args: Arguments, nowMs: number): Steps<ClaimOptions | string> {
   const ids: StreamId[] = [];
   let at = 5;
   for (; at < args.count; at++) {
     const id = idOf(args.string(at));
     if (id === undefined) break;
     ids.push(id);
+    if (isPauseDue(at)) yield "pause";
   }
   let [atMs, isForced, isIdOnly, lastId] = [nowMs, false, false, LOWEST_ID];
   let count: number | undefined;
@@ -111,12 +113,9 @@ function* claim(
   group.serve(name);
 }
 
-function replyClaimed({ reply }: CommandContext, entries: readonly ByteString[], isIdOnly: boolean): void {
+function* replyClaimed({ reply }: CommandContext, entries: readonly ByteString[], isIdOnly: boolean): Steps {
   reply.array(entries.length);
-  for (const entry of entries) {
-    if (isIdOnly) reply.bulk(idText(entry));
-    else replyEntry(reply, entry);
-  }
+  yield* eachInSteps(entries, (entry) => (isIdOnly ? reply.bulk(idText(entry)) : replyEntry(reply, entry)));
 }
 
 /** XCLAIM key group consumer min-idle-time id [id …] [options] */
@@ -128,7 +127,7 @@ function* xclaim(context: CommandContext): Steps {
   const { pending } = group;
   const idleMs = integerWithin(args, 4);
   if (idleMs === undefined) return reply.error(invalidClaim("min-idle-time", "XCLAIM"));
-  const options = claimOptionsOf(args, session.nowMs);
+  const options = yield* claimOptionsOf(args, session.nowMs);
   if (typeof options === "string") return reply.error(options);
   if (options.ids.length > ELEMENTS_A_TURN) yield "long";
   let hasChanged = options.lastId > group.lastId;
@@ -150,7 +149,7 @@ function* xclaim(context: CommandContext): Steps {
     if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
   }
   if (hasChanged) group.save();
-  replyClaimed(context, claimed, options.isIdOnly);
+  yield* replyClaimed(context, claimed, options.isIdOnly);
 }
 
 interface AutoclaimOptions {
@@ -202,7 +201,7 @@ function* xautoclaim(context: CommandContext): Steps {
     const entry = yield* loaded(() => entryOf(stream, id));
     if (entry === undefined) {
       yield* loaded(() => pending.remove(old!));
-      deleted.push(id);
+      if (isPauseDue(deleted.push(id))) yield "pause";
       continue;
     }
     at++;
@@ -215,9 +214,9 @@ function* xautoclaim(context: CommandContext): Steps {
   if (claimed.length + deleted.length > 0) group.save();
   reply.array(3);
   reply.bulk(idText(next?.id ?? LOWEST_ID));
-  replyClaimed(context, claimed, isIdOnly);
+  yield* replyClaimed(context, claimed, isIdOnly);
   reply.array(deleted.length);
-  for (const id of deleted) reply.bulk(idText(id));
+  yield* eachInSteps(deleted, (id) => reply.bulk(idText(id)));
 }
 
 const CLAIMS = {

@@ -14,7 +14,8 @@ import {
 import type { CommandContext, CommandSpec } from "../../../table/context";
 import { awaitData, isPassedOver } from "../../blocking";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
-import { areHeadersReady } from "../../lookup";
+import { loadHeaders, pauseForHeaders } from "../../lookup";
+import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { rankBehind } from "../ranges";
 import { readKeys, readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
@@ -40,11 +41,11 @@ interface Source {
 }
 
 /** Finds the streams and groups. Returns undefined after replying with an error. */
-function sourcesOf(context: CommandContext, options: ReadOptions): Source[] | undefined | NotReady {
+function* sourcesOf(context: CommandContext, options: ReadOptions): Steps<Source[] | undefined> {
   const { args, connection, reply, session } = context;
   const { keysAt, streams } = options;
-  if (!areHeadersReady(context, session.database(connection.database), keysAt, keysAt + streams))
-    return notReady;
+  const database = session.database(connection.database);
+  yield* loadHeaders(context, database, keysAt, keysAt + streams);
   const { hasWaited } = connection;
   const sources: Source[] = [];
   // A key may be named several times.
@@ -52,16 +53,19 @@ function sourcesOf(context: CommandContext, options: ReadOptions): Source[] | un
   const fail = (error: string): undefined => reply.error(error) as undefined;
   for (let keyAt = keysAt; keyAt < keysAt + streams; keyAt++) {
     if (isPassedOver(context, keyAt)) continue;
-    const mark = reply.length;
-    const value = storedStream(context, keyAt);
-    if (value === notReady) return notReady;
-    if (hasWaited && (value === null || value === undefined)) {
+    if (isPauseDue(keyAt)) yield* pauseForHeaders(context, database, keyAt, keysAt + streams);
+    const value = yield* loaded(() => {
+      const mark = reply.length;
+      const stored = storedStream(context, keyAt);
+      if (!hasWaited || (stored !== null && stored !== undefined)) return stored;
       reply.rollback(mark);
       return fail(ERR_AWAITED_STREAM_GONE);
-    }
+    });
     if (value === undefined) return undefined;
-    const group = value === null ? null : (groups.get(value.key) ?? openGroup(session, value, options.group));
-    if (group === notReady) return notReady;
+    const group =
+      value === null
+        ? null
+        : (groups.get(value.key) ?? (yield* loaded(() => openGroup(session, value, options.group))));
     if (value !== null) groups.set(value.key, group);
     if (value === null || group === null) {
       return fail(hasWaited ? ERR_AWAITED_GROUP_GONE : noGroupToRead(args.string(keyAt), options.group));
@@ -80,13 +84,14 @@ function* xreadgroup(context: CommandContext): Steps {
   const { args, reply } = context;
   const options = readOptionsOf(args, true);
   if (typeof options === "string") return reply.error(options);
-  const sources = yield* loaded(() => sourcesOf(context, options));
+  const sources = yield* sourcesOf(context, options);
   if (sources === undefined) return;
   const isLong = sources.some(({ stream }) => Math.min(stream.length, options.count) > ELEMENTS_A_TURN);
   if (isLong) yield "long";
   const found: { keyAt: number; entries: ByteString[] }[] = [];
   for (const source of sources) {
     const { keyAt, stream, group, after } = source;
+    if (isPauseDue(keyAt)) yield "pause";
     if (after !== NEW_ENTRIES) {
       found.push({ keyAt, entries: yield* pendingOf(context, source, options) });
       continue;
@@ -95,12 +100,13 @@ function* xreadgroup(context: CommandContext): Steps {
     if (from < stream.length) found.push({ keyAt, entries: yield* deliver(context, source, options, from) });
   }
   if (found.length === 0) return awaitEntries(context, options);
-  for (const group of new Set(sources.map((source) => source.group))) group.save();
+  yield* eachInSteps([...new Set(sources.map((source) => source.group))], (group) => group.save());
   replyStreams(context, found.length);
   for (const { keyAt, entries } of found) {
     replyKey(context, keyAt);
     reply.array(entries.length);
-    for (const entry of entries) replyDelivered(reply, entry);
+    yield* eachInSteps(entries, (entry) => replyDelivered(reply, entry));
+    if (isPauseDue(keyAt)) yield "pause";
   }
 }
 
@@ -156,7 +162,7 @@ function* pendingOf(
   const { nowMs } = context.session;
   const { pending } = group;
   const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
-  const ids = yield* loaded(() => pending.idsOf(consumer.number, idAfter(after), options.count));
+  const ids = yield* pendingIds(group, consumer.number, after, options.count);
   const entries: ByteString[] = [];
   for (const [at, id] of ids.entries()) {
     const entry = yield* loaded(() => entryOf(stream, id));
@@ -169,6 +175,23 @@ function* pendingOf(
   }
   if (ids.length > 0) group.serve(options.consumer);
   return entries;
+}
+
+/** The first `count` ids of a consumer's pending entries behind `after`. */
+function* pendingIds(
+  { pending }: GroupEditor,
+  consumer: number,
+  after: StreamId,
+  count: number,
+): Steps<StreamId[]> {
+  const ids: StreamId[] = [];
+  for (;;) {
+    const wanted = Math.min(ELEMENTS_A_TURN, count - ids.length);
+    const page = yield* loaded(() => pending.idsOf(consumer, idAfter(ids.at(-1) ?? after), wanted));
+    ids.push(...page);
+    if (page.length < wanted || ids.length === count || ids.at(-1) === HIGHEST_ID) return ids;
+    yield "pause";
+  }
 }
 
 /** The facts of a stream, with its length and its first id. */

@@ -8,6 +8,7 @@ import type { CommandContext, CommandSpec } from "../../../table/context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { isWrongType } from "../../lookup";
+import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { idRangeOf } from "../ranges";
 import { idsFrom } from "../removals";
 import { idAfter, idText } from "../stream-ids";
@@ -24,7 +25,7 @@ function* xack(context: CommandContext): Steps {
   if (stream === undefined) return;
   const group = stream === null ? null : yield* loaded(() => openGroup(session, stream, args.string(2)));
   if (group === null) return reply.integer(0);
-  const ids = idsFrom(args, 3);
+  const ids = yield* idsFrom(args, 3);
   if (ids === undefined) return reply.error(ERR_STREAM_ID);
   if (ids.length > ELEMENTS_A_TURN) yield "long";
   let removed = 0;
@@ -77,13 +78,13 @@ function* xpending(context: CommandContext): Steps {
   const limits = { ...ids, latestMs, count: Math.max(0, count) };
   const found = yield* consumer === undefined ? ofAll(group, limits) : ofOne(group, consumer, limits);
   reply.array(found.length);
-  for (const [name, { id, atMs, count: deliveries }] of found) {
+  yield* eachInSteps(found, ([name, { id, atMs, count: deliveries }]) => {
     reply.array(4);
     reply.bulk(idText(id));
     reply.bulk(name);
     reply.integer(Math.max(0, context.reader.nowMs - atMs));
     reply.integer(deliveries);
-  }
+  });
 }
 
 interface Limits {
@@ -109,7 +110,10 @@ function* ofAll(group: GroupView, { first, last, latestMs, count }: Limits): Ste
     return true;
   });
   const named: Named[] = [];
-  for (const delivery of found) named.push([yield* loaded(() => group.nameOf(delivery.consumer)), delivery]);
+  for (const [at, delivery] of found.entries()) {
+    named.push([yield* loaded(() => group.nameOf(delivery.consumer)), delivery]);
+    if (isPauseDue(at)) yield "pause";
+  }
   return named;
 }
 

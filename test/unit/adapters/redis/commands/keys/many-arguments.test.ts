@@ -11,7 +11,28 @@ const each = (present: Reply, absent: Reply): Reply[] =>
   NAMES.map((_, at) => (exists(at) ? present : absent));
 
 const MSET = ["MSET", ...PRESENT.flatMap((name) => [name, "1"])];
-const CASES: readonly (readonly [name: string, first: string[], fill: string[], expected: Reply])[] = [
+const COUNT = String(NAMES.length);
+const LAST = NAMES.at(-1)!;
+const CASES: readonly (readonly [
+  name: string,
+  first: string[],
+  fill: string[],
+  expected: Reply,
+  last?: string[],
+])[] = [
+  ["BITOP", ["OR", "key"], MSET, 1],
+  ["SUNION", [], ["SADD", LAST, "member"], ["member"]],
+  ["ZUNION", [COUNT], ["ZADD", LAST, "1", "member"], ["member"]],
+  ["BLPOP", [], ["RPUSH", LAST, "element"], [LAST, "element"], ["0"]],
+  ["LMPOP", [COUNT], ["RPUSH", LAST, "element"], [LAST, ["element"]], ["LEFT"]],
+  ["BZPOPMIN", [], ["ZADD", LAST, "1", "member"], [LAST, "member", "1"], ["0"]],
+  [
+    "XREAD",
+    ["STREAMS"],
+    ["XADD", LAST, "1-1", "a", "b"],
+    [[LAST, [["1-1", ["a", "b"]]]]],
+    NAMES.map(() => "0"),
+  ],
   ["DEL", [], MSET, PRESENT.length],
   ["EXISTS", [], MSET, PRESENT.length],
   ["HMGET", ["key"], ["HSET", "key", ...PRESENT.flatMap((name) => [name, "1"])], each("1", null)],
@@ -25,8 +46,10 @@ const CASES: readonly (readonly [name: string, first: string[], fill: string[], 
   ["ZMSCORE", ["key"], ["ZADD", "key", ...PRESENT.flatMap((name) => ["1", name])], each("1", null)],
 ];
 
-describe.each(CASES)("%s with very many arguments", (name, first, fill, expected) => {
-  const words = [name, ...first, ...NAMES];
+describe.each(
+  CASES.map(([name, first, fill, expected, last = []]) => ({ name, first, fill, expected, last })),
+)("$name with very many arguments", ({ name, first, fill, expected, last }) => {
+  const words = [name, ...first, ...NAMES, ...last];
 
   test("lets another client have its reply first", () => {
     const node = new RedisNode();
@@ -50,4 +73,76 @@ describe.each(CASES)("%s with very many arguments", (name, first, fill, expected
     node.isInMemory = (): boolean => ++reads % 700 !== 0;
     expect(client.pipeline(["MULTI"], words, ["EXEC"])[2]).toEqual([expected]);
   });
+});
+
+test("more keys than a function can have arguments do not end the node", () => {
+  const client = new RedisNode().connect();
+  const keys = new Array<string>(140_000).fill("key");
+  const replies = client.pipeline(
+    ["BITOP", "OR", "result", ...keys],
+    ["ZINTER", String(keys.length), ...keys],
+  );
+  expect(replies).toEqual([0, []]);
+});
+
+test("a wrong score among very many changes nothing", () => {
+  const client = new RedisNode().connect();
+  const words = ["ZADD", "key", ...NAMES.flatMap((name) => [name === LAST ? "x" : "1", name])];
+  expect(client.pipeline(words, ["EXISTS", "key"])).toEqual(["ERR value is not a valid float", 0]);
+});
+
+test("a consumer reads more of its pending entries than one step holds", () => {
+  const client = new RedisNode().connect();
+  const entries = Array.from({ length: 2100 }, (_, at): [string, string[]] => [`${at + 1}-0`, ["a", "b"]]);
+  client.pipeline(...entries.map(([id, fields]) => ["XADD", "key", id, ...fields]), [
+    "XGROUP",
+    "CREATE",
+    "key",
+    "group",
+    "0",
+  ]);
+  const read = (...words: string[]): Reply | undefined =>
+    client.pipeline(["XREADGROUP", "GROUP", "group", "consumer", ...words])[0];
+  expect(read("STREAMS", "key", ">")).toEqual([["key", entries]]);
+  expect(read("STREAMS", "key", "100")).toEqual([["key", entries.slice(100)]]);
+  expect(read("COUNT", "1001", "STREAMS", "key", "0")).toEqual([["key", entries.slice(0, 1001)]]);
+});
+
+describe("WATCH", () => {
+  test.each([NAMES[0]!, LAST, "another"])("of very many keys, and a change of %s", (key) => {
+    const node = new RedisNode();
+    const [client, other] = [node.connect(), node.connect()];
+    expect(client.pipeline(["WATCH", ...NAMES])).toEqual(["OK"]);
+    other.call("SET", key, "1");
+    expect(client.pipeline(["MULTI"], ["PING"], ["EXEC"])[2]).toEqual(key === "another" ? ["PONG"] : null);
+  });
+
+  test.each(["0", "1"])(
+    "of one name in two swapped databases notices a change in database %s",
+    (database) => {
+      const node = new RedisNode();
+      const [client, other] = [node.connect(), node.connect()];
+      client.pipeline(["WATCH", "key"], ["SELECT", "1"], ["WATCH", "key"]);
+      other.pipeline(["SWAPDB", "0", "1"], ["SELECT", database], ["SET", "key", "1"], ["DEL", "key"]);
+      expect(client.pipeline(["MULTI"], ["PING"], ["EXEC"])[2]).toBeNull();
+    },
+  );
+});
+
+test("no message follows the reply to an UNSUBSCRIBE of very many channels", () => {
+  const node = new RedisNode();
+  const [client, other] = [node.connect(), node.connect()];
+  const { clock } = node.kv;
+  clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+  client.send(["SUBSCRIBE", ...NAMES]);
+  client.send(["UNSUBSCRIBE"]);
+  for (let turn = 0; turn < 100; turn++) {
+    other.call("PUBLISH", LAST, "hello");
+    node.turn();
+  }
+  const replies = client.taken();
+  expect(replies).toContainEqual(["message", LAST, "hello"]);
+  expect(replies.slice(-NAMES.length)).toEqual(
+    NAMES.map((name, at) => ["unsubscribe", name, NAMES.length - at - 1]),
+  );
 });
