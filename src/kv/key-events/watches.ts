@@ -9,6 +9,9 @@ import type { ByteString } from "../../base/index";
 import { PLAIN_DATABASE } from "../databases";
 import { KeyIndex } from "./key-index";
 
+/** More keys would stop the node while they follow their database. So they count as changed, even if none of them exists. */
+const MAX_MOVED_KEYS = 50_000;
+
 /** A client between WATCH and EXEC, with all keys that it watches. Or a transaction, with all keys that it has read. */
 export class Watcher {
   /** One of the keys has changed. */
@@ -77,6 +80,14 @@ export class Watches {
     this.asked.push({ watcher, key });
   }
 
+  /**
+   * Watches the keys so far from now on, so that a long write need not add all of them in its last turn. If it deletes one because it has
+   * expired, EXEC aborts without need.
+   */
+  beginEarly(): void {
+    this.evaluated(true);
+  }
+
   /** The current evaluation has ended. If it failed, its keys are not watched. */
   evaluated(isWell: boolean): void {
     if (this.asked.length === 0) return;
@@ -104,6 +115,15 @@ export class Watches {
   /** Logical databases may have other physical ids now. A watched key that existed counts as changed. */
   databasesChanged(physicalOf: (logical: number) => number): void {
     for (const watcher of this.all) {
+      if (watcher.keys.length > MAX_MOVED_KEYS) {
+        if (
+          watcher.keys.some(
+            ({ logical, physical }) => logical !== PLAIN_DATABASE && physicalOf(logical) !== physical,
+          )
+        )
+          watcher.touch();
+        continue;
+      }
       const moved: WatchedKey[] = [];
       for (const key of watcher.keys) {
         if (key.logical === PLAIN_DATABASE) continue;

@@ -30,6 +30,23 @@ export function atOnceIfFew(items: number, steps: Steps): void | Steps {
   for (const step of steps) assert(step === "pause", "these steps wait for nothing");
 }
 
+/** Visits the positions of the arguments from `first` on, in a command that reads no rows. Then calls `finish`. */
+export function eachArgument(
+  { args }: CommandContext,
+  first: number,
+  visit: (at: number) => void,
+  finish?: () => void,
+): void | Steps {
+  function* steps(): Steps {
+    for (let at = first; at < args.count; at++) {
+      visit(at);
+      if (isPauseDue(at)) yield "pause";
+    }
+    finish?.();
+  }
+  return atOnceIfFew(args.count, steps());
+}
+
 /** Handles the arguments [from, to). After `notReady`, its part of the reply is dropped, and it may be called again with the same range. */
 type Part = (from: number, to: number) => void | NotReady;
 

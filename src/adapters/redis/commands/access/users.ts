@@ -34,6 +34,7 @@ import {
 } from "../../errors";
 import type { CommandContext } from "../../table/context";
 import { beforeUnkeyedChange } from "../unkeyed-rows";
+import { isPauseDue } from "../many-arguments";
 
 /** Stores changed users. All nodes learn of them when that is committed, and this one immediately. */
 function* store({ connection, server, session }: CommandContext, changed: UserChanges["rows"]): Steps {
@@ -67,7 +68,8 @@ export function* deluser(context: CommandContext): Steps {
   if (given.includes(DEFAULT_USER)) return reply.error(ERR_DEFAULT_USER);
   yield* beforeUnkeyedChange(context);
   const deleted = new Map<ByteString, undefined>();
-  for (const name of given) {
+  for (const [at, name] of given.entries()) {
+    if (isPauseDue(at)) yield "pause";
     const row = yield* storedUser(session, name, server.access.users.unstored);
     if (row !== undefined) deleted.set(name, undefined);
   }

@@ -7,7 +7,6 @@
 // node counts only its own subscribers, as in Redis Cluster.
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
-import type { Arguments } from "../../../../resp/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
@@ -15,7 +14,7 @@ import { ERR_CHANNEL_TOO_LONG, wrongSubcommandWords } from "../../errors";
 import { Glob } from "../../../../base/index";
 import type { SubscriptionKind } from "../../pubsub/subscriptions";
 import { containerOf, helpOf } from "../introspection/containers";
-import { atOnceIfFew, eachInSteps } from "../many-arguments";
+import { atOnceIfFew, eachArgument, eachInSteps } from "../many-arguments";
 
 /** The prefix of each kind in the names of commands and messages: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE. */
 const PREFIX: Readonly<Record<SubscriptionKind, string>> = { channel: "", pattern: "p", shard: "s" };
@@ -53,12 +52,12 @@ function subscribing(kind: SubscriptionKind): (context: CommandContext) => void 
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
     connection.isSubscribed = true;
     connection.awaitsAllNodes ||= !server.settings.clusterMode;
-    const steps = eachInSteps(namesIn(args), (name) => {
+    return eachArgument(context, 1, (at) => {
+      const name = args.string(at);
       // A transaction goes on after its client has left.
       if (!connection.isClosed) server.subscriptions.add(kind, name, connection);
       answer(context, kind, "subscribe", name);
     });
-    return atOnceIfFew(args.count, steps);
   };
 }
 
@@ -66,7 +65,10 @@ function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => voi
   return (context) => {
     const { args, connection, reply, server } = context;
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
-    const names = args.count > 1 ? namesIn(args) : server.subscriptions.namesOf(kind, connection);
+    const names =
+      args.count > 1
+        ? Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1))
+        : server.subscriptions.namesOf(kind, connection);
     return atOnceIfFew(names.length, unsubscribe(context, kind, names));
   };
 }
@@ -84,10 +86,6 @@ function* unsubscribe(context: CommandContext, kind: SubscriptionKind, names: re
   if (names.length === 0) answer(context, kind, "unsubscribe", undefined);
   connection.isSubscribed = subscriptions.has(connection);
   connection.awaitsAllNodes ||= !server.settings.clusterMode;
-}
-
-function namesIn(args: Arguments): ByteString[] {
-  return Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1));
 }
 
 function publishing(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
@@ -136,16 +134,17 @@ function channels(kind: "channel" | "shard"): (context: CommandContext) => void 
   };
 }
 
-function counts(kind: "channel" | "shard"): (context: CommandContext) => void {
-  return ({ args, reply, server }) => {
+function counts(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
+  return (context) => {
+    const { args, reply, server } = context;
     reply.array((args.count - 2) * 2);
-    for (let i = 2; i < args.count; i++) {
-      const name = args.string(i);
+    return eachArgument(context, 2, (at) => {
+      const name = args.string(at);
       reply.bulk(name);
       reply.integer(
         server.subscriptions.of(kind, name).size + server.remoteSubscriptions.subscribersOf(kind, name),
       );
-    }
+    });
   };
 }
 

@@ -1,18 +1,25 @@
 // COMMAND DOCS: describes the commands that Basalt has. The texts are in src/adapters/redis/documentation.
+import type { Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import type { Command, CommandContext } from "../../table/context";
 import type { DocumentedArgument, DocumentedCommand } from "../../documentation/documented-command";
+import { atOnceIfFew, eachInSteps, isPauseDue } from "../many-arguments";
 
 /** COMMAND DOCS [name …]: leaves out unknown names. */
-export function docs({ args, reply, server }: CommandContext): void {
+export function docs(context: CommandContext): void | Steps {
+  const { args, reply, server } = context;
   const { table } = server;
-  const named = Array.from({ length: args.count - 2 }, (_, i) =>
-    table.byFullName(args.string(i + 2).toLowerCase()),
-  );
-  const wanted =
-    args.count === 2 ? table.all : named.filter((command): command is Command => command !== undefined);
-  reply.map(wanted.length);
-  for (const command of wanted) writeCommand(reply, server.documentation, command);
+  const wanted = args.count === 2 ? [...table.all] : [];
+  function* steps(): Steps {
+    for (let at = 2; at < args.count; at++) {
+      const command = table.byFullName(args.string(at).toLowerCase());
+      if (command !== undefined) wanted.push(command);
+      if (isPauseDue(at)) yield "pause";
+    }
+    reply.map(wanted.length);
+    yield* eachInSteps(wanted, (command) => writeCommand(reply, server.documentation, command));
+  }
+  return atOnceIfFew(args.count, steps());
 }
 
 type Documentation = ReadonlyMap<string, DocumentedCommand>;

@@ -1,8 +1,10 @@
 // COMMAND GETKEYS and GETKEYSANDFLAGS: find the keys in a complete command, using the positions in the command table.
+import type { Steps } from "../../../../kv/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { keyPositions } from "../../table/command-keys";
 import { usedKeys } from "../../table/key-access";
 import { ERR_INVALID_ARGUMENTS, ERR_INVALID_COMMAND, ERR_INVALID_KEYS, ERR_NO_KEYS } from "../../errors";
+import { atOnceIfFew, eachInSteps } from "../many-arguments";
 
 /** The position of the complete command among the arguments. */
 const COMMAND_AT = 2;
@@ -17,17 +19,18 @@ export function getkeys(context: CommandContext): void {
 }
 
 /** COMMAND GETKEYSANDFLAGS command [argument …]: each key, with the flags that say how the command uses it. */
-export function getkeysandflags(context: CommandContext): void {
+export function getkeysandflags(context: CommandContext): void | Steps {
   const found = keysOf(context);
   if (found === undefined) return;
   const { args, reply } = context;
   reply.array(found.places.length);
-  for (const { at, access } of usedKeys(found.spec, args, COMMAND_AT)) {
+  const steps = eachInSteps(usedKeys(found.spec, args, COMMAND_AT), ({ at, access }) => {
     reply.array(2);
     reply.bulkFrom(args.buffer, args.start(at), args.end(at));
     reply.set(access.length);
     for (const word of access) reply.simple(word);
-  }
+  });
+  return atOnceIfFew(args.count, steps);
 }
 
 interface FoundKeys {

@@ -1,9 +1,11 @@
 // COMMAND: shows the command table to clients.
+import type { Steps } from "../../../../kv/index";
 import type { ByteString } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import type { CommandContext, CommandSpec, KeySpecification } from "../../table/context";
 import { ERR_SYNTAX } from "../../errors";
 import { Glob } from "../../../../base/index";
+import { eachArgument } from "../many-arguments";
 import { docs } from "./command-docs";
 import { getkeys, getkeysandflags } from "./command-keys";
 import { containerOf, helpOf } from "./containers";
@@ -100,16 +102,16 @@ function count({ reply, server }: CommandContext): void {
   reply.integer(server.table.all.length);
 }
 
-function info(context: CommandContext): void {
+function info(context: CommandContext): void | Steps {
   const { args, reply, server } = context;
   if (args.count === 2) return everything(context);
   reply.array(args.count - 2);
-  for (let i = 2; i < args.count; i++) {
-    const name = args.string(i).toLowerCase();
+  return eachArgument(context, 2, (at) => {
+    const name = args.string(at).toLowerCase();
     const spec = server.table.byFullName(name)?.spec;
     if (spec === undefined) reply.null();
     else describe(reply, spec, name);
-  }
+  });
 }
 
 /** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]: includes subcommands. */

@@ -6,6 +6,7 @@ import { deleteStoredScripts, storeScript, storedScript } from "../../scripting/
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { containerOf, helpOf } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
+import { eachInSteps, isPauseDue } from "../many-arguments";
 import { killing } from "./script-kill";
 
 const DIGEST_LENGTH = 40;
@@ -33,9 +34,10 @@ function* exists({ args, reader, reply, server }: CommandContext): Steps {
       server.scripts.known(digest) !== undefined ||
       (digest.length === DIGEST_LENGTH && (yield* storedScript(reader, digest)) !== undefined);
     found.push(isKnown ? 1 : 0);
+    if (isPauseDue(i)) yield "pause";
   }
   reply.array(found.length);
-  for (const each of found) reply.integer(each);
+  yield* eachInSteps(found, (each) => reply.integer(each));
 }
 
 /** FLUSH [ASYNC|SYNC]. */

@@ -1,10 +1,12 @@
 // LATENCY: shows spikes by event, and the distribution of each command's times.
+import type { Steps } from "../../../../kv/index";
 import type { LatencyHistogram } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import type { Command, CommandContext, CommandSpec } from "../../table/context";
 import { noSamples } from "../../errors";
 import { ADMINISTRATION, CONTAINER, TO_ALL_NODES } from "./administration";
 import { containerOf, helpOf } from "../introspection/containers";
+import { eachArgument } from "../many-arguments";
 import { latencyDoctor, latencyGraph } from "./latency-report";
 
 function history({ args, reply, server }: CommandContext): void {
@@ -55,18 +57,19 @@ function doctor({ reply, server }: CommandContext): void {
 }
 
 /** LATENCY HISTOGRAM [command …]: for each command that has run, its calls and the distribution of their times. */
-function histogram({ args, reply, server }: CommandContext): void {
+function histogram(context: CommandContext): void | Steps {
+  const { args, reply, server } = context;
   const { table } = server;
-  const wanted =
-    args.count === 2
-      ? table.everyCommand
-      : Array.from({ length: args.count - 2 }, (_, i) => args.string(i + 2).toLowerCase()).flatMap((name) => {
-          const command = table.byFullName(name);
-          return command === undefined ? [] : [command, ...command.subcommands];
-        });
-  const found = [...new Set(wanted)].filter(({ executionUs }) => executionUs.count > 0);
-  reply.map(found.length);
-  for (const command of found) writeHistogram(reply, command);
+  const wanted = new Set(args.count === 2 ? table.everyCommand : []);
+  const add = (at: number): void => {
+    const command = table.byFullName(args.string(at).toLowerCase());
+    if (command !== undefined) for (const each of [command, ...command.subcommands]) wanted.add(each);
+  };
+  return eachArgument(context, 2, add, () => {
+    const found = [...wanted].filter(({ executionUs }) => executionUs.count > 0);
+    reply.map(found.length);
+    for (const command of found) writeHistogram(reply, command);
+  });
 }
 
 function writeHistogram(reply: ReplyWriter, { name, executionUs }: Command): void {

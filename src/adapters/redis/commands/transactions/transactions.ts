@@ -13,7 +13,7 @@ import {
 import { innerDenial } from "../../clients/denials";
 import type { ClientContext, Command, CommandContext, CommandSpec } from "../../table/context";
 import { innerSteps } from "../inner-steps";
-import { eachPart } from "../many-arguments";
+import { MAX_ARGUMENTS_AT_ONCE, eachPart } from "../many-arguments";
 import { ALL_OR_NOTHING, rolledBack } from "./all-or-nothing";
 
 const MINUS = 0x2d;
@@ -36,9 +36,12 @@ function watch(context: CommandContext): void | NotReady | Steps {
   if (connection.transaction.isOpen) return reply.error(ERR_WATCH_IN_MULTI);
   const logical = connection.database;
   const physical = session.database(logical);
-  const keys: Omit<WatchedKey, "moved">[] = [];
-  const read = (from: number, to: number): void | NotReady => {
-    keys.length = from - 1;
+  const { watches } = connection.evaluator;
+  const isLong = args.count - 1 > MAX_ARGUMENTS_AT_ONCE;
+  const watchSome = (from: number, to: number): void | NotReady => {
+    // A client may leave during a long WATCH. Nobody would end its watch.
+    if (isLong && connection.isClosed) return;
+    const keys: Omit<WatchedKey, "moved">[] = [];
     for (let i = from; i < to; i++) {
       const userKey = args.string(i);
       const header = session.header(physical, userKey);
@@ -50,15 +53,12 @@ function watch(context: CommandContext): void | NotReady | Steps {
       const seen = header === null ? null : { expiryMs: nextExpiryOf(header, session.nowMs) };
       keys.push({ logical, physical, userKey, seen });
     }
-    if (keys.length < to - 1) return notReady;
-  };
-  return eachPart(context, 1, read, () => {
-    // A client may leave during a long WATCH. Nobody would end its watch.
-    if (connection.isClosed) return;
+    if (keys.length < to - from) return notReady;
     const watcher = connection.transaction.watch();
-    for (const key of keys) connection.evaluator.watches.watch(watcher, key);
-    reply.ok();
-  });
+    for (const key of keys) watches.watch(watcher, key);
+    if (isLong) watches.beginEarly();
+  };
+  return eachPart(context, 1, watchSome, () => reply.ok());
 }
 
 function unwatch({ connection, reply }: CommandContext): void {
