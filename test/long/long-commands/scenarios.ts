@@ -9,8 +9,7 @@ export type LongCommand = readonly [first: Words, rest?: () => Words];
 export function scenariosOf(count: number): Readonly<Record<string, readonly LongCommand[]>> {
   const many =
     (wordsOf: (at: number) => Words, ...last: Words) =>
-    (): Words =>
-      [...Array.from({ length: count }, (_, at) => wordsOf(at)).flat(), ...last];
+    (): Words => [...Array.from({ length: count }, (_, at) => wordsOf(at)).flat(), ...last];
   const namesAnd = (...last: Words) => many((at) => [`name${at}`], ...last);
   const names = namesAnd();
   const pairs = many((at) => [`name${at}`, at]);
@@ -80,15 +79,20 @@ export function scenariosOf(count: number): Readonly<Record<string, readonly Lon
       [["EVAL", fillStream, 1, "stream", count]],
       [["XGROUP", "CREATE", "stream", "group", 0]],
       [[...readGroup, "stream", ">"]],
-      [[...readGroup, "stream", 0]],
-      [["XPENDING", "stream", "group", "-", "+", count]],
-      [["XCLAIM", "stream", "group", "other", 0], idsAnd()],
-      [["XAUTOCLAIM", "stream", "group", "consumer", 0, 0, "COUNT", count]],
       [["XACK", "stream", "group"], idsAnd()],
       [["XDEL", "stream"], idsAnd()],
       [["XADD", "wide", "*"], pairs],
       [["XREAD", "BLOCK", 10, "STREAMS"], streamsAt("0", (at) => `name${at}`)],
       [readGroup, streamsAt(">", () => "stream")],
+    ],
+    claims: [
+      [["EVAL", fillStream, 1, "stream", count]],
+      [["XGROUP", "CREATE", "stream", "group", 0]],
+      [[...readGroup, "stream", ">"]],
+      [[...readGroup, "stream", 0]],
+      [["XPENDING", "stream", "group", "-", "+", count]],
+      [["XCLAIM", "stream", "group", "other", 0], idsAnd()],
+      [["XAUTOCLAIM", "stream", "group", "consumer", 0, 0, "COUNT", count]],
     ],
     watches: [
       [["WATCH"], names],
@@ -102,6 +106,11 @@ export function scenariosOf(count: number): Readonly<Record<string, readonly Lon
       [["EVAL", "return #KEYS", count], names],
       [["EVAL", "return ARGV", 0], names],
       [["SCRIPT", "EXISTS"], names],
+    ],
+    "long scripts": [
+      [["HSET", "hash"], pairs],
+      [["EVAL", "return redis.call('HGETALL', KEYS[1])", 1, "hash"]],
+      [["EVAL", "table.sort(redis.call('HGETALL', KEYS[1]))", 1, "hash"]],
     ],
     server: [
       [["PUBSUB", "NUMSUB"], names],
