@@ -42,6 +42,15 @@ export function scenariosOf(count: number): Readonly<Record<string, readonly Lon
       [["HRANDFIELD", "hash", -count]],
       [["HDEL", "hash"], names],
     ],
+    "times to live": [
+      [["MSETEX", count], many((at) => [`name${at}`, at], "EX", 1000)],
+      [["HSETEX", "hash", "EX", 1000, "FIELDS", count], pairs],
+      [["HEXPIRE", "hash", 2000, "FIELDS", count], names],
+      [["HTTL", "hash", "FIELDS", count], names],
+      [["HPERSIST", "hash", "FIELDS", count], names],
+      [["HGETEX", "hash", "EX", 1000, "FIELDS", count], names],
+      [["HGETDEL", "hash", "FIELDS", count], names],
+    ],
     sets: [
       [["SADD", "set"], names],
       [["SMISMEMBER", "set"], names],

@@ -1,5 +1,6 @@
 // XADD, and the ids of new entries.
-import { notReady } from "../../../../kv/index";
+import type { ByteString } from "../../../../base/index";
+import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { packString } from "../../../../storage/index";
@@ -13,6 +14,7 @@ import {
 import { wrongArity } from "../../dispatch-errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { NotificationClass, notify } from "../key-events";
+import { ITEMS_A_STEP, MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
 import { openStream } from "./stream-editor";
 import type { StreamEditor } from "./stream-editor";
 import {
@@ -85,18 +87,38 @@ function newId({ id, isWithoutNumber }: Addition, lastId: StreamId, nowMs: numbe
 
 /** XADD key [NOMKSTREAM] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */
 function xadd(context: CommandContext): void | NotReady | Steps {
-  const { args, reply, session } = context;
+  const { args, reply } = context;
   const addition = additionOf(args);
   if (typeof addition === "string") return reply.error(addition);
+  if (args.count > MAX_ARGUMENTS_AT_ONCE) return addWide(context, addition);
+  let fields = "";
+  for (let at = addition.fieldsAt; at < args.count; at++) fields += packString(args.string(at));
+  return add(context, addition, fields);
+}
+
+function* addWide(context: CommandContext, addition: Addition): Steps {
+  const { args } = context;
+  yield "long";
+  const parts: ByteString[] = [];
+  for (let from = addition.fieldsAt; from < args.count; from += ITEMS_A_STEP) {
+    const length = Math.min(ITEMS_A_STEP, args.count - from);
+    parts.push(Array.from({ length }, (_, at) => packString(args.string(from + at))).join(""));
+    yield "pause";
+  }
+  const trimming = yield* loaded(() => add(context, addition, parts.join("")));
+  if (trimming !== undefined) yield* trimming;
+}
+
+/** `fields` has the packed fields and values. */
+function add(context: CommandContext, addition: Addition, fields: ByteString): void | NotReady | Steps {
+  const { reply, session } = context;
   const stream = openStream(context);
   if (stream === notReady) return notReady;
   if (stream === undefined) return;
   if (!stream.exists && !addition.mayCreate) return reply.null();
   const added = newId(addition, stream.lastId, session.nowMs);
   if ("error" in added) return reply.error(added.error);
-  let entry = added.id;
-  for (let at = addition.fieldsAt; at < args.count; at++) entry += packString(args.string(at));
-  if (stream.append(entry) === notReady) return notReady;
+  if (stream.append(added.id + fields) === notReady) return notReady;
   if (addition.trimming.isWanted) return trimmed(context, stream, addition.trimming, added.id);
   stream.saveOrHold();
   notify(context, NotificationClass.stream, "xadd", stream.key);

@@ -91,6 +91,17 @@ test("a wrong score among very many changes nothing", () => {
   expect(client.pipeline(words, ["EXISTS", "key"])).toEqual(["ERR value is not a valid float", 0]);
 });
 
+test("an entry of a stream keeps very many fields in order", () => {
+  const client = new RedisNode().connect();
+  const fields = NAMES.flatMap((name) => [name, "1"]);
+  client.call("XADD", "key", "1-1", "a", "b");
+  const replies = client.pipeline(
+    ["XADD", "key", "MAXLEN", "1", "2-1", ...fields],
+    ["XRANGE", "key", "-", "+"],
+  );
+  expect(replies).toEqual(["2-1", [["2-1", fields]]]);
+});
+
 test("a consumer reads more of its pending entries than one step holds", () => {
   const client = new RedisNode().connect();
   const entries = Array.from({ length: 2100 }, (_, at): [string, string[]] => [`${at + 1}-0`, ["a", "b"]]);
