@@ -1,6 +1,6 @@
 // The keys of a client that knows the shards: those in the slots that its server leads.
 import { slotOfString } from "../../src/base/index";
-import type { ByteString, SeededRandom } from "../../src/base/index";
+import type { SeededRandom } from "../../src/base/index";
 import type { SlotRange } from "./load-messages";
 import type { KeySource } from "./workloads/key-source";
 import { keyName } from "./workloads/request-template";
@@ -17,7 +17,7 @@ export class SlotKeys implements KeySource {
     const slots = new Set<number>();
     for (const { first, last } of ranges) for (let slot = first; slot <= last; slot++) slots.add(slot);
     for (let number = 0; number < keys; number++)
-      if (slots.has(slotOfString(keyName(number) as ByteString))) this.numbers.push(number);
+      if (slots.has(slotOfString(keyName(number)))) this.numbers.push(number);
   }
 
   next(): number {
