@@ -2,6 +2,7 @@
 //
 // Every node notes the failovers that it sees in the reports. The leader of group 1 adds those that the row lacks. So the failure of
 // that leader is recorded, too: by its successor.
+import type { Audit } from "../../access/index";
 import { BasaltError } from "../../base/index";
 import type { ByteString, Clock } from "../../base/index";
 import { writeRow } from "../../kv/index";
@@ -30,6 +31,7 @@ export interface FailoverHistoryOptions {
   /** That of group 1. */
   readonly evaluator: Evaluator;
   readonly clock: Clock;
+  readonly audit?: Audit;
 }
 
 const KEY = metaKey(MetaField.failovers);
@@ -65,7 +67,17 @@ export class FailoverHistory {
     const { evaluator } = this.options;
     if (this.unstored.length === 0 || !evaluator.available) return;
     this.isWriting = true;
-    void writeRow(evaluator, KEY, encodeFailovers(all)).then(() => (this.isWriting = false));
+    const added = this.unstored;
+    void writeRow(evaluator, KEY, encodeFailovers(all)).then((isStored) => {
+      this.isWriting = false;
+      if (isStored) for (const failover of added) this.audit(failover);
+    });
+  }
+
+  private audit({ shard, from, to, leaderlessMs }: Failover): void {
+    const detail = `node ${to} took over from node ${from} after ${leaderlessMs} ms`;
+    const event = { action: "shard.failover", resourceId: String(shard), detail };
+    void this.options.audit?.({ user: "(balancer)", via: "balancer", ...event });
   }
 
   private note(shard: number): void {

@@ -1,6 +1,11 @@
-// Drives the console in Chromium against three real nodes: logs in, splits a shard under load, kills a node, and sees both.
+// Drives the console in Chromium against three real nodes: logs in, splits a shard under load, kills a node, and sees both,
+// also in the audit log and in the traces.
 //
 // The steps build on one another. The load comes from the client library, and must lose no acknowledged write.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text as bodyOf } from "node:stream/consumers";
 import { CreateTableCommand, DynamoDBClient } from "@aws-sdk/client-dynamodb";
 import type { Browser } from "playwright-core";
 import { BasaltError, Client } from "../../../src/client/index";
@@ -8,6 +13,7 @@ import { eventually, pause } from "../../cluster/deadlines";
 import { ProcessCluster } from "../../cluster/process-cluster";
 import { ENTRY, REPOSITORY } from "../../integration/support/basalt-process";
 import { KvClient } from "../../integration/support/kv-client";
+import { ReceivedSpans } from "../../integration/traces/received-spans";
 import { run } from "../installation/programs";
 import { Tab, launchBrowser } from "./browser";
 
@@ -22,6 +28,16 @@ let tab: Tab;
 let failedStep: string | undefined;
 let load: Promise<void> | undefined;
 const counts = { acknowledged: 0, unknown: 0, isStopped: false };
+const spans = new ReceivedSpans();
+const receiver = createServer((request, response) => {
+  // A killed node leaves half a request.
+  void bodyOf(request)
+    .then(
+      (json) => spans.add(json),
+      () => undefined,
+    )
+    .then(() => response.end("{}"));
+});
 
 const portOf = (node: number, name: string): number => cluster.processOf(node).ports[name]!;
 
@@ -93,6 +109,13 @@ function step(name: string, act: () => Promise<void>): void {
 
 beforeAll(async () => {
   const flags = ["router", "manager", "dynamodb", "kv"].flatMap((name) => [`--${name}-port`, "0"]);
+  await once(receiver.listen(0, "127.0.0.1"), "listening");
+  flags.push(
+    "--otlp-endpoint",
+    `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`,
+    "--trace-one-in",
+    "10",
+  );
   cluster = await ProcessCluster.found({ shards: 3, flags, flagsOf: (node) => ["--zone", `rack${node}`] });
   await cluster.balanced();
   client = connect();
@@ -104,6 +127,7 @@ afterAll(async () => {
   counts.isStopped = true;
   await Promise.allSettled([load, browser.close()]);
   await cluster.close();
+  receiver.close();
 });
 
 step("without a password, the console opens at once and says what is empty", async () => {
@@ -311,6 +335,7 @@ step("a killed node shows on both pages, and the load has lost nothing", async (
   await tab.follow("Overview");
   await tab.sees("All is well");
   await tab.inspect("overview");
+  await client.manager.promoteReplica("1", "3");
   await cluster.kill(3);
   await tab.sees("Node 3 does not answer", tab.card("Health"));
   await tab.sees(/node 3/i, tab.card("Recent events"));
@@ -332,6 +357,15 @@ step("a killed node shows on both pages, and the load has lost nothing", async (
   expect(stored).toBeGreaterThanOrEqual(counts.acknowledged);
   expect(stored).toBeLessThanOrEqual(counts.acknowledged + counts.unknown);
 });
+
+step(
+  "the split and the failover are in the audit log, and the load and the split in the traces",
+  async () => {
+    await tab.follow("Access", "Audit log");
+    await tab.sees(/took over from node 3/);
+    await spans.expect(["POST /v1/execute > .*commit", "job split > precopy"]);
+  },
+);
 
 step("the console says so when its own node is killed", async () => {
   await cluster.kill(1);
