@@ -35,6 +35,8 @@ export const Level = {
   fieldExpiry: 4,
   /** Users whose rules name commands that are newer than Redis 7.2. */
   currentCommands: 4,
+  /** The busy lanes of two nodes share a connection. It is enough that these two know it. */
+  trunks: 4,
 } as const;
 
 /** The highest level that this release can run. */

@@ -1,5 +1,6 @@
 // The gRPC server of a node. It accepts streams from other nodes, checks their hellos and connects them to the lanes.
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { Socket } from "node:net";
 import { Server } from "@grpc/grpc-js";
 import { BasaltError, errorText } from "../base/index";
 import type { LaneName } from "../proto/index";
@@ -10,12 +11,14 @@ import type { Identity } from "./handshake";
 import { introductionHandler } from "./introductions";
 import type { Introduced } from "./introductions";
 import type { Lane } from "./lane";
+import type { OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
 import { CONNECTION_OPTIONS, CONNECT_PATH, PEER_SERVICE } from "./peer-service";
 import { acceptCall, interceptPort, widenWindows } from "./lane-calls";
 import { Strangers, callerOf } from "./strangers";
 import type { StrangerLimits } from "./strangers";
 import { serverCredentials } from "./tls";
+import { Trunk } from "./trunk";
 import type { TlsFiles } from "../config/index";
 
 export interface AcceptorOptions {
@@ -57,6 +60,7 @@ export class Acceptor {
         if (error === null) {
           interceptPort(this.server, {
             connected: (socket) => this.strangers.connected(socket),
+            trunkBegan: (socket) => this.acceptTrunk(socket),
             sessionBegan: (session) => this.strangers.sessionBegan(session),
             called: (stream, headers, leaveToGrpc) => this.route(stream, headers, leaveToGrpc),
           });
@@ -80,15 +84,26 @@ export class Acceptor {
 
   private route(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, leaveToGrpc: () => void): void {
     const address = callerOf(stream.session?.socket);
-    if (headers[":path"] === CONNECT_PATH)
-      return this.strangers.called(stream, headers, () => this.accept(stream, address));
+    if (headers[":path"] === CONNECT_PATH) {
+      const open: OpenCall = (listener, ended) => acceptCall(stream, listener, ended);
+      return this.strangers.called(stream, headers, () => this.accept(open, address));
+    }
     const { secret } = this.options.identity;
     if (secret === "" || isSameSecret(String(headers[SECRET_HEADER] ?? ""), secret))
       this.strangers.admit(address);
     this.strangers.called(stream, headers, leaveToGrpc);
   }
 
-  private accept(stream: ServerHttp2Stream, address: string): void {
+  private acceptTrunk(socket: Socket): void {
+    const address = callerOf(socket);
+    const trunk = new Trunk(socket, (channel) =>
+      this.accept((listener, ended) => trunk.open(channel, listener, ended), address),
+    );
+    this.strangers.trunkBegan(socket);
+    socket.resume();
+  }
+
+  private accept(open: OpenCall, address: string): void {
     const { identity, laneTo, strangerLog } = this.options;
     const limit = setTimeout(() => call.end("There was no hello in time."), HANDSHAKE_TIMEOUT_MS).unref();
     let log = strangerLog;
@@ -104,7 +119,7 @@ export class Acceptor {
       to.lane.connect(call);
       log.connected();
     };
-    const call = acceptCall(stream, { received }, (reason) => {
+    const call = open({ received }, (reason) => {
       clearTimeout(limit);
       if (!this.isClosed) log.failed(address, reason);
     });

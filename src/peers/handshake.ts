@@ -37,6 +37,7 @@ export function helloTo(to: number, lane: LaneName, identity: Identity): Buffer 
 export interface Greeting {
   readonly from: number;
   readonly lane: LaneName;
+  readonly highestLevel: number;
 }
 
 /**
@@ -59,7 +60,7 @@ export function greetingOf(frame: Buffer, identity: Identity): Greeting | string
   if (to !== nodeId) return `Node ${to} was expected, but this is node ${nodeId}. Check the addresses.`;
   if (from === nodeId || from === 0) return `Two nodes have the id ${from}.`;
   if (lane === undefined) return "The lane is unknown.";
-  return identity.greeted(hello) ?? { from, lane };
+  return identity.greeted(hello) ?? { from, lane, highestLevel: hello.highestLevel };
 }
 
 /** Why this node cannot talk to the sender at all. */

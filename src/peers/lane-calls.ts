@@ -14,14 +14,16 @@ import type {
 } from "node:http2";
 import type { Socket } from "node:net";
 import { escape, unescape } from "node:querystring";
+import { Server as TlsServer } from "node:tls";
 import { status as Status } from "@grpc/grpc-js";
 import type { Server } from "@grpc/grpc-js";
 import { assert } from "../base/index";
 import type { TlsFiles } from "../config/index";
+import type { MessageListener } from "./lane-call";
 import { MessageStream } from "./message-stream";
-import type { MessageListener } from "./message-stream";
 import { CONNECT_PATH, PING_EVERY_MS, RECEIVE_WINDOW_BYTES } from "./peer-service";
 import { connectionOptions } from "./tls";
+import { TRUNK_PREFACE } from "./trunk";
 
 const CONTENT_TYPE = "application/grpc+proto";
 /** With HTTP/2's default window of 64 KiB, a command of 40 MB would need 640 round trips. */
@@ -104,6 +106,8 @@ export function widenWindows(session: ServerHttp2Session): void {
 export interface PortListener {
   /** A TCP connection was accepted. */
   connected(socket: Socket): void;
+  /** It begins like a trunk, and is paused. gRPC never sees it. */
+  trunkBegan(socket: Socket): void;
   sessionBegan(session: ServerHttp2Session): void;
   /** `leaveToGrpc` serves any call but that of a lane. */
   called(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, leaveToGrpc: () => void): void;
@@ -116,6 +120,7 @@ export function interceptPort(server: Server, listener: PortListener): void {
   const listening: ReadonlyMap<unknown, unknown> = field;
   for (const each of listening.keys()) {
     assert(isHttp2Server(each), "the keys of this map are the servers");
+    divertTrunks(each, listener);
     each.prependListener("connection", (socket: Socket) => listener.connected(socket));
     each.on("session", (session) => listener.sessionBegan(session));
     const [serveOther] = each.listeners("stream");
@@ -125,6 +130,22 @@ export function interceptPort(server: Server, listener: PortListener): void {
       listener.called(stream, headers, () => void Reflect.apply(serveOther, each, [stream, headers]));
     });
   }
+}
+
+/** Lets HTTP/2 see a connection only when its first byte shows that it is no trunk. */
+function divertTrunks(server: EventEmitter, listener: PortListener): void {
+  const event = server instanceof TlsServer ? "secureConnection" : "connection";
+  const others = server.listeners(event);
+  server.removeAllListeners(event);
+  server.on(event, (socket: Socket) => {
+    const giveUp = (): void => void socket.destroy();
+    socket.on("error", giveUp).once("end", giveUp);
+    socket.once("data", (first: Buffer) => {
+      socket.off("end", giveUp).pause().unshift(first);
+      if (first[0] === TRUNK_PREFACE[0]) listener.trunkBegan(socket);
+      else for (const other of others) Reflect.apply(other, server, [socket]);
+    });
+  });
 }
 
 function isHttp2Server(value: unknown): value is Http2Server {

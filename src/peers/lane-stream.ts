@@ -4,10 +4,10 @@ import { errorText } from "../base/index";
 import { decodeFrame, encodePart } from "../proto/index";
 import type { Frame } from "../proto/index";
 import { Message, MessageType } from "../raft/core/index";
-import type { MessageStream } from "./message-stream";
+import type { LaneCall } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
 
-/** At most this much, plus one frame, waits inside HTTP/2. */
+/** At most this much, plus one frame, waits inside the call. */
 const WINDOW_BYTES = 1024 * 1024;
 /** Long frames are cut into parts of this length. */
 const PART_BYTES = 4 * 1024 * 1024;
@@ -34,7 +34,7 @@ export class LaneStream {
   private hasEnded = false;
 
   constructor(
-    private readonly call: MessageStream,
+    private readonly call: LaneCall,
     private readonly user: StreamUser,
   ) {
     call.listener = { received: (bytes) => this.take(bytes), ended: () => this.ended() };

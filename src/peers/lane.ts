@@ -2,7 +2,7 @@
 import type { LaneName } from "../proto/index";
 import { LaneStream } from "./lane-stream";
 import type { PeerFrame, StreamUser } from "./lane-stream";
-import type { MessageStream } from "./message-stream";
+import type { LaneCall } from "./lane-call";
 
 /** Plain counters. A Raft batch, a request, an answer and a release each count as one item. */
 export class LaneStatistics {
@@ -32,7 +32,7 @@ export abstract class Lane implements StreamUser {
   abstract get queueLength(): number;
 
   /** Uses a new stream. An earlier one is ended: the other node would not have opened a second one if it still had it. */
-  connect(call: MessageStream): void {
+  connect(call: LaneCall): void {
     this.disconnect("The node has connected again.");
     this.statistics.connections++;
     this.stream = new LaneStream(call, this);

@@ -4,19 +4,14 @@
 // (perf-reports/replication.md).
 import type { Duplex } from "node:stream";
 import { getU32, putU32 } from "../base/index";
+import type { LaneCall, MessageListener } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
 
 const PREFIX_BYTES = 5;
 /** A short message is copied behind its prefix, which is cheaper than a second write. */
 const COPIED_BYTES = 2048;
 
-export interface MessageListener {
-  received(message: Buffer): void;
-  /** The call has ended, from either side. Called once. */
-  ended?(): void;
-}
-
-export class MessageStream {
+export class MessageStream implements LaneCall {
   /** Received bytes of an incomplete message. */
   private chunks: Buffer[] = [];
   private chunkBytes = 0;
@@ -26,7 +21,6 @@ export class MessageStream {
 
   constructor(
     private readonly stream: Duplex,
-    /** First the handshake listens, then the lane. */
     public listener: MessageListener,
     /** Ends the call, which differs between its two sides. Called once. */
     private readonly endCall: (reason: string) => void,
@@ -36,7 +30,6 @@ export class MessageStream {
     for (const event of ["end", "close"]) stream.on(event, () => this.end("The connection has ended."));
   }
 
-  /** Calls `written` when the network has taken the message. */
   write(message: Buffer, written?: () => void): void {
     if (this.hasEnded) return;
     const { stream } = this;
@@ -55,7 +48,6 @@ export class MessageStream {
     }
   }
 
-  /** Ends the call at once. `reason` is for the other side and may not reach it. */
   end(reason: string): void {
     if (this.hasEnded) return;
     this.hasEnded = true;

@@ -1,5 +1,5 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
-// leader. Several lanes lead to each node, and none waits for another.
+// leader. Several lanes lead to each node, each with a queue of its own.
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";

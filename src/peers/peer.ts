@@ -1,11 +1,11 @@
 // Another node of the cluster, with its lanes.
 import type { LaneName } from "../proto/index";
 import { CommandLane } from "./command-lane";
-import { Dialler } from "./dialler";
 import type { Identity } from "./handshake";
 import type { Lane } from "./lane";
 import { LinkLog } from "./link-log";
 import type { LinkStatistics, NodeLinksOptions } from "./node-links-options";
+import { PeerDialling } from "./peer-dialling";
 import { RaftLane } from "./raft-lane";
 import { TransactionLane } from "./transaction-lane";
 
@@ -15,7 +15,7 @@ export class Peer {
   readonly commands: CommandLane;
   readonly transactions: TransactionLane;
   readonly log: LinkLog;
-  private diallers: readonly Dialler[] = [];
+  private dialling: PeerDialling | undefined;
   private isReporting = false;
   private isClosed = false;
 
@@ -56,15 +56,16 @@ export class Peer {
   /** Opens the streams from this side, if that is this side's task. The node with the higher id opens them. */
   setAddress(address: string): void {
     if (this.identity.nodeId < this.node) return;
-    const { tls } = this.options;
-    if (this.diallers.length > 0) for (const dialler of this.diallers) dialler.setAddress(address);
-    else this.diallers = this.lanes.map((lane) => new Dialler(lane, this.identity, this.log, address, tls));
+    if (this.dialling !== undefined) return this.dialling.setAddress(address);
+    const { urgent, identity, log, options } = this;
+    const others = this.lanes.filter((lane) => lane !== urgent);
+    this.dialling = new PeerDialling({ urgent, others, identity, log, tls: options.tls }, address);
   }
 
   /** Ends the connections. `reason` is for the other node. */
   close(reason: string): void {
     this.isClosed = true;
-    for (const dialler of this.diallers) dialler.stop();
+    this.dialling?.stop(reason);
     for (const lane of this.lanes) lane.disconnect(reason);
   }
 

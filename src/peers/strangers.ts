@@ -4,6 +4,7 @@
 import { constants } from "node:http2";
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
+import type { Readable } from "node:stream";
 import { WaitingRoom } from "../base/index";
 import type { LinkLog } from "./link-log";
 
@@ -16,7 +17,7 @@ export interface StrangerLimits {
   readonly lifetimeMs: number;
 }
 
-/** A node opens four connections at once. Its hello has about ten bytes for each group. */
+/** A node opens up to three connections at once. Its hello has about ten bytes for each group. */
 export const STRANGER_LIMITS: StrangerLimits = {
   connections: 64,
   openCalls: 8,
@@ -99,6 +100,17 @@ export class Strangers {
     stream.once("close", () => stranger.openCalls--);
     serve();
     // This comes last, because a listener would start a stream that `serve` has not paused yet.
+    this.limitBytes(stranger, stream);
+  }
+
+  trunkBegan(socket: Socket): void {
+    const stranger = this.byAddress.get(callerOf(socket));
+    if (stranger === undefined) return;
+    stranger.openCalls++;
+    this.limitBytes(stranger, socket);
+  }
+
+  private limitBytes(stranger: Stranger, stream: Readable): void {
     const count = (chunk: Buffer): void => {
       if (!this.room.has(stranger)) return void stream.off("data", count);
       stranger.receivedBytes += chunk.length;

@@ -68,7 +68,11 @@ test("the cluster decides who may connect, and hears the addresses of the other 
 });
 
 test("a proper hello is accepted, and anything else is no hello", () => {
-  expect(greetingOf(helloTo(1, "bulk", { ...SELF, nodeId: 2 }), SELF)).toEqual({ from: 2, lane: "bulk" });
+  expect(greetingOf(helloTo(1, "bulk", { ...SELF, nodeId: 2 }), SELF)).toEqual({
+    from: 2,
+    lane: "bulk",
+    highestLevel: 2,
+  });
   for (const bytes of [Buffer.alloc(0), Buffer.from("GET / HTTP/1.1\r\n\r\n")]) {
     expect(greetingOf(bytes, SELF)).toMatch(/not a hello/);
   }

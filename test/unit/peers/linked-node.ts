@@ -64,7 +64,7 @@ export async function startNode(
     redisAddress: () => `127.0.0.1:${6378 + nodeId}`,
     lastIndex: () => 0,
     otherLogs: () => [],
-    levels: () => ({ highestLevel: 2, clusterLevel: 2 }),
+    levels: () => ({ highestLevel: 4, clusterLevel: 2 }),
     greeted: () => undefined,
     introduced: () => Promise.reject(new Error("this node meets nobody")),
     clock: { wallMs: () => Date.now(), monotonicMs: () => performance.now() },
