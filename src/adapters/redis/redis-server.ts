@@ -35,6 +35,7 @@ import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
 import type { Command } from "./table/command";
 import type { CommandTable } from "./table/command-table";
+import { HotKeys } from "./connection/spanning/hot-keys";
 import { Connection } from "./connection/connection";
 import type { ConnectionServer } from "./connection/executing-client";
 import type { ClientContext, CommandContext, ServerStatistics, ShutdownRequest } from "./table/context";
@@ -128,6 +129,7 @@ export class RedisServer implements ConnectionServer {
   readonly forwarder: CommandForwarder | undefined;
   readonly coordinator: Coordinator | undefined;
   readonly leaderWaits: LeaderWaits;
+  readonly hotKeys: HotKeys;
   readonly tracer: Tracer | undefined;
   readonly startedAtMs: number;
   readonly keySampler: KeySampler;
@@ -258,6 +260,7 @@ export class RedisServer implements ConnectionServer {
       options.leaderWaits ?? new LeaderWaits({ nodeId, clock, scheduler, level: this.level });
     this.coordinator =
       options.transactions === undefined ? undefined : this.newCoordinator(options.transactions);
+    this.hotKeys = new HotKeys(scheduler);
     this.changeFeeds = new ChangeFeeds(this.placement, scheduler);
     this.remoteChanges =
       forwarder &&

@@ -12,6 +12,7 @@ import type { ReplyLog } from "../forwarding/reply-log";
 import type { RequestRunner } from "../forwarding/spanning-command";
 import type { ClientContext, Command, ServerContext } from "../table/context";
 import type { RecoveringClient, Recovery } from "./recovery/recovery";
+import type { HotKeys } from "./spanning/hot-keys";
 
 /** The server, as connections see it. */
 export interface ConnectionServer extends ServerContext {
@@ -21,6 +22,7 @@ export interface ConnectionServer extends ServerContext {
   readonly outputLimitBytes: number;
   readonly forwarder: CommandForwarder | undefined;
   readonly leaderWaits: LeaderWaits;
+  readonly hotKeys: HotKeys;
   readonly tracer: Tracer | undefined;
   readonly newRepetition: RecoveringClient["server"]["newRepetition"];
   readonly confirmations: Confirmations;

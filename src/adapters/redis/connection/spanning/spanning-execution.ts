@@ -1,5 +1,5 @@
 // Runs a connection's command that concerns several groups. It waits until the client's earlier commands are committed. Later ones wait until
-// the transaction has ended, or run in the same one (spanning-pipeline.ts).
+// the transaction has ended, or run in the same one (spanning-pipeline.ts). So may those of other clients (hot-keys.ts).
 import { assert } from "../../../../base/index";
 import { MAX_GLANCED_KEYS } from "../../../../transactions/index";
 import type { AttemptEnd, Transaction } from "../../../../transactions/index";
@@ -20,8 +20,9 @@ import type { Command } from "../../table/context";
 import type { CommandWaits } from "../command-waits";
 import { afterEarlierCommands } from "../earlier-commands";
 import type { ExecutingClient } from "../executing-client";
+import type { SharedAnswer } from "./hot-keys";
 import { readHere } from "./reads-here";
-import { repliesOf, takePipelined } from "./spanning-pipeline";
+import { mayShare, repliesOf, takePipelined } from "./spanning-pipeline";
 import type { PipelinedCommand } from "./spanning-pipeline";
 import { watchOverGroups } from "./spanning-watch";
 
@@ -48,6 +49,8 @@ export class SpanningExecution {
   private waiting: Transaction | undefined;
   /** The next commands have failed in a transaction that ran them all. */
   private commandsToRunAlone = 0;
+  /** Lets the next clients have the key that the present transaction has claimed. */
+  private leaveKey: (() => void) | undefined;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -84,7 +87,17 @@ export class SpanningExecution {
       spanning.short.reply(connection.reply);
       return execution.answered(command, 0);
     }
-    const together = this.mustRunAlone() ? [] : takePipelined(connection, command);
+    const isAlone = this.mustRunAlone();
+    const together = isAlone ? [] : takePipelined(connection, command);
+    const hotKey = isAlone ? undefined : hotKeyOf(connection, command, spanning);
+    if (hotKey !== undefined) {
+      this.leaveKey = connection.server.hotKeys.claim(hotKey);
+      if (this.leaveKey === undefined)
+        return this.share(
+          hotKey,
+          together.length > 0 ? together : [{ command, args: connection.args.copyOut() }],
+        );
+    }
     if (together.length > 0) return this.transactTogether(together);
     const { keys, short } = spanning;
     if (command.isRead && short !== undefined && keys.length <= MAX_GLANCED_KEYS)
@@ -142,8 +155,29 @@ export class SpanningExecution {
     this.suspend(
       spanning,
       (ended) => void this.start(spanning, ended),
-      (answer) => this.replyToAll(commands, answer),
+      (answer) => this.replyToAll(commands, sharedAnswerOf(answer, commands.length)),
     );
+  }
+
+  private share(hotKey: string, commands: readonly PipelinedCommand[]): void {
+    const { connection, execution } = this;
+    const { coordinator, hotKeys } = connection.server;
+    const run = (all: readonly PipelinedCommand[], done: (answer: SharedAnswer) => void): void => {
+      const spanning = this.newSpanning(all[0]!.command, all);
+      coordinator!.run(spanning, (end) =>
+        done(sharedAnswerOf(end === "committed" ? spanning.takeReply() : end, all.length)),
+      );
+    };
+    let answer: SharedAnswer;
+    const wait = (resume: () => void): void => {
+      const answered = (given: SharedAnswer): void => {
+        answer = given;
+        connection.callOff = undefined;
+        resume();
+      };
+      connection.callOff = hotKeys.wait(hotKey, { commands, run, answered });
+    };
+    execution.suspend(wait, () => this.replyToAll(commands, answer));
   }
 
   private watch(command: Command): void {
@@ -189,6 +223,8 @@ export class SpanningExecution {
           // The stand-in must end, even if the client has left.
           answer = end === "committed" ? spanning.takeReply() : end;
           connection.callOff = undefined;
+          this.leaveKey?.();
+          this.leaveKey = undefined;
           resume();
         }),
       () => answered(answer),
@@ -218,23 +254,21 @@ export class SpanningExecution {
     execution.answeredElsewhere(command);
   }
 
-  private replyToAll(commands: readonly PipelinedCommand[], answer: Answer): void {
+  private replyToAll(commands: readonly PipelinedCommand[], answer: SharedAnswer): void {
     const { connection, execution } = this;
     const { reply } = connection;
     if (answer === "unknown" || answer === "leaderless") {
       for (const { command } of commands) this.refuse(command, ERRORS[answer]);
       return;
     }
-    const replies =
-      typeof answer === "object" && "kind" in answer ? repliesOf(answer, commands.length) : undefined;
-    if (replies === undefined) {
+    if (answer === "alone") {
       // Together, they read or write too much, or one of them cannot run at all.
       this.commandsToRunAlone = commands.length;
       connection.server.statistics.commandsTotal -= commands.length;
       return connection.repeat(Buffer.concat(commands.map(({ args }) => encodeArguments(args))));
     }
     commands.forEach(({ command }, at) => {
-      reply.bytesFrom(replies[at]!, 0, replies[at]!.length);
+      reply.bytesFrom(answer[at]!, 0, answer[at]!.length);
       execution.answeredElsewhere(command);
     });
   }
@@ -258,4 +292,23 @@ export class SpanningExecution {
     connection.reply.error(error);
     execution.answered(command, 0);
   }
+}
+
+/** The name under which a command takes turns with those of other clients. Undefined if it does not. */
+function hotKeyOf(
+  connection: ExecutingClient,
+  command: Command,
+  { keys, short }: SpanningCommand,
+): string | undefined {
+  const { database, isRequest, isStandIn, protocol, user } = connection;
+  const [key] = keys;
+  if (key === undefined || short !== undefined || command.isRead || isStandIn || isRequest) return undefined;
+  return mayShare(connection, command) ? `${database} ${protocol} ${user.name} ${key.userKey}` : undefined;
+}
+
+function sharedAnswerOf(answer: Answer, commands: number): SharedAnswer {
+  if (answer === "unknown" || answer === "leaderless") return answer;
+  return (
+    (typeof answer === "object" && "kind" in answer ? repliesOf(answer, commands) : undefined) ?? "alone"
+  );
 }

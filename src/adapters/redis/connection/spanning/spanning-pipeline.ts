@@ -15,7 +15,7 @@ import { severalGroups, siteOf } from "../command-site";
 import type { ExecutingClient } from "../executing-client";
 
 /** Other clients wait for the keys of a transaction, so it must not take long. */
-const MAX_COMMANDS = 128;
+export const MAX_SHARED_COMMANDS = 128;
 const ASTERISK = 0x2a;
 const LINE_BREAK = "\r\n";
 
@@ -27,7 +27,7 @@ export function takePipelined(connection: ExecutingClient, first: Command): read
   if (ahead === undefined || !mayShare(connection, first)) return [];
   const { args } = ahead;
   const following: PipelinedCommand[] = [];
-  while (following.length < MAX_COMMANDS - 1 && ahead.next() === ParseStatus.command) {
+  while (following.length < MAX_SHARED_COMMANDS - 1 && ahead.next() === ParseStatus.command) {
     const command = connection.server.table.resolve(args);
     if (command === undefined || !joins(connection, command, args)) break;
     following.push({ command, args: args.copyOut() });
@@ -43,7 +43,7 @@ function joins(connection: ExecutingClient, command: Command, args: Arguments): 
   return refusalOf(connection, command, args) === undefined;
 }
 
-function mayShare({ server, tracking, transaction }: ExecutingClient, command: Command): boolean {
+export function mayShare({ server, tracking, transaction }: ExecutingClient, command: Command): boolean {
   const { monitors, pause, settings } = server;
   // MONITOR would show MULTI and EXEC. Clients that cache keys learn of each command's keys.
   if (!monitors.isEmpty || tracking !== undefined || settings.clusterMode) return false;

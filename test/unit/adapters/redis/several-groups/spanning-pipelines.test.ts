@@ -113,3 +113,56 @@ test("a command over several groups takes effect only when the client's earlier 
   expect(writer.taken()).toEqual(["OK", "OK"]);
   expect(reader.call("MGET", A, B)).toEqual(["first", "second"]);
 });
+
+describe("clients of one node that change the same key", () => {
+  function clientsOf(count: number) {
+    const cluster = newShardedCluster();
+    const clients = Array.from({ length: count }, () => cluster.connect(1));
+    const finish = () => (cluster.pass(ELECTION_MS), clients.map((client) => client.taken()));
+    return { cluster, clients, finish, statistics: cluster.node(1).server.coordinator!.statistics };
+  }
+
+  test("share a transaction while they wait, and each gets its own replies", () => {
+    const { clients, finish, statistics } = clientsOf(4);
+    clients[0]!.send(...addJob(0));
+    clients[1]!.sendAll(addJob(1), addJob(2));
+    clients[2]!.send("EVAL", "return redis.error_reply('OWN error')", 2, A, B);
+    clients[3]!.send(...addJob(3));
+    expect(finish()).toEqual([[1], [2, 3], ["OWN error"], [4]]);
+    expect(statistics).toMatchObject({ committed: 2, refused: 0 });
+  });
+
+  test("keep their databases and their rights", () => {
+    const { clients, finish } = clientsOf(4);
+    clients[0]!.call("ACL", "SETUSER", "limited", "on", "nopass", "+@all", `~${A}`, `~${B}`);
+    clients[2]!.call("AUTH", "limited", "any");
+    clients[3]!.call("SELECT", 1);
+    for (const client of clients) client.send(...addJob(0));
+    const [first, second, limited, elsewhere] = finish();
+    expect([first, second, elsewhere]).toEqual([[expect.any(Number)], [expect.any(Number)], [1]]);
+    expect(limited).toEqual([expect.stringMatching(/can't access/)]);
+  });
+
+  test("go on when the one that runs leaves, and one that waits", () => {
+    const { clients, finish } = clientsOf(4);
+    clients.forEach((client, data) => client.send(...addJob(data)));
+    for (const client of clients.slice(0, 2)) client.close();
+    expect(finish().slice(2)).toEqual([[1], [2]]);
+  });
+
+  test("run one by one if they are too much for one transaction", () => {
+    const { cluster, clients, finish, statistics } = clientsOf(3);
+    // The scripts name two keys each.
+    const coordinator = cluster.node(1).server.coordinator!;
+    const run = coordinator.run.bind(coordinator);
+    jest.spyOn(coordinator, "run").mockImplementation((command, done) => {
+      if (command.keys.length === 2) return run(command, done);
+      const refused = run(command, () => done("tooLarge"));
+      refused.callOff();
+      return refused;
+    });
+    clients.forEach((client, data) => client.send(...addJob(data)));
+    expect(finish().flat().sort()).toEqual([1, 2, 3]);
+    expect(statistics).toMatchObject({ committed: 3, leaderless: 1 });
+  });
+});
