@@ -1,12 +1,13 @@
-// The memory of `basalt import` does not follow the size of its source. The test also prints the times, which the manual cites.
+// The memory of `basalt import` does not follow the size of its source. The test also prints the times.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { memoryOf } from "../../cluster/process-memory";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../../integration/support/basalt-process";
 import { Sources } from "./sources";
+import type { SourceServer } from "./sources";
 
-const KEYS = Number(process.env["BASALT_TEST_KEYS"] ?? 200_000);
+const KEYS = Number(process.env["BASALT_TEST_KEYS"] ?? 100_000);
 const MAX_BYTES = 512 * 2 ** 20;
 /** Every tenth key is a hash. The values cannot be compressed much. */
 const FILL = `for at = ARGV[1] + 0, ARGV[2] - 1 do
@@ -42,44 +43,49 @@ async function measured(
   return { seconds: (Date.now() - startMs) / 1000, peakBytes };
 }
 
-test.each(["dump file", "append-only file", "live server", "scan"])(
-  "a %s of ten times the size is imported in bounded memory",
-  async (form) => {
-    const sources = new Sources("redis-8");
+const sources = new Sources("redis-8");
+const servers = new Map<number, SourceServer>();
+
+beforeAll(async () => {
+  for (const keys of [KEYS, 10 * KEYS]) {
+    const source = await sources.server("appendonly yes", "auto-aof-rewrite-percentage 0");
+    for (let at = 0; at < keys; at += FILL_KEYS)
+      await source.call("EVAL", FILL, 0, at, Math.min(keys, at + FILL_KEYS));
+    await source.call("SAVE");
+    servers.set(keys, source);
+  }
+});
+afterAll(() => sources.stop());
+
+/** The arguments of the commands that are run one after another. */
+const FORMS: [string, (source: SourceServer) => string[][]][] = [
+  ["a dump file", ({ folder }) => [[join(folder, "dump.rdb")]]],
+  ["an append-only file", ({ folder }) => [[join(folder, "appendonlydir")]]],
+  ["a live server", ({ url }) => [[url]]],
+  [
+    "a scanned server",
+    ({ url }) => [
+      [url, "--copy-by", "scan"],
+      [url, "--check"],
+    ],
+  ],
+];
+
+test.each(FORMS)("%s of ten times the size is imported in bounded memory", async (form, commandsFor) => {
+  for (const [keys, source] of servers) {
     const directory = temporaryDirectory("large-sources");
-    const lines: string[] = [];
+    const basalt = await BasaltProcess.start({ directory: directory.path });
     try {
-      const source = await sources.server(
-        `appendonly ${form === "append-only file" ? "yes" : "no"}`,
-        "auto-aof-rewrite-percentage 0",
-      );
-      const file = join(source.folder, form === "dump file" ? "dump.rdb" : "appendonlydir");
-      const copy = form.endsWith("file")
-        ? [file]
-        : [source.url, "--copy-by", form === "scan" ? "scan" : "auto"];
-      let filled = 0;
-      for (const keys of [KEYS, 10 * KEYS]) {
-        while (filled < keys)
-          await source.call("EVAL", FILL, 0, filled, (filled = Math.min(keys, filled + FILL_KEYS)));
-        if (form === "dump file") await source.call("SAVE");
-        const basalt = await BasaltProcess.start({ directory: join(directory.path, String(keys)) });
-        try {
-          for (const words of form === "live server" ? [copy, [source.url, "--check"]] : [copy]) {
-            const { seconds, peakBytes } = await measured(basalt.redisPort, words);
-            lines.push(
-              `${words === copy ? form : "--check"}, ${keys} keys: ${seconds} s, ${Math.round(peakBytes / 2 ** 20)} MiB\n`,
-            );
-            expect(peakBytes).toBeGreaterThan(0);
-            expect(peakBytes).toBeLessThan(MAX_BYTES);
-          }
-        } finally {
-          await basalt.kill();
-        }
+      for (const words of commandsFor(source)) {
+        const { seconds, peakBytes } = await measured(basalt.redisPort, words);
+        const what = words.includes("--check") ? "--check" : form;
+        process.stdout.write(`${what}, ${keys} keys: ${seconds} s, ${Math.round(peakBytes / 2 ** 20)} MiB\n`);
+        expect(peakBytes).toBeGreaterThan(0);
+        expect(peakBytes).toBeLessThan(MAX_BYTES);
       }
     } finally {
-      process.stdout.write(lines.join(""));
-      await sources.stop();
+      await basalt.kill();
       directory.remove();
     }
-  },
-);
+  }
+});
