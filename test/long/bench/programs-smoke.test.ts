@@ -102,8 +102,7 @@ test("the soak drives all protocols, moves keys, and writes a report with five c
   expect(files.filter((name) => name.endsWith(".svg"))).toHaveLength(5);
   const page = readFileSync(join(out, files.find((name) => name.endsWith(".md")) ?? ""), "utf8");
   expect(stdout).toContain(page);
-  // On a busy machine, a leader may be lost.
-  expect(Number(/(\d+) requests or moves have failed/.exec(page)?.[1] ?? 0)).toBeLessThan(10);
+  expect(page).not.toMatch(/[1-9]\d* requests or moves have failed/);
   expect(page).toMatch(/between the shards [1-9]\d* times/);
   for (const protocol of ["Redis", "DynamoDB", "gRPC", "HTTP"])
     expect(page).toMatch(new RegExp(`\\| ${protocol} \\| [1-9]\\d+ \\|`));

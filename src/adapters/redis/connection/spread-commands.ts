@@ -13,12 +13,15 @@
 // only the node of the first missing reply, and only when the client has caught up. So at most one answer of each group waits in memory.
 //
 // If all commands ahead go to the same group, or this node leads all of their groups, they run one after another as usual, which is cheaper (command-execution.ts).
+import { assert, slotOf } from "../../../base/index";
 import type { ForwardOutcome, Retries } from "../../../dispatch/index";
 import type { Site } from "../../../kv/index";
 import { ParseStatus, ReplyCounter } from "../../../resp/index";
+import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { encodeArguments } from "../forwarding/command-forwarder";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
+import { keyPositions } from "../table/command-keys";
 import type { Command } from "../table/context";
 import { refusalOf } from "./admission";
 import { ALL_GROUPS, severalGroups, siteOf } from "./command-site";
@@ -99,6 +102,7 @@ export class SpreadCommands {
     const { server, site, transaction } = connection;
     const ahead = connection.ahead();
     if (ahead === undefined || connection.spansGroups || server.pause.holds(first, transaction)) return [];
+    if (!hasOneSlot(first, connection.args)) return [];
     const commands = [newSpread(first, connection.args.copyOut(), site)];
     let isAlike = true;
     while (commands.length < MAX_COMMANDS && ahead.next() === ParseStatus.command) {
@@ -108,7 +112,7 @@ export class SpreadCommands {
         break;
       const its = siteOf(connection, command, args);
       if (its === severalGroups || typeof its === "string" || its === ALL_GROUPS || its.leader === 0) break;
-      if (refusalOf(connection, command, args) !== undefined) break;
+      if (!hasOneSlot(command, args) || refusalOf(connection, command, args) !== undefined) break;
       if (its !== site && (its.leader !== server.nodeId || site.leader !== server.nodeId)) isAlike = false;
       if (isAlike && commands.length === ALIKE_COMMANDS) break;
       commands.push(newSpread(command, args.copyOut(), its));
@@ -177,13 +181,9 @@ export class SpreadCommands {
     for (const each of this.commands) {
       if (each.reply !== undefined) continue;
       const site = siteOf(this.connection, each.command, each.args);
-      if (site === severalGroups || typeof site === "string") {
-        // The keys of this command have been divided among groups meanwhile.
-        each.reply = ERR_NOT_PROPOSED;
-      } else {
-        each.site = site;
-        missing.push(each);
-      }
+      assert(site !== severalGroups && typeof site !== "string", "a slot has one group");
+      each.site = site;
+      missing.push(each);
     }
     return missing.filter(({ site }) => site.leader === missing[0]!.site.leader);
   }
@@ -206,6 +206,13 @@ export class SpreadCommands {
     commands.splice(0, count);
     return count;
   }
+}
+
+/** A move could divide other keys among groups. The command would then need a transaction, when later ones have run already. */
+function hasOneSlot({ changesFirstGroup, hasOneKey, spec }: Command, args: Arguments): boolean {
+  if (hasOneKey || changesFirstGroup) return hasOneKey;
+  const slots = keyPositions(spec, args).map((at) => slotOf(args.buffer, args.start(at), args.end(at)));
+  return slots.every((slot) => slot === slots[0]);
 }
 
 function newSpread(command: Command, args: PipelinedCommand["args"], site: Site): SpreadCommand {

@@ -1,9 +1,9 @@
 // Pipelines of commands whose groups have different leaders (src/adapters/redis/connection/spread-commands.ts). They run at the same time, and have
 // the replies of a single server.
-import { SeededRandom } from "../../../../../src/base/index";
+import { SeededRandom, slotOfString } from "../../../../../src/base/index";
 import type { Reply } from "../../../../../src/resp/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
-import { newShardedCluster } from "../redis-cluster";
+import { moveSlot, newShardedCluster } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
 import type { Words } from "./spanning-cases";
 
@@ -86,4 +86,20 @@ test("a command that uses keys without naming them sees the writes before it, an
   );
   cluster.pass(ELECTION_MS);
   expect(client.taken()[ids.length + 1]).toEqual(ids.map(() => "before"));
+});
+
+test.each([0, 1])("a command whose keys a move divides on its way still runs (position %i)", (position) => {
+  const keysOf = (group: number) =>
+    Array.from({ length: 30 }, (_, at) => `key ${at}`).filter((key) => slotOfString(key) % 3 === group - 1);
+  const [one, other] = keysOf(2) as [string, string];
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const commands: Words[] = [
+    ["SET", keysOf(3)[0]!, 0],
+    ["GET", other],
+  ];
+  client.sendAll(...commands.toSpliced(position, 0, ["MSET", one, 1, other, 2]));
+  moveSlot(cluster, other, 3);
+  cluster.pass(ELECTION_MS);
+  expect(client.taken()).toEqual(["OK", "OK", "2"]);
 });
