@@ -34,7 +34,7 @@ import type { Batch, ChangeListener } from "./batches/batch";
 import type { HeldValue } from "./batches/held-value";
 import type { ReleaseSource, ReleaseWaiter } from "./batches/release";
 import { PLAIN_PHYSICAL } from "./databases";
-import { deleteExpiredFields } from "./hash-fields/expired-fields";
+import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/expired-fields";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import type { HybridClock } from "./hybrid-clock";
 import { authorRow } from "./key-events/key-changes";
@@ -50,9 +50,6 @@ export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
 
 /** A plain row has room for a value of that size, and for the fields around it. */
 const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
-
-/** A command deletes at most this many expired fields of a large hash that it uses. */
-const FIELDS_EXPIRED_BY_COMMAND = 100;
 
 /** Receives events about keys that commands do not report themselves. Databases are logical. */
 export interface KeyEvents {

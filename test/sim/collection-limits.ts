@@ -5,6 +5,7 @@ import type { SeededRandom } from "../../src/base/index";
 import * as treeEditor from "../../src/adapters/redis/commands/collections/counted-tree/tree-editor";
 import * as listEnds from "../../src/adapters/redis/commands/lists/list-ends";
 import * as partedRows from "../../src/adapters/redis/commands/sorted-sets/parted-rows";
+import * as expiredFields from "../../src/kv/hash-fields/expired-fields";
 import * as storage from "../../src/storage/index";
 import * as namedRows from "../../src/storage/named-rows";
 
@@ -14,6 +15,7 @@ const USUAL = [
   treeEditor.NODE_MAX_CHILDREN,
   listEnds.END_MAX_ELEMENTS,
 ] as const;
+const FIELDS_EXPIRED = expiredFields.FIELDS_EXPIRED_BY_COMMAND;
 /** These belong to the format. They can only change because each run begins without data. */
 const LONG = [namedRows.SHORT_NAME_MAX_BYTES, partedRows.PART_BYTES] as const;
 
@@ -27,6 +29,7 @@ export function limitCollections(random: SeededRandom): void {
   set(namedRows, "SHORT_NAME_MAX_BYTES", shortName);
   set(partedRows, "PART_BYTES", part);
   set(storage, "PACKED_MAX_ELEMENTS", packed);
+  set(expiredFields, "FIELDS_EXPIRED_BY_COMMAND", packed === USUAL[0] ? FIELDS_EXPIRED : 1);
   set(treeEditor, "LEAF_MAX_ELEMENTS", leaf);
   set(treeEditor, "NODE_MAX_CHILDREN", children);
   set(listEnds, "END_MAX_ELEMENTS", ends);

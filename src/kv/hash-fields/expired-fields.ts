@@ -16,6 +16,8 @@ import type { NotReady } from "../steps";
 import { packFields, rowsOf, unpackFields, writeTime } from "./stored-fields";
 import type { StoredHash } from "./stored-fields";
 
+/** A command deletes at most this many expired fields of a large hash that it uses. */
+export const FIELDS_EXPIRED_BY_COMMAND = 100;
 const PAGE_BYTES = 256 * 1024;
 
 /** Whether the hash may have fields that have expired. */

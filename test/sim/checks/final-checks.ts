@@ -1,7 +1,7 @@
 // The final checks of a run, made when everything has come to rest:
 //
 // - The applied rows hold the reference model's state and nothing else: no element without its header, no expired
-//   header, no row of a flushed database, no tombstone.
+//   header or field, no row of a flushed database, no tombstone.
 // - Applying the whole log to an empty disk gives the same rows, byte for byte.
 import { assert } from "../../../src/base/index";
 import type { ByteString } from "../../../src/base/index";
@@ -17,7 +17,7 @@ import {
   userKeyOfHeader,
 } from "../../../src/storage/index";
 import type { MemoryStorage } from "../../../src/storage/memory/index";
-import { stateText } from "../reference/state";
+import { isLiveAt, stateText, withLiveFields } from "../reference/state";
 import type { State, Value } from "../reference/state";
 import { decodeValue } from "./stored-values";
 
@@ -106,6 +106,8 @@ export function stateOfRows(rows: ReadonlyMap<ByteString, ByteString>, nowMs: nu
     if (expiryMs !== 0 && expiryMs <= nowMs)
       throw new Error(`the header of ${userKey} has expired but is still there`);
     const value = decodeValue(rows, { database, userKey, header }, (element) => left.delete(element));
+    if (withLiveFields(value, nowMs) !== value)
+      throw new Error(`a field of ${userKey} has expired but is still there`);
     values.set(`${number}/${userKey}`, value);
   }
   for (const key of left) throw new Error(`row ${hex(key)} belongs to no value and was not reclaimed`);
@@ -114,7 +116,11 @@ export function stateOfRows(rows: ReadonlyMap<ByteString, ByteString>, nowMs: nu
 
 /** Compares the rows with the model's state at `nowMs`. Returns undefined if they are equal. */
 export function stateDifference(rows: State, model: State, nowMs: number): string | undefined {
-  const values = new Map([...model.values].filter(([, { expiryMs }]) => expiryMs === 0 || expiryMs > nowMs));
+  const values = new Map(
+    [...model.values]
+      .filter(([, value]) => isLiveAt(value, nowMs))
+      .map(([name, value]) => [name, withLiveFields(value, nowMs)]),
+  );
   const [found, expected] = [stateText(rows), stateText({ values, watches: new Map() })];
   return found === expected ? undefined : `rows hold\n${found}\nbut the model says\n${expected}`;
 }

@@ -15,6 +15,7 @@ import {
   versionBytes,
 } from "../../../src/storage/index";
 import type { ValueHeader } from "../../../src/storage/index";
+import { endOf } from "../reference/state";
 import type { Value } from "../reference/state";
 import { longList, treeElements } from "./stored-lists";
 import type { Rows } from "./stored-lists";
@@ -39,11 +40,19 @@ export function decodeValue(
     return { type: "string", value: rest, expiryMs };
   }
   const prefix = elementPrefix(database, userKey, versionBytes(header.versionMs, header.versionCounter));
-  const own = new Map<ByteString, ByteString>();
-  for (const [key, row] of rows) {
-    if (!key.startsWith(prefix)) continue;
-    used(key);
-    own.set(key.slice(prefix.length), row);
+  const rowsBehind = (start: ByteString): Rows => {
+    const found = [...rows].filter(([key]) => key.startsWith(start));
+    for (const [key] of found) used(key);
+    return new Map(found.map(([key, row]) => [key.slice(start.length), row]));
+  };
+  const own = rowsBehind(prefix);
+  if (encoding === ValueEncoding.packedWithTimes || encoding === ValueEncoding.elementsWithTimes) {
+    const companion = elementPrefix(
+      database,
+      userKey,
+      versionBytes(header.versionMs + 2 ** 47, header.versionCounter),
+    );
+    return hashWithTimes(header, own, rowsBehind(companion));
   }
   const isPacked = encoding === ValueEncoding.packed;
   assert(!isPacked || own.size === 0, `the packed value ${userKey} has no rows beside its header`);
@@ -107,6 +116,49 @@ function named(rows: Rows): Map<string, string> {
     fields.set(name, content);
   }
   return fields;
+}
+
+// ── Hashes with expiring fields ─────────────────────────────────────────────────────────────────────────────────────────
+
+const FACTS_BYTES = 41;
+
+function hashWithTimes(
+  { encoding, expiryMs, length, rest }: ValueHeader,
+  rows: Rows,
+  companion: Rows,
+): Value {
+  const u64At = (text: ByteString, at: number): number =>
+    Number(Buffer.from(text, "latin1").readBigUInt64BE(at));
+  const isPacked = encoding === ValueEncoding.packedWithTimes;
+  const fields = isPacked ? pairs(unpackStrings(rest.slice(FACTS_BYTES + 8 * length))) : named(rows);
+  const times = new Map<string, number>();
+  /** Time and hash of each field, as they sort. */
+  const places: ByteString[] = [];
+  [...fields.keys()].forEach((name, at) => {
+    const subKey = nameSubKey(name);
+    const time = isPacked ? rest.slice(FACTS_BYTES + 8 * at).slice(0, 8) : companion.get(`\x01${subKey}`);
+    if (time === undefined || u64At(time, 0) === 0) return;
+    assert(isPacked || companion.get(`\x02${time}${subKey}`) === "", "a time is in the order of times, too");
+    times.set(name, u64At(time, 0));
+    places.push(time + (isPacked ? u32String(0) : subKey.slice(0, 4)));
+  });
+  assert(companion.size === (isPacked ? 0 : 2 * times.size), "a companion has two rows for each time");
+  assert(!isPacked || rows.size === 0, "a packed hash has no rows beside its header");
+  assert(
+    fields.size === length && times.size === u64At(rest, 33) && times.size > 0,
+    "the header counts fields and times",
+  );
+  assert(
+    places.every((place) => place >= rest.slice(1, 13)),
+    "no field comes before the first time",
+  );
+  assert(
+    places.includes(rest.slice(13, 25)) && u64At(rest, 13) === Math.max(...times.values()),
+    "the header names a last field",
+  );
+  const value = { type: "hash", fields, times, expiryMs: u64At(rest, 25) } as const;
+  assert(expiryMs === endOf(value), "the header expires with the key or with its last field");
+  return value;
 }
 
 // ── Sorted sets ─────────────────────────────────────────────────────────────────────────────────────────────────────────

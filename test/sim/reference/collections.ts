@@ -1,15 +1,15 @@
-// The part of the sequential specification that concerns hashes, sets and sorted sets. Like the rest, it was written from
+// The part of the sequential specification that concerns sets and sorted sets. Like the rest, it was written from
 // Redis's documentation and shares no code with src/. Scores are whole numbers.
 import { NIL, WRONG_TYPE, array, integer } from "./replies";
 import type { Draft, NamedElements, Value } from "./state";
 
 type Fields = Map<string, string>;
-type Type = NamedElements["type"];
+type Type = "set" | "zset";
 
-const TYPE_BY_INITIAL: Readonly<Record<string, Type>> = { H: "hash", S: "set", Z: "zset" };
-const RUN = { hash: runOnHash, set: runOnSet, zset: runOnSortedSet } as const;
+const TYPE_BY_INITIAL: Readonly<Record<string, Type>> = { S: "set", Z: "zset" };
+const RUN = { set: runOnSet, zset: runOnSortedSet } as const;
 
-/** Runs a command on a hash, a set or a sorted set. All words but data are upper case. */
+/** Runs a command on a set or a sorted set. All words but data are upper case. */
 export function runOnCollection(draft: Draft, words: readonly string[]): string {
   const [name, key] = words as [string, string];
   const type = TYPE_BY_INITIAL[name[0]!];
@@ -57,30 +57,6 @@ function unite(draft: Draft, type: "set" | "zset", to: string, keys: readonly st
   }
   store(draft, to, { type, fields, expiryMs: 0 });
   return integer(fields.size);
-}
-
-function runOnHash(fields: Fields, [name, , ...rest]: readonly string[]): string {
-  const before = fields.size;
-  const [first, second] = rest as [string, string];
-  switch (name) {
-    case "HGET":
-      return fields.get(first) ?? NIL;
-    case "HGETALL":
-      return array([...fields].map(([field, value]) => `${field}=${value}`).sort());
-    case "HLEN":
-      return integer(fields.size);
-    case "HSET":
-      for (let at = 0; at < rest.length; at += 2) fields.set(rest[at]!, rest[at + 1]!);
-      return integer(fields.size - before);
-    case "HSETNX":
-      if (fields.has(first)) return integer(0);
-      fields.set(first, second);
-      return integer(1);
-    case "HDEL":
-      return removeAll(fields, rest);
-    default:
-      throw new Error(`the model knows no command ${name}`);
-  }
 }
 
 // ── Sets ──────────────────────────────────────────────────────────────────────────────────────────────────────────────

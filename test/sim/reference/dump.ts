@@ -1,4 +1,4 @@
-// What a dump file must hold, as a text. Keys with a time to live are left out, because a dump does not tell at which time it has judged them.
+// What a dump file must hold, as a text. Keys and fields with a time to live are left out, because a dump does not tell at which time it has judged them.
 import { keysOnly, libraryVersion } from "./scripts";
 import type { State, Value } from "./state";
 
@@ -10,7 +10,9 @@ export interface DumpedKey {
 }
 
 export function dumpText(library: string | undefined, keys: readonly DumpedKey[]): string {
-  const texts = keys.map(({ name, elements }) => `${name}=${elements.join(",")}`);
+  const texts = keys
+    .filter(({ elements }) => elements.length > 0)
+    .map(({ name, elements }) => `${name}=${elements.join(",")}`);
   return [`library=${library ?? ""}`, ...texts.sort()].join(" ");
 }
 
@@ -24,5 +26,6 @@ function elementsOf(value: Value): readonly string[] {
   if (value.type === "string") return [value.value];
   if (value.type === "list") return value.items;
   if (value.type === "stream") return ["stream"];
-  return [...value.fields].map(([name, text]) => `${name}:${text}`).sort();
+  const lasting = [...value.fields].filter(([name]) => value.times?.has(name) !== true);
+  return lasting.map(([name, text]) => `${name}:${text}`).sort();
 }

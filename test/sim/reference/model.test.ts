@@ -24,7 +24,8 @@ function withoutWaiting(words: readonly string[]): readonly string[] {
 
 function isComparable(words: readonly string[]): boolean {
   const usesClock = words.includes("PX") || (words[0] === "XADD" && words.includes("*"));
-  return !usesClock && !LEFT_OUT.has(words[0]!);
+  // Redis 7.0 has no commands with FIELDS.
+  return !usesClock && !words.includes("FIELDS") && !LEFT_OUT.has(words[0]!);
 }
 
 /** Sends random commands to redis-server. `compare` gets each command with its reply. */

@@ -6,6 +6,7 @@
 import type { Operation } from "../checks/history";
 import { runOnCollection } from "./collections";
 import { dumpOf } from "./dump";
+import { runOnHash } from "./hashes";
 import { popFirst, runOnList } from "./lists";
 import { NIL, WRONG_TYPE, array, integer } from "./replies";
 import { runOnUnkeyed } from "./scripts";
@@ -188,6 +189,7 @@ function run(draft: Draft, words: readonly string[], seen?: string): string {
     default:
       return (
         runOnUnkeyed(draft, words, seen) ??
+        runOnHash(draft, words) ??
         runOnList(draft, words) ??
         runOnStream(draft, words) ??
         runOnCollection(draft, words)

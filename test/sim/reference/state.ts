@@ -19,6 +19,8 @@ export interface StringValue {
 export interface NamedElements {
   readonly type: "hash" | "set" | "zset";
   readonly fields: ReadonlyMap<string, string>;
+  /** When fields of a hash expire. The others are absent here. */
+  readonly times?: ReadonlyMap<string, number>;
   readonly expiryMs: number;
 }
 
@@ -29,6 +31,25 @@ export interface ListValue {
 }
 
 export type Value = StringValue | NamedElements | ListValue | StreamValue;
+
+/** When a key ceases to exist: at its own time, or with the last of its fields. 0: never. */
+export function endOf(value: Value): number {
+  if (value.type !== "hash" || value.times?.size !== value.fields.size) return value.expiryMs;
+  return Math.min(Math.max(...value.times.values()), value.expiryMs === 0 ? Infinity : value.expiryMs);
+}
+
+export function isLiveAt(value: Value, nowMs: number): boolean {
+  return endOf(value) === 0 || endOf(value) > nowMs;
+}
+
+/** The same value without the fields that have expired. */
+export function withLiveFields<V extends Value>(value: V, nowMs: number): V {
+  if (value.type !== "hash" || value.times === undefined) return value;
+  const { times, fields } = value;
+  const isLive = ([name]: readonly [string, unknown]): boolean => (times.get(name) ?? Infinity) > nowMs;
+  if ([...times].every(isLive)) return value;
+  return { ...value, fields: new Map([...fields].filter(isLive)), times: new Map([...times].filter(isLive)) };
+}
 
 /** The keys that one connection watches. */
 interface WatchSet {
@@ -71,7 +92,10 @@ function valueText(value: Value): string {
   if (value.type === "stream") return streamText(value);
   if (value.type === "list") return `list${value.expiryMs} ${value.items.join(",")}`;
   return `${value.type}${value.expiryMs} ${[...value.fields]
-    .map(([field, text]) => `${field}:${text}`)
+    .map(
+      ([field, text]) =>
+        `${field}:${text}${value.times?.has(field) === true ? `@${value.times.get(field)}` : ""}`,
+    )
     .sort()
     .join(",")}`;
 }
@@ -169,8 +193,16 @@ export class Draft {
     return undefined;
   }
 
-  private isLive(key: string, { expiryMs }: Value): boolean {
-    return expiryMs === 0 || expiryMs > this.nowMsOf(key);
+  private isLive(key: string, value: Value): boolean {
+    return isLiveAt(value, this.nowMsOf(key));
+  }
+
+  /** For commands on hashes, which also remove the fields that have expired. The sweeper may have done so before a WATCH. */
+  getFields(key: string): Value | undefined {
+    const value = this.get(key);
+    const live = value && withLiveFields(value, this.nowMsOf(key));
+    if (live !== undefined && live !== value) this.amend(key, live);
+    return live;
   }
 
   set(key: string, value: Value, database = this.database): void {
@@ -220,7 +252,10 @@ export class Draft {
 
   watch(watchSet: string, keys: readonly string[]): void {
     // A key that is removed here had expired before it was watched, so its removal does not count as a change.
-    const seen = keys.map((key) => [this.name(key), this.get(key)?.expiryMs ?? "absent"] as const);
+    const seen = keys.map((key) => {
+      const value = this.get(key);
+      return [this.name(key), value === undefined ? "absent" : endOf(value)] as const;
+    });
     this.tellWatches();
     this.written.clear();
     const before = this.watches.get(watchSet);
@@ -241,7 +276,7 @@ export class Draft {
     if (seen !== "absent") return seen !== 0 && seen <= this.nowMs;
     // This only looks. An expired value counts as absent, but is not removed here.
     const value = this.values.get(name);
-    return value !== undefined && (value.expiryMs === 0 || value.expiryMs > this.nowMs);
+    return value !== undefined && isLiveAt(value, this.nowMs);
   }
 }
 

@@ -83,10 +83,12 @@ function elementsOf({ type, payload }: KeyRecord): readonly string[] {
   const kind = kindOf(type);
   if (kind === "string") return [input.string()];
   if (kind === "stream") return [kind];
-  const elements = [...elementPages(input, type)].flatMap(({ strings, scores }) => {
+  const elements = [...elementPages(input, type)].flatMap(({ strings, scores, expiries }) => {
     if (kind === "list") return strings;
     if (kind === "hash")
-      return strings.flatMap((field, at) => (at % 2 === 0 ? [`${field}:${strings[at + 1]}`] : []));
+      return strings.flatMap((field, at) =>
+        at % 2 === 0 && (expiries[at / 2] ?? 0) === 0 ? [`${field}:${strings[at + 1]}`] : [],
+      );
     return strings.map((member, at) => `${member}:${scores[at] ?? ""}`);
   });
   return kind === "list" ? elements : elements.sort();

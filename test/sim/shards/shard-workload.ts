@@ -2,6 +2,7 @@
 import type { SeededRandom } from "../../../src/base/index";
 import type { PipelinedCommands } from "../cluster/clients/cluster-clients";
 import { COUNT_INTO, LIBRARY_NAME, digestOf, libraryCode, scriptCode } from "../reference/scripts";
+import { fieldGenerators } from "../workload/field-workload";
 import { streamGenerators } from "../workload/stream-workload";
 import { DATABASES, timeout } from "../workload/workload";
 import type { CounterKey, Workload } from "../workload/workload";
@@ -56,6 +57,7 @@ const ON_ONE_KEY: Generators = [
   [1, (random) => ["PTTL", key(random, SHARD_KEYS)]],
   [3, (random, value) => ["HSET", hash(random), "f0", value(), random.pick(["f1", "f2"]), value()]],
   [2, (random) => ["HGETALL", hash(random)]],
+  ...fieldGenerators(hash, timeToLive),
   [5, (random, value) => [random.pick(["LPUSH", "RPUSH"]), list(random), value(), value()]],
   [2, (random) => [random.pick(["LPOP", "RPOP"]), list(random)]],
   [2, (random) => ["LRANGE", list(random), "0", "-1"]],

@@ -8,6 +8,7 @@ import type { Reply } from "../../../src/resp/index";
 import type { Operation } from "../checks/history";
 import { transactionText } from "../reference/model";
 import { COUNT_INTO } from "../reference/scripts";
+import { fieldGenerators } from "./field-workload";
 import { STREAMS, streamGenerators } from "./stream-workload";
 
 const STRINGS = ["s0", "s1", "s2"];
@@ -123,6 +124,7 @@ const SORTED_SET_GENERATORS: Generators = [
 
 const GENERATORS: Generators = [
   ...GENERAL_GENERATORS,
+  ...fieldGenerators(hashes, timeToLive),
   ...LIST_GENERATORS,
   ...SET_GENERATORS,
   ...SORTED_SET_GENERATORS,
