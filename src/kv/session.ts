@@ -51,6 +51,9 @@ export const ELEMENT_MAX_BYTES = 16 * 1024 * 1024;
 /** A plain row has room for a value of that size, and for the fields around it. */
 const PLAIN_ROW_MAX_BYTES = ELEMENT_MAX_BYTES + 1024;
 
+/** Among more unapplied operations, as after a huge HEXPIRE, the search for expired fields would stop the node. They stay for later. */
+const MAX_OPERATIONS_TO_SEARCH = 50_000;
+
 /** Receives events about keys that commands do not report themselves. Databases are logical. */
 export interface KeyEvents {
   /** Whether `created` is wanted. */
@@ -328,7 +331,8 @@ export class Session extends SessionReads<SessionScope> {
   expireFields(hash: StoredHash, maxFields = FIELDS_EXPIRED_BY_COMMAND): ValueHeader | NotReady {
     const { database, key } = hash;
     if (!this.mayDeleteExpired(database, key)) return notReady;
-    const header = deleteExpiredFields(this, hash, maxFields);
+    const isCostly = hasElementRows(hash.header) && this.overlay.operationCount > MAX_OPERATIONS_TO_SEARCH;
+    const header = isCostly ? hash.header : deleteExpiredFields(this, hash, maxFields);
     if (header === notReady) return notReady;
     this.fixTime();
     const logical = this.scope.databases.logical(database);

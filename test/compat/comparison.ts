@@ -139,6 +139,7 @@ export function isSameTransaction(
   queued: readonly (readonly ByteString[])[],
   redis: TypedReply,
   basalt: TypedReply,
+  isSameReply = isSame,
 ): boolean {
   if (render(redis) === render(basalt)) return true;
   if (!Array.isArray(redis.value) || !Array.isArray(basalt.value) || redis.type !== basalt.type) return false;
@@ -146,7 +147,7 @@ export function isSameTransaction(
   return (
     theirs.length === queued.length &&
     mine.length === queued.length &&
-    queued.every((words, i) => isSame(words, theirs[i]!, mine[i]!))
+    queued.every((words, i) => isSameReply(words, theirs[i]!, mine[i]!))
   );
 }
 

@@ -2,6 +2,7 @@
 // coverage.
 import { CompatRun, TRANSACTION_TAGS } from "./compat-run";
 import type { CompatOptions } from "./compat-run";
+import { REDIS_7_0 } from "./dialect";
 import { ADMINISTRATION_REFUSALS, ADMINISTRATION_TAGS } from "./random/random-administration";
 import { GEO_TAGS } from "./random/random-geo";
 import { KEYLESS_TAGS, KEY_TAGS } from "./random/random-keys";
@@ -82,7 +83,9 @@ const NEVER_SUCCEED: readonly string[] = [
   ...ADMINISTRATION_REFUSALS,
 ];
 
-export async function compatRound(options: Omit<CompatOptions, "mustCover" | "mustTry">): Promise<void> {
+export async function compatRound(
+  options: Omit<CompatOptions, "dialect" | "mustCover" | "mustTry">,
+): Promise<void> {
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   const reference = await ReferenceServer.start();
   if (reference === undefined) {
@@ -94,6 +97,7 @@ export async function compatRound(options: Omit<CompatOptions, "mustCover" | "mu
   );
   const run = new CompatRun(reference, {
     ...options,
+    dialect: REDIS_7_0,
     mustCover: [...ON_KEYS, ...WITHOUT_KEYS],
     mustTry: NEVER_SUCCEED,
   });

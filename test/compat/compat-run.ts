@@ -8,10 +8,10 @@ import type { TypedReply } from "../../src/resp/index";
 import { TestedServer } from "../cluster/tested-server";
 import { CommandMaker } from "./command-maker";
 import type { RandomCommand } from "./command-maker";
-import { isSame, isSameTransaction } from "./comparison";
+import { isSameTransaction } from "./comparison";
 import { Coverage } from "./coverage";
-import { MALFORMED_COMMANDS } from "./malformed/malformed-commands";
-import { randomCommand, rareCommand } from "./random/random-commands";
+import type { Dialect } from "./dialect";
+import { rareCommand } from "./random/random-commands";
 import { isExec, randomTransaction } from "./random/random-transactions";
 import type { ReferenceServer } from "./reference-server";
 import { TypedClient, isError, itemsOf, render } from "./typed-client";
@@ -19,6 +19,7 @@ import { randomScan, scanAll } from "./whole-scans";
 
 export interface CompatOptions {
   readonly seed: number;
+  readonly dialect: Dialect;
   /** The number of random commands. */
   readonly commands: number;
   /** The number of restarts, spread over the run: by SIGKILL, SIGTERM and SHUTDOWN in turn. */
@@ -188,8 +189,11 @@ export class CompatRun {
       const reply = all[from++];
       const other = mine[i];
       this.history.push(`${at === 0 ? "A" : "B"} ${brief(words)}`);
-      const same =
-        words[0] === "EXEC" ? isSameTransaction.bind(undefined, this.queued) : isSame.bind(undefined, words);
+      const { isSame } = this.options.dialect;
+      const same = (theirs: TypedReply, mine: TypedReply): boolean =>
+        words[0] === "EXEC" && !isError(theirs)
+          ? isSameTransaction(this.queued, theirs, mine, isSame)
+          : isSame(words, theirs, mine);
       if (reply === undefined || other === undefined || !same(reply, other)) {
         throw new Error(this.difference(words, reply, other));
       }
@@ -223,7 +227,7 @@ export class CompatRun {
         at,
         this.maker.population().map(({ words }) => words),
       );
-      await this.compare(at, MALFORMED_COMMANDS);
+      await this.compare(at, this.options.dialect.malformed);
       await this.compare(at, [["SELECT", "0"], ["CLIENT", "SETNAME", ""], ["FLUSHALL"]]);
     }
   }
@@ -266,7 +270,7 @@ export class CompatRun {
     const batch: RandomCommand[] = [];
     const length = this.random.chance(0.3) ? 1 : this.random.between(2, BATCH_MAX);
     while (batch.length < length) {
-      const command = randomCommand(this.maker);
+      const command = this.options.dialect.command(this.maker);
       batch.push(command);
       if (command.expires !== undefined || command.closes === true) break;
       if (/^FLUSH/i.test(command.words[0]!)) batch.push(...this.maker.population());
@@ -301,7 +305,7 @@ export class CompatRun {
    * the order matters.
    */
   private async transaction(at: number): Promise<number> {
-    const steps = randomTransaction(this.maker);
+    const steps = randomTransaction(this.maker, this.options.dialect);
     this.queued = [];
     let isOpen = false;
     for (let from = 0; from < steps.length;) {
@@ -391,8 +395,9 @@ export class CompatRun {
   private async exchange(key: ByteString): Promise<void> {
     const { redis, basalt } = this.pairs[0]!;
     const [theirs, mine] = await Promise.all([redis.call("DUMP", key), basalt.call("DUMP", key)]);
+    const forRedis = this.options.dialect.restores(String(mine.value)) ? mine : theirs;
     const restored = await Promise.all([
-      redis.call("RESTORE", key, "0", String(mine.value), "REPLACE"),
+      redis.call("RESTORE", key, "0", String(forRedis.value), "REPLACE"),
       basalt.call("RESTORE", key, "0", String(theirs.value), "REPLACE"),
     ]);
     if (restored.some(isError)) throw new Error(this.difference(["RESTORE", key], ...restored));

@@ -1,4 +1,4 @@
-// The commands that Debian's redis-server 7.0.15 does not know, or describes differently. test/long/compat.test.ts compares them
+// The commands that Debian's redis-server 7.0.15 does not know, or describes differently. test/long/current-servers.test.ts compares them
 // with current servers.
 import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
 

@@ -11,6 +11,7 @@ import { ListenedNode } from "./listened-node";
 import { randomCommand } from "./random/random-commands";
 import { randomTransaction } from "./random/random-transactions";
 import { ReferenceServer } from "./reference-server";
+import { REDIS_7_0 } from "./dialect";
 
 const SEED = Number(process.env["BASALT_TEST_SEED"] ?? 7);
 const STEPS = Number(process.env["BASALT_COMPAT_STEPS"] ?? 3000);
@@ -148,7 +149,7 @@ class NotificationRun {
   }
 
   private async transaction(): Promise<number> {
-    const steps = randomTransaction(this.maker);
+    const steps = randomTransaction(this.maker, REDIS_7_0);
     const at = this.random.below(2);
     for (let from = 0; from < steps.length;) {
       const { isOther } = steps[from]!;

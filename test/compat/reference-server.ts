@@ -19,14 +19,17 @@ export class ReferenceServer {
     this.removeDirectory = removeDirectory;
   }
 
-  static async start(more: readonly string[] = []): Promise<ReferenceServer | undefined> {
-    const asked = spawnSync("redis-server", ["--version"], { encoding: "utf8" });
+  static async start(
+    more: readonly string[] = [],
+    program = "redis-server",
+  ): Promise<ReferenceServer | undefined> {
+    const asked = spawnSync(program, ["--version"], { encoding: "utf8" });
     if (asked.status !== 0) return undefined;
     const version = /v=(\S+)/.exec(asked.stdout)?.[1] ?? "unknown";
     const directory = temporaryDirectory("reference");
     const port = await freePort();
     const options = ["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"];
-    const child = spawn("redis-server", [...options, "--timeout", "0", ...more], {
+    const child = spawn(program, [...options, "--timeout", "0", ...more], {
       cwd: directory.path,
       stdio: "ignore",
     });
@@ -57,7 +60,7 @@ function accepts(port: number): Promise<boolean> {
   });
 }
 
-function freePort(): Promise<number> {
+export function freePort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once("error", reject);

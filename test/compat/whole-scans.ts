@@ -42,7 +42,10 @@ export async function scanAll(client: TypedClient, { begin, options }: WholeScan
   const found = new Set<string>();
   const width = begin[0] === "HSCAN" || begin[0] === "ZSCAN" ? 2 : 1;
   for (let cursor = "0"; ;) {
-    const [next, page] = itemsOf(await client.call(...begin, cursor, ...options));
+    const reply = await client.call(...begin, cursor, ...options);
+    // Valkey refuses an unknown type. The others find no key of it.
+    if (render(reply).startsWith("-ERR unknown type name")) return [];
+    const [next, page] = itemsOf(reply);
     // Redis writes a score like 1.2e+17 with all digits, but only while the set is small.
     const isScore = (index: number): boolean => begin[0] === "ZSCAN" && index % 2 === 1;
     const items = itemsOf(page!).map((item, i) => (isScore(i) ? String(Number(item.value)) : render(item)));

@@ -57,6 +57,7 @@ export function* counted(hash: LiveHash): Steps<LiveHash> {
   const { reader, stored } = hash;
   const rows = rowsOf(hash);
   let { length } = stored;
+  if (length > PAGE.maxRows) yield "long";
   yield* eachPage(
     reader,
     rows.first(fieldTimesOf(stored)),

@@ -255,6 +255,13 @@ export class Overlay {
     return this.ranges.length > 0 && this.covering(key, committed, 0) !== undefined;
   }
 
+  /** The operations that storage has not applied yet. A scan may have to sort all of them. */
+  get operationCount(): number {
+    let count = this.open.operationCount;
+    for (let i = 0; i < this.unapplied.length; i++) count += this.unapplied.at(i)!.operationCount;
+    return count;
+  }
+
   get hasRanges(): boolean {
     return this.ranges.length > 0;
   }

@@ -1,4 +1,4 @@
-// Errors of the commands and options that are newer than Redis 7.2. test/long/compat.test.ts compares them with a current Redis.
+// Errors of the commands and options that are newer than Redis 7.2. test/long/current-servers.test.ts compares them with a current Redis.
 import type { ErrorText } from "./error-text";
 import { NOT_INTEGER, SYNTAX, WRONG_TYPE, each, invalidExpireTime } from "./error-text";
 
@@ -58,6 +58,7 @@ const FIELDS: readonly ErrorText[] = [
     "ERR wrong number of arguments",
     "HEXPIRE h 9 FIELDS 2 f",
     "HGETEX h FIELDS 2 f",
+    "HGETEX h PERSIST FIELDS 1",
     "HSETEX h FIELDS 2 f v g",
   ),
   ...each(
@@ -69,11 +70,7 @@ const FIELDS: readonly ErrorText[] = [
   ),
   ...each("ERR unknown argument: KEEPTTL", "HGETEX h KEEPTTL FIELDS 1 f"),
   ...each("ERR unknown argument: PERSIST", "HSETEX h PERSIST FIELDS 1 f v"),
-  ...each(
-    "ERR FIELDS requires at least numfields and one field argument",
-    "HEXPIRE h 9 NX FIELDS 1",
-    "HGETEX h PERSIST FIELDS 1",
-  ),
+  ...each("ERR FIELDS requires at least numfields and one field argument", "HEXPIRE h 9 NX FIELDS 1"),
   ...each(
     "ERR FIELDS keyword specified multiple times",
     "HEXPIRE h 9 FIELDS 1 f FIELDS 1 g",

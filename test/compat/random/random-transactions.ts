@@ -3,8 +3,7 @@
 import type { ByteString } from "../../../src/base/index";
 import type { CommandMaker } from "../command-maker";
 import { ALL_KEYS } from "../command-maker";
-import { MALFORMED_COMMANDS } from "../malformed/malformed-commands";
-import { randomCommand } from "./random-commands";
+import type { Dialect } from "../dialect";
 
 export interface TransactionStep {
   /** The other connection sends this step, not the one that executes. */
@@ -29,9 +28,9 @@ const LEFT_OUT = new Set([
   "UNWATCH",
 ]);
 
-function command(make: CommandMaker): readonly ByteString[] {
+function command(make: CommandMaker, dialect: Dialect): readonly ByteString[] {
   for (;;) {
-    const { words, expires, closes } = randomCommand(make);
+    const { words, expires, closes } = dialect.command(make);
     const [name, second] = words.map((word) => word.toUpperCase());
     // CLIENT SETINFO belongs to Redis 7.2. The reference would refuse it and abort the transaction.
     if (expires !== undefined || closes === true || LEFT_OUT.has(name!) || second === "SETINFO") continue;
@@ -39,13 +38,13 @@ function command(make: CommandMaker): readonly ByteString[] {
   }
 }
 
-export function randomTransaction(make: CommandMaker): TransactionStep[] {
+export function randomTransaction(make: CommandMaker, dialect: Dialect): TransactionStep[] {
   const { random } = make;
   const steps: TransactionStep[] = [];
   const mine = (...words: ByteString[]): void => void steps.push({ isOther: false, words });
   const othersWrite = (chance: number): void => {
     while (random.chance(chance)) {
-      const words = command(make);
+      const words = command(make, dialect);
       // The difference "watch-of-bytes": Redis does not notice that PFDEBUG has changed a watched value.
       if (words[0]!.toUpperCase() !== "PFDEBUG") steps.push({ isOther: true, words });
     }
@@ -56,9 +55,9 @@ export function randomTransaction(make: CommandMaker): TransactionStep[] {
   othersWrite(0.2);
   if (random.chance(0.95)) mine("MULTI");
   for (let count = random.pick([0, 1, 2, 3, 5, 8, 13]); count > 0; count--) {
-    mine(...command(make));
-    if (random.chance(0.02)) mine(...random.pick([["MULTI"], ["WATCH", "s:0"], ["UNWATCH"]]));
-    if (random.chance(0.01)) mine(...malformed(make));
+    mine(...command(make, dialect));
+    if (random.chance(0.02)) mine(...random.pick(dialect.misplaced));
+    if (random.chance(0.01)) mine(...malformed(make, dialect));
     othersWrite(0.05);
   }
   mine(random.chance(0.85) ? "EXEC" : "DISCARD");
@@ -68,9 +67,9 @@ export function randomTransaction(make: CommandMaker): TransactionStep[] {
   return steps;
 }
 
-function malformed(make: CommandMaker): readonly ByteString[] {
+function malformed(make: CommandMaker, dialect: Dialect): readonly ByteString[] {
   for (;;) {
-    const words = make.random.pick(MALFORMED_COMMANDS);
+    const words = make.random.pick(dialect.malformed);
     const [name, second] = words.map((word) => word.toUpperCase());
     // Settings are left out: a restart of Basalt would reset them, but the reference is not restarted.
     const leavesSetting = second === "SETINFO" || (name === "CONFIG" && second === "SET");

@@ -4,8 +4,6 @@ import { NIL, WRONG_TYPE, array, integer } from "./replies";
 import type { Draft } from "./state";
 
 class Hash {
-  isChanged = false;
-
   constructor(
     readonly fields: Map<string, string>,
     readonly times: Map<string, number>,
@@ -15,7 +13,6 @@ class Hash {
   /** Returns whether the field is new. */
   put(name: string, value: string, time: number | undefined): boolean {
     const isNew = !this.fields.has(name);
-    this.isChanged ||= this.fields.get(name) !== value;
     this.fields.set(name, value);
     this.expire(name, time);
     return isNew;
@@ -23,14 +20,12 @@ class Hash {
 
   /** Undefined: the field stays for ever. */
   expire(name: string, time: number | undefined): void {
-    this.isChanged ||= this.times.get(name) !== time;
     if (time === undefined) this.times.delete(name);
     else if (time <= this.nowMs) this.remove(name);
     else this.times.set(name, time);
   }
 
   remove(name: string): boolean {
-    this.isChanged ||= this.fields.has(name);
     this.times.delete(name);
     return this.fields.delete(name);
   }
@@ -43,7 +38,12 @@ export function runOnHash(draft: Draft, [name, key, ...rest]: readonly string[])
   if (old !== undefined && old.type !== "hash") return WRONG_TYPE;
   const hash = new Hash(new Map(old?.fields), new Map(old?.times), draft.nowMs);
   const reply = rest.includes("FIELDS") ? runWithTimes(hash, name!, rest) : run(hash, name!, rest);
-  const { fields, times, isChanged } = hash;
+  const { fields, times } = hash;
+  const isChanged =
+    fields.size !== (old?.fields.size ?? 0) ||
+    [...fields].some(
+      ([field, value]) => value !== old?.fields.get(field) || times.get(field) !== old.times?.get(field),
+    );
   if (isChanged && fields.size > 0)
     draft.set(key!, { type: "hash", fields, times, expiryMs: old?.expiryMs ?? 0 });
   else if (isChanged && old !== undefined) draft.remove(key!);

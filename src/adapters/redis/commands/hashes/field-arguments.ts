@@ -71,7 +71,7 @@ function fieldsAfter(
   max: bigint,
   badCount: string,
 ): FieldList | string {
-  if (at + 2 >= args.count) return ERR_FIELDS_EMPTY;
+  if (at + 1 === args.count) return ERR_FIELDS_TOO_FEW;
   const count = args.bigInteger(at + 1) ?? 0n;
   if (count < 1n || count > max) return badCount;
   const first = at + 2;
@@ -95,8 +95,9 @@ export function expireOptions(args: Arguments): { fields: FieldList; conditions:
       continue;
     }
     if (!args.isWord(i, "FIELDS")) return unknownArgument(args.string(i));
-    const found =
-      fields === undefined ? fieldsAfter(args, i, 1, MAX_INT64, ERR_FIELD_COUNT_ZERO) : ERR_FIELDS_TWICE;
+    if (fields !== undefined) return ERR_FIELDS_TWICE;
+    if (i + 2 >= args.count) return ERR_FIELDS_EMPTY;
+    const found = fieldsAfter(args, i, 1, MAX_INT64, ERR_FIELD_COUNT_ZERO);
     if (typeof found === "string") return found;
     fields = found;
     i = lastArgumentOf(found);

@@ -8,7 +8,13 @@ const UNSUPPORTED: readonly string[] = ["LOAD", "LOADEX", "UNLOAD"];
 function container({ args, reply }: CommandContext): void {
   const word = UNSUPPORTED.find((each) => args.isWord(1, each));
   if (word === undefined) reply.error(unknownSubcommand("module", args.string(1)));
-  else reply.error(unsupportedCommand(`MODULE ${word}`, "Basalt cannot load the modules of Redis"));
+  else
+    reply.error(
+      unsupportedCommand(
+        `${args.string(0).toUpperCase()} ${word}`,
+        "Basalt cannot load the modules of Redis",
+      ),
+    );
 }
 
 const OF_MODULE = { keys: [0, 0, 0], since: "4.0.0", group: "server" } as const;

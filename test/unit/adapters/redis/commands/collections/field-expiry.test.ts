@@ -1,4 +1,4 @@
-// Fields of hashes that expire. The clock moves only when a test moves it. test/long/compat.test.ts compares the replies with those of
+// Fields of hashes that expire. The clock moves only when a test moves it. test/long/current-servers.test.ts compares the replies with those of
 // Redis and Valkey.
 import { Level, SeededRandom, fixedLevel } from "../../../../../../src/base/index";
 import { Sweeper } from "../../../../../../src/kv/index";
@@ -248,4 +248,14 @@ test.each([1, 2, 3, 4])("random changes agree with a map of fields, seed %d", (s
     const times = pool.map((name) => (model.get(name) === 0 ? -1 : (model.get(name) ?? -2)));
     expect(client.call("HPEXPIRETIME", "h", ...fields(pool))).toEqual(times);
   }
+});
+
+test("a command deletes no expired field while very many operations are not applied", () => {
+  const hashes = new Hashes().fill(200);
+  const events = hashes.listen();
+  hashes.node.advance(100);
+  const others = ["MSET", ...pairs(namesOf(50_001))];
+  const replies = hashes.client.pipeline(["MULTI"], others, ["HGET", "h", "f1"], ["HLEN", "h"], ["EXEC"]);
+  expect([replies[4], events()]).toEqual([["OK", null, 1], []]);
+  expect([hashes.ask("HGET h f1"), events()]).toEqual([null, ["hexpired"]]);
 });

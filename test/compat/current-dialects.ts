@@ -1,0 +1,66 @@
+// Differential runs against Redis 8 and Valkey 9. They compare what commands do to data. These servers word some errors differently from
+// each other and from Redis 7.0, so only the first words of errors must be equal. They also describe themselves differently.
+import type { ByteString } from "../../src/base/index";
+import { RdbType } from "../../src/rdb/index";
+import type { TypedReply } from "../../src/resp/index";
+import type { CommandMaker, RandomCommand } from "./command-maker";
+import { isSame } from "./comparison";
+import { REDIS_7_0 } from "./dialect";
+import type { Dialect } from "./dialect";
+import { randomCommand } from "./random/random-commands";
+import { CURRENT_GENERATORS } from "./random/random-current";
+import { isError, itemsOf, render } from "./typed-client";
+
+/** The command by which the times of each command's fields are compared. */
+const TIMES: ReadonlyMap<string, string> = new Map(
+  ["TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"].map((name) => [`H${name}`, name]),
+);
+const DESCRIBING: readonly string[] = ["HELLO", "OBJECT", "XINFO", "PFDEBUG"];
+
+function command(make: CommandMaker): RandomCommand {
+  if (make.random.chance(0.3)) return make.random.pick(CURRENT_GENERATORS)(make);
+  for (;;) {
+    const drawn = randomCommand(make);
+    if (drawn.keys.length > 0 || /^(KEYS|DBSIZE|SELECT|FLUSH)/i.test(drawn.words[0]!)) return drawn;
+  }
+}
+
+/** The difference "shortest-numbers". Fractions are rounded, because coordinates have a fixed number of digits in Redis 7.0. */
+function withPlainNumbers(reply: TypedReply): string {
+  return render(reply).replace(/(?<=[",])-?\d[\d.]*(e[+-]?\d+)?/g, (text) =>
+    String(Number(Number(text).toFixed(10))),
+  );
+}
+
+function isSameToday(words: readonly ByteString[], theirs: TypedReply, mine: TypedReply): boolean {
+  const name = (words[0] ?? "").toUpperCase();
+  const codeOf = (error: TypedReply): string | undefined => render(error).split(" ")[0];
+  if (isError(theirs) || isError(mine)) return codeOf(theirs) === codeOf(mine);
+  if (DESCRIBING.includes(name)) return theirs.type === mine.type;
+  if (/^(B?Z|GEO|EVAL|FCALL)/.test(name) && withPlainNumbers(theirs) === withPlainNumbers(mine)) return true;
+  const ofKey = TIMES.get(name);
+  if (ofKey === undefined || !Array.isArray(theirs.value) || !Array.isArray(mine.value))
+    return isSame(words, theirs, mine);
+  const [expected, found] = [itemsOf(theirs), itemsOf(mine)];
+  return expected.length === found.length && expected.every((time, at) => isSame([ofKey], time, found[at]!));
+}
+
+export const REDIS_8: Dialect = {
+  ...REDIS_7_0,
+  command,
+  malformed: [["GET"], ["HEXPIRE", "h:0", "1"], ["HTTL", "h:0", "FIELDS", "2", "f0"], ["NOSUCH"]],
+  isSame: isSameToday,
+};
+
+export const VALKEY_9: Dialect = {
+  ...REDIS_8,
+  command(make) {
+    for (;;) {
+      const drawn = command(make);
+      // Redis and Basalt find no element at a negative offset, or at the lowest index of a list. Valkey sometimes does.
+      if (!/ LIMIT -|\bL(SET|INDEX) .* -9223372036854775808/i.test(drawn.words.join(" "))) return drawn;
+    }
+  },
+  misplaced: [["UNWATCH"]],
+  restores: (payload) => payload.charCodeAt(0) !== RdbType.hashWithExpiries,
+};

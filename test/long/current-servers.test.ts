@@ -1,0 +1,190 @@
+// Compares Basalt with Redis 8.8 and Valkey 9.1, which come from conda-forge. BASALT_TEST_SEED sets the seed of the random commands, and
+// BASALT_COMPAT_COMMANDS their number.
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { TypedReply } from "../../src/resp/index";
+import { TestedServer } from "../cluster/tested-server";
+import { CompatRun } from "../compat/compat-run";
+import { REDIS_8, VALKEY_9 } from "../compat/current-dialects";
+import { CURRENT_ERRORS, OWN_ERRORS, SLOT_ERRORS } from "../compat/error-texts/current";
+import { errorIn } from "../compat/error-texts/error-client";
+import { POPULATION, wordsOf } from "../compat/error-texts/error-text";
+import { ADDED_COMMANDS } from "../compat/newer-commands";
+import { CURRENT_TAGS } from "../compat/random/random-current";
+import { ReferenceServer, freePort } from "../compat/reference-server";
+import { TypedClient, fieldsOf, itemsOf, render } from "../compat/typed-client";
+import { REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
+import { checker, run } from "./installation/programs";
+
+const MINUTES = 60_000;
+const stops: (() => Promise<void> | void)[] = [];
+
+afterEach(async () => {
+  for (const stop of stops.splice(0).reverse()) await stop();
+});
+
+async function reference(name: "redis-8" | "valkey-9", ...flags: string[]): Promise<ReferenceServer> {
+  const server = await ReferenceServer.start(flags, checker(name));
+  if (server === undefined) throw new Error(`${name} does not run`);
+  stops.push(() => server.stop());
+  return server;
+}
+
+async function basalt(): Promise<{ readonly port: number }> {
+  const server = await TestedServer.start();
+  stops.push(() => server.close());
+  return { port: server.redisPort };
+}
+
+async function connect({ port }: { readonly port: number }): Promise<(line: string) => Promise<TypedReply>> {
+  const client = await TypedClient.connect(port);
+  stops.push(() => client.close());
+  return (line) => client.call(...wordsOf(line));
+}
+
+test.each([
+  ["redis-8", REDIS_8],
+  ["valkey-9", VALKEY_9],
+] as const)(
+  "random commands get the same replies as from %s",
+  async (name, dialect) => {
+    const seed = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1_000_000);
+    const commands = Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 60_000);
+    const compared = new CompatRun(await reference(name), {
+      seed,
+      dialect,
+      commands,
+      restarts: 2,
+      mustCover: [],
+      mustTry: [],
+    });
+    await compared.run();
+    expect(CURRENT_TAGS.filter((tag) => compared.coverage.of(tag).succeeded === 0)).toEqual([]);
+  },
+  20 * MINUTES,
+);
+
+test(
+  "Basalt has every command that both have, and describes the newer ones as Redis does",
+  async () => {
+    const [mine, redis, valkey] = [
+      await connect(await basalt()),
+      await connect(await reference("redis-8")),
+      await connect(await reference("valkey-9")),
+    ];
+    const namesOf = async (ask: typeof mine): Promise<string[]> =>
+      itemsOf(await ask("COMMAND LIST")).map(({ value }) => String(value));
+    const [own, ofValkey] = [await namesOf(mine), await namesOf(valkey)];
+    const missing = (await namesOf(redis)).filter((name) => ofValkey.includes(name) && !own.includes(name));
+    const changeCluster =
+      "addslots addslotsrange bumpepoch delslots delslotsrange failover flushslots forget meet replicate reset set-config-epoch setslot syncslots";
+    expect(missing.sort()).toEqual([
+      ...changeCluster.split(" ").map((name) => `cluster|${name}`),
+      ...["migrate", "module|load", "module|loadex", "module|unload", "psync", "restore-asking"],
+    ]);
+    for (const name of ADDED_COMMANDS.filter((each) => /^(h|msetex|cluster\|slot)/.test(each))) {
+      const described = async (ask: typeof mine): Promise<string[]> => {
+        const documents = fieldsOf([...fieldsOf(await ask(`COMMAND DOCS ${name}`)).values()][0]!);
+        const words = render(documents.get("arguments")!).match(/"token" \S+/g) ?? [];
+        return [render(await ask(`COMMAND INFO ${name}`)), render(documents.get("since")!), ...words];
+      };
+      expect(await described(mine)).toEqual(await described(redis));
+    }
+  },
+  10 * MINUTES,
+);
+
+test(
+  "the newer commands have the errors of Redis",
+  async () => {
+    const alone = await connect(await reference("redis-8"));
+    const inCluster = await connect(
+      await reference("redis-8", "--cluster-enabled", "yes", "--cluster-port", String(await freePort())),
+    );
+    for (const line of POPULATION) await alone(line);
+    const [found, expected]: [unknown[], unknown[]] = [[], []];
+    for (const each of CURRENT_ERRORS) {
+      if (OWN_ERRORS.includes(each) || typeof each.request !== "string") continue;
+      found.push([
+        each.request,
+        errorIn(await (SLOT_ERRORS.includes(each) ? inCluster : alone)(each.request)),
+      ]);
+      expected.push([each.request, each.text]);
+    }
+    expect(found).toEqual(expected);
+  },
+  10 * MINUTES,
+);
+
+test(
+  "the newer commands have the replies and events of Redis",
+  async () => {
+    const lines =
+      `HSETEX h EX 99 FIELDS 3 a 1 b 2 c 3; HEXPIRE h 0 FIELDS 2 a a; HPERSIST h FIELDS 2 b z; HGETEX h PERSIST FIELDS 1 b;
+    HGETEX h EX 99 FIELDS 1 b; HGETEX h PERSIST FIELDS 1 b; HSCAN h 0 MATCH b NOVALUES; OBJECT ENCODING h; HPEXPIRE h 20 FIELDS 1 c; WAIT;
+    HGETDEL h FIELDS 2 b b; HSETEX h EX 0 FIELDS 1 a 1; HSETEX h PX 20 FIELDS 1 a 1; WAIT; EXISTS h; SET s 1; SET s 2 IFEQ 1 EX 99;
+    SET s 3 IFEQ 1; MSETEX 2 s 1 t 2 KEEPTTL; XADD x 1-1 a 1; XADD x 2-1 a 2; XREAD COUNT 5 STREAMS x y + +; XDEL x 2-1; XREAD STREAMS x +;
+    XREAD BLOCK 10 STREAMS y +; CLIENT KILL MAXAGE 999; EVAL "return os.clock() > 0" 0; EVAL "return os.exit == nil" 0`.split(
+        /;\s+/,
+      );
+    const observed = async (server: { readonly port: number }): Promise<string[]> => {
+      const ask = await connect(server);
+      const listener = await TypedClient.connect(server.port);
+      stops.push(() => listener.close());
+      await ask("CONFIG SET notify-keyspace-events KA");
+      await listener.call("PSUBSCRIBE", "__keyspace@*");
+      const replies: string[] = [];
+      for (const line of lines) {
+        // Nobody reads the hash, so the servers have to find its fields by themselves.
+        if (line === "WAIT") await sleep(2500);
+        else replies.push(`${line}: ${render(await ask(line))}`);
+      }
+      await sleep(200);
+      return [
+        ...replies,
+        ...(await listener.pipeline([["QUIT"]])).map(render).filter((text) => text.includes("pmessage")),
+      ];
+    };
+    const [mine, theirs] = await Promise.all([
+      observed(await basalt()),
+      observed(await reference("redis-8")),
+    ]);
+    expect(mine.filter((text) => text.includes("hexpired"))).toHaveLength(2);
+    expect(mine).toEqual(theirs);
+  },
+  10 * MINUTES,
+);
+
+test(
+  "Redis loads an export with expiring fields, and CLUSTER SLOT-STATS counts its keys",
+  async () => {
+    const server = await basalt();
+    const mine = await connect(server);
+    const many = Array.from({ length: 2000 }, (_, i) => `f${i} ${i}`).join(" ");
+    for (const key of ["small", "large"]) {
+      await mine(
+        `HSETEX ${key} PXAT 4000000000123 FIELDS ${key === "small" ? "2 f0 0 f1 1" : `2000 ${many}`}`,
+      );
+      await mine(`HSET ${key} f1 lasting`);
+    }
+    await mine("HSETEX all PXAT 4000000000456 FIELDS 1 f0 0");
+    const directory = temporaryDirectory("export");
+    stops.push(directory.remove);
+    run(REPOSITORY, [
+      "scripts/basalt",
+      "export",
+      join(directory.path, "dump.rdb"),
+      "--server",
+      `redis://127.0.0.1:${server.port}`,
+    ]);
+    const redis = await connect(await reference("redis-8", "--dir", directory.path));
+    while (errorIn(await redis("DBSIZE")) !== undefined) await sleep(20);
+    for (const key of ["small", "large", "all"]) {
+      for (const line of [`HPEXPIRETIME ${key} FIELDS 3 f0 f1 f1999`, `HLEN ${key}`, `PTTL ${key}`])
+        expect([line, render(await redis(line))]).toEqual([line, render(await mine(line))]);
+    }
+    const counted = itemsOf(await mine("CLUSTER SLOT-STATS ORDERBY KEY-COUNT LIMIT 4"));
+    expect(counted.map((slot) => fieldsOf(itemsOf(slot)[1]!).get("key-count")?.value)).toEqual([1, 1, 1, 0]);
+  },
+  10 * MINUTES,
+);
