@@ -8,8 +8,11 @@ import type { LoadRun } from "./http-load";
 /** CI runs on busy machines, so it only finds gross mistakes. */
 export const CI_SHARE_OF_FLOOR = 0.5;
 
-/** V8's compilers are busy for the first five seconds of a load on Basalt. */
-export const WARM_UP_SECONDS = 6;
+/** V8's compilers are busy for the first five seconds of a load on Basalt: these, and the first lead-in. */
+export const WARM_UP_SECONDS = 4;
+
+/** While a server is idle, V8 drops much of its compiled code. So each load of a report begins this long before it is measured. */
+export const LEAD_IN_SECONDS = 2;
 
 /** The runs of each load, in the order of the repetitions. */
 export type Results<Name> = ReadonlyMap<Name, readonly LoadRun[]>;
@@ -64,7 +67,7 @@ export function resultsText<Name extends string>(
   });
   return `${targetTable(targets, figuresIn(results))}
 
-Each load ran for ${seconds} s in each repetition. Ratios were formed within a repetition, and the tables show medians.
+Each load ran for ${LEAD_IN_SECONDS} s in each repetition, and was then measured for ${seconds} s. Ratios were formed within a repetition, and the tables show medians.
 
 | load | requests per second | p99, ms | CPU of the server, µs per request |
 | --- | ---: | ---: | ---: |

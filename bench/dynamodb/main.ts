@@ -5,6 +5,7 @@ import { join } from "node:path";
 import {
   CI_SHARE_OF_FLOOR,
   CONNECTIONS,
+  LEAD_IN_SECONDS,
   WARM_UP_SECONDS,
   holdsInCi,
   measure,
@@ -31,7 +32,7 @@ const CI_LOADS: readonly LoadName[] = ["get", "getBare", "put", "putIndexed", "p
 
 const help = {
   command: "npm run bench:dynamodb",
-  summary: "Measures the DynamoDB API on one node. Takes about five minutes. Writes a report.",
+  summary: "Measures the DynamoDB API on one node. Takes about seven minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "2" },
@@ -68,7 +69,11 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     // The servers compile their hot code meanwhile.
     for (const name of names)
       await session.run(name, options.has("ci") ? CI_WARM_UP_SECONDS : WARM_UP_SECONDS);
-    const look = () => measure(names, repetitions, (name) => session.run(name, seconds));
+    const look = () =>
+      measure(names, repetitions, async (name) => {
+        if (!options.has("ci")) await session.run(name, LEAD_IN_SECONDS);
+        return session.run(name, seconds);
+      });
     if (options.has("ci"))
       return holdsInCi(targets, await look()) || holdsInCi(targets, await look()) ? 0 : 1;
     const text = renderReport(await look(), environment, seconds, largeItems);

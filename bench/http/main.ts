@@ -5,6 +5,7 @@ import { join } from "node:path";
 import {
   CI_SHARE_OF_FLOOR,
   CONNECTIONS,
+  LEAD_IN_SECONDS,
   WARM_UP_SECONDS,
   holdsInCi,
   measure,
@@ -27,7 +28,7 @@ const CI_LOADS = LOAD_NAMES.filter((name) => name !== "setRouted");
 const help = {
   command: "npm run bench:http",
   summary:
-    "Measures the router's HTTP API on one node, and what traces and the console cost. Takes about three minutes. Writes a report.",
+    "Measures the router's HTTP API on one node, and what traces and the console cost. Takes about five minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "2" },
@@ -55,7 +56,11 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const session = await Session.start(children, serverKinds(ROOT).basalt, data.path);
     // The servers compile their hot code meanwhile.
     for (const name of names) await session.run(name, options.has("ci") ? seconds : WARM_UP_SECONDS);
-    const look = () => measure(names, repetitions, (name) => session.run(name, seconds));
+    const look = () =>
+      measure(names, repetitions, async (name) => {
+        if (!options.has("ci")) await session.run(name, LEAD_IN_SECONDS);
+        return session.run(name, seconds);
+      });
     if (options.has("ci"))
       return holdsInCi(targets, await look()) || holdsInCi(targets, await look()) ? 0 : 1;
     const text = `# The router's HTTP API, ${environment.startedAt.slice(0, 10)}
