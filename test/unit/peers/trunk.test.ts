@@ -20,7 +20,7 @@ function trunkInMemory() {
   const socket = Object.assign(new Duplex({ read: () => undefined, write }), { setNoDelay: () => undefined });
   const trunk = new Trunk(socket as unknown as Socket);
   const calls = [1, 2].map((channel) =>
-    trunk.open(channel, { received: (bytes) => heard.push(`${channel} ${bytes}`) }, (reason) =>
+    trunk.open(channel, { received: (bytes) => heard.push(`${channel} ${String(bytes)}`) }, (reason) =>
       heard.push(`${channel} ends: ${reason}`),
     ),
   );

@@ -7,9 +7,13 @@
 //
 // All of these commands are under way at the same time, so any order of them is correct.
 import type { Scheduler } from "../../../../base/index";
-import { MAX_SHARED_COMMANDS } from "./spanning-pipeline";
-import type { PipelinedCommand } from "./spanning-pipeline";
+import type { CommandContext } from "../../table/context";
+import type { QueuedCommand } from "../transaction-state";
 
+type PipelinedCommand = QueuedCommand<CommandContext>;
+
+/** Other clients wait for the keys of a transaction, so it must not take long. */
+export const MAX_SHARED_COMMANDS = 128;
 /** Clients that have just got their replies often send again. The next transaction waits this long for them. */
 const GATHERING_MS = 1;
 

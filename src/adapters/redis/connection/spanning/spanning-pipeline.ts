@@ -13,9 +13,8 @@ import type { Command, CommandContext } from "../../table/context";
 import { refusalOf } from "../admission";
 import { severalGroups, siteOf } from "../command-site";
 import type { ExecutingClient } from "../executing-client";
+import { MAX_SHARED_COMMANDS } from "./hot-keys";
 
-/** Other clients wait for the keys of a transaction, so it must not take long. */
-export const MAX_SHARED_COMMANDS = 128;
 const ASTERISK = 0x2a;
 const LINE_BREAK = "\r\n";
 
