@@ -179,7 +179,13 @@ export class CompatRun {
       ...(before[i] === undefined ? [] : [before[i]]),
       words,
     ]);
-    const [all, mine] = await Promise.all([redis.pipeline(toRedis), basalt.pipeline(commands)]);
+    const oneByOne = async (): Promise<TypedReply[]> => {
+      const answers: TypedReply[] = [];
+      for (const words of toRedis) answers.push(...(await redis.pipeline([words])));
+      return answers;
+    };
+    const theirs = this.options.dialect.takesPipelines ? redis.pipeline(toRedis) : oneByOne();
+    const [all, mine] = await Promise.all([theirs, basalt.pipeline(commands)]);
     const replies: TypedReply[] = [];
     const asked: (TypedReply | undefined)[] = [];
     let from = 0;

@@ -62,5 +62,7 @@ export const VALKEY_9: Dialect = {
     }
   },
   misplaced: [["UNWATCH"]],
+  // Valkey 9.1.0 sometimes stops answering at a long argument in a pipeline.
+  takesPipelines: false,
   restores: (payload) => payload.charCodeAt(0) !== RdbType.hashWithExpiries,
 };

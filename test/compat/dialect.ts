@@ -10,6 +10,8 @@ export interface Dialect {
   readonly malformed: readonly (readonly ByteString[])[];
   /** Commands of transactions that do not abort one when they are sent within it. */
   readonly misplaced: readonly (readonly ByteString[])[];
+  /** False if the server must get one command at a time. */
+  readonly takesPipelines: boolean;
   readonly isSame: typeof isSame;
   /** Whether the server can restore this reply of Basalt's DUMP. */
   readonly restores: (payload: ByteString) => boolean;
@@ -20,6 +22,7 @@ export const REDIS_7_0: Dialect = {
   command: randomCommand,
   malformed: MALFORMED_COMMANDS,
   misplaced: [["MULTI"], ["WATCH", "s:0"], ["UNWATCH"]],
+  takesPipelines: true,
   isSame,
   restores: () => true,
 };
