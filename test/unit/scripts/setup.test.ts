@@ -35,12 +35,24 @@ beforeEach(() => {
   for (const name of ["npm", "g++", "make", "python3", "redis-server", "apt-get"]) program(name, "exit 0");
   symlinkSync(process.execPath, join(bin, "node"));
 
-  for (const name of ["src/cli", "test", "bench", "scripts", "node_modules/typescript/bin"]) {
+  for (const name of [
+    "src/cli",
+    "src/client",
+    "src/console",
+    "test",
+    "bench",
+    "scripts",
+    "node_modules/typescript/bin",
+  ]) {
     mkdirSync(join(checkout, name), { recursive: true });
   }
   copyFileSync(join(REPOSITORY, "scripts", "setup"), join(checkout, "scripts", "setup"));
   file("scripts/build-native", "#!/bin/sh\nexit 0\n");
   chmodSync(join(checkout, "scripts", "build-native"), 0o755);
+  file("scripts/build-console", "#!/bin/sh\nmkdir -p build/console\n: > build/console/index.html\n");
+  chmodSync(join(checkout, "scripts", "build-console"), 0o755);
+  file("src/client/index.ts", "");
+  file("package.json", "{}");
   file("package-lock.json", "one");
   file("tsconfig.json", "{}");
   file("tsconfig.server.json", "{}");
@@ -89,7 +101,7 @@ function setup(...words: string[]): { status: number | null; said: string; stdou
 const quiet = { status: 0, said: "", stdout: "" };
 
 test("the first setup compiles, and the next ones do nothing and print nothing", () => {
-  expect(setup()).toEqual({ ...quiet, said: "setup: compiling TypeScript\n" });
+  expect(setup()).toEqual({ ...quiet, said: "setup: compiling TypeScript\nsetup: bundling the console\n" });
   expect(setup()).toEqual(quiet);
   expect(setup("--tests")).toEqual(quiet);
 });
@@ -115,6 +127,13 @@ test("re-exports become plain properties, even in output that an older setup has
   setup();
   const compiled = readFileSync(join(checkout, "build/src/index.js"), "utf8");
   expect(compiled).toBe('"use strict";\nexports.put = batch_1.$put;\nexports.$of2 = batch_1.$put; // kept\n');
+});
+
+test("a changed console is bundled again", () => {
+  setup();
+  file("src/console/page.css", "");
+  expect(setup().said).toContain("setup: bundling the console\n");
+  expect(setup()).toEqual(quiet);
 });
 
 test("a failed compilation is repeated by the next setup", () => {

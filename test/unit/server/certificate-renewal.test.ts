@@ -62,7 +62,7 @@ function trusting<T extends OwnCertificate>(first: string, filesWith: (authority
   return { given, trust };
 }
 
-/** Whether a server that speaks first accepts this certificate. With TLS 1.3, a refusal comes after the client's handshake. */
+/** Whether a server accepts this certificate, and answers the beginning of HTTP/2. With TLS 1.3, a refusal comes after the client's handshake. */
 function accepts(port: number, name: string): Promise<boolean> {
   const { certificate: cert, key } = ownOf(name);
   const socket = connect({
@@ -73,6 +73,7 @@ function accepts(port: number, name: string): Promise<boolean> {
     rejectUnauthorized: false,
     ALPNProtocols: ["h2"],
   });
+  socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
   return new Promise((resolve) => {
     socket.on("error", () => undefined).once("close", () => resolve(false));
     socket.once("data", () => {
