@@ -260,5 +260,7 @@ test("a second setup waits for the first", () => {
     encoding: "utf8",
   });
   expect(run).toMatchObject({ status: 0, stdout: "" });
-  expect(run.stderr).toBe("setup: waiting for another setup of this checkout\nsetup: compiling TypeScript\n");
+  expect(run.stderr).toBe(
+    "setup: waiting for another setup of this checkout\nsetup: compiling TypeScript\nsetup: bundling the console\n",
+  );
 });
