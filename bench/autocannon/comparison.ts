@@ -11,7 +11,7 @@ export const CI_SHARE_OF_FLOOR = 0.5;
 /** V8's compilers are busy for the first five seconds of a load on Basalt: these, and the first lead-in. */
 export const WARM_UP_SECONDS = 4;
 
-/** While a server is idle, V8 drops much of its compiled code. So each load of a report begins this long before it is measured. */
+/** Each load of a report begins this long before it is measured, so that it inherits nothing from the one before. */
 export const LEAD_IN_SECONDS = 2;
 
 /** The runs of each load, in the order of the repetitions. */

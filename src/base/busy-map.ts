@@ -49,3 +49,25 @@ export class BusyMap<Key, Value> {
     return this.map.values();
   }
 }
+
+/** The same for a set. */
+export class BusySet<Member> {
+  private readonly map = new BusyMap<Member, true>();
+
+  get size(): number {
+    return this.map.size;
+  }
+
+  /** Do not call this during an iteration. */
+  add(member: Member): void {
+    this.map.set(member, true);
+  }
+
+  delete(member: Member): boolean {
+    return this.map.delete(member);
+  }
+
+  [Symbol.iterator](): IterableIterator<Member> {
+    return this.map.keys();
+  }
+}

@@ -34,7 +34,7 @@ export type { ViewedBytes } from "./short-bytes";
 export { SeededRandom } from "./random";
 export type { Clock, Scheduler, TurnPhase } from "./clock";
 export { TurnEndTasks } from "./turn-end-tasks";
-export { BusyMap } from "./busy-map";
+export { BusyMap, BusySet } from "./busy-map";
 export { RingQueue } from "./ring-queue";
 export { WaitingRoom } from "./waiting-room";
 export { LatencyHistogram } from "./latency-histogram";

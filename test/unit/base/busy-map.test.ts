@@ -1,4 +1,4 @@
-import { BusyMap, SeededRandom } from "../../../src/base/index";
+import { BusyMap, BusySet, SeededRandom } from "../../../src/base/index";
 
 test("a busy map has the entries of a plain one, in the same order, however often it moves", () => {
   const random = new SeededRandom(1);
@@ -15,4 +15,13 @@ test("a busy map has the entries of a plain one, in the same order, however ofte
     expect([busy.size, busy.has(key), busy.get(key)]).toEqual([plain.size, plain.has(key), plain.get(key)]);
     expect([...busy.keys(), ...busy.values()]).toEqual([...plain.keys(), ...plain.values()]);
   }
+});
+
+test("a busy set keeps its members while others come and go", () => {
+  const set = new BusySet<number>();
+  for (let member = 0; member < 2000; member++) {
+    set.add(member);
+    if (member % 500 !== 0) expect(set.delete(member)).toBe(true);
+  }
+  expect([set.size, ...set]).toEqual([4, 0, 500, 1000, 1500]);
 });

@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiLogin } from "../../../access/index";
+import { BusySet } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
 import { ACTIONS } from "../actions/all-actions";
 import { DynamoDbApi } from "../dynamodb-api";
@@ -69,7 +70,7 @@ export class DynamoDbServer {
       limits,
       clock,
       statistics,
-      open: new Set(),
+      open: new BusySet(),
       budget: new ReplyBudget(limits.replyBytes),
       unsent: [],
       heldBytes: 0,

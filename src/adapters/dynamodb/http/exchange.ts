@@ -6,7 +6,7 @@
 // A signed request is verified when it begins to run, before its JSON is parsed.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { spanOfRequest, within } from "../../../base/index";
-import type { ByteString, Clock, Span } from "../../../base/index";
+import type { BusySet, ByteString, Clock, Span } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { NamedAction } from "../actions/all-actions";
 import type { Call, Caller } from "../actions/call";
@@ -35,7 +35,7 @@ export interface ExchangeScope {
   readonly limits: ExchangeLimits;
   readonly clock: Clock;
   readonly statistics: CallStatistics;
-  readonly open: Set<Exchange>;
+  readonly open: BusySet<Exchange>;
   readonly budget: ReplyBudget;
   /** The replies of this turn. */
   readonly unsent: (() => void)[];

@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiLogin } from "../../../access/index";
-import { assert } from "../../../base/index";
+import { BusySet, assert } from "../../../base/index";
 import type { Clock, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Method, StatusName } from "./method";
@@ -67,7 +67,7 @@ export class GrpcServer {
     { clock, statistics, tracer, limits = CALL_LIMITS }: GrpcServerOptions,
   ) {
     this.methods = new Map(methods.map((method) => [method.path, method]));
-    this.scope = { limits, clock, statistics, tracer, calls: new Set(), heldBytes: 0 };
+    this.scope = { limits, clock, statistics, tracer, calls: new BusySet(), heldBytes: 0 };
     const checkStalls = (): void => {
       const nowMs = clock.monotonicMs();
       for (const call of this.scope.calls) call.checkStall(nowMs);

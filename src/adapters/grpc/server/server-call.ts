@@ -4,7 +4,7 @@ import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { status as Status } from "@grpc/grpc-js";
 import type { ApiLogin, DeniedCall, User } from "../../../access/index";
 import { putU32, spanOfRequest, within } from "../../../base/index";
-import type { Clock, Span, Tracer } from "../../../base/index";
+import type { BusySet, Clock, Span, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Call, Method, StatusName } from "./method";
 import { PREFIX_BYTES, RequestReader } from "./request-reader";
@@ -25,7 +25,7 @@ export interface CallScope {
   readonly statistics: CallStatistics;
   readonly tracer: Tracer | undefined;
   /** The calls whose streams are open. */
-  readonly calls: Set<ServerCall>;
+  readonly calls: BusySet<ServerCall>;
   heldBytes: number;
 }
 
