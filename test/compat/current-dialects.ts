@@ -21,6 +21,8 @@ function command(make: CommandMaker): RandomCommand {
   if (make.random.chance(0.3)) return make.random.pick(CURRENT_GENERATORS)(make);
   for (;;) {
     const drawn = randomCommand(make);
+    // Both servers sometimes find an element at the lowest or the highest index of a list. Redis 7.0 and Basalt do not.
+    if (/\bL(SET|INDEX) .* -?922337203685477580[78]/is.test(drawn.words.join(" "))) continue;
     if (drawn.keys.length > 0 || /^(KEYS|DBSIZE|SELECT|FLUSH)/i.test(drawn.words[0]!)) return drawn;
   }
 }
@@ -57,8 +59,11 @@ export const VALKEY_9: Dialect = {
   command(make) {
     for (;;) {
       const drawn = command(make);
-      // Redis and Basalt find no element at a negative offset, or at the lowest index of a list. Valkey sometimes does.
-      if (!/ LIMIT -|\bL(SET|INDEX) .* -9223372036854775808/i.test(drawn.words.join(" "))) return drawn;
+      // Valkey alone refuses a bound of scores that is empty, or has a space.
+      const isOddBound = (word: ByteString): boolean => /^\(?(\s|$)|\s$/.test(word);
+      if (/^Z(COUNT|\w*RANGE)/i.test(drawn.words[0]!) && drawn.words.some(isOddBound)) continue;
+      // Redis and Basalt find no element at a negative offset. Valkey sometimes does.
+      if (!/ LIMIT -/i.test(drawn.words.join(" "))) return drawn;
     }
   },
   misplaced: [["UNWATCH"]],
