@@ -37,6 +37,8 @@ export const Level = {
   currentCommands: 4,
   /** The busy lanes of two nodes share a connection. It is enough that these two know it. */
   trunks: 4,
+  /** Signs of life from a node whose JavaScript thread is busy. */
+  busySigns: 4,
 } as const;
 
 /** The highest level that this release can run. */

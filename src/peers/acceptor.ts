@@ -6,6 +6,7 @@ import { BasaltError, errorText } from "../base/index";
 import type { LaneName } from "../proto/index";
 import { SECRET_HEADER, isSameSecret } from "./admin/cluster-secret";
 import type { PortService } from "./admin/unary-service";
+import { busyHandler } from "./busy/busy-call";
 import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
 import type { Identity } from "./handshake";
 import { introductionHandler } from "./introductions";
@@ -24,6 +25,8 @@ import type { TlsFiles } from "../config/index";
 export interface AcceptorOptions {
   readonly identity: Identity;
   readonly introduced: Introduced;
+  /** A sign has come from a busy node. */
+  readonly busy: (node: number) => void;
   /** The lane to a node, and its log. The node may be new. */
   readonly laneTo: (node: number, name: LaneName) => { readonly lane: Lane; readonly log: LinkLog };
   /** For refused streams. Their node ids prove nothing. */
@@ -46,6 +49,7 @@ export class Acceptor {
     this.server.addService(PEER_SERVICE, {
       meet: introductionHandler("meet", identity, introduced, admit),
       join: introductionHandler("join", identity, introduced, admit),
+      busy: busyHandler(identity, options.busy),
     });
     for (const { definition, implementation } of options.services) {
       this.server.addService(definition, implementation);

@@ -47,6 +47,8 @@ export interface NodeLinksOptions {
   readonly received: (batch: PeerBatch) => void;
   /** Raft messages to this node were lost: call `NodeHost.reportUnreachable`. */
   readonly unreachable: (node: number) => void;
+  /** This node lives, but cannot answer at the moment: call `NodeHost.reportBusy`. */
+  readonly busy: (node: number) => void;
   /** A client of another node has sent a command: call `StandIns.run`. */
   readonly forwarded: (request: ForwardedRequest, done: (outcome: ForwardAnswer) => void) => void;
   /** A stand-in is no longer needed: call `StandIns.release`. */
@@ -64,6 +66,8 @@ export interface LinkLimits {
   readonly queuedRaftBytes?: number;
   /** Requests to a node that may be unanswered. */
   readonly unansweredBytes?: number;
+  /** For how long this node says that it is busy. */
+  readonly busyMs?: number;
   readonly strangers?: Partial<StrangerLimits>;
 }
 

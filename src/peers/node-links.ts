@@ -1,11 +1,14 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, each with a queue of its own.
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
+import { Level } from "../base/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";
 import type { LaneName } from "../proto/index";
 import type { PeerBatch, PeerTransport } from "../raft/host/index";
 import { Acceptor } from "./acceptor";
+import { signRoutes } from "./busy/busy-call";
+import { Watchdog } from "./busy/watchdog";
 import { introduce } from "./introductions";
 import type { Introduction, IntroductionPurpose } from "./introductions";
 import type { Identity } from "./handshake";
@@ -26,6 +29,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   private readonly peers = new Map<number, Peer>();
   private readonly identity: Identity;
   private readonly acceptor: Acceptor;
+  private readonly watchdog: Watchdog;
   private listeningPort = 0;
   private isClosed = false;
 
@@ -58,6 +62,10 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     this.acceptor = new Acceptor({
       identity: this.identity,
       introduced,
+      busy: (node) => {
+        // Waiting helps only a node that can be heard afterwards.
+        if (this.peers.get(node)?.urgent.isConnected === true) options.busy(node);
+      },
       laneTo: (node, name) => {
         const peer = this.peer(node);
         return { lane: peer.lane(name), log: peer.log };
@@ -67,6 +75,8 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
       services,
       tls,
     });
+    const routes = () => signRoutes(this.addressesForSigns(), this.identity, tls);
+    this.watchdog = new Watchdog({ routes, logger, maxBusyMs: options.limits?.busyMs });
   }
 
   /** Opens the port. Resolves when other nodes can connect. Connections to them are opened in the background. */
@@ -152,7 +162,14 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   async close(): Promise<void> {
     this.isClosed = true;
     for (const peer of this.peers.values()) peer.close("The node is stopping.");
-    await this.acceptor.close();
+    await Promise.all([this.acceptor.close(), this.watchdog.stop()]);
+  }
+
+  private addressesForSigns(): string[] {
+    if (this.options.levels().clusterLevel < Level.busySigns) return [];
+    return [...this.peers.values()].flatMap(({ urgent, address = "" }) =>
+      urgent.isConnected && URL.canParse(`http://${address}`) ? [address] : [],
+    );
   }
 
   private peer(node: number): Peer {

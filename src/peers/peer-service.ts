@@ -34,6 +34,7 @@ const bytesOnly = {
 export const PEER_SERVICE = {
   meet: { path: "/basalt.peer.v1.Peer/Meet", requestStream: false, responseStream: false, ...bytesOnly },
   join: { path: "/basalt.peer.v1.Peer/Join", requestStream: false, responseStream: false, ...bytesOnly },
+  busy: { path: "/basalt.peer.v1.Peer/Busy", requestStream: false, responseStream: false, ...bytesOnly },
 } as const satisfies ServiceDefinition;
 
 /** For both sides. */

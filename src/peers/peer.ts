@@ -15,6 +15,7 @@ export class Peer {
   readonly commands: CommandLane;
   readonly transactions: TransactionLane;
   readonly log: LinkLog;
+  address: string | undefined;
   private dialling: PeerDialling | undefined;
   private isReporting = false;
   private isClosed = false;
@@ -55,6 +56,7 @@ export class Peer {
 
   /** Opens the streams from this side, if that is this side's task. The node with the higher id opens them. */
   setAddress(address: string): void {
+    this.address = address;
     if (this.identity.nodeId < this.node) return;
     if (this.dialling !== undefined) return this.dialling.setAddress(address);
     const { urgent, identity, log, options } = this;

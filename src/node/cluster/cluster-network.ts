@@ -103,6 +103,7 @@ export class ClusterNetwork {
       logger,
       received: (batch) => host.receive(batch),
       unreachable: (node) => host.reportUnreachable(node),
+      busy: (node) => host.reportBusy(node),
       forwarded: (request, done) => this.serve(request, done),
       transactionRequested: (to, request, done) => options.transactions.serve(to, request, done),
       released: (client) => this.standIns?.release(client),

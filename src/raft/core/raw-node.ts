@@ -145,6 +145,12 @@ export class RawNode {
     if (this.raft.state === StateType.follower) this.raft.electionElapsed = 0;
   }
 
+  /** The same on the leader, for a member. This counts for the next quorum check, but confirms no read. */
+  heardMember(id: NodeId): void {
+    const progress = this.raft.tracker.progress.get(id);
+    if (this.raft.state === StateType.leader && progress !== undefined) progress.recentActive = true;
+  }
+
   /** On the leader: whether the member has the whole log, and was heard from since the last quorum check. */
   hasCaughtUp(id: NodeId): boolean {
     const progress = this.raft.tracker.progress.get(id);

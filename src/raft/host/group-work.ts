@@ -199,6 +199,11 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   }
 
   /** The last messages to this node were lost. */
+  reportBusy(node: NodeId): void {
+    if (this.node.isLeader) this.node.heardMember(memberOn(this.configuration, node));
+    else if (nodeOfReplica(this.node.leader) === node) this.node.heardLeader();
+  }
+
   reportUnreachable(node: NodeId): void {
     if (this.isClosed) return;
     const id = memberOn(this.configuration, node);

@@ -285,6 +285,16 @@ export class NodeHost implements StorageListener {
     return { unsentBytes, missingBytes: this.incoming.missingBytes };
   }
 
+  /**
+   * This node lives, but cannot answer at the moment. Its followers wait another election timeout, and its leaders stay in office.
+   * No lease gets longer.
+   */
+  reportBusy(node: NodeId): void {
+    if (this.stopped) return;
+    this.pulses.reportBusy(node);
+    for (const group of this.groups.values()) group.reportBusy(node);
+  }
+
   /** The last message batches to this node were lost. */
   reportUnreachable(node: NodeId): void {
     if (this.stopped) return;

@@ -1,27 +1,13 @@
-// Commands with half a million arguments or elements run beside a client that sends PING. A leader that stops for half a second loses its
-// leadership, so the report has the longest wait of a PING during each command. No time is asserted.
-import { setTimeout as sleep } from "node:timers/promises";
+// Commands with half a million arguments or elements run beside a client that sends PING. The report has the longest wait of a PING during
+// each command. No time is asserted.
 import { reportLine } from "../../../scripts/test-reporter/report-line";
 import { ReplyError } from "../../../src/resp/index";
 import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
 import { RedisClient } from "../../integration/support/redis-client";
+import { longestWaitMs } from "./longest-wait";
 import { scenariosOf } from "./scenarios";
 
 const COUNT = 500_000;
-
-/** The longest wait for a PING until `reply` has come. */
-async function longestWaitMs(pinger: RedisClient, reply: Promise<unknown>): Promise<number> {
-  const command = { hasEnded: false };
-  void reply.finally(() => (command.hasEnded = true)).catch(() => undefined);
-  let longestMs = 0;
-  while (!command.hasEnded) {
-    const sentMs = performance.now();
-    await pinger.send("PING");
-    longestMs = Math.max(longestMs, performance.now() - sentMs);
-    await sleep(1);
-  }
-  return longestMs;
-}
 
 test.each(Object.entries(scenariosOf(COUNT)))(
   "%s: long commands succeed beside another client",

@@ -22,6 +22,7 @@ export interface LogLine {
 export class Arrivals {
   readonly batches: PeerBatch[] = [];
   readonly unreachable: number[] = [];
+  readonly busy: number[] = [];
   readonly requests: ForwardedRequest[] = [];
   readonly released: ClientName[] = [];
   readonly heard: string[] = [];
@@ -71,6 +72,7 @@ export async function startNode(
     logger: createLogger("info", { write: (line) => arrivals.log.push(JSON.parse(line) as LogLine) }),
     received: (batch) => arrivals.batches.push(batch),
     unreachable: (node) => arrivals.unreachable.push(node),
+    busy: (node) => arrivals.busy.push(node),
     forwarded: (request, done) => {
       arrivals.requests.push(request);
       arrivals.run(request, done);

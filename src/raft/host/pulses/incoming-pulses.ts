@@ -42,6 +42,11 @@ export class IncomingPulses {
     this.heardMs = this.clock.monotonicMs();
   }
 
+  /** The other node is busy. Its next pulse may take a whole election timeout from now. */
+  awaitNext(): void {
+    this.ticksSincePulse = 0;
+  }
+
   /**
    * Call this when the groups have done the work of the turn. The answer must not claim that this node follows in a group
    * that it has just left.

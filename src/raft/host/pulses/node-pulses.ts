@@ -37,6 +37,10 @@ export class NodePulses {
     this.outgoing.get(from)?.heard();
   }
 
+  reportBusy(node: NodeId): void {
+    this.incoming.get(node)?.awaitNext();
+  }
+
   received(from: NodeId, pulse: Pulse, sentMs: number): void {
     const { clock, timing, groupOf } = this.options;
     let pulses = this.incoming.get(from);

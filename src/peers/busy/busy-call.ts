@@ -1,0 +1,44 @@
+// The call `Peer.Busy`, a sign that the caller lives although it sends nothing else. Its metadata names the caller.
+import { status as Status } from "@grpc/grpc-js";
+import type { ServerUnaryCall, sendUnaryData } from "@grpc/grpc-js";
+import type { TlsFiles } from "../../config/index";
+import { SECRET_HEADER, isAuthorized } from "../admin/cluster-secret";
+import type { Identity } from "../handshake";
+import { PEER_SERVICE } from "../peer-service";
+import { SERVER_NAME } from "../tls";
+import type { SignRoutes } from "./watchdog-orders";
+
+const CLUSTER_HEADER = "basalt-cluster";
+const NODE_HEADER = "basalt-node";
+
+export function signRoutes(
+  addresses: readonly string[],
+  { nodeId, clusterId, secret }: Identity,
+  files: TlsFiles | undefined,
+): SignRoutes {
+  const headers = {
+    ":method": "POST",
+    ":path": PEER_SERVICE.busy.path,
+    "content-type": "application/grpc+proto",
+    te: "trailers",
+    [CLUSTER_HEADER]: clusterId,
+    [NODE_HEADER]: String(nodeId),
+    ...(secret !== "" && { [SECRET_HEADER]: secret }),
+  };
+  const tls = files && {
+    servername: SERVER_NAME,
+    cert: String(files.certificate),
+    key: String(files.key),
+    ca: String(files.authority),
+  };
+  return { addresses, headers, tls };
+}
+
+export function busyHandler(identity: Identity, busy: (node: number) => void) {
+  return ({ metadata }: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>): void => {
+    if (!isAuthorized(metadata, identity.secret) || metadata.get(CLUSTER_HEADER)[0] !== identity.clusterId)
+      return answer({ code: Status.PERMISSION_DENIED, details: "The caller is no node of this cluster." });
+    busy(Number(metadata.get(NODE_HEADER)[0]));
+    answer(null, Buffer.alloc(0));
+  };
+}

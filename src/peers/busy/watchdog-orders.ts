@@ -1,0 +1,24 @@
+// What the JavaScript thread tells the watchdog's thread. That thread loads this file, so it imports nothing.
+
+/** The JavaScript thread notes the time this often, and the watchdog reads it as often. */
+export const BEAT_MS = 50;
+
+export interface WatchdogSetup {
+  /** One number in shared memory: `nowMs()` at the last beat of the JavaScript thread. */
+  readonly lastBeat: BigInt64Array;
+  /** A thread without a beat for longer counts as hung. */
+  readonly maxBusyMs: number;
+}
+
+/** How to send signs. Each of these messages replaces the one before. */
+export interface SignRoutes {
+  /** Of the connected nodes, as "host:port". */
+  readonly addresses: readonly string[];
+  readonly headers: Readonly<Record<string, string>>;
+  readonly tls: Readonly<Record<"servername" | "cert" | "key" | "ca", string>> | undefined;
+}
+
+/** A monotonic clock that all threads share. */
+export function nowMs(): bigint {
+  return process.hrtime.bigint() / 1_000_000n;
+}
