@@ -250,6 +250,12 @@ export class Batch implements ViewedBytes {
     this.changedElements.collect(this, lower, upper, prefixBytes, found);
   }
 
+  /** Adds the numbers of changed elements under `prefix` to `counts`, by the first byte of their sub-keys. */
+  countElements(prefix: ByteString, counts: Uint32Array): void {
+    if (this.operationCount > 0)
+      (this.changedElements ??= new ChangedElements()).countByByte(this, prefix, counts);
+  }
+
   /** Adds the changed plain rows in [lower, upper) to `found`. */
   collectPlainRows(lower: ByteString, upper: ByteString, found: Set<ByteString>): void {
     if (this.operationCount === 0) return;

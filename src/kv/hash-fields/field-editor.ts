@@ -38,7 +38,9 @@ type Fields = Map<ByteString, Field>;
 
 /** A hash that is about to be created. */
 const NO_FIELDS = { type: ValueType.hash, encoding: ValueEncoding.packed, expiryMs: 0, length: 0, rest: "" };
-const LAST_ROWS = { maxRows: 64, maxBytes: 256 * 1024, reverse: true } as const;
+/** Every page costs a pass over all unapplied changes of the hash. So pages grow while they find only rows that were just deleted. */
+const PAGE_ROWS = { first: 64, factor: 8, most: 32_768 } as const;
+const PAGE_BYTES = 4 * 1024 * 1024;
 
 export class FieldEditor {
   private readonly changed = new Set<ByteString>();
@@ -147,12 +149,18 @@ export class FieldEditor {
     removed: ReadonlySet<ByteString>,
   ): { readonly ms: number; readonly hash: number } | null | NotReady {
     const lower = floorMs >= times.firstMs ? rows.inOrder(floorMs + 1) : rows.first(times);
+    let maxRows: number = PAGE_ROWS.first;
     for (let upper: ByteString | undefined = rows.inOrder(times.lastMs + 1); upper !== undefined;) {
-      const page: Page | NotReady = this.session.scan(lower, upper, LAST_ROWS);
+      const page: Page | NotReady = this.session.scan(lower, upper, {
+        maxRows,
+        maxBytes: PAGE_BYTES,
+        reverse: true,
+      });
       if (page === notReady) return notReady;
       const last = page.keys.find((key) => !removed.has(key));
       if (last !== undefined) return rows.partsOf(last);
       upper = page.next;
+      maxRows = Math.min(PAGE_ROWS.factor * maxRows, PAGE_ROWS.most);
     }
     return null;
   }

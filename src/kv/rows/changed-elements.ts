@@ -63,6 +63,12 @@ export class ChangedElements {
       found.add(plainRows[at]!);
   }
 
+  /** Adds the numbers of changed keys under an element prefix to `counts`, by the byte that follows it. */
+  countByByte(operations: Operations, prefix: ByteString, counts: Uint32Array): void {
+    if (this.length < operations.length) this.extend(operations);
+    for (const [byte, { length }] of this.collections.get(prefix) ?? []) counts[byte]! += length;
+  }
+
   /** The operations from `length` on were taken back, and others may follow in their place. */
   truncate(length: number, operationCount: number): void {
     if (this.length <= length) return;

@@ -43,6 +43,7 @@ import {
   elementPrefixLength,
   headerKey,
   isPlainRow,
+  u32String,
   userKeyOfHeader,
 } from "../../storage/index";
 import type { Batch } from "../batches/batch";
@@ -56,6 +57,9 @@ const BACKLOG_MAX_OPERATIONS = 4096;
 const BACKLOG_MAX_BYTES = 8 * 1024 * 1024;
 /** A longer value of an element is not copied out of its batch, and not cached. */
 const LONG_VALUE_BYTES = 4096;
+
+/** A page of a hash or set takes about this many changed rows at most. */
+const MAX_ROWS_A_PAGE = 20_000;
 
 interface RangeDeletion {
   readonly lower: ByteString;
@@ -248,6 +252,26 @@ export class Overlay {
       }
     }
     return rows;
+  }
+
+  /**
+   * Where a page of [lower, upper) must end, so that `rowsIn` does not stop the node after a huge HSET or SADD. Undefined if it need not
+   * end early. Only sub-keys that begin with a hash are spread evenly enough to be divided.
+   */
+  earlyEnd(lower: ByteString, upper: ByteString): ByteString | undefined {
+    const prefix = this.operationCount > MAX_ROWS_A_PAGE ? collectionOf(lower, upper) : undefined;
+    if (prefix === undefined) return undefined;
+    const first = lower.length > prefix.length ? lower.charCodeAt(prefix.length) : 0;
+    const last = upper.startsWith(prefix) ? upper.charCodeAt(prefix.length) : 0xff;
+    if (last - first < 2) return undefined;
+    this.indexAll();
+    const counts = new Uint32Array(256);
+    for (let i = 0; i < this.unapplied.length; i++) this.unapplied.at(i)!.countElements(prefix, counts);
+    this.open.countElements(prefix, counts);
+    if (counts.includes(0)) return undefined;
+    for (let byte = first, rows = 0; byte + 1 < last; byte++)
+      if ((rows += counts[byte]!) >= MAX_ROWS_A_PAGE) return prefix + u32String((byte + 1) * 2 ** 24);
+    return undefined;
   }
 
   /** Whether a range deletion in the view hides storage's row. Only for keys that `rowsIn` did not return. */

@@ -48,6 +48,12 @@ export function mergeScan(
     if (reverse) from = last;
     else to = last + "\0";
   }
+  const end = reverse ? undefined : overlay.earlyEnd(from, to);
+  if (end !== undefined) {
+    const keys = page.keys.filter((key) => key < end);
+    const shorter = { keys, values: page.values.slice(0, keys.length), done: true };
+    return { ...mergeScan(overlay, committed, lower, end, limits, shorter), next: end };
+  }
   const next = page.done || last === undefined ? undefined : reverse ? from : to;
 
   const overlaid = overlay.rowsIn(from, to, committed);

@@ -259,3 +259,22 @@ test("a command deletes no expired field while very many operations are not appl
   expect([replies[4], events()]).toEqual([["OK", null, 1], []]);
   expect([hashes.ask("HGET h f1"), events()]).toEqual([null, ["hexpired"]]);
 });
+
+test("scans among very many changed fields that are not applied miss none, and find the last time", () => {
+  const hashes = new Hashes().fill(2000);
+  const [many, gone] = [namesOf(25_000, "new"), namesOf(2000).slice(5)];
+  hashes.client.call("HPEXPIRE", "h", 50, ...fields(namesOf(5)));
+  const replies = hashes.client.pipeline(
+    ["MULTI"],
+    ["HDEL", "h", ...gone],
+    ["HSET", "h", ...pairs(many)],
+    ["HKEYS", "h"],
+    ["HDEL", "h", "kept", ...many],
+    ["EXEC"],
+  );
+  expect(sorted((replies[5] as Reply[])[2]!)).toEqual(["kept", ...namesOf(5), ...many].sort());
+  hashes.node.advance(49);
+  expect(hashes.ask("EXISTS h")).toBe(1);
+  hashes.node.advance(1);
+  expect(hashes.ask("EXISTS h")).toBe(0);
+});
