@@ -52,6 +52,7 @@ export type { ReadView } from "./long/owned-view";
 export type { SlotRange } from "./reader";
 export { hasUsableReplica, holdsReplica } from "./placement";
 export { READ_ONLY_ROW, ReadOnlyGroups, decodeReadOnly, encodeReadOnly } from "./read-only-groups";
+export { nextExpiryOf } from "./hash-fields/expired-fields";
 export { FieldEditor } from "./hash-fields/field-editor";
 export { HashBuilder } from "./hash-fields/hash-builder";
 export { counted, eachField, expiriesOf, liveHashOf } from "./hash-fields/live-fields";

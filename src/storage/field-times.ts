@@ -98,19 +98,13 @@ export function withFieldTime(times: FieldTimes, ms: number, hash = 0): FieldTim
 }
 
 /** The earlier of two expiries, where 0 means never. */
-function earlierOf(a: number, b: number): number {
+export function earlierOf(a: number, b: number): number {
   return a === 0 || b === 0 ? a + b : Math.min(a, b);
 }
 
 /** The first time at which the key or one of its fields may expire. 0 if none does. */
 export function firstExpiryOf(header: ValueHeader): number {
   return hasFieldTimes(header) ? earlierOf(header.expiryMs, fieldTimesOf(header).firstMs) : header.expiryMs;
-}
-
-/** The next time at which a live key changes by itself, as far as its header tells. 0 if it never does. */
-export function nextExpiryOf(header: ValueHeader, nowMs: number): number {
-  const firstMs = firstExpiryOf(header);
-  return firstMs > nowMs ? firstMs : header.expiryMs;
 }
 
 /** The expiry that TTL shows. 0 if there is none. */

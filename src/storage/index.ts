@@ -135,12 +135,12 @@ export type { ValueHeader } from "./value-header";
 export {
   FieldRows,
   companionOf,
+  earlierOf,
   fieldTimesOf,
   firstExpiryOf,
   hasFieldTimes,
   hashInRows,
   keyExpiryOf,
-  nextExpiryOf,
   noFieldTimes,
   owningVersion,
   packedExpiries,

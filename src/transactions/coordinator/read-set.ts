@@ -27,6 +27,7 @@ import {
   Space,
   databaseOfKey,
   decodeValueHeader,
+  firstExpiryOf,
   isPlainRow,
   metaKey,
   notInMemory,
@@ -112,6 +113,8 @@ export class ReadSet implements RowStorage {
   private beganMs: number | undefined;
   /** A key counts as expired although its group shows it. So the time must be logged before the reply is sent. */
   hidesExpired = false;
+  /** The present evaluation has read a hash with a field that has expired since `judgedMs`. It must run again. */
+  showsExpired = false;
 
   constructor(private readonly scope: ReadSetScope) {}
 
@@ -120,6 +123,7 @@ export class ReadSet implements RowStorage {
     if (this.hasEarlyRows && this.isWatching) this.forgetUnkeyed();
     this.lateHeaders.clear();
     this.guesses.clear();
+    this.showsExpired = false;
     this.guessing = guessing;
     this.beganMs = this.clock.ms;
   }
@@ -327,7 +331,11 @@ export class ReadSet implements RowStorage {
   private addHeader(key: ByteString, value: ByteString | null): void {
     this.isWatching = true;
     this.lateHeaders.add(key);
-    this.add(key, value, value === null || isPlainRow(key) ? 0 : decodeValueHeader(value).expiryMs);
+    if (value === null || isPlainRow(key)) return this.add(key, value, 0);
+    const header = decodeValueHeader(value);
+    const firstMs = firstExpiryOf(header);
+    this.showsExpired ||= firstMs > this.judgedMs && firstMs <= this.clock.ms;
+    this.add(key, value, header.expiryMs);
   }
 
   private add(key: ByteString, value: ByteString | null, expiryMs: number): void {

@@ -7,8 +7,8 @@
 // does, locks all of them. These locks are only in the leader's memory. They let others read, but not write.
 import { assert } from "../../base/index";
 import type { ByteString, Clock, Scheduler } from "../../base/index";
-import { Space, hasElementRows, nextExpiryOf } from "../../storage/index";
-import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, notReady } from "../../kv/index";
+import { Space, earlierOf, hasElementRows, hasFieldTimes } from "../../storage/index";
+import { KeyLock, PLAIN_DATABASE, PLAIN_PHYSICAL, Watcher, nextExpiryOf, notReady } from "../../kv/index";
 import type { NotReady, Session } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Answer, GroupWrites } from "./group-writes";
@@ -38,6 +38,8 @@ interface AttemptReads {
   readonly locks: KeyLock[];
   /** Only WATCH has read so far. */
   isWatch: boolean;
+  /** The first time at which a key or field expires that WATCH has seen. 0 if there is none. */
+  watchEndsMs: number;
   heardMs: number;
   /** The last batch on which a tentative answer rests. */
   sequence: number;
@@ -47,6 +49,8 @@ interface AttemptReads {
 interface SeenHeader {
   readonly value: ByteString;
   readonly expiryMs: number;
+  /** Only for a hash whose fields expire: the next time at which it changes by itself, or 0. */
+  readonly changesMs?: number;
 }
 
 type RowsAnswer = Extract<TransactionAnswer, { kind: "rows" }>;
@@ -164,7 +168,7 @@ export class TransactionReads {
     const name = nameOf(attempt);
     let reads = this.attempts.get(name);
     if (reads === undefined) {
-      reads = { watcher: new Watcher(true), locks: [], isWatch, heardMs: 0, sequence: 0 };
+      reads = { watcher: new Watcher(true), locks: [], isWatch, watchEndsMs: 0, heardMs: 0, sequence: 0 };
       this.attempts.set(name, reads);
     }
     reads.heardMs = this.scope.clock.monotonicMs();
@@ -179,7 +183,8 @@ export class TransactionReads {
     const reads = this.attempts.get(nameOf(attempt));
     if (reads === undefined || reads.watcher.touched) return undefined;
     reads.heardMs = this.scope.clock.monotonicMs();
-    const { watcher } = reads;
+    const { watcher, watchEndsMs } = reads;
+    if (watchEndsMs !== 0 && watchEndsMs <= nowMs) return undefined;
     const hasExpired = watcher.keys.some(({ seen }) => {
       const expiryMs = seen === null ? 0 : seen.expiryMs;
       return expiryMs > judgedMs && expiryMs <= nowMs;
@@ -255,13 +260,31 @@ export class TransactionReads {
     session: Session,
     headers: readonly (SeenHeader | null)[],
   ): void {
-    const { watcher } = this.of(attempt, isWatch);
+    const reads = this.of(attempt, isWatch);
+    const { watcher, locks } = reads;
+    const isLocked = locks.length > 0;
+    if (isLocked && headers.some((header) => header?.changesMs !== undefined)) this.stopViews(attempt);
     keys.forEach(({ database, userKey }, at) => {
       const header = headers[at]!;
-      const seen = header === null ? null : { expiryMs: header.expiryMs };
+      const seen =
+        header === null
+          ? null
+          : { expiryMs: isLocked ? header.expiryMs : (header.changesMs ?? header.expiryMs) };
+      if (isWatch && seen !== null) reads.watchEndsMs = earlierOf(reads.watchEndsMs, seen.expiryMs);
       const physical = database === PLAIN_DATABASE ? PLAIN_PHYSICAL : session.database(database);
       this.scope.writes.evaluator.watches.watch(watcher, { logical: database, userKey, seen, physical });
     });
+  }
+
+  /**
+   * If a field expires every millisecond, no attempt would be fast enough. So one that has locked the hash is not refused for that.
+   * Instead, nobody sees a field go: commands wait for the lock of the key, and pinned views for this one.
+   */
+  private stopViews(attempt: Attempt): void {
+    if (this.expiryOfOthers(attempt) === ANY_TIME) return;
+    const lock = new KeyLock({ attempt, keys: [], locksAll: false, expiresMs: ANY_TIME });
+    this.scope.writes.evaluator.locks.add(lock);
+    this.of(attempt).locks.push(lock);
   }
 }
 
@@ -274,13 +297,17 @@ function headerOf(
     const row = session.get(userKey);
     return row === notReady || row === null ? row : { value: row, expiryMs: 0 };
   }
-  const header = session.header(session.database(database), userKey);
+  const physical = session.database(database);
+  const header = session.header(physical, userKey);
   if (header === notReady || header === null) return header;
   // Elements change without their header, and the client reads them from committed data. So WATCH waits for all earlier writes.
   if (isWatch && hasElementRows(header)) session.observeAll();
   const { value } = header;
   assert(value !== null, "a live header has a value");
-  return { value, expiryMs: nextExpiryOf(header, session.nowMs) };
+  const { expiryMs } = header;
+  if (!hasFieldTimes(header)) return { value, expiryMs };
+  const changesMs = nextExpiryOf(session, { database: physical, key: userKey, header });
+  return changesMs === notReady ? notReady : { value, expiryMs, changesMs };
 }
 
 function areReady<T>(answers: T[]): answers is Exclude<T, NotReady>[] {

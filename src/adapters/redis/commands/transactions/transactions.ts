@@ -1,8 +1,8 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. EXEC is one evaluation: its commands see one another's effects. Other
 // clients see all effects or none, because they are logged in one batch.
-import { loaded, notReady } from "../../../../kv/index";
+import { loaded, nextExpiryOf, notReady } from "../../../../kv/index";
 import type { NotReady, Savepoint, Session, Steps, WatchedKey } from "../../../../kv/index";
-import { hasElementRows, nextExpiryOf } from "../../../../storage/index";
+import { hasElementRows } from "../../../../storage/index";
 import {
   ERR_DISCARD_WITHOUT_MULTI,
   ERR_EXEC_ABORTED,
@@ -50,8 +50,10 @@ function watch(context: CommandContext): void | NotReady | Steps {
       // be committed yet. After this reply, a read of committed state must not show anything older than WATCH has seen.
       // So the reply waits for all earlier writes.
       if (header !== null && hasElementRows(header)) session.observeAll();
-      const seen = header === null ? null : { expiryMs: nextExpiryOf(header, session.nowMs) };
-      keys.push({ logical, physical, userKey, seen });
+      const expiryMs =
+        header === null ? 0 : nextExpiryOf(session, { database: physical, key: userKey, header });
+      if (expiryMs !== notReady)
+        keys.push({ logical, physical, userKey, seen: header === null ? null : { expiryMs } });
     }
     if (keys.length < to - from) return notReady;
     const watcher = connection.transaction.watch();
