@@ -66,8 +66,6 @@ export interface LinkLimits {
   readonly queuedRaftBytes?: number;
   /** Requests to a node that may be unanswered. */
   readonly unansweredBytes?: number;
-  /** For how long this node says that it is busy. */
-  readonly busyMs?: number;
   readonly strangers?: Partial<StrangerLimits>;
 }
 

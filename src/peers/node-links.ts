@@ -76,7 +76,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
       tls,
     });
     const routes = () => signRoutes(this.addressesForSigns(), this.identity, tls);
-    this.watchdog = new Watchdog({ routes, logger, maxBusyMs: options.limits?.busyMs });
+    this.watchdog = new Watchdog({ routes, logger });
   }
 
   /** Opens the port. Resolves when other nodes can connect. Connections to them are opened in the background. */

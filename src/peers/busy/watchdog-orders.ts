@@ -3,13 +3,6 @@
 /** The JavaScript thread notes the time this often, and the watchdog reads it as often. */
 export const BEAT_MS = 50;
 
-export interface WatchdogSetup {
-  /** One number in shared memory: `nowMs()` at the last beat of the JavaScript thread. */
-  readonly lastBeat: BigInt64Array;
-  /** A thread without a beat for longer counts as hung. */
-  readonly maxBusyMs: number;
-}
-
 /** How to send signs. Each of these messages replaces the one before. */
 export interface SignRoutes {
   /** Of the connected nodes, as "host:port". */

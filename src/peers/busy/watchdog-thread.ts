@@ -5,63 +5,76 @@ import { connect } from "node:http2";
 import type { ClientHttp2Session } from "node:http2";
 import { parentPort, workerData } from "node:worker_threads";
 import { BEAT_MS, nowMs } from "./watchdog-orders";
-import type { SignRoutes, WatchdogSetup } from "./watchdog-orders";
+import type { SignRoutes } from "./watchdog-orders";
 
 /** The last heartbeat may have left 100 ms before the last beat. So the first sign has 200 ms to arrive before an election can begin. */
 const BUSY_AFTER_MS = 100;
+/** Then the thread counts as hung. Lanes end after five to ten seconds without an answer to their pings, so more would not help. */
+const MAX_BUSY_MS = 5000;
 const SIGN_EVERY_MS = 90;
 /** A gRPC message without fields. */
 const EMPTY_MESSAGE = Buffer.alloc(5);
 
-const { lastBeat, maxBusyMs } = workerData as WatchdogSetup;
-/** Opened for the first sign, and kept for later ones. */
-const sessions = new Map<string, ClientHttp2Session>();
-/** A node that is busy itself finds one waiting sign, not fifty. */
-const unanswered = new WeakSet<ClientHttp2Session>();
-let routes: SignRoutes = { addresses: [], headers: {}, tls: undefined };
-let lastSign = 0n;
+class Signs {
+  /** Opened for the first sign, and kept for later ones. */
+  private readonly sessions = new Map<string, ClientHttp2Session>();
+  /** A node that is busy itself finds one waiting sign, not fifty. */
+  private readonly unanswered = new WeakSet<ClientHttp2Session>();
+  private routes: SignRoutes = { addresses: [], headers: {}, tls: undefined };
+  private lastSign = 0n;
 
-function sessionTo(address: string): ClientHttp2Session {
-  const known = sessions.get(address);
-  if (known !== undefined && !known.closed && !known.destroyed) return known;
-  const { tls } = routes;
-  const session =
-    tls === undefined
-      ? connect(`http://${address}`)
-      : connect(`https://${address}`, { ...tls, checkServerIdentity: () => undefined });
-  // The next sign connects again. The lanes to the same address log what is wrong with it.
-  session.on("error", () => session.destroy());
-  sessions.set(address, session);
-  return session;
-}
+  /** `lastBeat` is one number in shared memory: `nowMs()` at the last beat of the JavaScript thread. */
+  constructor(private readonly lastBeat: BigInt64Array) {}
 
-function sendSign(address: string): void {
-  const session = sessionTo(address);
-  if (unanswered.has(session)) return;
-  unanswered.add(session);
-  const limit = setTimeout(() => session.destroy(), maxBusyMs);
-  const call = session.request(routes.headers);
-  call.on("error", () => session.destroy());
-  call.on("close", () => {
-    clearTimeout(limit);
-    unanswered.delete(session);
-  });
-  call.resume().end(EMPTY_MESSAGE);
-}
-
-parentPort?.on("message", (next: SignRoutes) => {
-  routes = next;
-  for (const [address, session] of sessions) {
-    if (routes.addresses.includes(address)) continue;
-    session.destroy();
-    sessions.delete(address);
+  setRoutes(routes: SignRoutes): void {
+    this.routes = routes;
+    for (const [address, session] of this.sessions) {
+      if (routes.addresses.includes(address)) continue;
+      session.destroy();
+      this.sessions.delete(address);
+    }
   }
-});
 
-setInterval(() => {
-  const now = nowMs();
-  const busyMs = now - Atomics.load(lastBeat, 0);
-  if (busyMs < BUSY_AFTER_MS || busyMs > maxBusyMs || now - lastSign < SIGN_EVERY_MS) return;
-  lastSign = now;
-  for (const address of routes.addresses) sendSign(address);
-}, BEAT_MS);
+  sendIfBusy(): void {
+    const now = nowMs();
+    const busyMs = now - Atomics.load(this.lastBeat, 0);
+    if (busyMs < BUSY_AFTER_MS || busyMs > MAX_BUSY_MS || now - this.lastSign < SIGN_EVERY_MS) return;
+    this.lastSign = now;
+    for (const address of this.routes.addresses) this.send(this.sessionTo(address));
+  }
+
+  private sessionTo(address: string): ClientHttp2Session {
+    const known = this.sessions.get(address);
+    if (known !== undefined && !known.closed && !known.destroyed) return known;
+    const { tls } = this.routes;
+    const session =
+      tls === undefined
+        ? connect(`http://${address}`)
+        : connect(`https://${address}`, { ...tls, checkServerIdentity: () => undefined });
+    // The next sign connects again. The lanes to the same address log what is wrong with it.
+    session.on("error", () => session.destroy());
+    this.sessions.set(address, session);
+    return session;
+  }
+
+  private send(session: ClientHttp2Session): void {
+    if (this.unanswered.has(session)) return;
+    this.unanswered.add(session);
+    const limit = setTimeout(() => session.destroy(), MAX_BUSY_MS);
+    const call = session.request(this.routes.headers);
+    call.on("error", () => session.destroy());
+    call.on("close", () => {
+      clearTimeout(limit);
+      this.unanswered.delete(session);
+    });
+    call.resume().end(EMPTY_MESSAGE);
+  }
+}
+
+function main(): void {
+  const signs = new Signs(workerData as BigInt64Array);
+  parentPort?.on("message", (routes: SignRoutes) => signs.setRoutes(routes));
+  setInterval(() => signs.sendIfBusy(), BEAT_MS);
+}
+
+main();

@@ -5,17 +5,13 @@ import { Worker } from "node:worker_threads";
 import { errorText } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { BEAT_MS, nowMs } from "./watchdog-orders";
-import type { SignRoutes, WatchdogSetup } from "./watchdog-orders";
+import type { SignRoutes } from "./watchdog-orders";
 
-/** Lanes end after five to ten seconds without an answer to their pings, so a longer time would not help. */
-const MAX_BUSY_MS = 5000;
 const ROUTES_EVERY_MS = 1000;
 
 export interface WatchdogOptions {
   readonly routes: () => SignRoutes;
   readonly logger: Logger;
-  /** For tests. */
-  readonly maxBusyMs?: number | undefined;
 }
 
 export class Watchdog {
@@ -50,8 +46,7 @@ export class Watchdog {
     const { lastBeat } = this;
     const beat = (): void => void Atomics.store(lastBeat, 0, nowMs());
     beat();
-    const workerData: WatchdogSetup = { lastBeat, maxBusyMs: this.options.maxBusyMs ?? MAX_BUSY_MS };
-    const thread = new Worker(join(__dirname, "watchdog-thread.js"), { workerData });
+    const thread = new Worker(join(__dirname, "watchdog-thread.js"), { workerData: lastBeat });
     thread.on("error", (error) => this.failed(error)).unref();
     this.beats = setInterval(beat, BEAT_MS).unref();
     return thread;

@@ -20,7 +20,7 @@ function only(count: number, scenario: string, ...names: string[]): LongCommand[
 }
 
 const COMMANDS: Readonly<Record<string, () => readonly LongCommand[]>> = {
-  "keys of all shards": () => only(100_000, "strings", "MSET", "MGET", "DEL"),
+  "keys of all shards": () => only(500_000, "strings", "MSET", "MGET", "DEL"),
   "blocking commands": () => [
     [["BZPOPMIN"], () => [...Array.from({ length: 500_000 }, (_, at) => `{tag}${at}`), 0.01]],
     [
@@ -28,7 +28,7 @@ const COMMANDS: Readonly<Record<string, () => readonly LongCommand[]>> = {
       () => Array.from({ length: 1_000_000 }, (_, at) => (at < 500_000 ? `{tag}${at}` : 0)),
     ],
   ],
-  "fields that expire": () => only(200_000, "times to live", "HSETEX", "HGETDEL"),
+  "fields that expire": () => only(500_000, "times to live", "HSETEX", "HGETDEL"),
   scripts: () => only(500_000, "long scripts", "HSET", "EVAL"),
 };
 
