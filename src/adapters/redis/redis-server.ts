@@ -1,26 +1,23 @@
-// The Redis server of a node. It accepts connections and keeps the list of clients. Commands find everything here that
+// The Redis server of a node. It puts its parts together, and opens and closes its ports. Commands find everything here that
 // they need besides their data: settings, statistics, subscriptions, monitors.
 import { randomBytes } from "node:crypto";
 import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
 import { LeaderWaits } from "../../dispatch/index";
-import type { Retries, Receiver } from "../../dispatch/index";
+import type { Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import { Coordinator } from "../../transactions/index";
 import { SinglePlacement } from "../../kv/index";
-import type { ClientName } from "../../dispatch/index";
 import type { Evaluator, Placement } from "../../kv/index";
 import type { OutputBlockPool, ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import { AccessControl } from "./access/access-control";
 import { MissedChanges } from "./access/missed-changes";
+import { ClientList } from "./client-list";
 import { ClientPause } from "./clients/client-pause";
-import { ClientWatch } from "./clients/client-watch";
-import { isDenied } from "./clients/protected-mode";
 import { UserConnections } from "./clients/user-connections";
 import { drain } from "./clients/draining";
 import { PushedOutput } from "./clients/pushed-output";
-import { RefusedClients } from "./clients/refused-clients";
-import { Strangers } from "./clients/strangers";
+import type { Strangers } from "./clients/strangers";
 import { Monitors } from "./clients/monitors";
 import { Broadcasts } from "./cluster/broadcasts";
 import { CatchUp } from "./cluster/catch-up";
@@ -28,31 +25,27 @@ import { Confirmations } from "./cluster/confirmations";
 import { Failover } from "./cluster/failover";
 import { LoneNode } from "./cluster/lone-node";
 import { MasterNames } from "./cluster/master-names";
-import { PeerUpkeep } from "./cluster/peer-upkeep";
 import { deliver } from "./cluster/received-messages";
 import { SlotMap } from "./cluster/slot-map";
 import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
-import type { Command } from "./table/command";
 import type { CommandTable } from "./table/command-table";
 import { HotKeys } from "./connection/spanning/hot-keys";
-import { Connection } from "./connection/connection";
+import type { Connection } from "./connection/connection";
 import type { ConnectionServer } from "./connection/executing-client";
-import type { ClientContext, CommandContext, ServerStatistics, ShutdownRequest } from "./table/context";
-import { ERR_DENIED, ERR_MAX_CLIENTS } from "./dispatch-errors";
+import type { ClientContext, CommandContext, ShutdownRequest } from "./table/context";
 import { Checkpoints } from "./accounting/checkpoints";
 import { CommandAccounting } from "./accounting/command-accounting";
 import { UNMEASURED_DISK } from "./accounting/disk-space";
 import type { DiskSpace } from "./accounting/disk-space";
-import { memoryFigures } from "./accounting/memory-figures";
 import { placeholderCommand } from "./accounting/placeholder-command";
+import { newStatistics, resetStatistics } from "./accounting/server-statistics";
 import { TrafficRates } from "./accounting/traffic-rates";
 import type { DocumentedCommand } from "./documentation/documented-command";
 import { documentation } from "./documentation/index";
-import { Repetition } from "./connection/recovery/repetition";
-import type { KeptCommand } from "./connection/replies/reply-gate";
+import type { Repetition } from "./connection/recovery/repetition";
 import { CommandForwarder } from "./forwarding/command-forwarder";
-import { StandIn } from "./forwarding/stand-in";
+import type { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import { VIEW_SERVICE } from "./keyspace/view-messages";
 import { ViewService } from "./keyspace/view-service";
@@ -60,6 +53,7 @@ import type { LiveSettings } from "./parameters/live-settings";
 import { ParameterRegistry } from "./parameters/parameter-registry";
 import { redisParameters } from "./parameters/redis-parameters";
 import { SharedSettings } from "./parameters/shared-settings";
+import { PeriodicWork } from "./periodic-work";
 import { RandomPools } from "./commands/collections/random-pools";
 import { KeySampler } from "./commands/keyspace/key-sampler";
 import { Notifications } from "./pubsub/notifications";
@@ -78,9 +72,6 @@ import type { ClientSocket, Listener, SocketHandler, TlsCertificates } from "./s
 
 /** How long a clean stop waits for commands under way and for clients. */
 const CLOSING_MS = 2000;
-
-const SAMPLE_MS = 100;
-const SAMPLES_PER_MEMORY_LOOK = 20;
 
 export class RedisServer implements ConnectionServer {
   readonly evaluator: Evaluator;
@@ -135,17 +126,7 @@ export class RedisServer implements ConnectionServer {
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();
   readonly random: SeededRandom;
-  readonly statistics: ServerStatistics = {
-    commandsTotal: 0,
-    connectionsTotal: 0,
-    rejectedConnectionsTotal: 0,
-    netInputBytesTotal: 0,
-    netOutputBytesTotal: 0,
-    readsTotal: 0,
-    writesTotal: 0,
-    keyspaceHitsTotal: 0,
-    keyspaceMissesTotal: 0,
-  };
+  readonly statistics = newStatistics();
   readonly rates: TrafficRates;
   /** Shutdowns that wait for a checkpoint. Each function aborts one. */
   readonly pendingShutdowns = new Set<() => void>();
@@ -162,21 +143,16 @@ export class RedisServer implements ConnectionServer {
   readonly pool: OutputBlockPool;
   readonly allocator: string;
   private readonly ports: Ports;
-  private readonly connections = new Map<number, Connection>();
-  private readonly refused: RefusedClients;
+  readonly clientList: ClientList;
+  readonly clients: ReadonlyMap<number, Connection>;
   readonly strangers: Strangers;
-  private lastId = 0;
-  private standInCount = 0;
   /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
   parserLimitsVersion = 0;
   private isStarted = false;
   /** The storage may have failed, so nothing may use it unasked. */
   isStopped = false;
-  private readonly watch: ClientWatch;
+  private readonly periodicWork = new PeriodicWork(this);
   private readonly pushedOutput: PushedOutput;
-  private cancelSampling: (() => void) | undefined;
-  private samples = 0;
-  private readonly peerUpkeep = new PeerUpkeep(this);
 
   constructor(options: RedisServerOptions) {
     this.evaluator = options.evaluator;
@@ -186,6 +162,9 @@ export class RedisServer implements ConnectionServer {
     this.scheduler = options.scheduler;
     this.pool = options.pool;
     this.table = options.table;
+    this.clientList = new ClientList(this, options.pool);
+    this.clients = this.clientList.all;
+    this.strangers = this.clientList.strangers;
     const { settings, clock } = options;
     this.settings = settings;
     this.parameters = new ParameterRegistry(
@@ -225,10 +204,9 @@ export class RedisServer implements ConnectionServer {
     this.monitors = new Monitors(clock, this.broadcasts);
     this.pause = new ClientPause(clock, options.scheduler);
     this.pushedOutput = new PushedOutput(options.scheduler);
-    this.watch = new ClientWatch(this);
     this.tracking = new Tracking({
       settings,
-      clients: this.connections,
+      clients: this.clients,
       listen: (isWanted) => {
         for (const { evaluator } of this.placement.all)
           if (evaluator !== undefined) this.changeFeeds.listen(evaluator, this.tracking, isWanted);
@@ -299,10 +277,8 @@ export class RedisServer implements ConnectionServer {
       scheduler: options.scheduler,
       layer: options.socketLayer ?? "native",
       accept: (socket) => this.accept(socket),
-      freePlaces: () => this.freePlaces,
+      freePlaces: () => this.clientList.freePlaces,
     });
-    this.strangers = new Strangers(clock);
-    this.refused = new RefusedClients(options.pool, options.scheduler);
     this.allocator = options.allocator ?? "libc";
     this.diskSpace = options.diskSpace ?? UNMEASURED_DISK;
     this.random = options.random;
@@ -363,10 +339,6 @@ export class RedisServer implements ConnectionServer {
     return { maxBulkBytes, maxQueryBytes };
   }
 
-  get clients(): ReadonlyMap<number, Connection> {
-    return this.connections;
-  }
-
   /** Sends everything that was written to clients in this turn. */
   flushSockets(): void {
     this.ports.flush();
@@ -404,8 +376,7 @@ export class RedisServer implements ConnectionServer {
     if (this.isStarted) return;
     this.isStarted = true;
     this.sharedSettings.start();
-    this.watch.start();
-    this.scheduleSample();
+    this.periodicWork.start();
   }
 
   /** Ends the periodic work. `close` does this, too. */
@@ -414,80 +385,30 @@ export class RedisServer implements ConnectionServer {
     this.viewService.stop();
     this.changeFeeds.stop();
     this.remoteChanges?.stop();
-    this.cancelSampling?.();
-    this.watch.stop();
+    this.periodicWork.stop();
   }
 
   /** Accepts a new connection. The simulation calls this with its own sockets. */
   accept(socket: ClientSocket): SocketHandler {
-    if (this.freePlaces <= 0 && !this.strangers.makeRoom()) return this.reject(socket, ERR_MAX_CLIENTS);
-    if (isDenied(this.settings, this.access.users, socket.remoteAddress))
-      return this.reject(socket, ERR_DENIED);
-    this.statistics.connectionsTotal++;
-    const connection = new Connection(this, ++this.lastId, socket, this.pool);
-    this.connections.set(connection.id, connection);
-    this.strangers.connected(connection);
-    return connection;
-  }
-
-  get freePlaces(): number {
-    return this.maxClients - (this.connections.size - this.standInCount);
-  }
-
-  /** Creates a connection for requests/. It is a client only from `enlist` to `unlist`. */
-  newRequestConnection(socket: ClientSocket): Connection {
-    const connection = new Connection(this, this.newClientId(), socket, this.pool);
-    connection.isRequest = connection.authenticated = true;
-    return connection;
-  }
-
-  newClientId(): number {
-    return ++this.lastId;
-  }
-
-  enlist(connection: Connection): void {
-    this.connections.set(connection.id, connection);
-  }
-
-  unlist({ id }: Connection): void {
-    this.connections.delete(id);
-  }
-
-  /** Creates a stand-in for a client of another node, which has accepted it already. */
-  standIn(client: ClientName, placement = this.placement): StandIn {
-    return new StandIn(client, this.pool, (socket) => {
-      const connection = new Connection(this, ++this.lastId, socket, this.pool, placement);
-      connection.isStandIn = true;
-      connection.homeNode = client.node;
-      this.standInCount++;
-      this.connections.set(connection.id, connection);
-      return connection;
-    });
+    return this.clientList.accept(socket);
   }
 
   /** Creates a stand-in for a client whose command runs on this evaluator, whatever its keys. */
   standInOn(evaluator: Evaluator, connection: number): StandIn {
     const { nodeId: node } = this;
     const client = { node, process: 0, connection };
-    return this.standIn(client, new SinglePlacement({ group: 0, leader: node, term: 0, evaluator }));
+    return this.clientList.standIn(
+      client,
+      new SinglePlacement({ group: 0, leader: node, term: 0, evaluator }),
+    );
   }
 
   get repeatsCommands(): boolean {
     return this.forwarder?.nodes.hasReceipts === true && !this.isStopped;
   }
 
-  newRepetition(
-    commands: readonly KeptCommand[],
-    retries: Retries,
-    done: (replies: readonly Buffer[]) => void,
-  ): Repetition {
-    const { author, database, isRequest, protocol, user } = commands[0]!;
-    return new Repetition(commands, this.pool, done, (socket) => {
-      const connection = new Connection(this, ++this.lastId, socket, this.pool);
-      connection.reply.protocol = protocol;
-      connection.execution.forwarding.ownRetries = retries;
-      return Object.assign(connection, { author, database, isRequest, user, authenticated: true });
-    });
+  newRepetition(...given: Parameters<ClientList["newRepetition"]>): Repetition {
+    return this.clientList.newRepetition(...given);
   }
 
   /**
@@ -518,46 +439,16 @@ export class RedisServer implements ConnectionServer {
 
   /** Resets the counters, for CONFIG RESETSTAT. */
   resetStatistics(): void {
-    const { statistics, table, accounting, rates } = this;
-    for (const command of [...table.everyCommand, ...this.standIns]) command.resetFigures();
-    for (const name of Object.keys(statistics) as (keyof typeof statistics)[]) statistics[name] = 0;
-    rates.reset();
-    accounting.errors.reset();
-    this.evaluator.statistics.expiredTotal = 0;
-    this.evaluator.statistics.commitUs.reset();
-    this.peakMemoryBytes = 0;
-  }
-
-  private get standIns(): readonly Command[] {
-    return [this.unknownCommands, this.rejectedCommands, this.protocolErrors];
+    resetStatistics(this, [this.unknownCommands, this.rejectedCommands, this.protocolErrors]);
   }
 
   private applyParserLimits(): void {
     this.parserLimitsVersion++;
-    for (const connection of this.connections.values()) connection.parser.setLimits(this.parserLimits);
-  }
-
-  private scheduleSample(): void {
-    this.cancelSampling = this.scheduler.after(SAMPLE_MS, () => {
-      this.sample();
-      this.scheduleSample();
-    });
-  }
-
-  private sample(): void {
-    this.leaderChanged();
-    this.forwarder?.checkLeaders();
-    this.tracking.catchUp();
-    this.monitors.refresh();
-    this.peerUpkeep.run();
-    this.rates.sample(this.statistics, this.clock.monotonicMs());
-    // Measuring memory takes a tenth of a millisecond, so do it less often.
-    if (this.samples++ % SAMPLES_PER_MEMORY_LOOK === 0) memoryFigures(this);
-    this.strangers.expire();
+    for (const connection of this.clients.values()) connection.parser.setLimits(this.parserLimits);
   }
 
   forget(connection: Connection): void {
-    if (this.connections.delete(connection.id) && connection.isStandIn) this.standInCount--;
+    this.clientList.remove(connection);
     this.forwarder?.release(connection.id);
     this.subscriptions.removeAll(connection);
     this.monitors.remove(connection);
@@ -573,7 +464,7 @@ export class RedisServer implements ConnectionServer {
   /** Stops accepting, and lets each client get all its replies before its connection ends. `close` must follow. */
   drain(): Promise<void> {
     void this.ports.close();
-    return drain(this.connections, this.clock, this.scheduler);
+    return drain(this.clients, this.clock, this.scheduler);
   }
 
   /**
@@ -583,18 +474,10 @@ export class RedisServer implements ConnectionServer {
   async close(): Promise<void> {
     this.stop();
     const closed = this.ports.close();
-    for (const connection of this.connections.values()) connection.finishAndClose();
+    for (const connection of this.clients.values()) connection.finishAndClose();
     for (const { evaluator } of this.placement.all) evaluator?.doubt?.giveUp();
     this.pause.unpause();
-    this.scheduler.after(CLOSING_MS, () => {
-      for (const connection of this.connections.values()) connection.socket.destroy();
-      this.refused.disconnect();
-    });
+    this.scheduler.after(CLOSING_MS, () => this.clientList.disconnect());
     await closed;
-  }
-
-  private reject(socket: ClientSocket, error: string): SocketHandler {
-    this.statistics.rejectedConnectionsTotal++;
-    return this.refused.refuse(socket, error);
   }
 }

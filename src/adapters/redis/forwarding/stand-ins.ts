@@ -89,7 +89,7 @@ export class StandIns implements RequestServer {
   private create(client: ClientName): StandIn {
     this.release(client);
     if (this.all.size >= this.maxStandIns) this.evict();
-    const kept = { client, standIn: this.server.standIn(client), isUsed: false };
+    const kept = { client, standIn: this.server.clientList.standIn(client), isUsed: false };
     kept.standIn.logReplies(this.receipts);
     this.all.add(kept);
     this.byConnection.set(client.connection, [...this.withNumber(client), kept]);

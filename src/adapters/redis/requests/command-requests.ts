@@ -22,10 +22,10 @@ export class CommandRequests {
     this.scope = {
       pool: server.pool,
       heldBytes: 0,
-      connect: (socket) => server.newRequestConnection(socket),
-      newClientId: () => server.newClientId(),
+      connect: (socket) => server.clientList.newRequestConnection(socket),
+      newClientId: () => server.clientList.newId(),
       ended: (socket, isReusable) => {
-        server.unlist(socket.connection);
+        server.clientList.remove(socket.connection);
         if (isReusable && this.idle.length < MAX_IDLE_SOCKETS) this.idle.push(socket);
         else socket.close();
       },
@@ -40,7 +40,7 @@ export class CommandRequests {
     let socket = this.idle.pop();
     while (socket?.connection.isClosing === true) socket = this.idle.pop();
     const chosen = socket ?? new RequestSocket(this.scope);
-    this.server.enlist(chosen.connection);
+    this.server.clientList.add(chosen.connection);
     chosen.run(request, done);
     return () => chosen.cancel(request);
   }
@@ -61,6 +61,6 @@ export class CommandRequests {
     if (server.isStopped) return failure("notRun", ERR_NOT_PROPOSED);
     if (isTransaction && !server.level.understands(Level.allOrNothing))
       return failure("notRun", "Transactions over HTTP need cluster level 4. See `basalt upgrade`.");
-    return server.freePlaces > 0 ? undefined : failure("overloaded", ERR_MAX_CLIENTS);
+    return server.clientList.freePlaces > 0 ? undefined : failure("overloaded", ERR_MAX_CLIENTS);
   }
 }

@@ -60,8 +60,8 @@ export class ForwardedOperations {
   watch(process: ClusterProcess): void {
     const { server } = process;
     this.watchRepetitions(process);
-    const create = server.standIn.bind(server);
-    server.standIn = (...client) => {
+    const create = server.clientList.standIn.bind(server.clientList);
+    server.clientList.standIn = (...client) => {
       const standIn = create(...client);
       const operations: Operation[] = [];
       this.given.set(standIn, { operations, replied: new ReplyCount(standIn["connection"]) });
@@ -84,7 +84,7 @@ export class ForwardedOperations {
   private runningFor(process: ClusterProcess, { client }: ForwardedRequest): Operation {
     const link = this.originOf(process, client.connection);
     if (link !== undefined) return link.running;
-    const connection = process.server["connections"].get(client.connection);
+    const connection = process.server.clients.get(client.connection);
     assert(connection !== undefined, "a transaction runs a command of a connection");
     return process.operationOf(connection);
   }

@@ -1,0 +1,33 @@
+// The counters of a server, and how CONFIG RESETSTAT clears them.
+import type { Command } from "../table/command";
+import type { ServerContext, ServerStatistics } from "../table/context";
+import type { TrafficRates } from "./traffic-rates";
+
+export function newStatistics(): ServerStatistics {
+  return {
+    commandsTotal: 0,
+    connectionsTotal: 0,
+    rejectedConnectionsTotal: 0,
+    netInputBytesTotal: 0,
+    netOutputBytesTotal: 0,
+    readsTotal: 0,
+    writesTotal: 0,
+    keyspaceHitsTotal: 0,
+    keyspaceMissesTotal: 0,
+  };
+}
+
+/** `placeholders` count what is no command of the table. */
+export function resetStatistics(
+  server: ServerContext & { readonly rates: TrafficRates },
+  placeholders: readonly Command[],
+): void {
+  const { statistics, table, accounting, rates, evaluator } = server;
+  for (const command of [...table.everyCommand, ...placeholders]) command.resetFigures();
+  Object.assign(statistics, newStatistics());
+  rates.reset();
+  accounting.errors.reset();
+  evaluator.statistics.expiredTotal = 0;
+  evaluator.statistics.commitUs.reset();
+  server.peakMemoryBytes = 0;
+}
