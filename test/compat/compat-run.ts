@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
 import type { TypedReply } from "../../src/resp/index";
+import { within } from "../cluster/deadlines";
 import { TestedServer } from "../cluster/tested-server";
 import { CommandMaker } from "./command-maker";
 import type { RandomCommand } from "./command-maker";
@@ -33,6 +34,8 @@ export interface CompatOptions {
 /** Tags that only whole transactions cover. */
 export const TRANSACTION_TAGS = ["MULTI", "EXEC", "EXEC run", "EXEC nil", "DISCARD", "WATCH", "UNWATCH"];
 
+/** A server that hangs is named, together with the commands. */
+const ANSWER_MS = 60_000;
 const ENDINGS_OF_TRANSACTIONS = ["EXEC", "DISCARD"];
 
 type Ending = "SIGKILL" | "SIGTERM" | "SHUTDOWN";
@@ -185,7 +188,17 @@ export class CompatRun {
       return answers;
     };
     const theirs = this.options.dialect.takesPipelines ? redis.pipeline(toRedis) : oneByOne();
-    const [all, mine] = await Promise.all([theirs, basalt.pipeline(commands)]);
+    const silent = new Set(["the reference", "Basalt"]);
+    const both = Promise.all([
+      theirs.finally(() => silent.delete("the reference")),
+      basalt.pipeline(commands).finally(() => silent.delete("Basalt")),
+    ]);
+    const [all, mine] = await within(ANSWER_MS, "a reply is missing", both).catch((cause: unknown) => {
+      const asked = commands.map(brief).join("\n");
+      throw new Error(`seed ${this.options.seed}: no answer from ${[...silent].join(" and ")} to\n${asked}`, {
+        cause,
+      });
+    });
     const replies: TypedReply[] = [];
     const asked: (TypedReply | undefined)[] = [];
     let from = 0;

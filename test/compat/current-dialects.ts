@@ -62,10 +62,14 @@ export const VALKEY_9: Dialect = {
       // Valkey alone refuses a bound of scores that is empty, or has a space.
       const isOddBound = (word: ByteString): boolean => /^\(?(\s|$)|\s$/.test(word);
       if (/^Z(COUNT|\w*RANGE)/i.test(drawn.words[0]!) && drawn.words.some(isOddBound)) continue;
+      // A script gets the reply as a Lua table, and Valkey's tables have another order.
+      if (/setresp\(3\).* LCS .* IDX/is.test(drawn.words.join(" "))) continue;
       // Redis and Basalt find no element at a negative offset. Valkey sometimes does.
       if (!/ LIMIT -/i.test(drawn.words.join(" "))) return drawn;
     }
   },
+  // Redis and Basalt check the type of a hash before its other arguments, and Valkey after them. So this key never exists.
+  malformed: REDIS_8.malformed.map((words) => words.map((word) => (word === "h:0" ? "absent" : word))),
   misplaced: [["UNWATCH"]],
   // Valkey 9.1.0 sometimes stops answering at a long argument in a pipeline.
   takesPipelines: false,
