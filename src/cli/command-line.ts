@@ -112,28 +112,28 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
     case "router":
       return runRouter(rest, line);
     case "nodes":
-      return (await import("./nodes.js")).runNodes(rest, line);
+      return (await import("./scaling/nodes.js")).runNodes(rest, line);
     case "replicas":
-      return (await import("./replicas.js")).runReplicas(rest, line);
+      return (await import("./scaling/replicas.js")).runReplicas(rest, line);
     case "balancer":
-      return (await import("./balancer.js")).runBalancer(rest, line);
+      return (await import("./scaling/balancer.js")).runBalancer(rest, line);
     case "raft": {
       // gRPC is loaded only when it is needed.
-      const { runRaft } = await import("./raft.js");
+      const { runRaft } = await import("./raft/raft.js");
       return runRaft(rest, line);
     }
     case "shards": {
-      const { runShards } = await import("./shards.js");
+      const { runShards } = await import("./scaling/shards.js");
       return runShards(rest, line);
     }
     case "reshard":
-      return (await import("./reshard.js")).runReshard(rest, line);
+      return (await import("./scaling/reshard.js")).runReshard(rest, line);
     case "upgrade":
-      return (await import("./upgrade.js")).runUpgrade(rest, line);
+      return (await import("./scaling/upgrade.js")).runUpgrade(rest, line);
     case "access-keys":
-      return (await import("./access-keys.js")).runAccessKeys(rest, line);
+      return (await import("./apis/access-keys.js")).runAccessKeys(rest, line);
     case "tokens":
-      return (await import("./tokens.js")).runTokens(rest, line);
+      return (await import("./apis/tokens.js")).runTokens(rest, line);
     case "backup":
       return (await import("./backup/backup-commands.js")).runBackup(rest, line);
     case "restore":

@@ -1,6 +1,6 @@
 // `basalt reshard` and `basalt shards add --move` on a node that is alone, as a real process.
-import { runReshard } from "../../src/cli/reshard";
-import { runShards } from "../../src/cli/shards";
+import { runReshard } from "../../src/cli/scaling/reshard";
+import { runShards } from "../../src/cli/scaling/shards";
 import { FIRST_CATALOG, slotsOnRing } from "../../src/routing/index";
 import { readSample, writeSample } from "../upgrade/sample-data";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";

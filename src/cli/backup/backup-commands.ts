@@ -3,7 +3,7 @@ import { BasaltError } from "../../base/index";
 import { clusterOptions, loadOptions, optionsHelp, readTlsFiles } from "../../config/index";
 import { AdminClient } from "../../peers/index";
 import { separateArguments } from "../arguments";
-import { timeText } from "../balancer-client";
+import { timeText } from "../scaling/balancer-client";
 import { complaintOf, usageError } from "../cluster-command";
 import type { ClusterCommandLine } from "../cluster-command";
 import { ExitCode } from "../serve";

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
 import type { Chunk } from "../../cluster/index";
 import type { AdminClient, AdminMethods, BackupMethods } from "../../peers/index";
-import { RaftGroupClient } from "../raft-group";
+import { RaftGroupClient } from "../raft/raft-group";
 
 type Request<Name extends keyof BackupMethods> = Partial<AdminMethods[Name]["request"]>;
 type Response<Name extends keyof BackupMethods> = Promise<AdminMethods[Name]["response"]>;

@@ -1,8 +1,8 @@
 // `basalt import PATH --table NAME`: loads an export of DynamoDB. The files are read twice, so nothing is changed if one is damaged.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
-import { Refusal } from "../dynamodb-client";
-import type { DynamoDbClient } from "../dynamodb-client";
+import { Refusal } from "../apis/dynamodb-client";
+import type { DynamoDbClient } from "../apis/dynamodb-client";
 import { ProgressLine, count, duration } from "../transfer/progress-line";
 import type { Output } from "../transfer/progress-line";
 import { exportAt, itemsOf } from "./export-files";

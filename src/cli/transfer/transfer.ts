@@ -2,7 +2,7 @@
 import { BasaltError } from "../../base/index";
 import { exportOptions, importOptions, loadOptions, optionsHelp } from "../../config/index";
 import { ExitCode } from "../serve";
-import { DynamoDbClient } from "../dynamodb-client";
+import { DynamoDbClient } from "../apis/dynamodb-client";
 import { importTable } from "../tables/import-table";
 import { separateArguments } from "../arguments";
 import { follow } from "./changes/follow";

@@ -6,7 +6,7 @@ import type { DynamoDB, DynamoDBClientConfig } from "@aws-sdk/client-dynamodb";
 import { accessKeyRow, decodeAccessKey, encodeAccessKey } from "../../../src/access/index";
 import type { AccessKey } from "../../../src/access/index";
 import { bytesOf } from "../../../src/base/index";
-import { runAccessKeys } from "../../../src/cli/access-keys";
+import { runAccessKeys } from "../../../src/cli/apis/access-keys";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
 import { RawConnection } from "../support/raw-connection";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CreateTableInput } from "@aws-sdk/client-dynamodb";
 import { DynamoDBStreams } from "@aws-sdk/client-dynamodb-streams";
-import { runAccessKeys } from "../../../src/cli/access-keys";
+import { runAccessKeys } from "../../../src/cli/apis/access-keys";
 import { checkedManifest } from "../../../src/cli/backup/backup-files";
 import { restoreBackup } from "../../../src/cli/backup/restore-backup";
 import { RestoreClient } from "../../../src/cli/backup/restore-client";

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import timers from "node:timers/promises";
 import { BasaltError } from "../../../src/base/index";
-import { Refusal } from "../../../src/cli/dynamodb-client";
-import type { DynamoDbClient } from "../../../src/cli/dynamodb-client";
+import { Refusal } from "../../../src/cli/apis/dynamodb-client";
+import type { DynamoDbClient } from "../../../src/cli/apis/dynamodb-client";
 import { importTable } from "../../../src/cli/tables/import-table";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
 

@@ -1,5 +1,5 @@
 // `basalt raft` against real gRPC ports. Behind them are fake nodes.
-import { runRaft } from "../../../src/cli/raft";
+import { runRaft } from "../../../src/cli/raft/raft";
 import type { Answer, GroupStatus } from "../../../src/peers/index";
 import { FakeAdministration, FakeReplicas, startAdminNode } from "../adapters/grpc/admin-node";
 import { stopNodes } from "../peers/linked-node";

@@ -1,5 +1,5 @@
 // `basalt shards` against a real gRPC port, in front of a catalog in memory.
-import { runShards } from "../../../src/cli/shards";
+import { runShards } from "../../../src/cli/scaling/shards";
 import {
   STATUS,
   FakeAdministration,

@@ -1,12 +1,12 @@
 // `basalt access-keys`: creates, lists and deletes the keys with which clients of the DynamoDB API sign their requests.
-import { BasaltError } from "../base/index";
-import { accessKeyOptions, loadOptions, optionsHelp } from "../config/index";
-import { separateArguments } from "./arguments";
-import { actionLines, actionNamed } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
+import { BasaltError } from "../../base/index";
+import { accessKeyOptions, loadOptions, optionsHelp } from "../../config/index";
+import { separateArguments } from "../arguments";
+import { actionLines, actionNamed } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
 import { DynamoDbClient } from "./dynamodb-client";
-import { ExitCode } from "./serve";
-import { tableText } from "./table-text";
+import { ExitCode } from "../serve";
+import { tableText } from "../table-text";
 
 interface KeyPage {
   readonly AccessKeys: readonly {

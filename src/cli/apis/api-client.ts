@@ -3,9 +3,9 @@ import { request as httpRequest } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { text } from "node:stream/consumers";
-import { BasaltError, errorText } from "../base/index";
-import { readCertificates } from "./transfer/redis-address";
-import type { CertificatePaths, Certificates } from "./transfer/redis-address";
+import { BasaltError, errorText } from "../../base/index";
+import { readCertificates } from "../transfer/redis-address";
+import type { CertificatePaths, Certificates } from "../transfer/redis-address";
 
 export interface ApiClientOptions extends CertificatePaths {
   readonly endpoint: string;

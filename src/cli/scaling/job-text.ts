@@ -1,7 +1,7 @@
 // Resharding jobs in words and tables.
-import type { JobMessage, KeysMessage, LegMessage } from "../peers/index";
-import { tableText } from "./table-text";
-import { count, duration, size } from "./transfer/progress-line";
+import type { JobMessage, KeysMessage, LegMessage } from "../../peers/index";
+import { tableText } from "../table-text";
+import { count, duration, size } from "../transfer/progress-line";
 
 const NO_SPACE = "waits for disk space";
 const LISTED_RANGES = 3;

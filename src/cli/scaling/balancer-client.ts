@@ -1,7 +1,7 @@
 // The calls of `basalt nodes` and `basalt balancer`, and the texts that both print.
-import { BasaltError } from "../base/index";
-import type { AdminClient, AdminMethods, BalancerMethods, BalancerStatus } from "../peers/index";
-import { RaftGroupClient } from "./raft-group";
+import { BasaltError } from "../../base/index";
+import type { AdminClient, AdminMethods, BalancerMethods, BalancerStatus } from "../../peers/index";
+import { RaftGroupClient } from "../raft/raft-group";
 
 const TIMEOUT_MS = 15_000;
 const FIRST_GROUP = 1;

@@ -1,14 +1,14 @@
 // A Raft group of a running cluster, as its nodes describe it. Any node is enough to find the others.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../base/index";
-import { RaftState } from "../peers/index";
+import { BasaltError } from "../../base/index";
+import { RaftState } from "../../peers/index";
 import type {
   AdminClient,
   AdminMethods,
   MemberMessage,
   RaftAdminMethods,
   StatusResponse,
-} from "../peers/index";
+} from "../../peers/index";
 
 /** A node that answers at all does so at once. */
 const STATUS_TIMEOUT_MS = 2000;

@@ -1,6 +1,6 @@
 // Asks a node which nodes have which shards.
-import { BasaltError } from "../base/index";
-import type { AdminClient, PlacedShard, PlacementMessage } from "../peers/index";
+import { BasaltError } from "../../base/index";
+import type { AdminClient, PlacedShard, PlacementMessage } from "../../peers/index";
 
 const TIMEOUT_MS = 5000;
 const EVERYWHERE = {

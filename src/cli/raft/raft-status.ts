@@ -1,9 +1,9 @@
 // The table that `raft status` prints.
-import { BasaltError } from "../base/index";
-import { RaftState } from "../peers/index";
-import type { StatusResponse } from "../peers/index";
+import { BasaltError } from "../../base/index";
+import { RaftState } from "../../peers/index";
+import type { StatusResponse } from "../../peers/index";
 import type { MemberStatus } from "./raft-group";
-import { tableText } from "./table-text";
+import { tableText } from "../table-text";
 
 const ROLES: Readonly<Record<number, string>> = {
   [RaftState.follower]: "follower",

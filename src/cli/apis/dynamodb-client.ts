@@ -1,5 +1,5 @@
 // Calls the DynamoDB port of a node, as a user with a password.
-import { BasaltError } from "../base/index";
+import { BasaltError } from "../../base/index";
 import { ApiClient } from "./api-client";
 import type { ApiClientOptions } from "./api-client";
 

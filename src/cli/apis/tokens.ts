@@ -1,11 +1,11 @@
 // `basalt tokens`: replaces the key that signs the tokens of the HTTP APIs.
-import { BasaltError } from "../base/index";
-import { loadOptions, optionsHelp, tokenOptions } from "../config/index";
+import { BasaltError } from "../../base/index";
+import { loadOptions, optionsHelp, tokenOptions } from "../../config/index";
 import { ApiClient } from "./api-client";
-import { separateArguments } from "./arguments";
-import { actionLines, actionNamed } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
-import { ExitCode } from "./serve";
+import { separateArguments } from "../arguments";
+import { actionLines, actionNamed } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
+import { ExitCode } from "../serve";
 
 function rotation(revoke: boolean, meaning: string, effect: string): Action<ApiClient> {
   return {

@@ -1,11 +1,11 @@
 // Submits resharding jobs to a cluster, and follows them through changes of its leader.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../base/index";
-import type { AdminClient, JobMessage, SubmitJobRequest } from "../peers/index";
-import type { ClusterCommandLine } from "./cluster-command";
+import { BasaltError } from "../../base/index";
+import type { AdminClient, JobMessage, SubmitJobRequest } from "../../peers/index";
+import type { ClusterCommandLine } from "../cluster-command";
 import { endText, planText, progressText } from "./job-text";
-import { RaftGroupClient } from "./raft-group";
-import { ProgressLine } from "./transfer/progress-line";
+import { RaftGroupClient } from "../raft/raft-group";
+import { ProgressLine } from "../transfer/progress-line";
 
 export const JOB_SWITCHES = {
   "--dry-run": "show which keys would move, and change nothing",

@@ -1,9 +1,9 @@
 // `basalt balancer`: says what the balancer does or why it does nothing, and turns it on and off.
-import { clusterOptions } from "../config/index";
-import type { BalancerStatus } from "../peers/index";
+import { clusterOptions } from "../../config/index";
+import type { BalancerStatus } from "../../peers/index";
 import { BalancerClient, obstacleLines, shardsText, timeText } from "./balancer-client";
-import { JSON_SWITCH, runClusterCommand } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
+import { JSON_SWITCH, runClusterCommand } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
 
 const IS_OFF =
   "The balancer is off. It replaces no lost node, and evens out nothing. Drains go on. To turn it on, run: basalt balancer on\n";

@@ -1,11 +1,11 @@
 // `basalt upgrade`: shows the level of a cluster, and raises it when all nodes run the new release.
-import { BasaltError } from "../base/index";
-import { clusterOptions } from "../config/index";
-import type { AdminClient, LevelStatus } from "../peers/index";
-import { runClusterCommand } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
-import { RaftGroupClient } from "./raft-group";
-import { tableText } from "./table-text";
+import { BasaltError } from "../../base/index";
+import { clusterOptions } from "../../config/index";
+import type { AdminClient, LevelStatus } from "../../peers/index";
+import { runClusterCommand } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
+import { RaftGroupClient } from "../raft/raft-group";
+import { tableText } from "../table-text";
 
 const TIMEOUT_MS = 30_000;
 const FIRST_GROUP = 1;

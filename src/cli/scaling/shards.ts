@@ -1,7 +1,7 @@
 // `basalt shards`: shows and changes which Raft group owns which hash slots.
-import { BasaltError, SLOT_COUNT } from "../base/index";
-import { jobOptions } from "../config/index";
-import { slotKey, slotOfRouteKey } from "../peers/index";
+import { BasaltError, SLOT_COUNT } from "../../base/index";
+import { jobOptions } from "../../config/index";
+import { slotKey, slotOfRouteKey } from "../../peers/index";
 import type {
   AdminClient,
   PlacedShard,
@@ -9,13 +9,13 @@ import type {
   RoutesMessage,
   ShardList,
   ShardMessage,
-} from "../peers/index";
+} from "../../peers/index";
 import { JOB_SWITCHES, JobClient } from "./job-client";
-import { JSON_SWITCH, runClusterCommand, usageError } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
-import { nodesText, placementAt } from "./placement";
-import { RaftGroupClient } from "./raft-group";
-import { tableText } from "./table-text";
+import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
+import { nodesText, placementAt } from "../raft/placement";
+import { RaftGroupClient } from "../raft/raft-group";
+import { tableText } from "../table-text";
 
 const LIST_TIMEOUT_MS = 5000;
 const CHANGE_TIMEOUT_MS = 30_000;

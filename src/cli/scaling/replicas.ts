@@ -1,11 +1,11 @@
 // `basalt replicas`: shows and changes which nodes have a copy of which shard.
-import { clusterOptions } from "../config/index";
-import type { AdminClient, PlacedShard, PlacementMessage } from "../peers/index";
-import { JSON_SWITCH, runClusterCommand, usageError } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
-import { nodesText, placementAt } from "./placement";
-import { RaftGroupClient } from "./raft-group";
-import { tableText } from "./table-text";
+import { clusterOptions } from "../../config/index";
+import type { AdminClient, PlacedShard, PlacementMessage } from "../../peers/index";
+import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
+import { nodesText, placementAt } from "../raft/placement";
+import { RaftGroupClient } from "../raft/raft-group";
+import { tableText } from "../table-text";
 
 const CHANGE_TIMEOUT_MS = 30_000;
 const FIRST_GROUP = 1;

@@ -1,12 +1,12 @@
 // `basalt nodes`: shows the nodes and the health of their shards, and drains a node.
 import { setTimeout as sleep } from "node:timers/promises";
-import { clusterOptions } from "../config/index";
-import type { HealthList, NodeList, NodeMessage } from "../peers/index";
+import { clusterOptions } from "../../config/index";
+import type { HealthList, NodeList, NodeMessage } from "../../peers/index";
 import { BalancerClient, obstacleLines, timeText } from "./balancer-client";
-import { JSON_SWITCH, runClusterCommand, usageError } from "./cluster-command";
-import type { Action, ClusterCommandLine } from "./cluster-command";
-import { tableText } from "./table-text";
-import { count, duration, size } from "./transfer/progress-line";
+import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
+import type { Action, ClusterCommandLine } from "../cluster-command";
+import { tableText } from "../table-text";
+import { count, duration, size } from "../transfer/progress-line";
 
 const POLL_MS = 1000;
 /** Of more shards, only those that are not healthy are listed. `--json` has all. */

@@ -1,8 +1,8 @@
 // The table that `raft status` prints for a cluster with several groups: one line for each node.
-import { BasaltError } from "../base/index";
-import type { NodeReplicas, PlacementMessage } from "../peers/index";
+import { BasaltError } from "../../base/index";
+import type { NodeReplicas, PlacementMessage } from "../../peers/index";
 import type { NodeStatus } from "./raft-cluster";
-import { tableText } from "./table-text";
+import { tableText } from "../table-text";
 
 type ReplicaDescription = NodeReplicas["replicas"][number];
 
