@@ -8,7 +8,7 @@ import { complaintOf, usageError } from "../cluster-command";
 import type { ClusterCommandLine } from "../cluster-command";
 import { ExitCode } from "../serve";
 import { ProgressLine, duration, size } from "../transfer/progress-line";
-import { bytesOf, checkedManifest } from "./backup-files";
+import { bytesOf, checkedManifest, chunksOf } from "./backup-files";
 import type { Manifest } from "./backup-files";
 import { restoreBackup } from "./restore-backup";
 import { RestoreClient } from "./restore-client";
@@ -56,8 +56,8 @@ export function runRestore(words: readonly string[], line: Line): Promise<number
       progress.show(bytes / bytesOf(manifest), () => `${size(bytes)} restored`);
     const shards = await restoreBackup({
       client: new RestoreClient(client, address),
-      folder,
       manifest,
+      chunksOf: (file) => chunksOf(folder, file),
       sent,
     });
     return `Restored ${describe(manifest)} into ${shardsText(shards)} in ${duration(progress.seconds)}.`;

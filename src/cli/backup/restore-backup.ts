@@ -7,15 +7,14 @@ import type { BackupMethods } from "../../peers/index";
 import { KeySet } from "../../routing/index";
 import type { KeyBorders } from "../../routing/index";
 import { slotOfRow } from "../../storage/index";
-import { chunksOf } from "./backup-files";
-import type { Manifest } from "./backup-files";
+import type { Manifest, RowFile } from "./backup-files";
 import { PIECE_BYTES } from "./restore-client";
 import type { RestoreClient } from "./restore-client";
 
 export interface RestoreJob {
-  readonly client: RestoreClient;
-  readonly folder: string;
+  readonly client: Pick<RestoreClient, "connect" | "call" | "send">;
   readonly manifest: Manifest;
+  readonly chunksOf: (file: RowFile) => AsyncIterable<Chunk> | Iterable<Chunk>;
   /** Hears how many bytes of the backup are sent. */
   readonly sent: (bytes: number) => void;
 }
@@ -41,10 +40,10 @@ const MAX_WAITING_BYTES = 32 * 1024 * 1024;
 
 /** Resolves with the number of shards of the cluster. */
 export async function restoreBackup(job: RestoreJob): Promise<number> {
-  const { client, folder, manifest } = job;
+  const { client, chunksOf, manifest } = job;
   const { id, level, clockMs, clockCounter } = manifest;
   const shared: { readonly key: ByteString; readonly put: ByteString }[] = [];
-  for await (const chunk of chunksOf(folder, manifest.shared)) {
+  for await (const chunk of chunksOf(manifest.shared)) {
     for (const { key, start, end } of rowsOf(chunk))
       shared.push({ key, put: chunk.operations.toString("latin1", start, end) });
   }
@@ -112,10 +111,10 @@ class Loader {
   }
 
   async load(): Promise<void> {
-    const { folder, manifest, sent } = this.job;
+    const { chunksOf, manifest, sent } = this.job;
     let bytes = 0;
     for (const file of manifest.shards) {
-      for await (const chunk of chunksOf(folder, file)) {
+      for await (const chunk of chunksOf(file)) {
         for (const full of this.sort(chunk)) await this.send(full);
         if (this.waitingBytes > MAX_WAITING_BYTES) await this.sendAll();
         sent((bytes += chunk.operations.length));

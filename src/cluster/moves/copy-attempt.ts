@@ -46,6 +46,8 @@ export class CopyAttempt {
   /** The chunks before the validation. */
   private bulkChunks = Number.POSITIVE_INFINITY;
   private isClosed = false;
+  /** What the copy has read since its last pause. */
+  private step = { bytes: 0, beganMs: 0 };
 
   /** Create it in the evaluation that logs the attempt, so that it sees every later change. */
   constructor(
@@ -87,6 +89,8 @@ export class CopyAttempt {
       await this.sleep(POLL_MS);
     await this.copy();
     this.phase = "deltasync";
+    // The last pages count against the rate, too.
+    await this.pace();
     await this.catchUp();
     this.phase = "validation";
     this.bulkChunks = this.sender.chunks;
@@ -152,35 +156,37 @@ export class CopyAttempt {
 
   private async copy(): Promise<void> {
     const { scope, sender } = this;
-    const { tenure, storage, group, throttle } = scope;
+    const { tenure, storage, group } = scope;
     // The feed lacks the entries that were committed before the attempt.
     await this.applied(tenure.evaluator.committedIndex);
-    const { clock } = tenure.evaluator;
-    const step = { bytes: 0, beganMs: clock.monotonicMs() };
-    const pace = async (): Promise<void> => {
-      const { bytesPerSecond } = this.steering;
-      // The step includes the target's work.
-      if (throttle.yields(bytesPerSecond)) await sender.flush();
-      const slowdown = tenure.evaluator.congested ? 2 : 1;
-      await this.idle(throttle.waitMs(step.bytes * slowdown, step.beganMs, bytesPerSecond));
-      Object.assign(step, { bytes: 0, beganMs: clock.monotonicMs() });
-    };
+    this.step.beganMs = tenure.evaluator.clock.monotonicMs();
     const source: RowSource = {
       databases: this.feed.databases,
       scan: async (lower, upper, limits) => {
-        if (step.bytes >= scope.chunkBytes / 2) await pace();
+        if (this.step.bytes >= scope.chunkBytes / 2) await this.pace();
         await this.whilePaused();
         await this.addChanges();
         await this.applied();
         const page = await tenure.wait<ScanPage>((resume) =>
           storage.loadScan(group, { lower, upper, ...limits }, resume),
         );
-        step.bytes += page.keys.reduce((sum, key, at) => sum + key.length + page.values[at]!.length, 0);
+        this.step.bytes += page.keys.reduce((sum, key, at) => sum + key.length + page.values[at]!.length, 0);
         return page;
       },
     };
     for await (const page of pagesOf(this.outgoing.keys, source, pageLimits(scope)))
       await sender.add(putsOf(page));
+  }
+
+  /** Ends a step of the copy with the pause that the throttle asks for. */
+  private async pace(): Promise<void> {
+    const { throttle, tenure } = this.scope;
+    const { bytesPerSecond } = this.steering;
+    // The step includes the target's work.
+    if (throttle.yields(bytesPerSecond)) await this.sender.flush();
+    const slowdown = tenure.evaluator.congested ? 2 : 1;
+    await this.idle(throttle.waitMs(this.step.bytes * slowdown, this.step.beganMs, bytesPerSecond));
+    this.step = { bytes: 0, beganMs: tenure.evaluator.clock.monotonicMs() };
   }
 
   /** Resolves when the target answers, and is only a little behind. Steady writers may keep it further behind: then only a freeze helps. */

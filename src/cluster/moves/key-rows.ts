@@ -84,11 +84,12 @@ function spaceRange(space: number): RowRange {
 
 /** The ranges that have rows of the keys. Their order is the same in every group. In a scattered space, the range has other rows, too. */
 export async function* rangesOf(keys: KeySet, source: RowSource): AsyncGenerator<RowRange> {
-  const inDatabases = IN_DATABASES.flatMap((space) => source.databases.map((id) => databaseRange(space, id)));
-  const areas = [
-    ...(keys.slots.length === 0 ? [] : [...inDatabases, ...BY_SLOT.map(spaceRange)]),
-    ...(keys.ordered.length === 0 ? [] : BY_KEY.map(spaceRange)),
-  ];
+  const areas: RowRange[] = [];
+  if (keys.slots.length > 0) {
+    for (const space of IN_DATABASES) areas.push(...(await usedDatabases(space, source)));
+    areas.push(...BY_SLOT.map(spaceRange));
+  }
+  if (keys.ordered.length > 0) areas.push(...BY_KEY.map(spaceRange));
   for (const area of areas) {
     // Usually, one scan finds that all ranges up to the next row are empty.
     for (let from = area.lower; from < area.upper;) {
@@ -99,6 +100,20 @@ export async function* rangesOf(keys: KeySet, source: RowSource): AsyncGenerator
       from = row >= range.lower ? range.upper : range.lower;
     }
   }
+}
+
+/** The databases that have rows in a space, in their logical order. Most are empty, and one scan skips all of those up to the next row. */
+async function usedDatabases(space: number, source: RowSource): Promise<RowRange[]> {
+  const used = new Set<number>();
+  for (let left = source.databases; left.length > 0;) {
+    const [first, last] = [databaseRange(space, Math.min(...left)), databaseRange(space, Math.max(...left))];
+    const [row] = (await source.scan(first.lower, last.upper, ONE_KEY)).keys;
+    if (row === undefined) break;
+    const id = getU32String(row, 1);
+    used.add(id);
+    left = left.filter((other) => other > id);
+  }
+  return source.databases.filter((id) => used.has(id)).map((id) => databaseRange(space, id));
 }
 
 /** The rows of the keys within a range. A page may be empty. */

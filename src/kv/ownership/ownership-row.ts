@@ -59,9 +59,18 @@ export function decodeOwnership(value: ByteString | null): OwnershipRow | undefi
 
 /** Parses JSON. Every object that has the borders of a key set becomes one. */
 export function parseWithKeySets(json: string): unknown {
-  return JSON.parse(json, (_, value: unknown) => (isKeyBorders(value) ? KeySet.from(value) : value));
+  return withKeySets(JSON.parse(json));
 }
 
-function isKeyBorders(value: unknown): value is KeyBorders {
-  return typeof value === "object" && value !== null && "slots" in value && "ordered" in value;
+/** Changes the value in place. A reviver of `JSON.parse` takes several times as long, because it is called for every border. */
+function withKeySets(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (isKeyBorders(value)) return KeySet.from(value);
+  const fields = value as Record<string, unknown>;
+  for (const name of Object.keys(fields)) fields[name] = withKeySets(fields[name]);
+  return value;
+}
+
+function isKeyBorders(value: object): value is KeyBorders {
+  return "slots" in value && "ordered" in value;
 }

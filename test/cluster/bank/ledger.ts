@@ -71,20 +71,38 @@ export class Ledger {
 
   /** `entries` are all keys at that time. An absent account has the balance 0. */
   checkSnapshot(at: bigint, entries: readonly Entry[]): void {
+    this.checkBalances(`at ${at}`, entries, (transfer, has) => (has ? isPresent : isAbsent)(transfer, at));
+  }
+
+  /** `entries` are all keys of a restored backup. It began after `acknowledged` transfers had been acknowledged. */
+  checkRestored(entries: readonly Entry[], acknowledged: number): void {
+    const required = new Set(this.committed.slice(0, acknowledged));
+    this.checkBalances("in a backup", entries, (transfer, has) => {
+      assert(
+        has || !required.has(transfer),
+        `${transfer.line} was acknowledged, but a later backup lacks it`,
+      );
+      assert(!has || transfer.outcome !== "aborted", `${transfer.line} was aborted, but a backup has it`);
+    });
+  }
+
+  private checkBalances(
+    where: string,
+    entries: readonly Entry[],
+    found: (transfer: Transfer, isInJournal: boolean) => void,
+  ): void {
     const values = new Map(entries.map(({ key, value }) => [key, value]));
     const balances = new Map<string, number>();
     for (const transfer of this.transfers.values()) {
       const { line, from, to, amount } = transfer;
-      if (!values.delete(line)) {
-        isAbsent(transfer, at);
-        continue;
-      }
-      isPresent(transfer, at);
+      const isInJournal = values.delete(line);
+      found(transfer, isInJournal);
+      if (!isInJournal) continue;
       balances.set(from, (balances.get(from) ?? 0) - amount).set(to, (balances.get(to) ?? 0) + amount);
     }
     for (const key of new Set([...values.keys(), ...balances.keys()])) {
-      const [found, expected] = [Number(values.get(key) ?? 0), balances.get(key) ?? 0];
-      assert(found === expected, `at ${at}, ${key} has ${found}, but the journal gives ${expected}`);
+      const [balance, expected] = [Number(values.get(key) ?? 0), balances.get(key) ?? 0];
+      assert(balance === expected, `${where}, ${key} has ${balance}, but the journal gives ${expected}`);
     }
   }
 

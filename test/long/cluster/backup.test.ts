@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CreateTableInput } from "@aws-sdk/client-dynamodb";
 import { DynamoDBStreams } from "@aws-sdk/client-dynamodb-streams";
 import { runAccessKeys } from "../../../src/cli/apis/access-keys";
-import { checkedManifest } from "../../../src/cli/backup/backup-files";
+import { checkedManifest, chunksOf } from "../../../src/cli/backup/backup-files";
 import { restoreBackup } from "../../../src/cli/backup/restore-backup";
 import { RestoreClient } from "../../../src/cli/backup/restore-client";
 import { AdminClient } from "../../../src/peers/index";
@@ -212,7 +212,7 @@ test("an interrupted restore keeps the cluster closed, and the next one survives
       const manifest = await checkedManifest(folder, () => undefined);
       return restoreBackup({
         client: new RestoreClient(client, cluster.addressOf(await cluster.leader())),
-        folder,
+        chunksOf: (file) => chunksOf(folder, file),
         manifest,
         sent,
       });

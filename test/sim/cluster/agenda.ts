@@ -2,8 +2,8 @@
 // course of a run depends on the seed alone. Of two events at the same moment, the one that was added first happens
 // first.
 //
-// Some production code uses promises. Everything that goes on after one belongs to the event that has resolved it, so the
-// run awaits `settled` before the next event.
+// Some production code uses promises. Everything that goes on after one belongs to the event that has resolved it, so
+// `repeat` awaits it before the next event.
 import { promiseHooks } from "node:v8";
 import { promisesSettled } from "../sim-time";
 
@@ -18,8 +18,9 @@ function isBefore(one: Item, other: Item): boolean {
 }
 
 /** Production code may use promises anywhere. Their continuations must run before the next event, as they would in a real process. */
-let hasSettledPromise = false;
-promiseHooks.onSettled(() => void (hasSettledPromise = true));
+let hasUsedPromise = false;
+const notePromise = (): void => void (hasUsedPromise = true);
+promiseHooks.createHook({ init: notePromise, settled: notePromise });
 
 export class Agenda {
   /** True time since the run began. It never goes back. */
@@ -45,22 +46,20 @@ export class Agenda {
     heap[at] = item;
   }
 
-  /** Whether promises have been resolved since the last call of `settled`. */
-  get hasPromises(): boolean {
-    return hasSettledPromise;
-  }
-
   /** Starts work that uses promises. If it fails, so does the run. */
   begin(work: () => Promise<void>): void {
-    hasSettledPromise = true;
     work().catch((error: unknown) => (this.failure ??= { error }));
   }
 
-  /** Resolves when nothing goes on any more after promises that were resolved. */
-  async settled(): Promise<void> {
-    await promisesSettled();
-    hasSettledPromise = false;
-    if (this.failure !== undefined) throw this.failure.error;
+  /** Calls `step` until `isDone`. Only the few steps that have used promises wait for their continuations. */
+  async repeat(step: () => void, isDone: () => boolean): Promise<void> {
+    while (!isDone()) {
+      step();
+      if (!hasUsedPromise) continue;
+      await promisesSettled();
+      hasUsedPromise = false;
+      if (this.failure !== undefined) throw this.failure.error;
+    }
   }
 
   /** Lets the next event happen. Returns false if there is none. */

@@ -39,8 +39,8 @@ export interface Passage {
 }
 
 export class Network {
-  /** The directions that are cut, as "from>to". */
-  private readonly cuts = new Set<string>();
+  /** The directions that are cut, by `directionOf`. */
+  private readonly cuts = new Set<number>();
   /** When each node last sent an urgent batch. */
   private readonly urgentMs = new Map<number, number>();
 
@@ -52,11 +52,11 @@ export class Network {
   ) {}
 
   cut(from: number, to: number): void {
-    this.cuts.add(`${from}>${to}`);
+    this.cuts.add(directionOf(from, to));
   }
 
   heal(from: number, to: number): void {
-    this.cuts.delete(`${from}>${to}`);
+    this.cuts.delete(directionOf(from, to));
   }
 
   healAll(): void {
@@ -64,7 +64,7 @@ export class Network {
   }
 
   isCut(from: number, to: number): boolean {
-    return this.cuts.has(`${from}>${to}`);
+    return this.cuts.has(directionOf(from, to));
   }
 
   /** Whether the node has sent an urgent batch (heartbeats, votes) within the last `withinMs`. */
@@ -117,6 +117,10 @@ export class Network {
     }
     return this.isCut(batch.from, batch.to) && random.chance(0.1);
   }
+}
+
+function directionOf(from: number, to: number): number {
+  return (from << 16) | to;
 }
 
 /** Each receiver owns its messages. The objects inside them never change, so copies may share them. */

@@ -29,23 +29,23 @@ export abstract class SimulatedCluster {
     trace.step = agenda.step;
   }
 
-  async runFor(ms: number): Promise<void> {
+  runFor(ms: number): Promise<void> {
     const { agenda } = this;
     const endMs = agenda.nowMs + ms;
-    while (agenda.nowMs < endMs) {
-      this.advance();
-      if (agenda.hasPromises) await agenda.settled();
-    }
+    return agenda.repeat(
+      () => this.advance(),
+      () => agenda.nowMs >= endMs,
+    );
   }
 
-  async runUntil(what: string, reached: () => boolean, limitMs = CALM_MS): Promise<void> {
+  runUntil(what: string, reached: () => boolean, limitMs = CALM_MS): Promise<void> {
     const { agenda } = this;
     const endMs = agenda.nowMs + limitMs;
-    while (!reached()) {
+    const step = (): void => {
       this.advance();
-      if (agenda.hasPromises) await agenda.settled();
       if (agenda.nowMs > endMs) throw new Error(`the run never reached this state: ${what}`);
-    }
+    };
+    return agenda.repeat(step, reached);
   }
 
   protected compareEvery(ms: number): void {

@@ -15,16 +15,18 @@ const INTERVAL_MS = 300;
 export class ReplicaOperator {
   readonly replacement: NodeReplacement | undefined;
   private isCalm = false;
-  private moves = 0;
+  moves = 0;
   private superseded = 0;
 
   constructor(
     private readonly world: SimulatedCluster,
     private readonly random: SeededRandom,
+    private readonly isShort: boolean,
     /** A node has left the cluster, and comes back as a new one. */
     removed: (nodeId: number) => void,
   ) {
-    this.replacement = random.chance(0.4) ? new NodeReplacement(world, random.fork(), removed) : undefined;
+    const replaces = random.chance(isShort ? 0.15 : 0.4);
+    this.replacement = replaces ? new NodeReplacement(world, random.fork(), removed) : undefined;
   }
 
   get figures(): Readonly<Record<string, number>> {
@@ -42,16 +44,24 @@ export class ReplicaOperator {
 
   private actLater(): void {
     const { agenda } = this.world;
-    agenda.after(INTERVAL_MS * (0.2 + 1.6 * this.random.fraction()), () => {
-      if (this.isCalm) return;
-      const { leader } = this;
-      leader?.life.post(0, () => agenda.begin(() => this.act(leader)), "clients");
-      this.actLater();
-    });
+    agenda.after(
+      (this.isShort ? INTERVAL_MS / 2 : INTERVAL_MS) * (0.2 + 1.6 * this.random.fraction()),
+      () => {
+        if (this.isCalm) return;
+        const { leader } = this;
+        leader?.life.post(0, () => agenda.begin(() => this.act(leader)), "clients");
+        this.actLater();
+      },
+    );
   }
 
   calm(): void {
     this.isCalm = true;
+  }
+
+  /** The catalog lists the replicas of each group, so they can move. */
+  get isPlaced(): boolean {
+    return this.leader?.shards.routes.catalog.groups.some(({ replicas }) => replicas !== undefined) === true;
   }
 
   /** No change is under way or due, and the nodes have exactly the replicas that the catalog lists, on their disks too. */

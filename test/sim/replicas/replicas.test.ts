@@ -3,11 +3,11 @@ import { findCanary } from "../runner/canary-seeds";
 import { sumOfSeeds } from "../runner/seed-tests";
 import { REPLICAS } from "../runner/simulators";
 
-const SEEDS = 4;
+const SEEDS = 12;
 
 test("ordinary seeds pass, and together they move replicas and replace a node", async () => {
   const sum = await sumOfSeeds(REPLICAS, SEEDS);
-  expect(sum["replica moves"]).toBeGreaterThan(2 * SEEDS);
+  expect(sum["replica moves"]).toBeGreaterThan(SEEDS);
   expect(sum["replaced nodes"]).toBeGreaterThan(0);
 });
 

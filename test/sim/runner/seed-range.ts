@@ -12,6 +12,7 @@ import { inWorkers } from "./workers";
 const BUILD = path.join(__dirname, "..", "..", "..");
 export const RESULTS = path.join(BUILD, "sim");
 const REPORT_MS = 30_000;
+const TOTALS = ["acknowledged", "faults", "moves", "cutovers", "replica moves", "restored backups"];
 
 export interface SeedRange {
   readonly simulator: string;
@@ -66,7 +67,9 @@ export function seedsLeft({ seeds }: SeedRange, { passed, failures }: Progress):
 
 export function progressText(range: SeedRange, { passed, failures, figures }: Progress): string {
   const counts = `${passed} of ${range.seeds} seeds from ${range.firstSeed} have passed, and ${failures.length} have failed.`;
-  return passed === 0 ? counts : `${counts} A seed on average: ${averagesText(figures, passed)}.`;
+  if (passed === 0) return counts;
+  const totals = TOTALS.filter((name) => name in figures).map((name) => `${figures[name]} ${name}`);
+  return `${counts} In all: ${totals.join(", ")}. A seed on average: ${averagesText(figures, passed)}.`;
 }
 
 /** Continues the range where its last part has stopped. Returns the progress of all parts together. */

@@ -101,15 +101,26 @@ export const TABLES: Simulator = {
   },
 };
 
-/** The same cluster, while keys move between its groups. Every third run has a table. */
+/** A prime, so that long runs meet every other choice that depends on the seed. */
+const LONG_RUN_EVERY = 47;
+
+/** For the same CPU time, many short runs try more limits, networks and kinds of data than a few long ones. */
+function isShort(seed: number): boolean {
+  return seed % LONG_RUN_EVERY !== 1;
+}
+
+/** The same cluster, while keys move between its groups. Some runs have a table, backups or the balancer. */
 export const MOVES: Simulator = {
   name: "moves",
   canaries: MOVE_CANARIES.map((canary) => ({ ...canary, isRare: true, withinSeeds: 300 })),
   async run(seed, canary) {
     const options = {
       seed,
+      isShort: isShort(seed),
       movesKeys: true,
       hasTables: seed % 3 === 0,
+      takesBackups: seed % 4 === 2,
+      hasBalancer: seed % 11 === 4,
       ...sabotageOf(MOVE_CANARIES, canary),
     };
     return (await new ShardWorld(options).run()).figures;
@@ -125,8 +136,10 @@ export const REPLICAS: Simulator = {
       seed,
       movesReplicas: true,
       movesKeys: seed % 2 === 0,
+      takesBackups: seed % 8 === 6,
+      hasBalancer: seed % 14 === 4,
       hasTables: seed % 5 === 0,
-      mainMs: 15_000,
+      ...(isShort(seed) ? { isShort: true } : { mainMs: 15_000 }),
     };
     return (await new ShardWorld({ ...options, ...sabotageOf(REPLICA_CANARIES, canary) }).run()).figures;
   },

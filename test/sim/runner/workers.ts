@@ -17,10 +17,13 @@ export type RunSeed = (job: SeedJob) => Promise<SeedOutcome>;
 
 /** Most objects of a run die with it. Each core has a worker, so further threads would only get in the way, and so would long compilations. */
 const NODE_FLAGS = [
-  "--min-semi-space-size=128",
-  "--max-semi-space-size=128",
+  "--min-semi-space-size=32",
+  "--max-semi-space-size=32",
   "--single-threaded-gc",
-  "--no-turbo-inlining",
+  "--always-sparkplug",
+  "--max-inlined-bytecode-size=100",
+  "--max-inlined-bytecode-size-cumulative=200",
+  "--initial-old-space-size=500",
 ];
 /** A seed takes about a second. */
 const TIMEOUT_MS = 60_000;

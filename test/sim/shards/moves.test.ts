@@ -2,11 +2,13 @@
 import { sumOfSeeds } from "../runner/seed-tests";
 import { MOVES } from "../runner/simulators";
 
-const SEEDS = 6;
+const SEEDS = 26;
 
-test("ordinary seeds pass, and together they move enough keys", async () => {
+test("ordinary seeds pass, and together they move keys, restore a backup and let the balancer act", async () => {
   const sum = await sumOfSeeds(MOVES, SEEDS);
-  expect(sum["moves"]).toBeGreaterThan(3 * SEEDS);
-  expect(sum["finished jobs"]).toBeGreaterThan(SEEDS);
-  expect(sum["faults"]).toBeGreaterThan(4 * SEEDS);
+  expect(sum["cutovers"]).toBeGreaterThan(SEEDS);
+  expect(sum["finished jobs"]).toBeGreaterThan(0);
+  expect(sum["faults"]).toBeGreaterThan(2 * SEEDS);
+  expect(sum["restored backups"]).toBeGreaterThan(0);
+  expect(sum["jobs of the balancer"]).toBeGreaterThan(0);
 });

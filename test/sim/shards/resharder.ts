@@ -6,13 +6,16 @@ import { presentGroups } from "../../../src/cluster/jobs/job-plans";
 import { KeySet } from "../../../src/routing/index";
 import { accountKey, journalKey } from "../../cluster/bank/ledger";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
-import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
+import type { ShardWorld } from "./shard-world";
 
 const EVERY_MS = 120;
 const UNFINISHED_JOBS = 2;
 const HURRY_MS = 120;
 const REPEATED = 0.2;
+/** In a short run, a fault closely follows this share of the steps of moves. */
+const AIMED_FAULTS = 0.12;
+const AIM_MS = 40;
 const BORDERS = [
   "",
   accountKey(3),
@@ -27,15 +30,22 @@ export class Resharder {
   /** Each stays below the number of groups that the checks know. */
   private additions = 0;
   private isCalm = false;
+  /** The moves whose source has decided to hand the keys over. */
+  readonly released = new Set<number>();
   readonly limits: { readonly chunkBytes: number; readonly moveBytes: number };
 
   constructor(
-    private readonly world: SimulatedCluster,
+    private readonly world: ShardWorld,
     private readonly random: SeededRandom,
-    /** Makes the clients send more than usual. */
-    private readonly hurry: (ms: number) => void,
+    /** A short run cancels its last jobs. It seldom merges, because an emptied group goes only after a minute. */
+    private readonly isShort: boolean,
+    /** The balancer adds the groups then. It needs times without a job. */
+    private readonly hasBalancer: boolean,
   ) {
-    this.limits = { chunkBytes: random.pick([80, 1000, 1 << 18]), moveBytes: random.pick([5000, 1 << 28]) };
+    this.limits = {
+      chunkBytes: random.pick([isShort ? 300 : 80, 1000, 1 << 18]),
+      moveBytes: random.pick([5000, 1 << 28]),
+    };
   }
 
   start(): void {
@@ -53,7 +63,7 @@ export class Resharder {
     const { ask } = moves;
     const askTwice: typeof ask = (...request) => {
       // The cutover is near. It should meet many requests.
-      if (request[1] === "validate" || request[1] === "own") this.hurry(HURRY_MS);
+      if (request[1] === "validate" || request[1] === "own") this.world.clients.hurry(HURRY_MS);
       if (!this.isCalm && random.chance(REPEATED))
         process.life.post(random.pick([30, 300, 2000]) * random.fraction(), () => void ask(...request));
       return ask(...request);
@@ -69,8 +79,11 @@ export class Resharder {
         const [before, after] = [ownership.row?.move, row.move].map(
           (move) => `${move?.phase ?? "idle"} ${move?.attempt ?? ""}`,
         );
-        if (before !== after)
+        if (before !== after) {
           this.world.note(`n${process.node.nodeId}: group ${group.id} in move ${row.lastMove}: ${after}`);
+          if (this.isShort && random.chance(AIMED_FAULTS)) this.world.faults.strikeWithin(AIM_MS);
+        }
+        if (row.move?.phase === "released") this.released.add(row.lastMove);
         write(session, row);
       };
     });
@@ -86,6 +99,7 @@ export class Resharder {
     const count = (isSo: (job: Job) => boolean): number => jobs.filter(isSo).length;
     return {
       moves: this.leader!.cluster.jobs["current"]!.table.head.nextMove - 1,
+      cutovers: this.released.size,
       "finished jobs": count(({ state }) => state === "done"),
       "cancelled jobs": count(({ state }) => state === "cancelled"),
       "merges and rollbacks": count(({ request }) => request.kind === "merge" || request.kind === "rollback"),
@@ -101,13 +115,15 @@ export class Resharder {
     const { jobs } = process.cluster;
     if (process.failure !== undefined) return;
     const unfinished = jobs.list().filter(({ endedMs }) => endedMs === undefined);
+    const running = unfinished.find(({ wish }) => wish !== "cancel");
+    if (this.isCalm && this.isShort && running !== undefined) return this.steer(jobs, running.id, "cancel");
     const paused = unfinished.find(({ wish }) => wish === "pause");
     if (paused !== undefined && (this.isCalm || random.chance(0.5)))
       return this.steer(jobs, paused.id, "run");
     if (this.isCalm) return;
-    if (unfinished.length > 0 && random.chance(0.08))
+    if (unfinished.length > 0 && random.chance(this.isShort ? 0.04 : 0.08))
       return this.steer(jobs, random.pick(unfinished).id, random.pick(["pause", "cancel"]));
-    if (unfinished.length >= UNFINISHED_JOBS) return;
+    if (unfinished.length >= UNFINISHED_JOBS || (this.hasBalancer && random.chance(0.99))) return;
     const request = this.request(process);
     const answer = await jobs.submit(request, "operator", random.pick([0, 0, 20_000]));
     this.world.note(
@@ -126,12 +142,13 @@ export class Resharder {
     const shard = random.pick(groups);
     const earlier = cluster.jobs.list().slice(-2);
     // Any of these may add a group.
-    if (this.additions < MOST_GROUPS - 3 && random.chance(0.25)) {
+    if (!this.hasBalancer && this.additions < MOST_GROUPS - 3 && random.chance(this.isShort ? 0.15 : 0.25)) {
       this.additions++;
       if (earlier.length > 0 && random.chance(0.4)) return { kind: "rollback", job: random.pick(earlier).id };
       return random.chance(0.6) ? { kind: "split", shard } : { kind: "add", onlyEmpty: random.chance(0.3) };
     }
-    if (groups.length > 2 && random.chance(0.1)) return { kind: "merge", shard, into: random.pick(groups) };
+    if (groups.length > 2 && random.chance(this.isShort ? 0.01 : 0.1))
+      return { kind: "merge", shard, into: random.pick(groups) };
     return { kind: "move", shard, keys: this.someKeys() };
   }
 

@@ -17,6 +17,7 @@ import type { CatalogChange } from "../../../src/routing/index";
 import { Bank } from "../../cluster/bank/bank";
 import type { BankCalls } from "../../cluster/bank/bank";
 import { accountKey, journalKey } from "../../cluster/bank/ledger";
+import type { Ledger } from "../../cluster/bank/ledger";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 
@@ -37,6 +38,7 @@ const CLIENTS = {
   auditPauseMs: 150,
   pageSizes: [7, 1000],
 };
+const FEW_CLIENTS = { accounts: 13, tellers: 2, auditors: 1 };
 const DEADLINE_MS = 1500;
 /** The client has given up by then, also if its node is dead or paused. */
 const TIMEOUT_MS = DEADLINE_MS + 100;
@@ -54,13 +56,19 @@ export class ShardBank {
   constructor(
     private readonly world: SimulatedCluster,
     private readonly random: SeededRandom,
+    { isNeeded, isSmall }: { readonly isNeeded: boolean; readonly isSmall: boolean },
   ) {
-    this.kind = random.pick(["none", "none", "none", "keeping", "keeping", "forgetting"]);
-    this.bank = new Bank(this.calls(), random.fork(), CLIENTS);
+    const kind = random.pick(["none", "none", "none", "keeping", "keeping", "forgetting"] as const);
+    this.kind = isNeeded && kind === "none" ? "keeping" : kind;
+    this.bank = new Bank(this.calls(), random.fork(), { ...CLIENTS, ...(isSmall && FEW_CLIENTS) });
   }
 
   get isOpen(): boolean {
     return this.kind !== "none";
+  }
+
+  get ledger(): Ledger {
+    return this.bank.ledger;
   }
 
   get config(): Partial<ServerConfig> {
@@ -104,6 +112,16 @@ export class ShardBank {
     if (!this.isOpen) return;
     this.begin(() => this.bank.finalAudit(FINAL_REPEATS, this.kind === "keeping"));
     await this.world.runUntil("the bank is audited", () => this.hasEnded);
+  }
+
+  /** All current keys of a cluster without faults. */
+  async readAll(): Promise<readonly Entry[]> {
+    const calls = this.calls();
+    for (;;) {
+      const entries = await calls.scan({ start: "", end: "", limit: 1000, at: 0n, reverse: false });
+      if (entries !== undefined) return entries;
+      await calls.pause(CLIENTS.auditPauseMs);
+    }
   }
 
   private begin(work: () => Promise<void>): void {

@@ -46,6 +46,8 @@ const OTHER_ROWS = [
     MetaField.ownership,
     MetaField.ownedKeys,
     MetaField.job,
+    MetaField.balancer,
+    MetaField.failovers,
     MetaField.author,
     MetaField.user,
     MetaField.settings,
@@ -63,6 +65,9 @@ export const MAX_CLOCK_ERROR_MS = 10_000;
 const AHEAD_OF_ALL_CLOCKS_MS = 2 * MAX_CLOCK_ERROR_MS;
 
 export class ShardEnding {
+  /** Since then, nobody has set a time to live. */
+  private quietMs = 0;
+
   constructor(private readonly world: ShardWorld) {}
 
   async run(): Promise<void> {
@@ -84,6 +89,8 @@ export class ShardEnding {
     world.operator.calm();
     world.resharder?.calm();
     world.replicaOperator?.calm();
+    world.balancer?.calm();
+    world.backups?.calm();
     world.subscribers.calm();
     world.exporter.calm();
     world.bank.calm();
@@ -98,6 +105,7 @@ export class ShardEnding {
       world.exporter.haveEnded &&
       world.bank.hasEnded &&
       world.tables?.hasEnded !== false &&
+      world.backups?.hasEnded !== false &&
       world.clients.allAnswered &&
       world.clients.areGone &&
       this.isIdle &&
@@ -106,6 +114,7 @@ export class ShardEnding {
     await world.runUntil("every command is answered and all nodes are equal", isQuiet);
     await world.runFor(LONGER_THAN_ANY_MESSAGE_MS);
     await world.runUntil("everything is quiet", isQuiet);
+    this.quietMs = world.agenda.nowMs;
     world.history.decideAll();
   }
 
@@ -190,7 +199,7 @@ export class ShardEnding {
 
   private async sweepEverything(): Promise<void> {
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
-    await this.world.runFor(LONGER_THAN_ANY_TIME_TO_LIVE_MS);
+    await this.world.runFor(this.quietMs + LONGER_THAN_ANY_TIME_TO_LIVE_MS - this.world.agenda.nowMs);
     const rests = (process: ClusterProcess): boolean =>
       process.replicas.every(({ evaluator, sweeper }) => !evaluator.available || sweeper.isResting);
     await this.world.runUntil(

@@ -52,6 +52,8 @@ export class ShardTables {
   constructor(
     private readonly world: SimulatedCluster,
     private readonly random: SeededRandom,
+    /** Fewer clients, and the second index comes early. */
+    private readonly isShort: boolean,
   ) {
     this.clients = new TableClients(world, random.fork());
   }
@@ -60,7 +62,7 @@ export class ShardTables {
     this.begin(async () => {
       await this.create();
       const steps = [
-        ...[1, 2].flatMap(() => [() => this.transfer(), () => this.changeThing()]),
+        ...(this.isShort ? [1] : [1, 2]).flatMap(() => [() => this.transfer(), () => this.changeThing()]),
         ...[() => this.count(), () => this.checkSum()],
         ...this.iterators.map((_, shard) => () => this.consume(shard)),
       ];
@@ -89,7 +91,7 @@ export class ShardTables {
   private async repeat(step: () => Promise<unknown>): Promise<void> {
     while (!this.isCalm) {
       await step();
-      await this.clients.pause(this.random.fraction() * 2 * PAUSE_MS);
+      await this.clients.pause(this.random.fraction() * (this.isShort ? 4 : 2) * PAUSE_MS);
     }
   }
 
@@ -115,7 +117,7 @@ export class ShardTables {
   }
 
   private async addIndex(): Promise<void> {
-    await this.clients.pause(this.random.between(500, 5000));
+    await this.clients.pause(this.random.between(500, 5000) / (this.isShort ? 4 : 1));
     const GlobalSecondaryIndexUpdates = [{ Create: indexRequest("byN", ["n:N"]) }];
     const request = {
       TableName,

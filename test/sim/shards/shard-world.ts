@@ -28,6 +28,8 @@ import { AccessChecks } from "./access-checks";
 import { Exporter } from "./exporter";
 import { GlobalOrder } from "./global-order";
 import { Resharder } from "./resharder";
+import { ShardBackups } from "./shard-backups";
+import { EAGER_BALANCER, EAGER_LIMITS, ShardBalancer } from "./shard-balancer";
 import { ShardBank } from "./shard-bank";
 import { MAX_CLOCK_ERROR_MS, ShardEnding } from "./shard-ending";
 import { ADDED_GROUPS, FIRST_GROUPS, MOST_GROUPS, SHARD_KEYS } from "./shard-keys";
@@ -41,12 +43,18 @@ export interface ShardOptions {
   readonly seed: number;
   /** Simulated time with clients and faults. */
   readonly mainMs?: number;
+  /** The run has fewer clients, begins when the cluster is founded, and ends after a few moves. */
+  readonly isShort?: boolean;
   /** Further clients use a DynamoDB table. */
   readonly hasTables?: boolean;
   /** Keys move between groups all the time. Otherwise new groups only get empty slots, as below the cluster level of moves. */
   readonly movesKeys?: boolean;
   /** Five nodes keep three copies of each group, and these move. */
   readonly movesReplicas?: boolean;
+  /** The balancer moves keys, replicas and leaders, too. Needs `movesKeys`. */
+  readonly hasBalancer?: boolean;
+  /** Backups are taken, and one is restored after the run. Needs `movesKeys`. */
+  readonly takesBackups?: boolean;
   /** A test drives the run. Its network loses nothing, its clocks are right, and its limits are wide. */
   readonly isScripted?: boolean;
   readonly sabotage?: ClusterSabotage | undefined;
@@ -62,6 +70,12 @@ type NotedReplica = Replica & NotedGroup;
 const NODES = [1, 2, 3];
 const GROUPS = Array.from({ length: MOST_GROUPS }, (_, at) => at + 1);
 const MAIN_MS = 10_000;
+/** A short run has clients and faults for at least this long, and then until it has seen this many moves of keys or replicas. */
+const SHORT_MS = 1200;
+const SHORT_MOVES = 3;
+const LONGEST_SHORT_MS = 4500;
+/** A leader measures its shard every five seconds, and the balancer needs that size. */
+const BALANCED_MS = 7000;
 const WIDE_LIMITS = {
   hotRowsBytes: 1 << 20,
   maxInFlightBytes: 1 << 20,
@@ -94,6 +108,8 @@ export class ShardWorld extends SimulatedCluster {
   readonly exporter: Exporter;
   readonly bank: ShardBank;
   readonly tables: ShardTables | undefined;
+  readonly balancer: ShardBalancer | undefined;
+  readonly backups: ShardBackups | undefined;
   private readonly network: Network;
   /** The faults have stopped, and no client waits for a reply. */
   private hasEnded = false;
@@ -102,7 +118,7 @@ export class ShardWorld extends SimulatedCluster {
   constructor(private readonly options: ShardOptions) {
     super(new SeededRandom(options.seed));
     const { agenda, random } = this;
-    const { isScripted = false } = options;
+    const { isScripted = false, isShort = false, hasBalancer = false, takesBackups = false } = options;
     const newRecords = (group: number): GroupRecords => ({
       checks: new GroupChecks(group),
       proposals: new Proposals(),
@@ -120,16 +136,21 @@ export class ShardWorld extends SimulatedCluster {
       isScripted ? FAIR_WEATHER : randomWeather(random),
       () => undefined,
     );
-    this.bank = new ShardBank(this, random.fork());
+    this.bank = new ShardBank(this, random.fork(), { isNeeded: takesBackups, isSmall: isShort });
+    this.balancer = hasBalancer ? new ShardBalancer() : undefined;
     this.resharder =
-      options.movesKeys === true
-        ? new Resharder(this, random.fork(), (ms) => this.clients.hurry(ms))
-        : undefined;
+      options.movesKeys === true ? new Resharder(this, random.fork(), isShort, hasBalancer) : undefined;
     const surroundings = this.surroundings(limits);
     const ids = options.movesReplicas === true ? PLACED_NODES : NODES;
     const placing = options.movesReplicas === true && { replicas: FIRST_FACTOR };
     const cluster = new Map(ids.map((id) => [id, addressOfNode(id)]));
-    const node = { cluster, shards: FIRST_GROUPS.length, ...placing, ...this.bank.config };
+    const node = {
+      cluster,
+      shards: FIRST_GROUPS.length,
+      ...placing,
+      ...this.bank.config,
+      ...(hasBalancer && EAGER_LIMITS),
+    };
     this.nodes = ids.map((id) => new ClusterNode(id, node, random.fork(), agenda, surroundings));
     // A node whose clock is wrong by seconds leads no group, but it still runs the transactions of its clients.
     const clockErrorMs = isScripted ? 0 : random.pick([0, 1_000, MAX_CLOCK_ERROR_MS]);
@@ -140,8 +161,8 @@ export class ShardWorld extends SimulatedCluster {
       random: random.fork(),
       history: this.history,
       nodes: this.nodes,
-      clients: 8,
-      thinkMs: random.pick([40, 100]),
+      clients: isShort ? 3 : 8,
+      thinkMs: isShort ? 120 : random.pick([40, 100]),
       latencyMs: random.pick([0.3, 2]),
       patienceMs: random.pick([600, 2500]),
       workload: this.workload,
@@ -158,21 +179,22 @@ export class ShardWorld extends SimulatedCluster {
       network: this.network,
       clients: this.clients,
       note,
-      intervalMs: 800,
+      intervalMs: isShort ? 1200 : 800,
       isSharded: true,
       restartLater: (each, delayMs) => this.startLater(each, delayMs),
     });
     this.operator = new ShardOperator(this, random.fork(), () => this.workload.rushScripts());
     this.replicaOperator =
       options.movesReplicas === true
-        ? new ReplicaOperator(this, random.fork(), (nodeId) =>
+        ? new ReplicaOperator(this, random.fork(), isShort, (nodeId) =>
             this.checks.forEach(({ raft }) => raft.claims.forget(nodeId)),
           )
         : undefined;
     this.access = new AccessChecks(this, this.network, this.history.operations);
     this.subscribers = new Subscribers(this, random.fork());
     this.exporter = new Exporter(this, this.history, random.fork());
-    this.tables = options.hasTables === true ? new ShardTables(this, random.fork()) : undefined;
+    this.tables = options.hasTables === true ? new ShardTables(this, random.fork(), isShort) : undefined;
+    this.backups = takesBackups ? new ShardBackups(this, random.fork()) : undefined;
   }
 
   private surroundings(limits: NodeLimits): ClusterSurroundings {
@@ -199,11 +221,13 @@ export class ShardWorld extends SimulatedCluster {
       counters: undefined,
       transactionLifeMs: this.bank.transactionLifeMs,
       moves: this.resharder?.limits,
+      balancer: this.balancer && EAGER_BALANCER,
       sharding: this.sharding(limits),
       sabotage: (process) => {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
         this.bank.watch(process);
+        this.balancer?.watch(process);
         this.shortenMemory(process);
         if (this.resharder !== undefined) this.resharder.watch(process);
         else if (this.options.movesReplicas !== true) useOffers(process);
@@ -316,9 +340,11 @@ export class ShardWorld extends SimulatedCluster {
   }
 
   async run(): Promise<ShardResult> {
-    const { seed, mainMs = MAIN_MS } = this.options;
+    const shortMs = this.balancer === undefined ? SHORT_MS : BALANCED_MS;
+    const { seed, isShort = false, mainMs = isShort ? shortMs : MAIN_MS } = this.options;
     try {
       for (const node of this.nodes) this.startLater(node, this.random.fraction() * 100);
+      if (isShort) await this.runUntil("the cluster is founded", () => this.isFounded);
       this.clients.start();
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
@@ -328,13 +354,41 @@ export class ShardWorld extends SimulatedCluster {
       this.exporter.start();
       this.bank.start();
       this.tables?.start();
+      this.backups?.start();
       this.compareEvery(COMPARE_MS);
       await this.runFor(mainMs);
+      if (isShort) await this.awaitMoves(LONGEST_SHORT_MS - mainMs);
       await new ShardEnding(this).run();
+      await this.backups?.restoreOne(() => this.emptyCluster());
     } catch (error) {
       throw error instanceof SimulationFailure ? error : failureOf(seed, this, error);
     }
     return { figures: this.figures };
+  }
+
+  /** A new cluster without clients and faults. Its clocks are later than any of this one. */
+  private async emptyCluster(): Promise<ShardWorld> {
+    const world = new ShardWorld({ seed: this.options.seed, movesKeys: true, isScripted: true });
+    world.resharder!.calm();
+    for (const node of world.nodes) {
+      node.clock.offsetMs = this.agenda.nowMs + 3 * MAX_CLOCK_ERROR_MS;
+      world.startLater(node, 0);
+    }
+    await world.runUntil("a new cluster is founded", () => world.isFounded);
+    return world;
+  }
+
+  private awaitMoves(limitMs: number): Promise<void> {
+    const { agenda, resharder, replicaOperator } = this;
+    const endMs = agenda.nowMs + limitMs;
+    const moves = (): number => (resharder?.released.size ?? 0) + (replicaOperator?.moves ?? 0);
+    return this.runUntil("a few moves", () => moves() >= SHORT_MOVES || agenda.nowMs >= endMs);
+  }
+
+  private get isFounded(): boolean {
+    const sites = this.processes[0]?.placement.all ?? [];
+    if (this.replicaOperator?.isPlaced === false) return false;
+    return sites.length === FIRST_GROUPS.length && sites.every(({ leader }) => leader !== 0);
   }
 
   private get figures(): ShardResult["figures"] {
@@ -359,6 +413,8 @@ export class ShardWorld extends SimulatedCluster {
       ...this.replicaOperator?.figures,
       ...this.tables?.figures,
       ...this.resharder?.figures,
+      ...this.balancer?.figures,
+      ...this.backups?.figures,
       "added groups": this.processes[0]!.shards.routes.catalog.groups.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),

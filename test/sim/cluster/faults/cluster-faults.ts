@@ -90,6 +90,11 @@ export class ClusterFaults {
     }
   }
 
+  /** An additional fault within this time, because something delicate is under way. */
+  strikeWithin(ms: number): void {
+    this.later(this.surroundings.random.fraction() * ms, () => this.strike());
+  }
+
   private nextLater(): void {
     const { agenda, random, intervalMs = DEFAULT_INTERVAL_MS } = this.surroundings;
     agenda.after(intervalMs * (0.2 + random.fraction() * 1.6), () => {

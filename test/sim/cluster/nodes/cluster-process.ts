@@ -75,6 +75,8 @@ export interface ClusterSurroundings {
   readonly counters: Counters | undefined;
   readonly transactionLifeMs?: number | undefined;
   readonly moves?: NodeTuning["moves"];
+  /** Without it, the balancer is off. */
+  readonly balancer?: NodeTuning["balancer"];
   /** Undefined if group 1 owns all keys. */
   readonly sharding?: Sharding | undefined;
   /** A node cannot be a member of the cluster, and its process ends. */
@@ -176,8 +178,7 @@ export class ClusterProcess implements Replica {
     const { surroundings, node } = this;
     const { limits, replication, counters, maxStandIns, transactionLifeMs } = surroundings;
     return {
-      // The simulators move slots and replicas themselves, and far more often.
-      balancer: { isOnAtFirst: false },
+      balancer: surroundings.balancer ?? { isOnAtFirst: false },
       host: {
         compaction: replication.compaction,
         snapshotLimits: replication.snapshots,

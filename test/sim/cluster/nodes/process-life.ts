@@ -32,14 +32,12 @@ export class ProcessLife implements Scheduler {
 
   /** The process does something after a delay of true time. */
   post(delayMs: number, run: () => void, source: Source = "own"): void {
-    this.agenda.after(delayMs, () => {
-      if (this.isDead) return;
-      if (this.isStopped) this.waiting.push({ source, run });
-      else this.do(run);
-    });
+    this.agenda.after(delayMs, () => this.arrive(run, source));
   }
 
-  private do(run: () => void): void {
+  private arrive(run: () => void, source: Source): void {
+    if (this.isDead) return;
+    if (this.isStopped) return void this.waiting.push({ source, run });
     run();
     if (!this.isDead) this.ran();
   }
@@ -86,9 +84,9 @@ export class ProcessLife implements Scheduler {
     const lateMs = this.random.chance(0.02)
       ? this.random.between(1, 40)
       : this.random.fraction() * this.timersLateMs;
-    this.post(this.clock.trueMs(delayMs) + lateMs, () => {
-      if (isCancelled) return;
-      task();
+    const fire = (): void => (isCancelled ? undefined : task());
+    this.agenda.after(this.clock.trueMs(delayMs) + lateMs, () => {
+      if (!isCancelled) this.arrive(fire, "own");
     });
     return () => {
       isCancelled = true;

@@ -1,0 +1,44 @@
+// Lets the production balancer act in a run. Its limits are so low that it splits shards of a few rows, and repairs within seconds.
+import type { ServerConfig } from "../../../src/config/index";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+import { FIRST_GROUPS, MOST_GROUPS } from "./shard-keys";
+
+export const EAGER_BALANCER = { isOnAtFirst: true, restMs: 1000 } as const;
+export const EAGER_LIMITS: Partial<ServerConfig> = { splitSize: 600, replaceAfter: 2 };
+
+export class ShardBalancer {
+  /** The steps that have begun, by their kind. */
+  private readonly steps = { "jobs of the balancer": 0, "replica moves of the balancer": 0, handovers: 0 };
+  /** Also those with an unknown outcome. The checks know only so many groups. */
+  private additions = 0;
+  private isCalm = false;
+
+  get figures(): Readonly<Record<string, number>> {
+    return this.steps;
+  }
+
+  /** Call this for each new process. */
+  watch(process: ClusterProcess): void {
+    const balancer = process.cluster.balancing["balancer"];
+    const { cluster, isInCharge } = balancer["options"];
+    const start = cluster.start.bind(cluster);
+    cluster.start = (step) => {
+      const addsGroup = step.kind === "split" || step.kind === "addShard" || step.kind === "emptyFirst";
+      if (addsGroup && ++this.additions > MOST_GROUPS - FIRST_GROUPS.length)
+        return Promise.resolve("the simulator has no further group");
+      return start(step);
+    };
+    Object.assign(balancer["options"], { isInCharge: () => !this.isCalm && isInCharge() });
+    const started = balancer.log.started.bind(balancer.log);
+    balancer.log.started = (step): void => {
+      if (step.kind === "moveLeader") this.steps.handovers++;
+      else
+        this.steps[step.kind === "moveReplica" ? "replica moves of the balancer" : "jobs of the balancer"]++;
+      started(step);
+    };
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+}
