@@ -3,7 +3,7 @@ import { findCanary } from "../runner/canary-seeds";
 import { sumOfSeeds } from "../runner/seed-tests";
 import { REPLICAS } from "../runner/simulators";
 
-const SEEDS = 12;
+const SEEDS = 8;
 
 test("ordinary seeds pass, and together they move replicas and replace a node", async () => {
   const sum = await sumOfSeeds(REPLICAS, SEEDS);

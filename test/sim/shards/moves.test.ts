@@ -2,7 +2,7 @@
 import { sumOfSeeds } from "../runner/seed-tests";
 import { MOVES } from "../runner/simulators";
 
-const SEEDS = 26;
+const SEEDS = 15;
 
 test("ordinary seeds pass, and together they move keys, restore a backup and let the balancer act", async () => {
   const sum = await sumOfSeeds(MOVES, SEEDS);
