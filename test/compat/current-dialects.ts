@@ -23,6 +23,8 @@ function command(make: CommandMaker): RandomCommand {
     const drawn = randomCommand(make);
     // Both servers sometimes find an element at the lowest or the highest index of a list. Redis 7.0 and Basalt do not.
     if (/\bL(SET|INDEX) .* -?922337203685477580[78]/is.test(drawn.words.join(" "))) continue;
+    // The difference "lowest-count".
+    if (/\bLREM .* -9223372036854775808 /is.test(drawn.words.join(" "))) continue;
     if (drawn.keys.length > 0 || /^(KEYS|DBSIZE|SELECT|FLUSH)/i.test(drawn.words[0]!)) return drawn;
   }
 }
