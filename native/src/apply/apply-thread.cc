@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/assertion.h"
+#include "base/thread-urgency.h"
 #include "rocksdb/options.h"
 
 namespace basalt {
@@ -45,6 +46,7 @@ ApplyThread::ApplyThread(const Instances* instances, const LogStore* log, GroupT
 
 void ApplyThread::Start() {
   thread_ = std::thread([this] {
+    SetThreadUrgency(Urgency::kBackground);
     Run();
     std::lock_guard<std::mutex> lock(mutex_);
     ended_ = true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/thread-urgency.h"
 #include "formats/row-format.h"
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
@@ -33,6 +34,12 @@ class Listener : public rocksdb::EventListener {
     // A read that may not wait has left the disk to another thread.
     if (info.io_status.IsBusy()) return;
     on_error_("An operation on " + info.file_path + " failed: " + info.io_status.ToString() + ".");
+  }
+
+  // RocksDB makes these two calls on the background thread that does the work.
+  void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override { SetThreadUrgency(Urgency::kBackground); }
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    SetThreadUrgency(Urgency::kBackground);
   }
 
   void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override {

@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "base/assertion.h"
+#include "base/thread-urgency.h"
 #include "formats/log-entry.h"
 #include "rocksdb/options.h"
 
@@ -38,7 +39,10 @@ LogThread::LogThread(const Instances* instances, SyncedMark* mark, GroupTable* g
     : instances_(instances), mark_(mark), groups_(groups), events_(events), statistics_(statistics), sync_(sync) {}
 
 void LogThread::Start() {
-  thread_ = std::thread([this] { Run(); });
+  thread_ = std::thread([this] {
+    SetThreadUrgency(Urgency::kUrgent);
+    Run();
+  });
   pthread_setname_np(thread_.native_handle(), "basalt-log");
 }
 
