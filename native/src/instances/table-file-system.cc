@@ -48,7 +48,11 @@ class TableFile : public rocksdb::FSRandomAccessFile {
       } else if (errno != EINTR) {
         *result = Slice(to, 0);
         // Some file systems cannot read without waiting. Then every such read is left to another thread.
-        if (!may_wait && (errno == EAGAIN || errno == EOPNOTSUPP)) return Refusal();
+        if (!may_wait && (errno == EAGAIN || errno == EOPNOTSUPP)) {
+          // Since Linux 5.9, EAGAIN has started the read already.
+          posix_fadvise(descriptor_, at, static_cast<off_t>(length - done), POSIX_FADV_WILLNEED);
+          return Refusal();
+        }
         return IOStatus::IOError("While reading " + path_, std::strerror(errno));
       }
     }

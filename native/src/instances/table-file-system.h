@@ -2,7 +2,7 @@
 //
 // Rows that are neither in a memtable nor in the block cache are often still in the system's page cache. A read from there
 // takes microseconds, so it needs no thread of its own. `preadv2` with RWF_NOWAIT does exactly this: it returns an error
-// instead of waiting.
+// instead of waiting. The kernel then reads the block in the background, so the disk serves all refused reads at once.
 //
 //   ReadWithoutWaiting guard;
 //   status = database->Get(…);     status.IsBusy(): the disk is needed, and nothing was read

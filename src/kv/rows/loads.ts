@@ -1,7 +1,8 @@
 // Loads the rows that evaluations did not find in memory.
 //
-// A disk is fast only if it has many reads to do at once. So all rows that a turn missed are requested together at its
-// end, and spread over all loader threads. Each job costs an event, so the rows of a busy turn share jobs.
+// All rows that a turn missed are requested together at its end. Each job costs a thread's wake-up and an event, so the rows share
+// jobs. The disk still works on all of them at once, because the read that missed has asked it for the block
+// (native/src/instances/table-file-system.h).
 //
 // A write may overtake a load. Then the loaded value is stale and must not be cached. Example:
 // 1. GET k finds nothing in memory. Batches up to 7 are applied. The load begins.
@@ -17,7 +18,7 @@ import type { RowStorage } from "../../storage/index";
 import type { Overlay } from "./overlay";
 import type { Session } from "../session";
 
-/** Rows share a job only when a turn misses more than this many. It is the number of loader threads. */
+/** The number of loader threads. */
 const PARALLEL_JOBS = 32;
 /** The most rows that share a job. */
 const MAX_SHARED = 8;
@@ -79,7 +80,7 @@ export class Loads {
     const keys = [...missed.arrived.keys()];
     // The storage may be closed. The commands run again and are told that this node does not lead.
     if (!this.scope.available) return tellArrived(missed, keys);
-    for (const job of jobsOf(keys)) this.read(missed, job);
+    for (const job of jobsOf(keys, MAX_SHARED)) this.read(missed, job);
   }
 
   private read(missed: Missed, keys: readonly ByteString[]): void {
@@ -108,9 +109,11 @@ function keep(overlay: Overlay, key: ByteString, value: ByteString | null): void
   else if (value !== null) overlay.cache.headers.loaded(databaseOfKey(key), userKeyOfHeader(key), value);
 }
 
-/** Divides keys among jobs for the storage threads. */
-export function jobsOf(keys: readonly ByteString[]): (readonly ByteString[])[] {
-  const share = Math.min(MAX_SHARED, Math.ceil(keys.length / PARALLEL_JOBS));
+/** Divides keys among jobs for the storage threads. By default, as many threads as possible take part. */
+export function jobsOf(
+  keys: readonly ByteString[],
+  share = Math.min(MAX_SHARED, Math.ceil(keys.length / PARALLEL_JOBS)),
+): (readonly ByteString[])[] {
   const jobs: (readonly ByteString[])[] = [];
   for (let at = 0; at < keys.length; at += share) jobs.push(keys.slice(at, at + share));
   return jobs;
