@@ -52,6 +52,8 @@ export interface NativeScriptState {
   ): number;
   /** Continues with the answer to the last request: the bytes [start, end), which are one reply in RESP. */
   resume(reply: Uint8Array, start: number, end: number): number;
+  /** Returns a faster `resume`, for a reply of `length` bytes at the start of the exchange buffer. */
+  resumer(): (length: number) => number;
   /** Ends the script with an error that it cannot catch. */
   kill(error: string): number;
   /** Copies the content of the last request. */

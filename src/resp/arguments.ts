@@ -53,6 +53,15 @@ export class Arguments {
     return at + length;
   }
 
+  /** Whether an argument has exactly these bytes. Creates no string. */
+  is(index: number, text: ByteString): boolean {
+    if (this.length(index) !== text.length) return false;
+    const { buffer } = this;
+    const start = this.start(index);
+    for (let i = 0; i < text.length; i++) if (buffer[start + i] !== text.charCodeAt(i)) return false;
+    return true;
+  }
+
   /** Whether an argument equals `word`, ignoring the case of ASCII letters. `word` must be in upper case. */
   isWord(index: number, word: ByteString): boolean {
     const start = this.offsets[index << 1]!;

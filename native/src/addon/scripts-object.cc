@@ -38,6 +38,7 @@ Napi::Function ScriptsObject::Define(Napi::Env env) {
                          InstanceMethod<&ScriptsObject::Load>("load"),
                          InstanceMethod<&ScriptsObject::CallFunction>("callFunction"),
                          InstanceMethod<&ScriptsObject::Resume>("resume"),
+                         InstanceMethod<&ScriptsObject::Resumer>("resumer"),
                          InstanceMethod<&ScriptsObject::Kill>("kill"),
                          InstanceMethod<&ScriptsObject::Fetch>("fetch"),
                          InstanceMethod<&ScriptsObject::UsedBytes>("usedBytes"),
@@ -91,6 +92,29 @@ Napi::Value ScriptsObject::Resume(const Info& info) {
   return RequestOf(info, state_->Resume(Slice(ToBytes(env, info[0]).data() + start, end - start)));
 }
 
+/**
+ * resumer(): returns a function resume(length), for a reply at the start of the shared buffer. Nearly every call of a script
+ * uses it, so it bypasses the object wrapper. The function keeps this object alive.
+ */
+Napi::Value ScriptsObject::Resumer(const Info& info) {
+  napi_value made = nullptr;
+  const napi_status status = napi_create_function(info.Env(), "resume", NAPI_AUTO_LENGTH, ResumeShared, this, &made);
+  BASALT_ASSERT(status == napi_ok, "a function can be created");
+  napi_set_named_property(info.Env(), made, "state", info.This());
+  return Value(info.Env(), made);
+}
+
+napi_value ScriptsObject::ResumeShared(napi_env env, napi_callback_info info) {
+  size_t count = 1;
+  napi_value argument = nullptr;
+  void* object = nullptr;
+  napi_get_cb_info(env, info, &count, &argument, nullptr, &object);
+  ScriptsObject& self = *static_cast<ScriptsObject*>(object);
+  const size_t length = ToU32(env, argument);
+  BASALT_ASSERT(length <= self.exchange_bytes_, "the reply lies within the shared buffer");
+  return FromDouble(env, self.Publish(self.state_->Resume(Slice(self.exchange_, length))));
+}
+
 /** kill(error) */
 Napi::Value ScriptsObject::Kill(const Info& info) {
   return RequestOf(info, state_->Kill(ToByteString(info.Env(), info[0])));
@@ -109,12 +133,16 @@ Napi::Value ScriptsObject::UsedBytes(const Info& info) {
   return Napi::Number::New(info.Env(), static_cast<double>(state_->used_bytes()));
 }
 
-/** Length of the content × 8 + the number of the request. */
 Napi::Value ScriptsObject::RequestOf(const Info& info, ScriptState::Request request) {
+  return Napi::Number::New(info.Env(), Publish(request));
+}
+
+/** Copies the content to the shared buffer, if it fits. Returns its length × 8 + the number of the request. */
+double ScriptsObject::Publish(ScriptState::Request request) {
   const std::string& output = state_->output();
   const size_t length = request == ScriptState::kPause ? 0 : output.size();
   if (length <= exchange_bytes_) std::memcpy(exchange_, output.data(), length);
-  return Napi::Number::New(info.Env(), static_cast<double>(length) * 8 + static_cast<int>(request));
+  return static_cast<double>(length) * 8 + static_cast<int>(request);
 }
 
 }  // namespace basalt

@@ -28,11 +28,14 @@ class ScriptsObject : public Napi::ObjectWrap<ScriptsObject> {
   Value Load(const Info& info);
   Value CallFunction(const Info& info);
   Value Resume(const Info& info);
+  Value Resumer(const Info& info);
+  static napi_value ResumeShared(napi_env env, napi_callback_info info);
   Value Kill(const Info& info);
   Value Fetch(const Info& info);
   Value UsedBytes(const Info& info);
 
   Value RequestOf(const Info& info, ScriptState::Request request);
+  double Publish(ScriptState::Request request);
 
   std::unique_ptr<ScriptState> state_;
   Napi::Reference<Napi::Uint8Array> exchange_reference_;

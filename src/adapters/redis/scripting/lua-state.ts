@@ -2,7 +2,7 @@
 //
 // A request of a script is a list of words in this buffer: their number (u32), start and end of each, then the bytes. So
 // the words of a called command are read where they lie, as those of a client's command are.
-import { byteString } from "../../../base/index";
+import { byteString, copyBytes } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { Arguments } from "../../../resp/index";
 import type { ReplyWriter } from "../../../resp/index";
@@ -12,6 +12,8 @@ import { REDIS_VERSION } from "../redis-version";
 import { withoutFirstLine } from "./script-flags";
 
 const EXCHANGE_BYTES = 64 * 1024;
+/** Up to this length, copying a reply to the exchange buffer costs less than passing its buffer. */
+const COPIED_REPLY_BYTES = 1024;
 /** Beyond this, a script gets Lua's error "not enough memory". */
 const MAX_STATE_BYTES = 512 * 1024 * 1024;
 /** A state that has grown beyond this, or keeps more scripts, is not used again. */
@@ -29,6 +31,7 @@ export interface ScriptCode {
 
 export class LuaState {
   private readonly native: NativeScriptState;
+  private readonly resumeInExchange: (length: number) => number;
   private readonly exchange = Buffer.allocUnsafeSlow(EXCHANGE_BYTES);
   private readonly inExchange: Arguments;
   private readonly compiled = new Set<ByteString>();
@@ -38,6 +41,7 @@ export class LuaState {
   constructor() {
     const { ScriptState } = loadAddon();
     this.native = new ScriptState(this.exchange, REDIS_VERSION, MAX_STATE_BYTES);
+    this.resumeInExchange = this.native.resumer();
     this.inExchange = wordsIn(this.exchange);
   }
 
@@ -90,8 +94,11 @@ export class LuaState {
     return this.asked(this.native.callFunction(library, name, buffer, offsets, 3, count, keys, protocol));
   }
 
-  resume(reply: Uint8Array = NOTHING, start = 0, end = reply.length): number {
-    return this.asked(this.native.resume(reply, start, end));
+  resume(reply: Buffer = NOTHING, start = 0, end = reply.length): number {
+    const length = end - start;
+    if (length > COPIED_REPLY_BYTES) return this.asked(this.native.resume(reply, start, end));
+    copyBytes(reply, start, length, this.exchange, 0);
+    return this.asked(this.resumeInExchange(length));
   }
 
   kill(error: string): number {

@@ -37,12 +37,15 @@ export type ScriptLog = (level: number, text: string) => void;
 
 export class ScriptEngine {
   readonly libraries = new FunctionLibraries();
-  readonly running = new Set<RunningScript>();
+  /** Usually one at most. A `Set` would rebuild its table for each script. */
+  readonly running: RunningScript[] = [];
   private readonly idle: LuaState[] = [];
   /** By name, which is the SHA-1 digest of the code. The first one was used least recently. */
   private readonly scripts = new Map<ByteString, Script>();
   private readonly byCode = new Map<ByteString, Script>();
   private codeBytes = 0;
+  /** The script that `named` has found last. Most calls in a row are of the same script. */
+  private last: Script | undefined;
 
   constructor(
     private readonly clock: Clock,
@@ -73,6 +76,13 @@ export class ScriptEngine {
     return this.scripts.get(name);
   }
 
+  /** The same for the digest in an argument, in any case. */
+  named(args: Arguments, at: number): Script | undefined {
+    if (this.last === undefined || !args.is(at, this.last.name))
+      this.last = this.known(args.string(at).toLowerCase());
+    return this.last;
+  }
+
   /** The script with this code, which may be new. Returns the text of an error if its first line is wrong. */
   scriptOf(code: ByteString): Script | string {
     const known = this.byCode.get(code);
@@ -84,7 +94,7 @@ export class ScriptEngine {
 
   /** Remembers a script that has been compiled. */
   remember(script: Script): void {
-    if (this.scripts.has(script.name)) return;
+    if (script === this.last || this.scripts.has(script.name)) return;
     this.scripts.set(script.name, script);
     this.byCode.set(script.code, script);
     this.codeBytes += script.code.length;
@@ -95,12 +105,14 @@ export class ScriptEngine {
   }
 
   private forget(script: Script): void {
+    this.last = undefined;
     this.scripts.delete(script.name);
     this.byCode.delete(script.code);
     this.codeBytes -= script.code.length;
   }
 
   forgetAll(): void {
+    this.last = undefined;
     this.scripts.clear();
     this.byCode.clear();
     this.codeBytes = 0;
@@ -119,19 +131,20 @@ export class ScriptEngine {
       calls: [],
       killedBy: undefined,
     };
-    this.running.add(running);
+    this.running.push(running);
     return running;
   }
 
   /** The state of the script is free again. */
   end(script: RunningScript): void {
-    this.running.delete(script);
+    const last = this.running.pop()!;
+    if (last !== script) this.running[this.running.indexOf(script)] = last;
     if (this.idle.length < MAX_IDLE_STATES && script.state.isReusable) this.idle.push(script.state);
   }
 
   /** The kind of a script that has run for so long that clients who would wait for it get an error. */
   get busyWith(): "script" | "function" | undefined {
-    if (this.running.size === 0) return undefined;
+    if (this.running.length === 0) return undefined;
     const since = this.clock.monotonicMs() - this.settings.busyReplyMs;
     for (const { startedMs, kind } of this.running) if (startedMs < since) return kind;
     return undefined;

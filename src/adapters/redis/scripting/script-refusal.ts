@@ -25,9 +25,9 @@ export function refusalInScript(
   if (command === undefined || (command.subcommands.length > 0 && args.count > 1)) {
     return ERR_SCRIPT_UNKNOWN_COMMAND;
   }
-  const { arity, flags } = command.spec;
+  const { arity } = command.spec;
   if (arity >= 0 ? args.count !== arity : args.count < -arity) return ERR_SCRIPT_ARITY;
-  if (flags.includes("noscript")) return ERR_SCRIPT_NOT_ALLOWED;
+  if (command.isBarredFromScripts) return ERR_SCRIPT_NOT_ALLOWED;
   const denial = innerDenial(client, command, args, "script");
   if (denial !== undefined) return denial;
   const isForeign = foreignKeys(client, command, args);

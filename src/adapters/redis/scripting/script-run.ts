@@ -10,7 +10,7 @@ import type { Announcement, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ScriptRequest } from "../../../addon/index";
 import { denialText } from "../clients/denials";
-import { innerSteps } from "../commands/inner-steps";
+import { runInner } from "../commands/inner-steps";
 import { ERR_FUNCTION_LOAD_TIMEOUT } from "../errors";
 import type { Command, CommandContext } from "../table/context";
 import type { LuaState } from "./lua-state";
@@ -106,7 +106,8 @@ export class ScriptRun {
         return;
       }
       if (this.request === ScriptRequest.call || this.request === ScriptRequest.callWithResp3) {
-        yield* this.call(this.request === ScriptRequest.call ? 2 : 3);
+        const steps = this.call(this.request === ScriptRequest.call ? 2 : 3);
+        if (steps !== undefined) yield* steps;
         if (++this.calls % CALLS_AT_ONCE === 0) yield "pause";
       } else if (this.request === ScriptRequest.pause) {
         yield "pause";
@@ -136,28 +137,48 @@ export class ScriptRun {
     if (this.request !== ScriptRequest.done) this.running.state.kill("taken back");
   }
 
-  private *call(protocol: 2 | 3): Steps {
+  /** Runs a command, and lets the script go on with the reply. Returns steps if the command does not end at once. */
+  private call(protocol: 2 | 3): Steps | undefined {
     const { connection, reply, server } = this.context;
-    const { state } = this.running;
     // Earlier replies may leave the writer while the command waits. So its place is counted from the start of the present reply.
     const offset = reply.length - connection.replies.replyAt;
-    const words = state.words;
+    const { words } = this.running.state;
     connection.args = words;
     reply.protocol = protocol;
     const command = server.table.resolve(words);
     const refusal = refusalInScript(connection, command, words, this.task);
-    if (refusal !== undefined || command === undefined) reply.error(refusal!);
-    else {
-      // A message is published when the script has succeeded. Its bytes must not change until then.
-      if (command.spec.group === "pubsub") connection.args = words.copyOut();
-      const startedMs = server.clock.monotonicMs();
-      yield* innerSteps(connection, command, false);
-      this.tellOf(command, startedMs, reply.byteAt(connection.replies.replyAt + offset) === MINUS);
+    if (refusal !== undefined || command === undefined) {
+      reply.error(refusal!);
+      this.answer(connection.replies.replyAt + offset);
+      return undefined;
     }
+    // A message is published when the script has succeeded. Its bytes must not change until then.
+    if (command.spec.group === "pubsub") connection.args = words.copyOut();
+    const startedMs = server.clock.monotonicMs();
+    const steps = runInner(connection, command, false);
+    if (steps !== undefined) return this.callSlowly(steps, command, startedMs, offset);
+    this.called(command, startedMs, offset);
+    return undefined;
+  }
+
+  private *callSlowly(steps: Steps, command: Command, startedMs: number, offset: number): Steps {
+    yield* steps;
+    this.called(command, startedMs, offset);
+  }
+
+  private called(command: Command, startedMs: number, offset: number): void {
+    const { connection, reply } = this.context;
     const mark = connection.replies.replyAt + offset;
+    this.tellOf(command, startedMs, reply.byteAt(mark) === MINUS);
+    this.answer(mark);
+  }
+
+  /** Moves the reply that begins at `mark` from the writer to the script, which goes on. */
+  private answer(mark: number): void {
+    const { reply } = this.context;
     const end = reply.length;
     reply.rollback(mark);
-    this.request = state.resume(reply.memory, mark, end);
+    this.request = this.running.state.resume(reply.memory, mark, end);
   }
 
   /** If the whole script succeeds, the command is counted, and MONITOR shows it. */
@@ -174,8 +195,7 @@ export class ScriptRun {
   /** Answers requests that need no evaluation. */
   private answerAlone(): void {
     const { connection, reply, server } = this.context;
-    const { state } = this.running;
-    const { words } = state;
+    const { words } = this.running.state;
     const mark = reply.length;
     if (this.request === ScriptRequest.log) {
       server.scripts.log(words.safeInteger(0) ?? 0, logTextOf(words));
@@ -186,9 +206,7 @@ export class ScriptRun {
       if (command === undefined) reply.error("ERR Invalid command passed to redis.acl_check_cmd()");
       else reply.integer(denialText(connection, command, words) === undefined ? 1 : 0);
     }
-    const end = reply.length;
-    reply.rollback(mark);
-    this.request = state.resume(reply.memory, mark, end);
+    this.answer(mark);
   }
 }
 

@@ -205,6 +205,7 @@ export class Command<Context = never> {
   readonly isAdministrative: boolean;
   /** MONITOR does not show administrative commands. */
   readonly isHiddenFromMonitors: boolean;
+  readonly isBarredFromScripts: boolean;
   readonly isFast: boolean;
   /** May wait for data. */
   readonly mayBlock: boolean;
@@ -252,6 +253,7 @@ export class Command<Context = never> {
     this.needsNoAuthentication = flags.includes("no_auth");
     this.isAdministrative = flags.includes("admin");
     this.isHiddenFromMonitors = this.isAdministrative || flags.includes("skip_monitor");
+    this.isBarredFromScripts = flags.includes("noscript");
     this.isFast = flags.includes("fast");
     this.mayBlock = flags.includes("blocking");
     this.isShort = spec.function.kind === "evaluated" && (this.isFast || name === "set");

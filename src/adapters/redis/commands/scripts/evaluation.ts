@@ -45,7 +45,9 @@ function evaluating(isReadOnly: boolean, byDigest: boolean): (context: CommandCo
     if (byDigest && args.length(1) !== DIGEST_BYTES) return reply.error(ERR_NO_SCRIPT);
     const keys = keyCountOf(args, ERR_NOT_INTEGER);
     if (typeof keys === "string") return reply.error(keys);
-    const script = byDigest ? yield* scriptByDigest(context) : server.scripts.scriptOf(args.string(1));
+    const script = byDigest
+      ? (server.scripts.named(args, 1) ?? (yield* scriptByDigest(context)))
+      : server.scripts.scriptOf(args.string(1));
     if (typeof script === "string") return reply.error(script);
     const refusal = refusalOf(context, script, isReadOnly);
     if (refusal !== undefined) return reply.error(refusal);
@@ -85,12 +87,9 @@ function remember({ connection, server }: CommandContext, script: Script): void 
   connection.awaitsAllNodes = true;
 }
 
-/** The script of EVALSHA, or the text of an error. */
+/** The stored script of EVALSHA, or the text of an error. */
 function* scriptByDigest({ args, reader, server }: CommandContext): Steps<Script | string> {
-  const digest = args.string(1).toLowerCase();
-  const known = server.scripts.known(digest);
-  if (known !== undefined) return known;
-  const code = yield* storedScript(reader, digest);
+  const code = yield* storedScript(reader, args.string(1).toLowerCase());
   return code === undefined ? ERR_NO_SCRIPT : server.scripts.scriptOf(code);
 }
 

@@ -105,7 +105,7 @@ function describe(reply: ReplyWriter, { name, code, functions }: Library, withCo
 /** The function that runs at present, and the number of libraries and functions. */
 function* stats({ reader, reply, server }: CommandContext): Steps {
   const libraries = yield* server.scripts.libraries.all(reader);
-  const [running] = [...server.scripts.running].filter(({ kind }) => kind === "function");
+  const [running] = server.scripts.running.filter(({ kind }) => kind === "function");
   reply.map(2);
   reply.bulk("running_script");
   if (running === undefined) reply.null();

@@ -12,7 +12,7 @@ import {
 } from "../../errors";
 import { innerDenial } from "../../clients/denials";
 import type { ClientContext, Command, CommandContext, CommandSpec } from "../../table/context";
-import { innerSteps } from "../inner-steps";
+import { runInner } from "../inner-steps";
 import { MAX_ARGUMENTS_AT_ONCE, eachPart } from "../many-arguments";
 import { ALL_OR_NOTHING, rolledBack } from "./all-or-nothing";
 
@@ -149,7 +149,7 @@ function* exec(context: CommandContext): Steps {
       const place = placeOf(context);
       const denial = innerDenial(connection, command, words, "exec");
       if (denial !== undefined) reply.error(denial);
-      else yield* innerSteps(connection, command, start === undefined && !connection.session.hasWritten);
+      else yield* runInner(connection, command, start === undefined && !connection.session.hasWritten) ?? [];
       if (start !== undefined && rollsBack(context, start, place, i - 1)) break;
       tellOf(context, command, place);
       if (i + 1 < queued.length) yield "pause";
