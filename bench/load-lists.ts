@@ -95,6 +95,24 @@ export const COLLECTIONS_PLAN: readonly LoadLists[] = [
   { ...USUAL_LISTS, workloads: ["get"], valueBytes: [1024], keys: 1_000_000 },
 ];
 
+const WRITES: readonly WorkloadName[] = [
+  "rate-limiter",
+  "xadd",
+  "lpush",
+  "hset",
+  "sadd",
+  "incr-spread",
+  "set",
+];
+
+/** Pipelines come first, because they warm up the compiler quickly. ZADD comes last, because it fills the hot rows. */
+export const WRITES_PLAN: readonly LoadLists[] = [
+  { ...USUAL_LISTS, workloads: WRITES, pipelines: [16] },
+  { ...USUAL_LISTS, workloads: WRITES, pipelines: [1] },
+  { ...USUAL_LISTS, workloads: ["zadd"] },
+  BEYOND_THE_CACHE,
+];
+
 export const TINY_CLIENTS = [8];
 const TINY_LISTS: LoadLists = { ...USUAL_LISTS, clients: TINY_CLIENTS, pipelines: [4] };
 

@@ -12,6 +12,7 @@ import {
   TINY_CLIENTS,
   TINY_PLAN,
   USUAL_LISTS,
+  WRITES_PLAN,
 } from "./load-lists";
 import type { LoadLists } from "./load-lists";
 import { integerOf, integersOf, labelOf, numberOf, risingOf, usage, wordsOf } from "./option-values";
@@ -119,13 +120,14 @@ const flags = {
   full: "measure every combination; takes hours",
   collections:
     "measure lists, hashes, sets, sorted sets, streams, and strings in more keys than the hot rows hold",
+  writes: "measure a write to each type, a script, and GET from the disk",
   tiny: "only show that everything works; takes seconds, and its figures mean nothing",
   "no-report": "write no report",
   help: "show this text",
 } as const;
 
 /** Flags that choose a plan. Only --tiny can be combined with lists. */
-const PLAN_FLAGS = ["full", "collections", "tiny"] as const satisfies FlagName[];
+const PLAN_FLAGS = ["full", "collections", "writes", "tiny"] as const satisfies FlagName[];
 
 type FlagName = keyof typeof flags;
 
@@ -198,6 +200,8 @@ function readyPlan(flag: (typeof PLAN_FLAGS)[number] | undefined): readonly Load
       return FULL_PLAN;
     case "collections":
       return COLLECTIONS_PLAN;
+    case "writes":
+      return WRITES_PLAN;
     case "tiny":
       return TINY_PLAN;
     case undefined:

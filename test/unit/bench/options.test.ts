@@ -2,6 +2,7 @@
 import { benchHelp, parseBenchOptions } from "../../../bench/options";
 import {
   COLLECTIONS_PLAN,
+  WRITES_PLAN,
   FULL_PLAN,
   STANDARD_PLAN,
   TINY_PLAN,
@@ -74,9 +75,10 @@ test("a list that is given replaces only its own default", () => {
   ]);
 });
 
-test("--full and --collections select their plans", () => {
+test("--full, --collections and --writes select their plans", () => {
   expect(parsed("--full").plan).toBe(FULL_PLAN);
   expect(parsed("--collections").plan).toBe(COLLECTIONS_PLAN);
+  expect(parsed("--writes").plan).toBe(WRITES_PLAN);
 });
 
 test("--server all measures every server, and all but Basalt may be missing", () => {
