@@ -14,6 +14,7 @@ const LOOP_TEXT_BYTES = 16;
 const LOOP_COPY_BYTES = 20;
 /** Up to this length, `copyWords` uses a loop. */
 const WORD_COPY_BYTES = 128;
+const VIEWED_MAX_BYTES = 64 * 1024;
 
 /**
  * Buffer's latin1 methods. They skip the choice of an encoding that `toString` makes. Node has
@@ -61,6 +62,26 @@ export function copyWords(
   let done = 0;
   for (; done + 4 <= length; done += 4) to.setInt32(at + done, from.getInt32(start + done, true), true);
   for (; done < length; done++) to.setUint8(at + done, from.getUint8(start + done));
+}
+
+/** The last buffer that `copyArgument` has read. It is kept alive, so it must be small. */
+let viewed: ViewedBytes = { bytes: Buffer.alloc(0), view: new DataView(new ArrayBuffer(0)) };
+
+/** `copyWords` from a buffer without a DataView. It pays if many calls in a row read one buffer, as the commands of a turn do. */
+export function copyArgument(
+  source: Buffer,
+  start: number,
+  length: number,
+  target: ViewedBytes,
+  at: number,
+): void {
+  if (source !== viewed.bytes) {
+    if (length <= LOOP_COPY_BYTES || length > WORD_COPY_BYTES || source.length > VIEWED_MAX_BYTES) {
+      return copyBytes(source, start, length, target.bytes, at);
+    }
+    viewed = { bytes: source, view: new DataView(source.buffer, source.byteOffset, source.length) };
+  }
+  copyWords(viewed, start, length, target, at);
 }
 
 /** Writes the bytes of `text` to `target` at `at`. Does not check bounds. */

@@ -25,6 +25,7 @@ import type { ReleaseWaiter } from "./batches/release";
 import { Databases } from "./databases";
 import { limitsOf } from "./evaluator-options";
 import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
+import { EvaluatorState } from "./evaluator-state";
 import { EvaluatorStatistics } from "./evaluator-statistics";
 import { HybridClock } from "./hybrid-clock";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
@@ -158,8 +159,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     limits: EvaluatorLimits,
     { isVoid, claimAllKeys }: EvaluatorOptions,
   ): SessionScope & LoadScope & LongWriteScope & ViewScope {
-    const evaluator = this;
-    return {
+    return Object.assign(new EvaluatorState(this), {
       group: this.group.id,
       awaiting: this.awaiting,
       clock: this.clock,
@@ -173,43 +173,19 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
       storage: this.storage,
       maxEffectsBytes: limits.maxEffectsBytes,
       stageBytes: limits.stageBytes,
-      get available() {
-        return evaluator.available;
-      },
-      get congested() {
-        return evaluator.congested;
-      },
-      get appliedIndex() {
-        return evaluator.appliedIndex;
-      },
-      get databases() {
-        return evaluator.databases;
-      },
-      get events() {
-        return evaluator.events;
-      },
-      get isCurrent() {
-        return evaluator.isCurrent;
-      },
-      get longWriteMs() {
-        return evaluator.busy ? evaluator.longWrites.session.nowMs : undefined;
-      },
-      get term() {
-        return evaluator.leadershipTerm;
-      },
-      hold: (isHeld) => {
+      hold: (isHeld: boolean) => {
         this.busy = isHeld;
         this.cache.headers.reuses = !isHeld;
         // The stages of a long write may have deleted expired keys.
         if (!isHeld) this.recentChanges.touchAll();
       },
-      confirm: (resume) => this.confirm(resume),
-      finish: (session) => this.finishOf(session),
-      judgedMsUpTo: (index) => this.batches.judgedMsUpTo(index),
-      load: (session, arrived) => this.load(session, arrived),
+      confirm: (resume: (confirmed: boolean) => void) => this.confirm(resume),
+      finish: (session: Session) => this.finishOf(session),
+      judgedMsUpTo: (index: number) => this.batches.judgedMsUpTo(index),
+      load: (session: Session, arrived: () => void) => this.load(session, arrived),
       seal: () => this.batches.seal(),
-      whenRelieved: (resume) => this.whenRelieved(resume),
-    };
+      whenRelieved: (resume: () => void) => this.whenRelieved(resume),
+    });
   }
 
   /** The group was removed from this node. */
@@ -231,9 +207,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
    */
   beginLatest(attempt = 0, sameMoment = false, mayHold = false): Session {
     // A command that meets a lock must not have changed anything, so it reads the header.
-    const holds = mayHold && this.locks.count === 0;
-    if (!holds) this.overlay.open.writeHeld();
-    return this.begin(false, attempt, sameMoment, holds);
+    return this.begin(false, attempt, sameMoment, mayHold && this.locks.count === 0);
   }
 
   /**

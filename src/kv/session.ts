@@ -117,16 +117,16 @@ export class Session extends SessionReads<SessionScope> {
 
   // ── Life of an evaluation; called by the evaluator ────────────────────────────────────────────────────────────────
 
-  /**
-   * `nowMs` must not be before that of the last evaluation. Unless `mayHold` is set, or the view is a committed one, no value
-   * may be held.
-   */
+  /** `nowMs` must not be before that of the last evaluation. With `mayHold`, the held value of the open batch stays held. */
   begin(committed: boolean, tier: ReadTier, nowMs: number, mayHold = false): void {
     this.beginReading(committed, tier, nowMs);
     this.mayHold = mayHold;
     this.left = undefined;
     // The committed view writes nothing, so it has nothing to take back.
-    if (!committed) this.mark();
+    if (!committed) {
+      if (!mayHold) this.overlay.open.writeHeld();
+      this.mark();
+    }
     this.hasTooLargeValue = false;
     this.expiredKeys = 0;
     if (this.announcements.length > 0) this.announcements.length = 0;
@@ -310,7 +310,7 @@ export class Session extends SessionReads<SessionScope> {
   removeHeader(database: number, userKey: ByteString, header: ValueHeader): void {
     const { held } = this.batch;
     // The changed rows of the deleted value need not be written.
-    if (held?.key === userKey && held.database === database) this.batch.held = undefined;
+    if (held?.key === userKey && held.database === database) this.batch.dropHeld();
     this.batch.delete(headerKey(database, userKey));
     this.abandonElements(database, userKey, header);
     this.wrote();
@@ -397,7 +397,7 @@ export class Session extends SessionReads<SessionScope> {
   }
 
   /**
-   * The value that earlier commands have changed and not written yet, if it is that of this key. Otherwise its rows are written
+   * The value that earlier commands have left to the batch, if it is that of this key. Otherwise its rows are written
    * now. Call this before anything is read or written. batches/held-value.ts has the rules.
    */
   held(database: number, userKey: ByteString): HeldValue | undefined {
@@ -406,7 +406,7 @@ export class Session extends SessionReads<SessionScope> {
     if (held === undefined || !this.mayHold) return undefined;
     const isAlive = held.expiryMs === 0 || held.expiryMs > this.nowMs;
     if (isAlive && held.key === userKey && held.database === database) {
-      this.observe(batch.sequence);
+      this.observe(batch.hasHeldChanges ? batch.sequence : batch.sequence - 1);
       return held;
     }
     batch.writeHeld();

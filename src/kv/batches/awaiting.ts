@@ -28,7 +28,9 @@ export class Awaiting {
   /** Called when a batch is sealed: returns whether it is awaited. A batch for which no client waits never is. */
   seal({ operationCount, waiters }: Batch): boolean {
     const mostWait = this.goingOn * WAITING_PER_GOING_ON <= this.waiting;
+    // Hundreds of commands on a held value make few operations.
+    const isSmall = Math.max(operationCount, this.waiting) <= MAX_OPERATIONS;
     this.waiting = this.goingOn = 0;
-    return mostWait && operationCount <= MAX_OPERATIONS && waiters.length > 0;
+    return mostWait && isSmall && waiters.length > 0;
   }
 }

@@ -143,7 +143,7 @@ export class BatchPipeline {
   seal(): void {
     const batch = this.overlay.open;
     if (batch.isEmpty) return;
-    batch.writeHeld();
+    const held = batch.writeHeld();
     const { limits, owner } = this;
     owner.beforeSeal?.(batch);
     const { awaiting, clock, group, hlc } = this.parts;
@@ -164,6 +164,7 @@ export class BatchPipeline {
     this.uncommitted.push(batch);
     this.uncommittedOperations += batch.operationCount;
     this.overlay.sealed(this.newBatch(batch.sequence + 1));
+    this.overlay.open.held = held;
   }
 
   private count({ operationCount, length }: Batch): void {

@@ -4,7 +4,7 @@
 // A batch is open while the evaluator appends to it. Then it is sealed, proposed, committed and applied. After sealing
 // its buffer is never written again, because the Raft log, the log thread and the overlay's index read it until the
 // entry is applied.
-import { putVarint, textOf, writeText } from "../../base/index";
+import { copyArgument, putVarint, textOf, writeText } from "../../base/index";
 import type { ByteString, ViewedBytes } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -88,8 +88,9 @@ export class Batch implements ViewedBytes {
   /** Monotonic time at which the batch was sealed. */
   sealedAtMs = 0;
   readonly waiters: ReleaseWaiter[] = [];
-  /** A value whose rows are not written yet. */
+  /** A value that commands change in memory (held-value.ts). */
   held: HeldValue | undefined;
+  /** The estimated size of its changes that are not written yet. */
   private heldBytes = 0;
 
   constructor(sequence: number, sizeHint: number) {
@@ -99,7 +100,11 @@ export class Batch implements ViewedBytes {
   }
 
   get isEmpty(): boolean {
-    return this.operationCount === 0 && !this.required && this.held === undefined;
+    return this.operationCount === 0 && !this.required && !this.hasHeldChanges;
+  }
+
+  get hasHeldChanges(): boolean {
+    return this.heldBytes > 0;
   }
 
   /** A command has changed the value in memory. Its rows are written later. */
@@ -110,12 +115,17 @@ export class Batch implements ViewedBytes {
     if (this.heldBytes > HELD_MAX_BYTES) this.writeHeld();
   }
 
-  /** Writes the rows of the held value, if there is one. */
-  writeHeld(): void {
-    const { held } = this;
-    if (held === undefined) return;
+  /** Writes the changed rows of the held value. Returns the value, which the batch does not hold any more. */
+  writeHeld(): HeldValue | undefined {
+    const { held, hasHeldChanges } = this;
+    this.dropHeld();
+    if (hasHeldChanges) held?.writeRows(this);
+    return held;
+  }
+
+  dropHeld(): void {
     this.held = undefined;
-    held.writeRows(this);
+    this.heldBytes = 0;
   }
 
   put(key: ByteString, value: ByteString): void {
@@ -211,7 +221,8 @@ export class Batch implements ViewedBytes {
       versionCounter,
       length,
     );
-    this.length = at + valueSource.copy(target, at, valueStart, valueEnd);
+    copyArgument(valueSource, valueStart, length, this, at);
+    this.length = at + length;
     this.operationCount++;
   }
 

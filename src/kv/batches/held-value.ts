@@ -12,7 +12,8 @@
 //
 // A batch holds at most one value. These rules keep its data right:
 //
-// - Every other evaluation in the latest view begins by writing the rows of the held value. So does sealing the batch.
+// - Every other evaluation in the latest view begins by writing the rows of the held value, which ends the holding.
+// - Sealing writes the rows, too, but the next batch goes on holding the value. So its rows need not be read and decoded again.
 // - Only some commands may change a held value (`mayChangeHeld` in the command table). They read all rows that they need
 //   before they change anything, because such an evaluation cannot be taken back afterwards.
 // - The commands' replies wait for the batch, as for any other effect.
@@ -32,7 +33,7 @@ export interface HeldValue {
   readonly key: ByteString;
   /** 0: never. */
   readonly expiryMs: number;
-  /** Writes all rows that have changed, and the header. The value is not used afterwards. */
+  /** Writes all rows that have changed, and the header. The value may be changed further afterwards. */
   writeRows(rows: RowWriter): void;
 }
 

@@ -6,10 +6,12 @@ import { ValueType, changedHeader } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { CommandContext } from "../../table/context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
-import { TreeEditor } from "../collections/counted-tree/tree-editor";
+import { LEAF_MAX_BYTES, TreeEditor } from "../collections/counted-tree/tree-editor";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
-import { elementsOf } from "../strings/string-values";
+import { elementsLater, elementsOf } from "../strings/string-values";
+import type { ListEnd } from "./list-end";
+import { EMPTY_RUN } from "./list-ends";
 import { partsOf } from "./list-view";
 import { SequenceEditor } from "./sequence-editor";
 
@@ -21,9 +23,10 @@ export class ListEditor extends SequenceEditor implements HeldValue {
     /** null if the key does not exist yet. */
     private header: ValueHeader | null,
   ) {
+    const prefix = elementsLater(database, key, header);
     super(
       header?.length ?? 0,
-      partsOf(header, (root) => new TreeEditor(session, elementsOf(database, key, header!), root, false)),
+      partsOf(header, (root) => new TreeEditor(session, prefix(), root, false)),
     );
   }
 
@@ -36,6 +39,14 @@ export class ListEditor extends SequenceEditor implements HeldValue {
     // If nothing is left, `save` deletes the key, and no element has to be read.
     if (to - from === this.length) this.length = 0;
     else yield* super.removeRange(from, to);
+  }
+
+  /** An end that fills most of a leaf becomes one. Its neighbour need not be read then. */
+  protected override moveToTree(end: ListEnd): void | NotReady {
+    const run = this.runAt(end);
+    if (run.packed.length * 4 < LEAF_MAX_BYTES * 3) return super.moveToTree(end);
+    if (this.tree.addLeaf(end === "left" ? "first" : "last", run) === notReady) return notReady;
+    this.setRun(end, EMPTY_RUN);
   }
 
   get expiryMs(): number {

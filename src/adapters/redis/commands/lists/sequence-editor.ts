@@ -125,11 +125,11 @@ export class SequenceEditor extends ListView<TreeEditor> {
 
   // ── The ends of a long list ───────────────────────────────────────────────────────────────────────────────────────
 
-  private runAt(end: ListEnd): Run {
+  protected runAt(end: ListEnd): Run {
     return end === "left" ? this.front : this.back;
   }
 
-  private setRun(end: ListEnd, run: Run): void {
+  protected setRun(end: ListEnd, run: Run): void {
     if (end === "left") this.front = run;
     else this.back = run;
   }

@@ -118,7 +118,7 @@ function add(context: CommandContext, addition: Addition, fields: ByteString): v
   if (!stream.exists && !addition.mayCreate) return reply.null();
   const added = newId(addition, stream.lastId, session.nowMs);
   if ("error" in added) return reply.error(added.error);
-  if (stream.append(added.id + fields) === notReady) return notReady;
+  if (stream.append(added.id, fields) === notReady) return notReady;
   if (addition.trimming.isWanted) return trimmed(context, stream, addition.trimming, added.id);
   stream.saveOrHold();
   notify(context, NotificationClass.stream, "xadd", stream.key);

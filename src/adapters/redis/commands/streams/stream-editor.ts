@@ -13,8 +13,15 @@ import { EMPTY_RUN } from "../lists/list-ends";
 import { partsOf } from "../lists/list-view";
 import { SequenceEditor } from "../lists/sequence-editor";
 import { isWrongType } from "../lookup";
-import { elementsOf } from "../strings/string-values";
-import { FACTS_BYTES, NEW_STREAM, decodeFacts, encodeFacts, factsWithEntry, lastIdOf } from "./stream-facts";
+import { elementsLater, elementsOf } from "../strings/string-values";
+import {
+  FACTS_BYTES,
+  NEW_STREAM,
+  decodeFacts,
+  encodeFacts,
+  factsWithEntries,
+  lastIdOf,
+} from "./stream-facts";
 import type { StreamFacts } from "./stream-facts";
 import type { StreamId } from "./stream-ids";
 import { ENTRY_TREE, entryPartsOf, idOfEntry } from "./stream-view";
@@ -26,7 +33,10 @@ const LEAF_BYTES = 900;
 
 export class StreamEditor extends SequenceEditor implements HeldValue {
   protected override readonly endMaxBytes = LEAF_BYTES;
-  private encodedFacts: ByteString;
+  /** The facts without the last `appended` entries, of which the newest has `appendedId`. */
+  private earlierFacts: ByteString;
+  private appended = 0;
+  private appendedId: StreamId | undefined;
 
   constructor(
     private readonly session: Session,
@@ -36,10 +46,11 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
     /** null if the key does not exist yet. */
     private header: ValueHeader | null,
   ) {
+    const prefix = elementsLater(database, key, header);
     const open = (root: ByteString): TreeEditor =>
-      new TreeEditor(session, elementsOf(database, key, header!) + ENTRY_TREE, root, true, NODE_MAX_CHILDREN);
+      new TreeEditor(session, prefix() + ENTRY_TREE, root, true, NODE_MAX_CHILDREN);
     super(header?.length ?? 0, header === null ? partsOf(null, open) : entryPartsOf(header, open));
-    this.encodedFacts = header === null ? encodeFacts(NEW_STREAM) : header.rest;
+    this.earlierFacts = header === null ? encodeFacts(NEW_STREAM) : header.rest;
   }
 
   get exists(): boolean {
@@ -51,18 +62,26 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
   }
 
   get lastId(): StreamId {
-    return lastIdOf(this.encodedFacts);
+    return this.appendedId ?? lastIdOf(this.earlierFacts);
+  }
+
+  private get encodedFacts(): ByteString {
+    const { earlierFacts, appended, appendedId } = this;
+    return appendedId === undefined ? earlierFacts : factsWithEntries(earlierFacts, appended, appendedId);
   }
 
   /** Changes some of the facts. */
   note(changes: Partial<StreamFacts>): void {
-    this.encodedFacts = encodeFacts({ ...this.facts, ...changes });
+    this.earlierFacts = encodeFacts({ ...this.facts, ...changes });
+    this.appended = 0;
+    this.appendedId = undefined;
   }
 
   /** Adds an entry. Its id is above that of all others. */
-  append(entry: ByteString): void | NotReady {
-    if (this.push("right", entry) === notReady) return notReady;
-    this.encodedFacts = factsWithEntry(this.encodedFacts, idOfEntry(entry));
+  append(id: StreamId, fields: ByteString): void | NotReady {
+    if (this.push("right", id + fields) === notReady) return notReady;
+    this.appended++;
+    this.appendedId = id;
   }
 
   protected override moveToTree(end: ListEnd): void | NotReady {
@@ -70,7 +89,7 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
     if (end === "left" || count === 0) return super.moveToTree(end);
     const first = new PackedCursor(packed);
     first.next();
-    if (this.tree.appendLeaf(packed, count, idOfEntry(first.text)) === notReady) return notReady;
+    if (this.tree.addLeaf("last", this.back, idOfEntry(first.text)) === notReady) return notReady;
     this.back = EMPTY_RUN;
   }
 

@@ -56,18 +56,14 @@ export function bodyOf(rest: ByteString): ByteString {
   return rest.slice(FACTS_BYTES);
 }
 
-/** The encoded facts after one more entry. Every XADD needs them, so nothing is decoded. */
-export function factsWithEntry(facts: ByteString, lastId: StreamId): ByteString {
-  const lastByte = facts.charCodeAt(NEXT_GROUP_AT - 1);
-  if (lastByte === 0xff) {
-    const { entriesAdded, ...others } = decodeFacts(facts);
-    return encodeFacts({ ...others, lastId, entriesAdded: entriesAdded + 1n });
-  }
+/** The encoded facts after `count` more entries. The other facts are not decoded. */
+export function factsWithEntries(facts: ByteString, count: number, lastId: StreamId): ByteString {
+  const added = bigU64String(getBigU64String(facts, ADDED_AT) + BigInt(count));
   return (
     FORMAT +
     lastId +
-    facts.slice(HIGHEST_DELETED_AT, NEXT_GROUP_AT - 1) +
-    String.fromCharCode(lastByte + 1) +
+    facts.slice(HIGHEST_DELETED_AT, ADDED_AT) +
+    added +
     facts.slice(NEXT_GROUP_AT, FACTS_BYTES)
   );
 }

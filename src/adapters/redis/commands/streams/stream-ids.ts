@@ -48,12 +48,25 @@ function u64Text(text: ByteString, at: number): string {
 
 /** The first id of this millisecond. */
 export function idAt(ms: number): StreamId {
-  return u64String(ms) + LOWEST_ID.slice(U64_BYTES);
+  return idOfWords(Math.floor(ms / U32_RANGE), ms % U32_RANGE, 0, 0);
+}
+
+/** Makes an id of four u32 in one piece. A concatenation would be copied again when it is first compared. */
+function idOfWords(a: number, b: number, c: number, d: number): StreamId {
+  // prettier-ignore
+  return String.fromCharCode(
+    a >>> 24, (a >>> 16) & 0xff, (a >>> 8) & 0xff, a & 0xff,
+    b >>> 24, (b >>> 16) & 0xff, (b >>> 8) & 0xff, b & 0xff,
+    c >>> 24, (c >>> 16) & 0xff, (c >>> 8) & 0xff, c & 0xff,
+    d >>> 24, (d >>> 16) & 0xff, (d >>> 8) & 0xff, d & 0xff,
+  );
 }
 
 /** The id after this one. After the highest id comes the lowest. */
 export function idAfter(id: StreamId): StreamId {
-  return neighbour(id, "\xff", 1);
+  const last = getU32String(id, 12);
+  if (last === U32_RANGE - 1) return neighbour(id, "\xff", 1);
+  return idOfWords(getU32String(id, 0), getU32String(id, 4), getU32String(id, 8), last + 1);
 }
 
 /** The id before this one. Before the lowest id comes the highest. */

@@ -60,6 +60,16 @@ export function elementsOf(
   return last.prefix;
 }
 
+/** The same, for later use: the row of the header may be gone by then. */
+export function elementsLater(
+  database: number,
+  key: ByteString,
+  header: ValueHeader | null,
+): () => ByteString {
+  const version = { versionMs: header?.versionMs ?? 0, versionCounter: header?.versionCounter ?? 0 };
+  return () => elementsOf(database, key, version);
+}
+
 /** Extracts the number of a chunk from its row key. `keyBytes` is the length of the user key. */
 export function chunkNumber(rowKey: ByteString, keyBytes: number): number {
   return getU32String(rowKey, ELEMENT_KEY_PREFIX_BYTES + keyBytes + VERSION_BYTES);

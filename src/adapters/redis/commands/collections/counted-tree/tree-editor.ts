@@ -49,6 +49,8 @@ export const NODE_MAX_CHILDREN = 128;
 export const NODE_MAX_BYTES = 4000;
 /** About a millisecond of work. */
 const LEAVES_A_TURN = 500;
+/** The most rows of inner nodes that an editor keeps after `flush`. They take about 2 MiB. */
+const MAX_KEPT_ROWS = 2048;
 
 export interface PackedElements {
   readonly packed: ByteString;
@@ -62,8 +64,8 @@ export class TreeEditor extends CountedTree {
   private readonly session: TreeRows;
   private readonly isOrdered: boolean;
   /** New rows by their numbers. null for a deleted one. */
-  private readonly changes = new Map<number, ByteString | null>();
-  /** Rows of inner nodes as they were read. A held collection needs them again and again. */
+  private changes = new Map<number, ByteString | null>();
+  /** Rows of inner nodes as they were last read or written. A held collection needs them again and again. */
   private readonly unchanged = new Map<number, ByteString>();
 
   constructor(
@@ -84,9 +86,11 @@ export class TreeEditor extends CountedTree {
       const key = this.prefix + rowKey(number);
       if (row === null) to.delete(key);
       else to.put(key, row);
+      if (row === null || row.length > NODE_MAX_BYTES) this.unchanged.delete(number);
+      else if (this.unchanged.has(number)) this.unchanged.set(number, row);
     }
-    this.changes.clear();
-    this.unchanged.clear();
+    this.changes = new Map();
+    if (this.unchanged.size > MAX_KEPT_ROWS) this.unchanged.clear();
     return encodeRoot(this.root);
   }
 
@@ -124,11 +128,11 @@ export class TreeEditor extends CountedTree {
   }
 
   /**
-   * Adds a leaf behind the last one. All elements before it are less than `separator`, and its own are not. No other leaf is read
-   * or written.
+   * Adds a leaf at an end of the tree. No other leaf is read or written. In a tree with an order, this must be the last leaf: all elements
+   * before it are less than `separator`, and its own are not.
    */
-  appendLeaf(packed: ByteString, count: number, separator: ByteString): void | NotReady {
-    const descent = this.descend(Infinity, undefined);
+  addLeaf(end: "first" | "last", { packed, count }: PackedElements, separator = ""): void | NotReady {
+    const descent = this.descend(end === "first" ? 0 : Infinity, undefined);
     if (descent === notReady) return notReady;
     const { steps, leaf } = descent;
     const node = this.newNode();
@@ -138,16 +142,10 @@ export class TreeEditor extends CountedTree {
       this.putRoot([{ node, count, separator: "" }], 1);
       return;
     }
-    const last = { node: leaf, count: step.count, separator: "" };
-    this.replaceChildren(
-      steps,
-      steps.length - 1,
-      step.child,
-      1,
-      [last, { node, count, separator }],
-      count,
-      "last",
-    );
+    const neighbour = { node: leaf, count: step.count, separator: "" };
+    const added = { node, count, separator };
+    const both = end === "first" ? [added, neighbour] : [neighbour, added];
+    this.replaceChildren(steps, steps.length - 1, step.child, 1, both, count, end);
   }
 
   /** Replaces the element at the place. In a tree with an order, the new element must belong to the same place. */
@@ -424,7 +422,7 @@ export class TreeEditor extends CountedTree {
     const known = this.changes.get(number) ?? this.unchanged.get(number);
     if (known !== undefined) return known;
     const row = super.row(number);
-    if (isInner && row !== notReady) this.unchanged.set(number, row);
+    if (isInner && row !== notReady && row.length <= NODE_MAX_BYTES) this.unchanged.set(number, row);
     return row;
   }
 }

@@ -104,9 +104,12 @@ function commandsOf(random: SeededRandom): Words[] {
 function alone(client: CommandClient, commands: readonly Words[]): Reply[] {
   return commands.map((words) => {
     const [, , replies] = client.pipeline(["MULTI"], words, ["EXEC"]);
-    const reply = (replies as Reply[])[0] ?? null;
-    return reply instanceof ReplyError ? reply.message : reply;
+    return textOf((replies as Reply[])[0] ?? null);
   });
+}
+
+function textOf(reply: Reply): Reply {
+  return reply instanceof ReplyError ? reply.message : reply;
 }
 
 test.each([1, 2, 3])("a value that is held between commands stays right (seed %i)", (seed) => {
@@ -141,6 +144,46 @@ test.each([1, 2, 3])("a value that is held between commands stays right (seed %i
     }
     expect(client.pipeline(...contents())).toEqual(compared.pipeline(...contents()));
   }
+});
+
+test.each([4, 5])("a value that is held from batch to batch stays right (seed %i)", (seed) => {
+  const random = new SeededRandom(seed);
+  const node = new RedisNode({ hotRowsBytes: seed === 4 ? 1 : 1 << 20 });
+  const [client, compared] = [node.connect(), new RedisNode().connect()];
+  for (const each of [client, compared]) each.pipeline(...preloads());
+  for (let round = 0; round < 6; round++) {
+    const commands = commandsOf(random);
+    expect(commands.flatMap((words) => client.pipeline(words).map(textOf))).toEqual(
+      alone(compared, commands),
+    );
+  }
+  expect(client.pipeline(...contents())).toEqual(compared.pipeline(...contents()));
+});
+
+test("a value that an earlier batch has written is not read again, and is written again only if it changes", () => {
+  const node = new RedisNode();
+  const client = node.connect();
+  const { evaluator } = node.kv;
+  client.pipeline(...preloads());
+  client.call("SADD", "set", "new");
+  const headersRead = (): number =>
+    evaluator.cacheStatistics.hitsTotal + evaluator.cacheStatistics.missesTotal;
+  const [read, written] = [headersRead(), evaluator.statistics.operationsTotal];
+  expect(client.call("SADD", "set", "new")).toBe(0);
+  expect(evaluator.statistics.operationsTotal).toBe(written);
+  expect(client.call("SADD", "set", "newer")).toBe(1);
+  expect(headersRead()).toBe(read);
+  expect(client.call("SCARD", "set")).toBe(FIRST_ELEMENTS + 2);
+});
+
+test.each(["LPUSH", "RPUSH"])("%s of one element at a time keeps the order over many leaves", (command) => {
+  const client = new RedisNode().connect();
+  const elements = Array.from({ length: 1500 }, (_, i) => String(i).padEnd(60, "."));
+  for (let at = 0; at < elements.length; at += 50)
+    client.pipeline(...elements.slice(at, at + 50).map((element) => [command, "list", element]));
+  expect(client.call("LRANGE", "list", 0, -1)).toEqual(
+    command === "LPUSH" ? elements.toReversed() : elements,
+  );
 });
 
 test("a pipeline of changes writes the header and the nodes of a large sorted set once", () => {
