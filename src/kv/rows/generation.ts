@@ -95,6 +95,13 @@ export class Generation {
     return sizeFor(words[unit * 2 + RecordWord.end]! - unit * 8);
   }
 
+  /** The same for the record to which this one was linked. Asking that record itself would be a cache miss. */
+  sizeOfOlder(reference: number): number {
+    return this.segments[reference >>> UNIT_BITS]!.words[
+      (reference & UNIT_MASK) * 2 + RecordWord.olderBytes
+    ]!;
+  }
+
   remove(slot: number): void {
     this.slots[slot * 2 + 1] = REMOVED;
     this.rows--;

@@ -7,7 +7,7 @@
 //         8  order        f64    position among all rows and range deletions
 //        16  expiry       f64    milliseconds since the epoch, 0: never
 //        24  older        u32    link to the row that this one replaced (record-table.ts)
-//        28  hash         u32
+//        28  older bytes  u32    size of that row's record
 //        32  database     u32
 //        36  key bytes    u32    length of the user key
 //        40  value at     u32    where the value header starts in the segment
@@ -35,7 +35,7 @@ import type { ValueHeader } from "../../storage/index";
 export const RecordDouble = { sequence: 0, order: 1, expiry: 2 } as const;
 export const RecordWord = {
   older: 6,
-  hash: 7,
+  olderBytes: 7,
   database: 8,
   keyBytes: 9,
   valueAt: 10,
@@ -177,14 +177,12 @@ export function kindOf(type: number, encoding: number): number {
 export function noteRecord(
   { bytes, words, doubles }: Segment,
   at: number,
-  hash: number,
   database: number,
   keyBytes: number,
   valueAt: number,
   end: number,
 ): void {
   const word = at >>> 2;
-  words[word + RecordWord.hash] = hash;
   words[word + RecordWord.database] = database;
   words[word + RecordWord.keyBytes] = keyBytes;
   words[word + RecordWord.end] = end;
@@ -207,13 +205,11 @@ export function noteRecord(
 export function noteElement(
   { words, doubles }: Segment,
   at: number,
-  hash: number,
   keyBytes: number,
   valueAt: number,
   end: number,
 ): void {
   const word = at >>> 2;
-  words[word + RecordWord.hash] = hash;
   words[word + RecordWord.database] = 0;
   words[word + RecordWord.keyBytes] = keyBytes;
   words[word + RecordWord.valueAt] = valueAt < 0 ? end : valueAt;

@@ -156,29 +156,35 @@ export abstract class RecordTable {
     // new row has the same size.
     let link = 0;
     let spare = 0;
+    let beforeBytes = 0;
+    let spareBytes = 0;
     if (found) {
       const before = young.referenceAt(slot);
+      beforeBytes = young.sizeOf(before);
       if (sequence > committedSequence) {
         link = before << 1;
         spare = young.trim(before, committedSequence);
+        spareBytes = young.sizeOfOlder(before);
       } else {
         spare = before;
+        spareBytes = beforeBytes;
       }
     }
     // One copy takes key and value, and the length that stands between them.
     const isPresent = valueStart > keyEnd;
     const bytes = (isPresent ? valueEnd : keyEnd) - start;
-    const isReused = spare !== 0 && this.reuses && young.sizeOf(spare) === sizeFor(RECORD_HEAD_BYTES + bytes);
+    const isReused = spare !== 0 && this.reuses && spareBytes === sizeFor(RECORD_HEAD_BYTES + bytes);
     const reference = isReused ? spare : young.reserve(RECORD_HEAD_BYTES + bytes);
     const segment = young.segments[reference >>> UNIT_BITS]!;
     const at = (reference & UNIT_MASK) * 8;
     copyWords(batch, start, bytes, segment, at + RECORD_HEAD_BYTES);
     const valueAt = at + RECORD_HEAD_BYTES + (valueStart - start);
     const end = at + RECORD_HEAD_BYTES + bytes;
-    this.note(segment, at, hash, database, keyEnd - start, isPresent ? valueAt : -1, end);
+    this.note(segment, at, database, keyEnd - start, isPresent ? valueAt : -1, end);
     segment.doubles[(at >>> 3) + RecordDouble.sequence] = sequence;
     segment.doubles[(at >>> 3) + RecordDouble.order] = order;
     segment.words[(at >>> 2) + RecordWord.older] = link;
+    segment.words[(at >>> 2) + RecordWord.olderBytes] = beforeBytes;
     if (found) young.point(slot, reference);
     else this.join(young, hash, database, reference);
     if (isReused) this.noteSequence(sequence);
@@ -250,7 +256,7 @@ export abstract class RecordTable {
     const isAbsent = valueBytes === ABSENT_LENGTH;
     const bytes = keyBytes + (isAbsent ? 0 : valueBytes);
     generation.cut(reference, RECORD_HEAD_BYTES + bytes);
-    this.note(segment, at, hash, database, keyBytes, isAbsent ? -1 : valueAt, at + RECORD_HEAD_BYTES + bytes);
+    this.note(segment, at, database, keyBytes, isAbsent ? -1 : valueAt, at + RECORD_HEAD_BYTES + bytes);
     segment.doubles[(at >>> 3) + RecordDouble.sequence] = 0;
     segment.doubles[(at >>> 3) + RecordDouble.order] = 0;
     segment.words[(at >>> 2) + RecordWord.older] = 0;
@@ -364,14 +370,13 @@ export abstract class RecordTable {
   private note(
     segment: Segment,
     at: number,
-    hash: number,
     database: number,
     keyBytes: number,
     valueAt: number,
     end: number,
   ): void {
-    if (this.hasHeaders) noteRecord(segment, at, hash, database, keyBytes, valueAt, end);
-    else noteElement(segment, at, hash, keyBytes, valueAt, end);
+    if (this.hasHeaders) noteRecord(segment, at, database, keyBytes, valueAt, end);
+    else noteElement(segment, at, keyBytes, valueAt, end);
   }
 
   // The parts of a logical key by which its row is found here.

@@ -98,3 +98,19 @@ test("SORT BY nosort gives a script the members of a set in the order of the alp
   client.call("SADD", "s", ...members);
   expect(client.call("EVAL", "return redis.call('SORT', 's', 'BY', 'nosort')", 0)).toEqual(members.sort());
 });
+
+test("EVALSHA tells scripts apart that follow one another, and forgets the last one with SCRIPT FLUSH", () => {
+  const client = new RedisNode().connect();
+  const [one, two] = [1, 2].map((result) => client.call("SCRIPT", "LOAD", `return ${result}`) as string);
+  const digests = [one!, one!, two!, one!.toUpperCase(), two!, two!];
+  expect(digests.map((digest) => client.call("EVALSHA", digest, 0))).toEqual([1, 1, 2, 1, 2, 2]);
+  client.call("SCRIPT", "FLUSH");
+  expect(client.pipeline(["EVALSHA", two!, 0])).toEqual([expect.stringContaining("NOSCRIPT")]);
+});
+
+test.each([0, 1015, 1016, 70_000])("a script gets a reply with %i bytes whole", (length) => {
+  const client = new RedisNode().connect();
+  const value = "0123456789".repeat(7000).slice(0, length);
+  client.call("SET", "key", value);
+  expect(client.call("EVAL", "return redis.call('GET', KEYS[1])", 1, "key")).toBe(value);
+});

@@ -104,12 +104,9 @@ function commandsOf(random: SeededRandom): Words[] {
 function alone(client: CommandClient, commands: readonly Words[]): Reply[] {
   return commands.map((words) => {
     const [, , replies] = client.pipeline(["MULTI"], words, ["EXEC"]);
-    return textOf((replies as Reply[])[0] ?? null);
+    const reply = (replies as Reply[])[0] ?? null;
+    return reply instanceof ReplyError ? reply.message : reply;
   });
-}
-
-function textOf(reply: Reply): Reply {
-  return reply instanceof ReplyError ? reply.message : reply;
 }
 
 test.each([1, 2, 3])("a value that is held between commands stays right (seed %i)", (seed) => {
@@ -153,9 +150,7 @@ test.each([4, 5])("a value that is held from batch to batch stays right (seed %i
   for (const each of [client, compared]) each.pipeline(...preloads());
   for (let round = 0; round < 6; round++) {
     const commands = commandsOf(random);
-    expect(commands.flatMap((words) => client.pipeline(words).map(textOf))).toEqual(
-      alone(compared, commands),
-    );
+    expect(commands.flatMap((words) => client.pipeline(words))).toEqual(alone(compared, commands));
   }
   expect(client.pipeline(...contents())).toEqual(compared.pipeline(...contents()));
 });
