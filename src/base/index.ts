@@ -29,7 +29,7 @@ export {
   slotOfString,
 } from "./hashes";
 export { xxhash32 } from "./xxhash";
-export { copyArgument, copyBytes, copyWords, textOf, writeText } from "./short-bytes";
+export { WordCopier, copyBytes, copyWords, textOf, writeText } from "./short-bytes";
 export type { ViewedBytes } from "./short-bytes";
 export { SeededRandom } from "./random";
 export type { Clock, Scheduler, TurnPhase } from "./clock";

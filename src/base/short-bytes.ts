@@ -64,24 +64,20 @@ export function copyWords(
   for (; done < length; done++) to.setUint8(at + done, from.getUint8(start + done));
 }
 
-/** The last buffer that `copyArgument` has read. It is kept alive, so it must be small. */
-let viewed: ViewedBytes = { bytes: Buffer.alloc(0), view: new DataView(new ArrayBuffer(0)) };
+/** `copyWords` for buffers without a DataView. It pays if many calls in a row read one buffer, as the commands of a turn do. */
+export class WordCopier {
+  /** The last buffer that was read. It is kept alive, so it must be small. */
+  private viewed: ViewedBytes | undefined;
 
-/** `copyWords` from a buffer without a DataView. It pays if many calls in a row read one buffer, as the commands of a turn do. */
-export function copyArgument(
-  source: Buffer,
-  start: number,
-  length: number,
-  target: ViewedBytes,
-  at: number,
-): void {
-  if (source !== viewed.bytes) {
-    if (length <= LOOP_COPY_BYTES || length > WORD_COPY_BYTES || source.length > VIEWED_MAX_BYTES) {
-      return copyBytes(source, start, length, target.bytes, at);
+  copy(source: Buffer, start: number, length: number, target: ViewedBytes, at: number): void {
+    if (source !== this.viewed?.bytes) {
+      if (length <= LOOP_COPY_BYTES || length > WORD_COPY_BYTES || source.length > VIEWED_MAX_BYTES) {
+        return copyBytes(source, start, length, target.bytes, at);
+      }
+      this.viewed = { bytes: source, view: new DataView(source.buffer, source.byteOffset, source.length) };
     }
-    viewed = { bytes: source, view: new DataView(source.buffer, source.byteOffset, source.length) };
+    copyWords(this.viewed, start, length, target, at);
   }
-  copyWords(viewed, start, length, target, at);
 }
 
 /** Writes the bytes of `text` to `target` at `at`. Does not check bounds. */

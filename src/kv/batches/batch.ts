@@ -4,7 +4,7 @@
 // A batch is open while the evaluator appends to it. Then it is sealed, proposed, committed and applied. After sealing
 // its buffer is never written again, because the Raft log, the log thread and the overlay's index read it until the
 // entry is applied.
-import { copyArgument, putVarint, textOf, writeText } from "../../base/index";
+import { WordCopier, putVarint, textOf, writeText } from "../../base/index";
 import type { ByteString, ViewedBytes } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -92,6 +92,7 @@ export class Batch implements ViewedBytes {
   held: HeldValue | undefined;
   /** The estimated size of its changes that are not written yet. */
   private heldBytes = 0;
+  private readonly copier = new WordCopier();
 
   constructor(sequence: number, sizeHint: number) {
     this.sequence = sequence;
@@ -221,7 +222,7 @@ export class Batch implements ViewedBytes {
       versionCounter,
       length,
     );
-    copyArgument(valueSource, valueStart, length, this, at);
+    this.copier.copy(valueSource, valueStart, length, this, at);
     this.length = at + length;
     this.operationCount++;
   }
