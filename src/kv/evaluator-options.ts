@@ -27,6 +27,8 @@ export interface EvaluatorLimits {
   readonly maxEffectsBytes: number;
   /** Staged rows are logged in entries of about this size. */
   readonly stageBytes: number;
+  /** A batch for which no client waits stays open this long, to share its entry with the next write. */
+  readonly lingerMs: number;
 }
 
 /** The group's part in transactions over several groups. */
@@ -47,5 +49,6 @@ export function limitsOf(options: Partial<EvaluatorLimits>): EvaluatorLimits {
     maxEntryBytes: options.maxEntryBytes ?? 4 * MIB,
     maxEffectsBytes: options.maxEffectsBytes ?? DEFAULT_EFFECTS_BYTES,
     stageBytes: options.stageBytes ?? MIB,
+    lingerMs: options.lingerMs ?? 0,
   };
 }

@@ -256,8 +256,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   }
 
   /**
-   * The same for effects that no client waits for. If an earlier batch is being committed, they join the next one that is awaited, or leave
-   * when the earlier one is committed.
+   * The same for effects that no client waits for. They join the next batch that is awaited, or leave after some
+   * milliseconds.
    */
   finishCalmly(): number {
     const { open } = this.overlay;

@@ -31,7 +31,7 @@ export interface NodeLimits {
 /** The limits that belong to the evaluator. */
 export function evaluatorLimits(limits: NodeLimits): EvaluatorLimits {
   const { maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes } = limits;
-  return { maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes };
+  return { maxBatchBytes, maxEntryBytes, maxEffectsBytes, stageBytes, lingerMs: 5 };
 }
 
 /** The limits that are options of a server. */

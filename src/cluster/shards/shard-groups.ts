@@ -19,6 +19,9 @@ import { HeldReplicas } from "../replicas/held-replicas";
 import type { HeldReplica } from "../replicas/held-replicas";
 import type { TransactionGroups } from "./transaction-groups";
 
+/** The ends of transactions wait this long for the next write (perf-reports/replication.md). */
+const LINGER_MS = 5;
+
 /** This node's copy of a group. */
 export interface Replica extends Site {
   readonly raft: RaftGroup;
@@ -206,7 +209,7 @@ export class ShardGroups {
     const voters = isRestoring ? [replicaIdOf(storage.nodeId, generation)] : founders;
     const raft = host.openGroup(id, voters, isRestoring, generation);
     const { open, options } = this;
-    const shared = { storage, clock, scheduler, memory, statistics };
+    const shared = { storage, clock, scheduler, memory, statistics, lingerMs: LINGER_MS };
     const evaluator = new Evaluator(raft, { ...shared, ...options.evaluatorOptions?.() });
     const leading = new Promise<void>((resolve) => {
       evaluator.onLeading = (term) => {

@@ -27,6 +27,9 @@ const MIN_BUFFER_BYTES = 1024;
 const MANY_UNCOMMITTED_OPERATIONS = 128;
 const LARGE_BATCH_OPERATIONS = 256;
 const LONG_COMMIT_MS = 50;
+/** Where commits are this quick, a few waiting operations are reason enough. */
+const QUICK_COMMIT_MS = 4;
+const SOME_UNCOMMITTED_OPERATIONS = 4;
 
 /** The evaluator, as the pipeline sees it. */
 export interface BatchOwner extends ReleaseSource {
@@ -72,7 +75,10 @@ export class BatchPipeline {
   operationsTotal = 0;
   /** The open batch waits for the log thread, and is sealed when that can take it. */
   private waitsForLog = false;
+  private cancelLingering: (() => void) | undefined;
   private uncommittedOperations = 0;
+  /** The last commit was quick. */
+  private wasQuick = false;
   private lastBatchBytes = 0;
   /** The latest time at which an applied batch judged expiry. */
   private appliedJudgedMs = 0;
@@ -112,23 +118,37 @@ export class BatchPipeline {
 
   private readonly sealTurn = (): void => {
     this.isSealScheduled = false;
-    const { owner, parts } = this;
+    const { limits, owner, parts } = this;
+    const { open } = this.overlay;
     // The open batch of a long write is sealed when the write ends.
     if (!owner.available || owner.busy) return;
     if (parts.group.logIsBusy) {
       this.waitsForLog = true;
       parts.group.awaitLogSync();
+    } else if (!open.isAwaited && !open.isEmpty && limits.lingerMs > 0) {
+      this.cancelLingering ??= parts.scheduler.after(limits.lingerMs, this.lingered);
     } else if (!this.collectsMore) {
       this.seal();
     }
   };
+
+  private readonly lingered = (): void => {
+    this.cancelLingering = undefined;
+    this.hurry();
+  };
+
+  private stopLingering(): void {
+    this.cancelLingering?.();
+    this.cancelLingering = undefined;
+  }
 
   /** The open batch stays open until the next turn that writes, or until an earlier batch is committed. */
   private get collectsMore(): boolean {
     const oldest = this.uncommitted.peek();
     const { isAwaited, operationCount } = this.overlay.open;
     if (oldest === undefined || operationCount >= LARGE_BATCH_OPERATIONS) return false;
-    if (isAwaited && this.uncommittedOperations < MANY_UNCOMMITTED_OPERATIONS) return false;
+    const enough = this.wasQuick ? SOME_UNCOMMITTED_OPERATIONS : MANY_UNCOMMITTED_OPERATIONS;
+    if (isAwaited && this.uncommittedOperations < enough) return false;
     return this.parts.clock.monotonicMs() - oldest.sealedAtMs < LONG_COMMIT_MS;
   }
 
@@ -143,6 +163,7 @@ export class BatchPipeline {
   seal(): void {
     const batch = this.overlay.open;
     if (batch.isEmpty) return;
+    this.stopLingering();
     const held = batch.writeHeld();
     const { limits, owner } = this;
     owner.beforeSeal?.(batch);
@@ -208,6 +229,7 @@ export class BatchPipeline {
       this.uncommittedOperations -= batch.operationCount;
       this.unapplied.push(batch);
       statistics.commitUs.record((nowMs - batch.sealedAtMs) * 1000);
+      this.wasQuick = nowMs - batch.sealedAtMs < QUICK_COMMIT_MS;
       owner.onCommit?.(nowMs - batch.sealedAtMs);
       overlay.committedSequence = batch.sequence;
       this.committedClockMs = batch.clockMs;
@@ -265,6 +287,7 @@ export class BatchPipeline {
 
   /** Forgets the open batch and all rows in memory. */
   clear(): void {
+    this.stopLingering();
     this.overlay.clear(firstBatch(this.overlay.open.sequence + 1));
   }
 }

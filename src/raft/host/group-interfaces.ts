@@ -131,7 +131,8 @@ export interface GroupSurroundings {
   readonly tickMs: number;
   readonly compaction: CompactionLimits;
   /** Queues a message to another member. */
-  send(group: number, message: Message): void;
+  /** `mayWait`: the message is for a spare follower. */
+  send(group: number, message: Message, mayWait: boolean): void;
   readonly snapshots: SnapshotSurroundings;
   readonly pulses: NodePulses;
   /** Requests a clock measurement from another node. */

@@ -26,6 +26,7 @@ import { OutgoingSnapshots } from "./snapshots/outgoing-snapshots";
 import { RestoreWork } from "./snapshots/restore-work";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
 import { memberOn } from "./member-nodes";
+import { SpareFollowers } from "./messages/spare-followers";
 import { isExpected } from "./messages/transport";
 
 export class GroupWork implements ReceivingGroup, WorkingGroup {
@@ -41,6 +42,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   readonly leadership: Leadership;
   readonly candidacy: Candidacy;
   readonly rest: GroupRest;
+  private readonly spare = new SpareFollowers();
   private listener: GroupListener | undefined;
   persistedIndex: number;
   isClosed = false;
@@ -78,6 +80,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
       answeredPulseMs: (member) => surroundings.pulses.answeredMs(this.rest, nodeOfReplica(member)),
       ended: () => {
         this.outgoing.end();
+        this.spare.clear();
         this.rest.end();
       },
     });
@@ -177,6 +180,8 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     if (message.to !== this.replicaId) return;
     if (this.isClosed || !isExpected(message) || this.candidacy.forbids(message)) return;
     const { type, from, term, stamp } = message;
+    if (type === MessageType.appResp && term === this.node.term && this.node.isLeader)
+      this.spare.answered(message, this.node.committed);
     this.node.step(message);
     if (stamp > 0 && term === this.node.term) this.stepStamp(type, from, stamp);
     this.wake();
@@ -351,13 +356,14 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     // The lease counts from this stamp, so it must be taken before the message can leave.
     if (message.type === MessageType.heartbeat) message.stamp = this.surroundings.clock.monotonicMs();
     if (message.type === MessageType.snap) this.outgoing.begin(message);
-    else this.surroundings.send(this.id, message);
+    else this.surroundings.send(this.id, message, this.spare.mayWait(message));
   }
 
   /** Applies a committed membership change. */
   private adopt(change: ConfChange): ConfState {
     const state = this.node.applyConfChange(change);
     this.leadership.reconfigured(state);
+    this.spare.clear();
     this.rest.end();
     this.surroundings.reconfigured();
     return state;

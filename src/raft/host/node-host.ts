@@ -147,7 +147,7 @@ export class NodeHost implements StorageListener {
         send: sendSnapshot,
         restore: (group, snapshot, state, done) => this.incoming.restore(group, snapshot, state, done),
       },
-      send: (group: number, message: Message) => this.outbox.add(group, message),
+      send: (group: number, message: Message, mayWait: boolean) => this.outbox.add(group, message, mayWait),
       probeClock: (node: NodeId) => this.outbox.probe(node),
       wake: (group) => this.wakeGroup(group),
       get logIsBusy() {

@@ -3,7 +3,7 @@
 import { nodeOfReplica } from "../../../base/index";
 import type { Clock, Scheduler } from "../../../base/index";
 import type { Message, NodeId } from "../../core/index";
-import { CommitNotices } from "./commit-notices";
+import { HeldAppends } from "./held-appends";
 import type { PeerClocks } from "./peer-clocks";
 import { laneOf } from "./transport";
 import type { Pulse, PulseAnswer } from "../pulses/pulse";
@@ -21,7 +21,7 @@ export class Outbox {
   /** Nodes whose clocks this node wants to measure, and nodes that want to measure this node's clock. */
   private readonly probed = new Set<NodeId>();
   private readonly answered = new Set<NodeId>();
-  private readonly notices: CommitNotices;
+  private readonly appends: HeldAppends;
 
   constructor(
     private readonly nodeId: NodeId,
@@ -30,19 +30,20 @@ export class Outbox {
     scheduler: Scheduler,
     private readonly clocks: PeerClocks,
   ) {
-    this.notices = new CommitNotices(scheduler, (group, message) => {
-      this.collect(group, message);
-      this.flush();
+    this.appends = new HeldAppends(scheduler, {
+      collect: (group, message) => this.collect(group, message),
+      flush: () => this.flush(),
     });
   }
 
   /** Drops the messages that are held back. */
   end(): void {
-    this.notices.end();
+    this.appends.end();
   }
 
-  add(group: number, message: Message): void {
-    if (!this.notices.holds(group, message)) this.collect(group, message);
+  /** `mayWait`: no commit needs the message. */
+  add(group: number, message: Message, mayWait: boolean): void {
+    this.appends.add(group, message, mayWait);
   }
 
   private collect(group: number, message: Message): void {

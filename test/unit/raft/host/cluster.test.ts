@@ -51,24 +51,50 @@ test("one turn's messages of all groups travel in one batch per node and lane", 
   ]);
 });
 
-test("while entries follow each other, no message only tells what is committed", () => {
-  const cluster = new HostCluster();
-  const leader = cluster.elect();
-  cluster.sent = [];
-  const followers = [...cluster.nodes.values()].filter((node) => node !== leader);
-  const commits = (): number[] => followers.map(({ group }) => group.status.commitIndex);
-  const first = leader.propose();
-  cluster.settle();
-  expect(leader.group.status.commitIndex).toBe(first);
-  expect(commits()).toEqual([first - 1, first - 1]);
-  const second = leader.propose();
-  cluster.settle();
-  expect(commits()).toEqual([first, first]);
-  const appends = cluster.sent.filter(({ from }) => from === leader.storage.nodeId);
-  expect(appends).toHaveLength(4);
-  // Nothing follows, so the followers are told.
-  cluster.pass(TICK_MS);
-  expect(commits()).toEqual([second, second]);
+describe("while entries follow each other", () => {
+  /** Ten entries are committed, one after another, and no time passes. Node 3 answers after node 2. */
+  function busyCluster() {
+    const cluster = new HostCluster();
+    const leader = cluster.lead(1);
+    cluster.pass(4 * TICK_MS);
+    cluster.sent = [];
+    const write = (): number => {
+      const index = leader.propose();
+      cluster.settle();
+      return index;
+    };
+    const last = Array.from({ length: 10 }, write).at(-1)!;
+    const commits = () => [1, 2, 3].map((id) => last - cluster.node(id).group.status.commitIndex);
+    const batchesTo = (id: number) => cluster.sent.filter(({ to, lane }) => to === id && lane === "bulk");
+    return { cluster, write, commits, batchesTo };
+  }
+
+  test("no message only tells what is committed", () => {
+    const { cluster, commits, batchesTo } = busyCluster();
+    expect(batchesTo(2)).toHaveLength(10);
+    expect(commits().slice(0, 2)).toEqual([0, 1]);
+    cluster.pass(2 * TICK_MS);
+    expect(commits()).toEqual([0, 0, 0]);
+  });
+
+  test("a spare follower gets many of them in one message", () => {
+    const { cluster, batchesTo } = busyCluster();
+    cluster.pass(TICK_MS);
+    const lengths = batchesTo(3).flatMap(({ messages }) =>
+      messages.map(({ message }) => message.entries.length),
+    );
+    expect(lengths).toEqual([1, 9]);
+  });
+
+  test("the spare follower takes the place of one that dies", () => {
+    const { cluster, write } = busyCluster();
+    const { group } = cluster.node(1);
+    cluster.isolate(2);
+    const first = write();
+    expect(group.status.commitIndex).toBe(first - 1);
+    cluster.pass(TICK_MS);
+    expect([write(), write()].at(-1)).toBe(group.status.commitIndex);
+  });
 });
 
 test("a batch for another node, from an impossible sender or for an unknown group is dropped", () => {

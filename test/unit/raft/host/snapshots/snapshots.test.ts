@@ -228,7 +228,7 @@ test("a snapshot that was overtaken by newer log entries is not restored", () =>
   leader.group.transferLeadership(2);
   cluster.pass(ELECTION_MS);
   cluster.node(2).write("newer", "yes");
-  cluster.pass(2 * TICK_MS);
+  cluster.pass(4 * TICK_MS);
   expect(member.read("newer")).toBe("yes");
   checks[0]!();
   cluster.pass(ELECTION_MS);

@@ -1,0 +1,93 @@
+// Holds back appends that no client waits for, and joins them with later ones. There are two kinds:
+//
+// A *notice* only tells a follower how much is committed. The next entries tell it, too.
+//
+//   leader    entry 8 ─────▶                 entry 9, committed: 8 ─────▶
+//   follower          ◀───── synced 8
+//                            └─ "committed: 8" is held back, and then not needed
+//
+// Entries for a *spare* follower (spare-followers.ts) leave once in a beat, together with those of all other groups. So that node syncs
+// once for many batches. The first entries after a pause go to all followers at once.
+import type { Scheduler } from "../../../base/index";
+import { MessageType } from "../../core/index";
+import type { Message } from "../../core/index";
+
+/** The first beat after a pause, and those that follow while there is work. */
+const FIRST_BEAT_MS = 5;
+const BEAT_MS = 10;
+/** A sync of this much is worth its cost. */
+const MAX_HELD_BYTES = 256 * 1024;
+
+interface Held {
+  readonly group: number;
+  readonly message: Message;
+  readonly bytes: number;
+  /** A notice waits for a whole beat, because entries will probably follow. */
+  skipsBeat: boolean;
+}
+
+export class HeldAppends {
+  private held: Held[] = [];
+  private cancelBeat: (() => void) | undefined;
+
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly outbox: { collect(group: number, message: Message): void; flush(): void },
+  ) {}
+
+  /** Passes a message on to the outbox, now or later. */
+  add(group: number, message: Message, isSpare: boolean): void {
+    if (message.type !== MessageType.app) return this.outbox.collect(group, message);
+    const isNotice = message.entries.length === 0;
+    let bytes = 0;
+    for (const { data } of message.entries) bytes += data?.length ?? 0;
+    const earlier = this.take(group, message);
+    if (earlier !== undefined && continues(earlier.message, message)) {
+      join(earlier.message, message);
+      bytes += earlier.bytes;
+    } else if (earlier !== undefined && earlier.message.entries.length > 0) {
+      this.outbox.collect(group, earlier.message);
+    }
+    const isBeating = this.cancelBeat !== undefined;
+    const skipsBeat = message.entries.length === 0 && (earlier?.skipsBeat ?? isBeating);
+    if (isNotice || (isSpare && isBeating && bytes < MAX_HELD_BYTES))
+      this.held.push({ group, message, bytes, skipsBeat });
+    else this.outbox.collect(group, message);
+    if (isNotice || isSpare) this.cancelBeat ??= this.scheduler.after(FIRST_BEAT_MS, this.beat);
+  }
+
+  /** Drops the messages that are held back. */
+  end(): void {
+    this.cancelBeat?.();
+    this.held = [];
+  }
+
+  private take(group: number, { to }: Message): Held | undefined {
+    const at = this.held.findIndex((other) => other.group === group && other.message.to === to);
+    return at < 0 ? undefined : this.held.splice(at, 1)[0];
+  }
+
+  private readonly beat = (): void => {
+    const { held, outbox } = this;
+    this.cancelBeat = held.length > 0 ? this.scheduler.after(BEAT_MS, this.beat) : undefined;
+    this.held = held.filter(({ skipsBeat }) => skipsBeat);
+    for (const each of held) {
+      if (each.skipsBeat) each.skipsBeat = false;
+      else outbox.collect(each.group, each.message);
+    }
+    outbox.flush();
+  };
+}
+
+function continues(earlier: Message, later: Message): boolean {
+  const { from, term, index, entries } = earlier;
+  return from === later.from && term === later.term && index + entries.length === later.index;
+}
+
+/** Puts the entries of `earlier` in front of those of `later`. */
+function join(earlier: Message, later: Message): void {
+  if (earlier.entries.length === 0) return;
+  later.index = earlier.index;
+  later.logTerm = earlier.logTerm;
+  later.entries = [...earlier.entries, ...later.entries];
+}
