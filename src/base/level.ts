@@ -37,6 +37,8 @@ export const Level = {
   currentCommands: 4,
   /** The busy lanes of two nodes share a connection. It is enough that these two know it. */
   trunks: 4,
+  /** Groups end a transaction on the word of its coordinator, before the home has logged the outcome. */
+  earlyEnds: 4,
   /** Signs of life from a node whose JavaScript thread is busy. */
   busySigns: 4,
 } as const;

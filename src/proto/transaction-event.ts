@@ -90,6 +90,7 @@ export interface TransactionRequestFields {
   readonly since: CommitMark;
   readonly isWatch: boolean;
   readonly isRemembered: boolean;
+  readonly isBlind: boolean;
   readonly time: Moment | undefined;
 }
 
@@ -167,6 +168,7 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   isWatch: flag(18),
   isRemembered: flag(19),
   time: time(20),
+  isBlind: flag(21),
 });
 const ROW = new MessageFormat<{ value: ByteString | null }>({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });

@@ -79,10 +79,12 @@ export {
 } from "./packed-strings";
 export {
   MAX_NAME_BYTES,
+  MEMBER_ROWS,
   contentInRow,
   contentOfName,
   hasLongName,
   isLongName,
+  isMemberRow,
   nameInRow,
   nameSubKey,
   namedValue,

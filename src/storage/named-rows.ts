@@ -10,12 +10,17 @@
 import { createHash } from "node:crypto";
 import { keyHashOfString } from "../base/index";
 import type { ByteString } from "../base/index";
-import { getU32String, hashedSubKey, u32String } from "./keys";
+import { VERSION_BYTES, elementPrefixLength, getU32String, hashedSubKey, u32String } from "./keys";
 import { PackedCursor, packString } from "./packed-strings";
+import { ValueEncoding, ValueType, versionBytes } from "./value-header";
+import type { ValueHeader } from "./value-header";
 
 /** Part of the format: it decides where a name is looked for. */
 export const SHORT_NAME_MAX_BYTES = 64 * 1024;
 export const MAX_NAME_BYTES = 16 * 1024 * 1024;
+
+/** In a sorted set, the sub-keys of named rows begin with it. */
+export const MEMBER_ROWS = "\x01";
 
 const HASH_BYTES = 4;
 const LONG_NAME_FORMAT = 1;
@@ -23,6 +28,16 @@ const LONG_NAME_FORMAT = 1;
 const HEAD_AT = HASH_BYTES + 1 + 32;
 /** These bytes are not repeated in the value. So the longest name leaves room there for its length and a score. */
 const HEAD_BYTES = 64;
+
+/** Whether an element key is that of a named row of this value. The fields of a hash with times do not count. */
+export function isMemberRow(header: ValueHeader, key: ByteString): boolean {
+  const { type, encoding, versionMs, versionCounter } = header;
+  const subKeyAt = elementPrefixLength(key);
+  if (encoding !== ValueEncoding.elements) return false;
+  if (!key.startsWith(versionBytes(versionMs, versionCounter), subKeyAt - VERSION_BYTES)) return false;
+  if (type === ValueType.sortedSet) return key.startsWith(MEMBER_ROWS, subKeyAt);
+  return type === ValueType.hash || type === ValueType.set;
+}
 
 export function isLongName(bytes: number): boolean {
   return bytes > SHORT_NAME_MAX_BYTES;

@@ -96,9 +96,14 @@ export interface PrepareRequest {
   readonly judgedMs: number;
   /** The home is to remember a commit until the coordinator has confirmed it. From cluster level 3 on. */
   readonly isRemembered?: boolean;
+  /** The command has read nothing, in any group. So it may wait a moment for a lock, although it is younger. */
+  readonly isBlind?: boolean;
 }
 
-/** To the home, when every group has prepared. It also confirms that the coordinator knows the outcome. The answer is `done` when that is logged. */
+/**
+ * When every group has prepared. To the home, it also confirms that the coordinator knows the outcome. The others get it from cluster level 4 on,
+ * and end early. The answer is `done` when that is logged.
+ */
 export interface CommitRequest {
   readonly kind: "commit";
   readonly attempt: Attempt;

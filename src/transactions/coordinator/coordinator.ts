@@ -8,7 +8,9 @@ import type { ByteString, Clock, ClusterLevel, Scheduler, Span } from "../../bas
 import { FIRST_MOMENT, isLater, laterMoment } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
+import { BlindWrites } from "./blind-writes";
 import { Glances } from "./glances";
+import { Habits } from "./habits";
 import { LeaderRequests } from "./leader-requests";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
@@ -45,6 +47,8 @@ const MAX_DELAY_MS = 10;
 export class Coordinator {
   readonly statistics = { committed: 0, unknown: 0, leaderless: 0, tooLarge: 0, waiting: 0, refused: 0 };
   readonly glances: Glances;
+  readonly blindWrites: BlindWrites;
+  private readonly habits = new Habits();
   private readonly attemptScope: AttemptScope;
   private lastNumber = 0;
   private lastStart = FIRST_MOMENT;
@@ -54,6 +58,7 @@ export class Coordinator {
     const remembersOutcomes = (): boolean => level.current >= Level.rememberedOutcomes;
     const requests = new LeaderRequests({ ...options, mayGiveUp: remembersOutcomes });
     this.glances = new Glances(placement, requests);
+    this.blindWrites = new BlindWrites(placement, scheduler, (command, done) => this.run(command, done));
     this.attemptScope = {
       clock,
       scheduler,
@@ -64,6 +69,7 @@ export class Coordinator {
       // Groups come and go.
       allGroups: () => placement.all.map(({ group }) => group),
       remembersOutcomes,
+      endsEarly: () => level.current >= Level.earlyEnds,
       hasLeader: (group) => requests.leaderOf(group) !== 0,
       send: (group, request, done) => requests.request(requests.leaderOf(group), group, request, done),
     };
@@ -77,6 +83,7 @@ export class Coordinator {
     const scope = {
       newAttempt: (age: Moment | undefined, floor: Moment) => this.newAttempt(age, floor),
       attemptScope: this.attemptScope,
+      habits: this.habits,
       refused: () => void this.statistics.refused++,
       ended: (end: TransactionEnd) => {
         this.statistics[end]++;
@@ -113,6 +120,7 @@ export class Coordinator {
 
 interface TransactionScope {
   readonly attemptScope: AttemptScope;
+  readonly habits: Habits;
   newAttempt(age: Moment | undefined, floor: Moment): Attempt;
   refused(): void;
   ended(end: TransactionEnd): void;
@@ -125,8 +133,8 @@ export class Transaction {
   private age: Moment | undefined;
   private floor = FIRST_MOMENT;
   private refusals = 0;
-  /** The rows that the last attempt has read. The next one will probably need them, too. */
-  private known: readonly ByteString[] = [];
+  /** The rows that the next attempt will probably need: those of the last one, or else the usual ones. */
+  private known: readonly ByteString[];
   /** The command reads the keys of whole databases. */
   private needsAllKeys = false;
   private current: TransactionAttempt | undefined;
@@ -141,6 +149,7 @@ export class Transaction {
     private earlier?: Transaction,
   ) {
     this.age = earlier?.age;
+    this.known = command.kind === undefined ? [] : scope.habits.usualRows(command.kind);
   }
 
   begin(): void {
@@ -198,7 +207,9 @@ export class Transaction {
   private attemptEnded(end: AttemptEnd): void {
     const { clock, leaderWaits, placement, scheduler } = this.options;
     if (end.kind === "waiting") return this.scope.ended("waiting");
-    this.known = this.current?.known ?? [];
+    const { kind } = this.command;
+    if (end.kind !== "committed") this.known = this.current?.known ?? [];
+    else if (kind !== undefined) this.scope.habits.note(kind, this.current?.used ?? []);
     this.needsAllKeys ||= this.current?.needsAllKeys === true;
     this.commitIndex = this.current?.commitIndex ?? 0;
     this.current = undefined;

@@ -1,6 +1,6 @@
 // The coordinator's side of two-phase commit: it sends the prepares of an attempt, and finds out whether all groups have prepared.
 //
-//   every group says yes ──▶ committed ──▶ tell the home, which thereby also learns that the coordinator knows
+//   every group says yes ──▶ committed ──▶ tell the groups. The home thereby also learns that the coordinator knows
 //   a group says no ───────▶ refused
 //   an answer is lost ─────▶ ask the home until it knows ──▶ committed, refused or unknown
 import { SLOT_COUNT } from "../../base/index";
@@ -16,6 +16,8 @@ export interface DecisionScope {
   readonly routes: RowRoutes;
   /** Whether homes can remember outcomes for coordinators. They can from cluster level 3 on. */
   remembersOutcomes(): boolean;
+  /** Whether other groups than the home can be told of a commit. They can from cluster level 4 on. */
+  endsEarly(): boolean;
   /** Whether this node knows a leader of the group. */
   hasLeader(group: number): boolean;
   send(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void;
@@ -32,7 +34,7 @@ export interface DecisionListener {
 }
 
 /** One group's part of the attempt. */
-export interface Part extends Pick<PrepareRequest, "clock" | "hasRead" | "judgedMs"> {
+export interface Part extends Pick<PrepareRequest, "clock" | "hasRead" | "isBlind" | "judgedMs"> {
   readonly effects: readonly Effect[];
 }
 
@@ -49,6 +51,7 @@ export class Decision {
   /** The latest time in the answers. When all have come, it is the commit time. */
   private time: Moment | undefined;
   private index = 0;
+  private locksAll = false;
 
   constructor(
     private readonly scope: DecisionScope,
@@ -68,6 +71,7 @@ export class Decision {
       const part = partOf(group);
       const effects = encodeEffects(part.effects);
       const locksAll = part.effects.some(locksAllKeys);
+      this.locksAll ||= locksAll;
       const request = { kind: "prepare", attempt, participants, ...part, effects, isRemembered } as const;
       scope.send(group, request, (outcome) => this.answered(group, locksAll, outcome));
     }
@@ -127,6 +131,11 @@ export class Decision {
     this.phase = "decided";
     this.listener.committed(this.index);
     this.tellHome(1);
+    const { attempt, scope, time } = this;
+    if (this.locksAll || !scope.endsEarly()) return;
+    // Their locks end a commit sooner. If this is lost, the home tells them.
+    for (const group of this.participants.slice(1))
+      scope.send(group, { kind: "commit", attempt, time }, () => undefined);
   }
 
   /** If no message arrives, the home asks the others. But then it has to remember the outcome for a minute. */

@@ -1,7 +1,7 @@
 // Runs the command of an attempt over the rows that the attempt has read, until its reply or its effects are known.
 //
 //   run ─┬─ it needs a row that is missing ───────▶ read the row, and go on
-//        ├─ it has taken missing keys for absent ──▶ read them all, and run again (read-set.ts)
+//        ├─ it has taken missing rows for absent ──▶ read them all, and run again (read-set.ts)
 //        ├─ it has changed a key that was not read ▶ read it, and run again
 //        └─ otherwise ────────────────────────────▶ `replied`, or `proposed` with the effects
 import { assert } from "../../base/index";

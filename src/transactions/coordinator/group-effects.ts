@@ -104,12 +104,16 @@ export function effectsByGroup(
 ): ReadonlyMap<number, readonly Effect[]> {
   const byGroup = new Map<number, Effect[]>();
   for (const effect of effects) {
-    const group = "key" in effect ? ownerOfRow(effect.key, routes) : FIRST_GROUP;
+    const group = groupOfEffect(effect, routes);
     const others = byGroup.get(group);
     if (others === undefined) byGroup.set(group, [effect]);
     else others.push(effect);
   }
   return byGroup;
+}
+
+export function groupOfEffect(effect: Effect, routes: RowRoutes): number {
+  return "key" in effect ? ownerOfRow(effect.key, routes) : FIRST_GROUP;
 }
 
 function effectOf(

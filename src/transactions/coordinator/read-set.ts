@@ -5,8 +5,8 @@
 //                       └─ it is missing ──▶ `notInMemory` ──▶ `loadMany` asks the leader of its group, which watches the key
 //
 // **Guesses.** A script may reach for many keys that it has not named, one after another. So that this does not take a round for each of them,
-// a header that is missing counts as absent at first, and the evaluation goes on. At its end, all these headers are read in one round, and
-// the command runs again.
+// a header that is missing counts as absent at first, and the evaluation goes on. So does a member of a large hash, set or sorted set. At the
+// end, all these rows are read in one round, and the command runs again.
 //
 //   100 scripts that each add a job     guess 100 absent jobs ──▶ read 100 headers at once ──▶ run again ──▶ prepare
 //
@@ -28,6 +28,8 @@ import {
   databaseOfKey,
   decodeValueHeader,
   firstExpiryOf,
+  headerKeyOfElement,
+  isMemberRow,
   isPlainRow,
   metaKey,
   notInMemory,
@@ -68,7 +70,7 @@ export interface ReadSetScope {
 export interface GuessingEvaluation {
   /** The first guess was made. */
   begun(): void;
-  /** After a guess, the evaluation needs a row that cannot be guessed. It does not go on. */
+  /** After a guess, the evaluation needs a range of rows, which could contradict the guess. It does not go on. */
   stuck(): void;
 }
 
@@ -99,8 +101,11 @@ export class ReadSet implements RowStorage {
   private waiting: (() => void)[] = [];
   /** Headers that have arrived since the present evaluation began. */
   private readonly lateHeaders = new Set<ByteString>();
-  /** Headers that the present evaluation takes for absent although they have not been read. */
+  /** Rows that the present evaluation takes for absent although they have not been read. */
   private readonly guesses = new Set<ByteString>();
+  private hasGuessedMember = false;
+  /** The headers and elements that the present evaluation has found, each element behind its header. */
+  readonly used = new Set<ByteString>();
   /** A group has answered with headers. From then on, a change of libraries or scripts refuses the attempt. */
   private isWatching = false;
   /** Rows that belong to no key were requested before that. They may have changed unnoticed. */
@@ -124,6 +129,8 @@ export class ReadSet implements RowStorage {
     this.lateHeaders.clear();
     this.guesses.clear();
     this.showsExpired = false;
+    this.hasGuessedMember = false;
+    this.used.clear();
     this.guessing = guessing;
     this.beganMs = this.clock.ms;
   }
@@ -155,8 +162,9 @@ export class ReadSet implements RowStorage {
     return false;
   }
 
+  /** Reads these rows, and those that were guessed. */
   fetch(keys: Iterable<ByteString>, arrived: () => void): void {
-    for (const key of keys) this.want(key);
+    for (const key of [...keys, ...this.guesses]) this.want(key);
     this.await(arrived);
   }
 
@@ -188,13 +196,13 @@ export class ReadSet implements RowStorage {
   }
 
   get(_group: number, key: ByteString): ByteString | null | NotInMemory {
-    const row = this.find(key) ?? this.guess(key);
+    const row = this.lookUp(key);
     return row === undefined ? notInMemory : row.value;
   }
 
   getBehind(_group: number, buffer: Buffer, keyStart: number, keyEnd: number): number {
     const key = textOf(buffer, keyStart, keyEnd);
-    const row = this.find(key) ?? this.guess(key);
+    const row = this.lookUp(key);
     if (row === undefined) return NOT_IN_MEMORY_LENGTH;
     const { value } = row;
     if (value === null) return ABSENT_LENGTH;
@@ -203,12 +211,15 @@ export class ReadSet implements RowStorage {
   }
 
   scan(_group: number, request: ScanRequest): ScanPage | NotInMemory {
+    // The range could show a member that was guessed to be absent.
+    if (this.hasGuessedMember && request.lower.charCodeAt(0) === Space.element) return notInMemory;
     return this.findPage(request) ?? notInMemory;
   }
 
   loadMany(_group: number, keys: readonly ByteString[], done: (values: (ByteString | null)[]) => void): void {
+    if (this.guesses.size >= MAX_GUESSES) return this.guessing?.stuck();
     for (const key of keys) this.want(key);
-    this.load(() => done(keys.map((key) => this.find(key)?.value ?? null)));
+    this.await(() => done(keys.map((key) => this.lookUp(key)?.value ?? null)));
   }
 
   loadScan(_group: number, request: ScanRequest, done: (page: ScanPage) => void): void {
@@ -217,7 +228,8 @@ export class ReadSet implements RowStorage {
       else if (isOfHeaders(request) && !this.claimAllKeys()) return;
       else this.wantedPages.set(nameOf(request), request);
     }
-    this.load(() => done(this.findPage(request) ?? NO_ROWS));
+    if (this.hasGuessed) this.guessing?.stuck();
+    else this.await(() => done(this.findPage(request) ?? NO_ROWS));
   }
 
   /** Rows never change here. If they change in their group, the transaction is refused. */
@@ -243,21 +255,28 @@ export class ReadSet implements RowStorage {
     return ABSENT;
   }
 
-  /** Takes a header for absent. Other rows are never guessed: they would contradict the header that leads to them. */
-  private guess(key: ByteString): Row | undefined {
-    const { guesses, guessing } = this;
-    const isFull = guesses.size >= MAX_GUESSES;
-    if (guessing === undefined || key.charCodeAt(0) !== Space.header || isFull) return undefined;
-    if (guesses.size === 0) guessing.begun();
-    guesses.add(key);
-    this.wantedRows.add(key);
-    return ABSENT;
+  /** A row as the present evaluation sees it. */
+  private lookUp(key: ByteString): Row | undefined {
+    const space = key.charCodeAt(0);
+    if ((space !== Space.header && space !== Space.element) || isNew(key)) return this.find(key);
+    const header = space === Space.header ? key : headerKeyOfElement(key);
+    if (this.guesses.has(header) || this.guesses.has(key)) return ABSENT;
+    this.used.add(header).add(key);
+    return this.find(key) ?? this.guess(key, header);
   }
 
-  /** Loads rows for the present evaluation. */
-  private load(arrived: () => void): void {
-    if (this.hasGuessed) this.guessing?.stuck();
-    else this.await(arrived);
+  /** Other elements than members are never guessed: their absence would contradict the header that leads to them. */
+  private guess(key: ByteString, header: ByteString): Row | undefined {
+    const { guesses, guessing } = this;
+    if (guessing === undefined || guesses.size >= MAX_GUESSES) return undefined;
+    if (key !== header) {
+      const value = this.rows.get(header)?.value ?? null;
+      if (value === null || !isMemberRow(decodeValueHeader(value), key)) return undefined;
+      this.hasGuessedMember = true;
+    }
+    if (guesses.size === 0) guessing.begun();
+    guesses.add(key);
+    return ABSENT;
   }
 
   private findPage(request: ScanRequest): ScanPage | undefined {

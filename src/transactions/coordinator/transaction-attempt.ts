@@ -161,6 +161,11 @@ export class TransactionAttempt {
     return this.rows.keys;
   }
 
+  /** The headers and elements that the last evaluation has looked at. */
+  get used(): Iterable<ByteString> {
+    return this.rows.used;
+  }
+
   /** The prepares have left, so the attempt may take effect. */
   get isPreparing(): boolean {
     return this.decision !== undefined;
@@ -303,6 +308,7 @@ export class TransactionAttempt {
       clock,
       effects: [...locks, ...(byGroup.get(group) ?? [])],
       hasRead: this.watching.has(group),
+      isBlind: this.command?.short?.isBlind === true && this.watching.size === 0,
       judgedMs: this.rows.judgedMs,
     }));
   }

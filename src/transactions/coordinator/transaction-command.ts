@@ -28,6 +28,8 @@ export interface TransactionCommand {
   readonly mustWait: boolean;
   /** Whether `mustWait` can be true. */
   readonly mayWait: boolean;
+  /** Commands of the same kind probably read the same rows (habits.ts). Absent if nothing is to be learned from the command. */
+  readonly kind?: string | undefined;
   /** Present if the command is traced. */
   readonly span?: Span | undefined;
 }

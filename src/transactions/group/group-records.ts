@@ -2,7 +2,8 @@
 // them in memory, together with the locks. Rows in the group's state survive a change of leadership (records.ts).
 //
 //   prepare ──▶ prepared ──▶ end ──▶ forgotten             in every group of the transaction
-//                              └───▶ outcome ──▶ forgotten   in the home, when all others have finished and the coordinator knows
+//                              └───▶ outcome ──▶ forgotten   in the home, when all others have finished and the coordinator knows;
+//                                                            after an early end, when the home has its own outcome
 import type { ByteString, Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { Evaluator, LockRequest } from "../../kv/index";
@@ -33,10 +34,12 @@ export interface PreparedTransaction {
   heardMs: number;
 }
 
-/** Only in the home: the transaction is committed, but some groups or the coordinator may not know yet. */
+/** The transaction is committed, but some groups or the coordinator may not know yet. */
 export interface CommittedTransaction {
   readonly attempt: Attempt;
   readonly unfinished: Set<number>;
+  /** This group is not the home. It has ended on the coordinator's word, and only the home is `unfinished`. */
+  readonly isEarly: boolean;
   /** The batch with the outcome. 0 if an earlier leader has logged it. */
   readonly sequence: number;
   readonly time: Moment | undefined;
@@ -138,6 +141,7 @@ export class GroupRecords {
     this.committed.set(nameOf(attempt), {
       attempt,
       unfinished: new Set(unfinished),
+      isEarly: unfinished.some((group) => group < this.group),
       sequence,
       time,
       isRemembered,
@@ -148,7 +152,7 @@ export class GroupRecords {
 
   /**
    * Ends a transaction in this group. For reads of committed data, its locks end when that is committed: they would miss the effects
-   * before. `unfinished` are the groups that the home has to tell of the commit. Returns the batch of the end.
+   * before. `unfinished` are the groups for which the commit is remembered. Returns the batch of the end.
    */
   end(transaction: PreparedTransaction, isCommitted: boolean, unfinished: readonly number[] = []): number {
     const { evaluator, writes } = this;
@@ -159,12 +163,14 @@ export class GroupRecords {
     // Later writes of the keys must get later times.
     if (isCommitted && time !== undefined) evaluator.hlc.observe(time.ms, time.counter);
     lock.isEnding = true;
+    // Groups that have locked all keys do not end early, so they wait for this outcome.
+    const isCalm = lock.waiters.length === 0 && !changes.locksAll;
     const sequence = writes.write((session) => {
       if (isCommitted)
         for (const effect of changes.effects) applyEffect(session, effect, time ?? FIRST_MOMENT);
       for (const key of rowKeys) session.delete(key);
       if (hasOutcome) session.put(...outcomeRow(outcome));
-    }, lock.waiters.length === 0);
+    }, isCalm);
     if (sequence < 0) return sequence;
     evaluator.locks.endEvaluated(lock);
     transaction.end = { isCommitted, sequence };

@@ -73,7 +73,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     // A request may wait for seconds before it leaves a lock or a record. So recovery watches from its evaluation on, not from its arrival.
     this.writes = new GroupWrites(evaluator, scheduler, () => this.recovery.watch());
     this.records = new GroupRecords(evaluator, this.writes, storage, clock, group);
-    this.queue = new LockQueue(evaluator.locks);
+    this.queue = new LockQueue(evaluator.locks, scheduler);
     this.reads = new TransactionReads({
       writes: this.writes,
       clock,
@@ -188,7 +188,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const time = changes.stamps ? this.freshTime() : undefined;
     const record = { attempt, participants, read, expiresMs: seen.expiresMs, effects, time, isRemembered };
     const locked = records.lockOf(record, changes);
-    if (!this.queue.passes(locked, again, refuse)) return;
+    if (!this.queue.passes(locked, again, refuse, request.isBlind)) return;
     reads.end(attempt);
     const sequence = records.prepare(record, changes, locked);
     if (sequence >= 0) this.touch(changes);
@@ -237,7 +237,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     for (const { database, userKey } of keys) watches.touch(physicalOf(physical, database), userKey);
   }
 
-  /** Every group has prepared, and the coordinator knows it. This group is the home, so it decides. */
+  /** Every group has prepared, and the coordinator knows it. The home logs the outcome. Another group ends early. */
   private commit({ attempt, time }: CommitRequest, done: Answer): void {
     const { records, recovery, writes } = this;
     const name = nameOf(attempt);
@@ -247,7 +247,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
       recovery.forgetIfKnown(committed);
     }
     const transaction = records.prepared.get(name);
-    // An attempt that is not known was committed earlier: only the home could end it, and every group had prepared.
+    // An attempt that is not known was committed earlier, because every group had prepared.
     if (transaction === undefined) return done(this.done());
     transaction.isRemembered = false;
     transaction.time = laterIfAny(transaction.time, time);
@@ -259,6 +259,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { records, reads, writes } = this;
     this.queue.leave(attempt);
     reads.end(attempt);
+    const early = records.committed.get(nameOf(attempt));
+    if (early?.isEarly === true) records.forget(early);
     const transaction = records.prepared.get(nameOf(attempt));
     if (transaction === undefined) return done(this.done());
     transaction.time = laterIfAny(transaction.time, time);
@@ -276,6 +278,9 @@ export class Participant implements TransactionParticipant, GroupTransactions {
         () => ({ ...this.done(), time: transaction.record.time }),
         done,
       );
+    const early = records.committed.get(nameOf(attempt));
+    if (early !== undefined)
+      return writes.answerAfter(early.sequence, () => ({ ...this.done(), time: early.time }), done);
     writes.answerAfter(records.raiseFloor(attempt.started), () => this.refusal(), done);
   }
 

@@ -1,7 +1,7 @@
 // The rows in which a group remembers transactions over several groups. README.md, "Formats", describes them.
 //
 //   prepared record   the group has promised to take part. It is deleted when the transaction ends in this group.
-//   outcome           only in the home: the transaction is committed, and these groups have not answered yet
+//   outcome           the transaction is committed, and these groups may not have logged that yet
 //   floor             the group refuses every attempt that started at or before it
 //   forgotten floor   only in the home: it may have forgotten the commit of an attempt that started at or before it
 import {

@@ -1,10 +1,11 @@
 // Brings every transaction of a group to its end, also if its coordinator is gone, messages were lost, or leaders have changed.
 //
-// Usually the coordinator tells the home to commit, and the home tells the others. After a second of silence, the groups talk to one
-// another:
+// Usually the coordinator tells all groups to commit, and the home tells the others when it has logged that. After a second of silence,
+// the groups talk to one another:
 //
 //   home, prepared       asks the others whether they have prepared: if all have, it commits; if one has not, it aborts
 //   other, prepared      asks the home for the outcome; "unknown" means aborted
+//   other, ended early   asks the home for the outcome, and forgets its own when the home has decided
 //   home, committed      tells those again that have not answered; waits a minute for the coordinator's confirmation
 //
 // Only the home decides. An "unknown" is safe: the home has first raised its floor, so it can no longer prepare.
@@ -82,8 +83,10 @@ export class Recovery {
       if (transaction.end === undefined && this.isSilent(transaction)) this.ask(transaction);
     // An outcome that is not committed may be lost. Then the next leader asks the others, and one that had finished would answer "no".
     for (const transaction of records.committed.values())
-      if (transaction.sequence <= releasedSequence && this.isSilent(transaction))
-        this.tellOthers(transaction);
+      if (transaction.sequence <= releasedSequence && this.isSilent(transaction)) {
+        if (transaction.isEarly) this.forgetIfDecided(transaction);
+        else this.tellOthers(transaction);
+      }
     if (!records.isEmpty || !reads.isEmpty || recentChanges.isNeeded) this.watch();
   }
 
@@ -94,10 +97,13 @@ export class Recovery {
     return true;
   }
 
-  /** This group is the home, and every group has prepared. Logs the outcome, then tells the others. Returns the batch. */
+  /** Every group has prepared. Logs the outcome. The home then tells the others. Returns the batch. */
   commit(transaction: PreparedTransaction): number {
     const { records, writes, options } = this;
     const { attempt, participants } = transaction.record;
+    const home = participants[0]!;
+    // The home may still ask whether this group has prepared.
+    if (home !== options.group) return records.end(transaction, true, [home]);
     const others = participants.filter((group) => group !== options.group);
     const sequence = records.end(transaction, true, others);
     const committed = records.committed.get(nameOf(attempt));
@@ -117,12 +123,23 @@ export class Recovery {
 
   /** Forgets a commit if all groups have finished, and the coordinator has confirmed it or has had its time. */
   forgetIfKnown(transaction: CommittedTransaction): void {
-    const { records, writes, options } = this;
-    const { attempt, unfinished, isRemembered, sinceMs } = transaction;
+    const { unfinished, isRemembered, sinceMs } = transaction;
     if (unfinished.size > 0) return;
-    if (isRemembered && options.clock.monotonicMs() - sinceMs < this.rememberMs) return;
+    if (!isRemembered || this.options.clock.monotonicMs() - sinceMs >= this.rememberMs)
+      this.forget(transaction);
+  }
+
+  private forgetIfDecided(early: CommittedTransaction): void {
+    const [home] = early.unfinished;
+    this.request(home!, { kind: "outcome", attempt: early.attempt }, (answer) => {
+      if (answer.kind === "outcome" && answer.outcome !== "undecided") this.forget(early);
+    });
+  }
+
+  private forget(transaction: CommittedTransaction): void {
+    const { records, writes } = this;
     const forget = (): void => {
-      if (records.committed.get(nameOf(attempt)) === transaction) records.forget(transaction);
+      if (records.committed.get(nameOf(transaction.attempt)) === transaction) records.forget(transaction);
     };
     // During a handover nothing can be written. If it fails, the next look comes here again.
     writes.whenFree(forget, () => undefined);

@@ -1,5 +1,5 @@
 import { explore } from "../explore";
-import { MEMORY_RULES, OUTCOME_RULES, outcomeModel } from "./outcome";
+import { EARLY_RULES, MEMORY_RULES, OUTCOME_RULES, outcomeModel } from "./outcome";
 import type { MemoryRules, OutcomeRules } from "./outcome";
 
 test.each([2, 3])("%i groups agree on the outcome, and the client's reply is true", (groupCount) => {
@@ -62,5 +62,20 @@ describe("when the home remembers outcomes for the coordinator", () => {
   test.each(Object.entries(brokenMemory))("without the rule %s, %s", (rule, reason) => {
     const { failure } = explore(outcomeModel(2, OUTCOME_RULES, { ...MEMORY_RULES, [rule]: false }));
     expect(failure?.reason).toBe(reason);
+  });
+});
+
+describe("when groups end early", () => {
+  test.each([2, 3])("%i groups agree, and forget everything", (groupCount) => {
+    const { failure, states } = explore(outcomeModel(groupCount, OUTCOME_RULES, MEMORY_RULES, EARLY_RULES));
+    expect(failure).toBeUndefined();
+    expect(states).toBeGreaterThan(500);
+  });
+
+  test.each(Object.keys(EARLY_RULES))("without the rule %s, the home aborts", (rule) => {
+    const { failure } = explore(
+      outcomeModel(2, OUTCOME_RULES, MEMORY_RULES, { ...EARLY_RULES, [rule]: false }),
+    );
+    expect(failure?.reason).toBe(split);
   });
 });

@@ -48,6 +48,15 @@ export const MEMORY_RULES = {
 };
 export type MemoryRules = typeof MEMORY_RULES;
 
+/** From cluster level 4 on, the other groups end on the coordinator's word. These rules make that safe. */
+export const EARLY_RULES = {
+  /** Such a group logs an outcome, from which it answers that it has prepared. */
+  earlyEndIsLogged: true,
+  /** It forgets this outcome only when the home has decided. */
+  earlyEndAwaitsHome: true,
+};
+export type EarlyRules = typeof EARLY_RULES;
+
 interface Participant {
   readonly record: "none" | "prepared" | "committed";
   /** Whether the group refuses the attempt if it arrives now. */
@@ -70,11 +79,12 @@ export interface OutcomeState {
 
 const HOME = 0;
 
-/** Without `memory`, the cluster is below level 3. */
+/** Without `memory`, the cluster is below level 3. Without `early`, it is below level 4. */
 export function outcomeModel(
   groupCount: number,
   rules: OutcomeRules,
   memory?: MemoryRules,
+  early?: EarlyRules,
 ): Model<OutcomeState> {
   const ids = Array.from({ length: groupCount }, (_, id) => id);
   return {
@@ -92,6 +102,7 @@ export function outcomeModel(
       ...homeSteps(state, rules),
       ...(memory === undefined ? forgetfulSteps(state, rules) : memorySteps(state, rules, memory)),
       ...ids.slice(1).flatMap((id) => participantSteps(state, id, rules)),
+      ...(early === undefined ? [] : ids.slice(1).flatMap((id) => earlySteps(state, id, early))),
     ],
     wrong: (state) => {
       const isNeedless = memory !== undefined && state.reply === "unknown" && !state.hasPaused;
@@ -295,6 +306,28 @@ function participantSteps(state: OutcomeState, id: number, rules: OutcomeRules):
   if ((unaware || !rules.absenceNeedsLease) && sent.includes(`commit ${id}`)) {
     step(`group ${id} has nothing to finish`, send(state, `finished ${id}`));
   }
+  return steps;
+}
+
+function earlySteps(state: OutcomeState, id: number, rules: EarlyRules): Step<OutcomeState>[] {
+  const { record } = state.groups[id]!;
+  const { sent } = state;
+  if (record === "prepared" && sent.includes("all prepared")) {
+    const next = change(state, id, {
+      record: rules.earlyEndIsLogged ? "committed" : "none",
+      part: "applied",
+    });
+    return [{ name: `group ${id} ends early`, next, helps: false }];
+  }
+  if (record !== "committed") return [];
+  const steps: Step<OutcomeState>[] = [];
+  const step = (name: string, next: OutcomeState): void => void steps.push({ name, next });
+  if (sent.includes(`prepared? ${id}`)) step(`group ${id} was prepared`, send(state, `prepared ${id}`));
+  if (!sent.includes(`outcome? ${id}`))
+    step(`after a silence, group ${id} asks the home`, send(state, `outcome? ${id}`));
+  // The home answers "abort" about an attempt that it has forgotten.
+  if (sent.includes(`commit ${id}`) || sent.includes(`abort ${id}`) || !rules.earlyEndAwaitsHome)
+    step(`group ${id} forgets`, change(state, id, { record: "none" }));
   return steps;
 }
 

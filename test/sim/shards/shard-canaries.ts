@@ -73,6 +73,15 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     }),
   },
   {
+    name: "a group that has ended early denies that it has prepared",
+    isRare: true,
+    sabotage: inGroups(({ records }) => {
+      const end = records.end.bind(records);
+      records.end = (transaction, isCommitted, unfinished = []): number =>
+        end(transaction, isCommitted, unfinished[0] === transaction.record.participants[0] ? [] : unfinished);
+    }),
+  },
+  {
     name: "a read passes the lock of a transaction",
     sabotage: (process) => {
       for (const { evaluator } of process.replicas) {

@@ -10,6 +10,7 @@ import { Participant } from "../../../src/transactions/group/participant";
 import type { Attempt, TransactionRequest } from "../../../src/transactions/protocol";
 import { nameOf } from "../../../src/transactions/group/records";
 import type { TransactionCommand } from "../../../src/transactions/coordinator/transaction-command";
+import { SharedWrites } from "../../../src/transactions/coordinator/blind-writes";
 import type { WatchedKeys } from "../../../src/transactions/coordinator/watched-keys";
 import { headerKey } from "../../../src/storage/index";
 import type { Connection } from "../../../src/adapters/redis/connection/connection";
@@ -144,13 +145,24 @@ export class TransactionNotes {
       }
       return attempt;
     };
+    // The client of a blind write may be gone when its transaction begins.
+    const blind = new WeakMap<TransactionCommand, Operation>();
+    const runBlind = coordinator.blindWrites.run.bind(coordinator.blindWrites);
+    coordinator.blindWrites.run = (command, done) => {
+      blind.set(command, operationOf(process, command));
+      return runBlind(command, done);
+    };
     const run = coordinator.run.bind(coordinator);
     coordinator.run = (command, done, earlier) => {
       if (command instanceof AllKeysLock || command instanceof SpanningRun)
         return run(command, done, earlier);
-      const operation = operationOf(process, command);
+      const [operation, ...followers] =
+        command instanceof SharedWrites
+          ? command.writes.map((write) => blind.get(write.command)!)
+          : [operationOf(process, command), ...followersOf(process, command)];
+      assert(operation !== undefined, "a transaction has a command");
       starting = operation;
-      followersOf(process, command).forEach((follower, at) => {
+      followers.forEach((follower, at) => {
         this.followers.add(follower);
         shareNotes(operation, follower, at + 1);
       });

@@ -271,18 +271,23 @@ test("the messages of transactions survive, and the schema describes them", () =
 test("commit times and remembered outcomes survive, and a message without a time has none", () => {
   const time = { ms: 9, counter: 2 };
   const events = [
-    { kind: "request", id: 1, group: 1, request: { kind: "commit", time, isRemembered: true } },
+    {
+      kind: "request",
+      id: 1,
+      group: 1,
+      request: { kind: "commit", time, isRemembered: true, isBlind: true },
+    },
     { kind: "answer", id: 1, answer: { kind: "done", time, index: 5 } },
   ] as const satisfies readonly SentTransactionEvent[];
   const frame = encodeTransactions(events, 10);
   expect(frame).toEqual(
     hex(`
-      52 12  08 01  10 01  1a 0c  08 04  9801 01  a201 04 08091002
+      52 15  08 01  10 01  1a 0f  08 04  9801 01  a201 04 08091002  a801 01
       52 0e  08 01  22 0a  08 02  5a 04 08091002  60 05`),
   );
   expect(decodeFrame(frame, empty).transactions).toMatchObject(events);
   expect(bySchema(frame)).toMatchObject({
-    transactions: [{ request: { time, isRemembered: true } }, { answer: { time, index: 5 } }],
+    transactions: [{ request: { time, isRemembered: true, isBlind: true } }, { answer: { time, index: 5 } }],
   });
   const [, prepare] = decodeFrame(encodeTransactions(TRANSACTIONS, 10), empty).transactions;
   expect(prepare).toMatchObject({ request: { time: undefined, isRemembered: false } });

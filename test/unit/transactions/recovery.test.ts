@@ -250,3 +250,48 @@ test("a transaction aborts if its home was removed before it prepared", () => {
   talk(groups);
   expect(groups.read(OTHER, "b")).toBe(null);
 });
+
+describe("a group that has ended early", () => {
+  function endedEarly(): Groups {
+    const groups = new Groups(2);
+    groups.answerTo(HOME, onHome);
+    groups.answerTo(OTHER, onOther);
+    groups.answerTo(OTHER, { kind: "commit", attempt });
+    expect(values(groups)).toEqual(["waits", "1"]);
+    return groups;
+  }
+
+  const remembers = (groups: Groups): boolean => !groups.participants.get(OTHER)!["records"].isEmpty;
+
+  test("tells the home that it has prepared, also under a new leader", () => {
+    const groups = endedEarly();
+    groups.set(OTHER, "b", "later");
+    groups.settle();
+    groups.replaceLeader(OTHER);
+    talk(groups);
+    expect([...values(groups), remembers(groups)]).toEqual(["1", "later", false]);
+  });
+
+  test("remembers that until the home has decided", () => {
+    const groups = endedEarly();
+    groups.pass(SILENCE_MS);
+    groups.messages = groups.messages.filter(({ request }) => request.kind === "outcome");
+    groups.deliver();
+    expect(remembers(groups)).toBe(true);
+    groups.answerTo(HOME, { kind: "commit", attempt });
+    groups.deliver();
+    expect([...values(groups), remembers(groups)]).toEqual(["1", "1", false]);
+  });
+
+  test("forgets by itself if its leader was lost while it forgot", () => {
+    const groups = endedEarly();
+    groups.answerTo(HOME, { kind: "commit", attempt });
+    const [finish] = groups.messages.splice(0);
+    groups.participants.get(OTHER)!.serve(finish!.request, finish!.done);
+    groups.replaceLeader(OTHER);
+    groups.settle();
+    expect(remembers(groups)).toBe(true);
+    talk(groups);
+    expect(remembers(groups)).toBe(false);
+  });
+});

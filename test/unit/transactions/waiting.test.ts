@@ -30,6 +30,21 @@ describe("a prepare that meets a lock", () => {
     expect(groups.answerTo(HOME, settingA(2))).toMatchObject({ kind: "refused" });
   });
 
+  test("waits a moment if it is younger and blind, but not again for a key on which that was in vain", () => {
+    const groups = new Groups(2);
+    const askBlind = (number: number): Asked => groups.ask(HOME, { ...settingA(number), isBlind: true });
+    groups.answerTo(HOME, settingA(1));
+    const second = askBlind(2);
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(1) });
+    expect(second.answer).toMatchObject({ kind: "done" });
+    const third = askBlind(3);
+    expect(third.answer).toBeUndefined();
+    groups.pass(50);
+    expect([third.answer?.kind, askBlind(4).answer?.kind]).toEqual(["refused", "refused"]);
+    groups.answerTo(HOME, { kind: "abort", attempt: attemptOf(2) });
+    expect(groups.read(HOME, "a")).toBe(null);
+  });
+
   test("does not go on after its wait if the transaction was aborted meanwhile", () => {
     const groups = new Groups(2);
     groups.answerTo(HOME, settingA(2));

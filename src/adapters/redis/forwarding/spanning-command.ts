@@ -76,6 +76,15 @@ export class SpanningCommand implements TransactionCommand {
     return this.outcome?.kind === "answered" ? waitOfReply(this.outcome.reply) : undefined;
   }
 
+  /** A script is known by its first key, and by the number of its keys. */
+  get kind(): string | undefined {
+    const { command, keys, short, together } = this;
+    const [key] = keys;
+    if (key === undefined || short !== undefined || this.mayWait) return undefined;
+    const count = together === undefined ? keys.length : keyPositions(command.spec, together[0]!.args).length;
+    return `${command.name} ${count} ${key.database} ${key.userKey}`;
+  }
+
   get span(): Span | undefined {
     return this.client.trace?.span;
   }

@@ -87,11 +87,15 @@ describe("while a stream of transactions reads the row of a group", () => {
 
   /** Each reader begins before the one before it has ended. Returns after the call has its outcome, or after 20 readers. */
   function readUntil(cluster: OperationCluster, start: () => Call<void>): Call<void> {
-    const { transactions } = cluster.redis.node(1);
-    const request = transactions.request.bind(transactions);
     const held: (() => void)[] = [];
-    transactions.request = (...parts) =>
-      void (parts[2].kind === "finish" ? held.push(() => request(...parts)) : request(...parts));
+    for (const { transactions } of cluster.redis.nodes.values()) {
+      const request = transactions.request.bind(transactions);
+      transactions.request = (...parts) => {
+        const [, group, { kind }] = parts;
+        if (group === 2 && (kind === "finish" || kind === "commit")) held.push(() => request(...parts));
+        else request(...parts);
+      };
+    }
     let call: Call<void> | undefined;
     for (let reader = 0; reader < 20 && call?.outcome === undefined; reader++) {
       const earlier = held.splice(0);

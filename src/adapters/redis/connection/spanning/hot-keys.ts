@@ -15,7 +15,7 @@ type PipelinedCommand = QueuedCommand<CommandContext>;
 /** Other clients wait for the keys of a transaction, so it must not take long. */
 export const MAX_SHARED_COMMANDS = 128;
 /** Clients that have just got their replies often send again. The next transaction waits this long for them. */
-const GATHERING_MS = 1;
+const GATHERING_MS = 3;
 
 /** The replies of a client's commands. `alone`: none of them has run, and each needs a transaction of its own. */
 export type SharedAnswer = readonly Buffer[] | "unknown" | "leaderless" | "alone";

@@ -102,7 +102,15 @@ export class SpanningExecution {
     const { keys, short } = spanning;
     if (command.isRead && short !== undefined && keys.length <= MAX_GLANCED_KEYS)
       this.glance(command, spanning, short);
+    else if (short?.isBlind === true && spanning.span === undefined) this.writeBlindly(command, spanning);
     else this.transactAlone(command, spanning);
+  }
+
+  private writeBlindly(command: Command, spanning: SpanningCommand): void {
+    const { connection } = this;
+    const { blindWrites } = connection.server.coordinator!;
+    const start = (ended: Ended): void => void (connection.callOff = blindWrites.run(spanning, ended));
+    this.suspend(spanning, start, (answer) => this.reply(command, answer));
   }
 
   private glance(command: Command, spanning: SpanningCommand, short: ShortCommand): void {

@@ -1,4 +1,5 @@
 // Holds transactions between their acknowledgement and their end. This file is shared by tests and holds no test.
+import { nameOf } from "../../../../../src/transactions/group/records";
 import { ELECTION_MS } from "../../../raft/host/host-cluster";
 import type { RedisCluster } from "../redis-cluster";
 
@@ -8,11 +9,14 @@ import type { RedisCluster } from "../redis-cluster";
  */
 export function keepPrepared(cluster: RedisCluster, ...alsoLost: "commit"[]): () => void {
   const lost = new Set<string>(["finish", "outcome", ...alsoLost]);
+  const homes = new Map<string, number>();
   let isKept = true;
   for (const { transactions } of cluster.nodes.values()) {
     const request = transactions.request.bind(transactions);
     transactions.request = (node, group, message, done): void => {
-      if (!isKept || !lost.has(message.kind)) request(node, group, message, done);
+      const isEarly = message.kind === "commit" && homes.get(nameOf(message.attempt)) !== group;
+      if (message.kind === "prepare") homes.set(nameOf(message.attempt), message.participants[0]!);
+      if (!isKept || !(isEarly || lost.has(message.kind))) request(node, group, message, done);
     };
   }
   return () => {

@@ -166,3 +166,17 @@ describe("clients of one node that change the same key", () => {
     expect(statistics).toMatchObject({ committed: 3, leaderless: 1 });
   });
 });
+
+test("blind writes of several clients for the same groups share a transaction, also if a client leaves", () => {
+  const cluster = newShardedCluster();
+  const clients = Array.from({ length: 6 }, () => cluster.connect(1));
+  const pairs = clients.map(
+    (_, at) => [keyOf(1, `one${at}:`), keyOf(at === 5 ? 3 : 2, `two${at}:`)] as const,
+  );
+  pairs.forEach(([one, two], at) => clients[at]!.send("MSET", one, at, two, at));
+  clients[0]!.close();
+  cluster.pass(TICK_MS);
+  expect(clients.slice(1).flatMap((client) => client.taken())).toEqual(Array(5).fill("OK"));
+  expect(cluster.node(1).server.coordinator!.statistics).toMatchObject({ committed: 2, refused: 0 });
+  expect(String(clients[1]!.call("MGET", ...pairs.flat()))).toBe("0,0,1,1,2,2,3,3,4,4,5,5");
+});
