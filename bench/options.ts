@@ -188,7 +188,8 @@ export function parseBenchOptions(words: readonly string[], root: string): Bench
     label: labelOf(valueOf("label")),
     reportDir: wantsReport ? (values.get("out") ?? join(root, entries.out.fallback)) : undefined,
     dataDir: dataDir === "" ? undefined : dataDir,
-    quietMs: tiny ? 100 : 400,
+    // The plan for writes has many short runs.
+    quietMs: tiny ? 100 : plan === "writes" ? 200 : 400,
   };
   refuseTooMuch(options, lists !== undefined);
   return options;
