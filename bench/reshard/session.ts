@@ -50,7 +50,9 @@ export class Session {
     const cluster = await RunningCluster.start(kind, place.dataDir, place.children);
     const session = new Session(place, cluster, Math.ceil(bytes / VALUE_BYTES));
     await session.admin.call(await session.leader(), "setBalancer", { isOn: false }, CALL_MS);
-    await session.withLoad("set", (generator) => generator.preload(session.keys));
+    // Forwarded writes take twice as long.
+    const ports = shards === 1 ? [(await cluster.leader()).port] : session.ports;
+    await session.withLoad("set", (generator) => generator.preload(session.keys), ports);
     await session.quiet();
     return session;
   }
@@ -65,13 +67,13 @@ export class Session {
     );
   }
 
-  /** Clients that know nothing of shards, on all nodes. */
+  /** Clients that know nothing of shards, on all nodes unless ports are given. */
   async withLoad<T>(
     workload: LoadSpec["workload"],
     use: (generator: GeneratorProcess) => Promise<T>,
+    [port, ...otherPorts] = this.ports,
   ): Promise<T> {
     const { children } = this.place;
-    const [port, ...otherPorts] = this.ports;
     const data = { keys: this.keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
     const spec: LoadSpec = { port: port!, otherPorts, workload, clients: CLIENTS, pipeline: 1, ...data };
     const generator = await children.started(GeneratorProcess.start(spec, children.environment));

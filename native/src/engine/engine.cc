@@ -195,6 +195,10 @@ void Engine::CompactLoneLevel0() {
 
 namespace {
 
+/** Between two calls of ReclaimDeletions. */
+constexpr uint64_t kBusyLogBytes = uint64_t{64} << 20;
+constexpr int kMaxPostponedReclaims = 11;
+
 /** The keys of all groups that this node does not have. Tables may still hold the rows of those that it had. */
 std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
   std::sort(groups.begin(), groups.end());
@@ -211,6 +215,11 @@ std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
 }  // namespace
 
 void Engine::ReclaimDeletions() {
+  // A move deletes its source piece by piece, and each compaction in between would rewrite the pieces that are left.
+  const uint64_t logged = statistics_.log_bytes;
+  const bool is_busy = logged - std::exchange(logged_at_reclaim_, logged) > kBusyLogBytes;
+  if (is_busy && ++postponed_reclaims_ <= kMaxPostponedReclaims) return;
+  postponed_reclaims_ = 0;
   loaders_.Submit([this] {
     if (deleted_ranges_.empty()) deleted_ranges_.Add(RangesBetween(groups_.groups()));
     if (deleted_ranges_.RequestCompactions()) TryFlush();

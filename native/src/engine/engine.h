@@ -67,7 +67,7 @@ class Engine {
   void Flush();
   /** Flushes deletions and requests compactions that remove the deleted rows from the disk. */
   void ReclaimSpace();
-  /** The same for large deletions and compacted log entries alone. Does nothing if there are none. */
+  /** The same for large deletions and compacted log entries alone. Does nothing if there are none, and seldom while much is written. */
   void ReclaimDeletions();
   /** Reads entries from memory where they are held, and from the log otherwise. */
   Outcome ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_t max_bytes, std::vector<HeldEntry>* to) const;
@@ -118,6 +118,9 @@ class Engine {
   Snapshots snapshots_;
   Reader reader_;
   LogThread log_thread_;
+  /** Only the JavaScript thread uses these two. */
+  uint64_t logged_at_reclaim_ = 0;
+  int postponed_reclaims_ = 0;
   LogSpace log_space_;
   DeletedRanges deleted_ranges_;
   ApplyThread apply_thread_;

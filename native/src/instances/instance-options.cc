@@ -97,6 +97,12 @@ ColumnFamilyOptions RaftLogOptions(const std::shared_ptr<rocksdb::Cache>& cache)
   options.compression = rocksdb::kNoCompression;
   options.target_file_size_base = 32 * kMiB;
   options.level_compaction_dynamic_level_bytes = true;
+  // A compaction rewrites the entries that are still needed: about the newest 128 MiB. With RocksDB's default of four
+  // tables, that would be nearly every entry.
+  options.level0_file_num_compaction_trigger = 12;
+  options.max_bytes_for_level_base = 12 * options.write_buffer_size;
+  options.level0_slowdown_writes_trigger = 32;
+  options.level0_stop_writes_trigger = 48;
   rocksdb::BlockBasedTableOptions table = TableOptions(cache);
   table.block_size = 16 * 1024;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));

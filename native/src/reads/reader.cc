@@ -16,6 +16,8 @@ using rocksdb::ReadOptions;
 /** Read ahead only for pages of at least this size. */
 constexpr uint64_t kReadAheadThresholdBytes = uint64_t{256} << 10;
 constexpr size_t kMaxReadAheadBytes = size_t{2} << 20;
+/** Each table of level 0 holds only a part of a page. What is read beyond that part is read again for the next page. */
+constexpr size_t kBulkReadAheadBytes = size_t{64} << 10;
 
 /** With Tier::kMemory, the status is Busy if the row is only on disk. */
 Status GetRow(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* family, Slice row_key, Tier tier,
@@ -134,7 +136,7 @@ ReadResult Reader::Walk(const ScanRequest& request, Tier tier, Page* page) const
   options.snapshot = request.snapshot.get();
   options.fill_cache = !request.is_bulk;
   if (tier == Tier::kAnywhere && request.max_bytes >= kReadAheadThresholdBytes && !request.reverse) {
-    options.readahead_size = std::min<size_t>(request.max_bytes, kMaxReadAheadBytes);
+    options.readahead_size = std::min<size_t>(request.max_bytes, request.is_bulk ? kBulkReadAheadBytes : kMaxReadAheadBytes);
   }
   rocksdb::ColumnFamilyHandle* family = instances_->FamilyOfSpace(static_cast<uint8_t>(request.lower[0]));
   std::unique_ptr<rocksdb::Iterator> rows(instances_->data()->NewIterator(options, family));

@@ -18,6 +18,10 @@ constexpr size_t kStepBytes = size_t{256} << 10;
 /** More zeros are written when fewer than this are left. The fastest log uses them up in some tens of milliseconds. */
 constexpr uint64_t kWantedBytes = uint64_t{2} << 20;
 
+/** Writing this much takes far longer than a commit of the file system's journal. */
+constexpr uint64_t kLargeAppendBytes = uint64_t{512} << 10;
+constexpr int kSmallAppendsAfterLarge = 64;
+
 const char kZeros[kStepBytes] = {};
 
 }  // namespace
@@ -51,6 +55,7 @@ void ZeroWriter::Claim(const std::string& path, uint64_t bytes) {
   Log& log = found->second;
   written_.wait(lock, [&] { return busy_ != &log || log.bytes + bytes <= log.end; });
   const bool had_enough = !WantsZeros();
+  small_appends_wanted_ = bytes >= kLargeAppendBytes ? kSmallAppendsAfterLarge : std::max(0, small_appends_wanted_ - 1);
   log.bytes += bytes;
   log.end = std::max(log.end, log.bytes);
   if (had_enough && WantsZeros()) wake_.notify_one();
@@ -78,7 +83,8 @@ bool ZeroWriter::BytesOf(const std::string& path, uint64_t* bytes) const {
 }
 
 bool ZeroWriter::WantsZeros() const {
-  return current_ != nullptr && current_->file && current_->end - current_->bytes < kWantedBytes;
+  return small_appends_wanted_ == 0 && current_ != nullptr && current_->file &&
+         current_->end - current_->bytes < kWantedBytes;
 }
 
 void ZeroWriter::Run() {

@@ -8,6 +8,9 @@
 // after overwriting zeros has only the bytes to write and takes about half the time
 // (perf-reports/log.md).
 //
+// Zeros cost a second write of every byte, which does not pay for large appends. So after one, the log goes without new
+// zeros until its appends are small again.
+//
 // Zeros never overwrite records. An append first claims its range, and a claim waits if zeros are being written into
 // that range. An append past the zeros extends the file as usual. If zeros cannot be written, the file simply continues
 // without them: this costs speed, not safety.
@@ -65,6 +68,8 @@ class ZeroWriter {
   /** The log that receives zeros ahead of its end, and the log that a write of zeros is in progress for. */
   Log* current_ = nullptr;
   Log* busy_ = nullptr;
+  /** After a large append, this many small ones must follow before zeros are written again. */
+  int small_appends_wanted_ = 0;
   bool stopping_ = false;
   std::thread thread_;
 };

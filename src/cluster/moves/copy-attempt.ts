@@ -17,8 +17,6 @@ import type { MoveScope } from "./move-scope";
 import { Interrupted } from "./tenure";
 
 const POLL_MS = 10;
-/** Large chunks cost less, but delay clients more. Without a limit on the rate, a chunk has this many pages. */
-const UNTHROTTLED_PAGES = 4;
 /** The freeze begins only when fewer changes than this are waiting. */
 const SMALL_BACKLOG_BYTES = 256 * 1024;
 const CATCH_UP_ROUNDS = 8;
@@ -62,7 +60,7 @@ export class CopyAttempt {
     evaluator.onEntries = this.feed.add;
     this.sender = new ChunkSender({
       get chunkBytes() {
-        return scope.chunkBytes * (steering.bytesPerSecond === 0 ? UNTHROTTLED_PAGES : 1);
+        return pageLimits(scope, steering.bytesPerSecond).maxBytes;
       },
       transmit: (number, { operations, count, checksum }) => {
         scope.statistics.sentBytesTotal += operations.length;
@@ -174,7 +172,7 @@ export class CopyAttempt {
         return page;
       },
     };
-    for await (const page of pagesOf(this.outgoing.keys, source, pageLimits(scope)))
+    for await (const page of pagesOf(this.outgoing.keys, source, pageLimits(scope, this.steering.bytesPerSecond)))
       await sender.add(putsOf(page));
   }
 

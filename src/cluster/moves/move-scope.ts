@@ -51,12 +51,14 @@ export interface MoveScope {
 const DIGEST_SPEEDUP = 2;
 const CHECK_MS = 100;
 const MAX_PAGE_ROWS = 2000;
+const UNTHROTTLED_FACTOR = 4;
 
-export function pageLimits({ chunkBytes }: MoveScope): {
-  readonly maxRows: number;
-  readonly maxBytes: number;
-} {
-  return { maxRows: MAX_PAGE_ROWS, maxBytes: chunkBytes };
+/** Large pages and chunks cost less, but delay clients more. So they are only for a move without a limit on its rate. */
+export function pageLimits(
+  { chunkBytes }: MoveScope,
+  bytesPerSecond?: number,
+): { readonly maxRows: number; readonly maxBytes: number } {
+  return { maxRows: MAX_PAGE_ROWS, maxBytes: chunkBytes * (bytesPerSecond === 0 ? UNTHROTTLED_FACTOR : 1) };
 }
 
 export function rowsOfView({ tenure }: MoveScope, view: PinnedView): RowSource {
@@ -76,7 +78,7 @@ export async function digestOf(
   const hash = createHash("sha256");
   const { clock } = scope.tenure.evaluator;
   let beganMs = clock.monotonicMs();
-  for await (const page of pagesOf(keys, rowsOfView(scope, view), pageLimits(scope))) {
+  for await (const page of pagesOf(keys, rowsOfView(scope, view), pageLimits(scope, bytesPerSecond))) {
     const packed = page.keys.map((key, at) => packString(key) + packString(page.values[at]!)).join("");
     hash.update(packed, "latin1");
     const waitMs = scope.throttle.waitMs(packed.length, beganMs, bytesPerSecond * DIGEST_SPEEDUP);
