@@ -18,8 +18,10 @@ export interface Row {
 }
 
 export interface Sizes {
-  /** The data of the cases about speed. The largest move carries five times as much. */
+  /** The data of the cases about speed. That with clients has half as much, and the largest move five times as much. */
   readonly bytes: number;
+  /** The nodes of the case `growth`. One node alone is both source and target. */
+  readonly growthNodes: number;
 }
 
 const MIB = 1024 * 1024;
@@ -81,12 +83,12 @@ function cutover(place: Place): Promise<readonly Row[]> {
 
 /** Both shards have keys before and after, so only the move makes a difference. */
 function throughput(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
-  return inSession(place, 2, bytes, (session) =>
+  return inSession(place, 2, bytes / 2, (session) =>
     session.withLoad("mixed", async (generator) => {
       await generator.closedLoop(5 * SAMPLE_SECONDS);
       const before = rateOf([await generator.closedLoop(8 * SAMPLE_SECONDS)]);
       const moving = { hasEnded: false };
-      const keys = { slots: [{ first: 0, last: SLOT_COUNT / 2 - 1 }], ordered: [] };
+      const keys = { slots: [{ first: 0, last: SLOT_COUNT / 4 - 1 }], ordered: [] };
       const job = session.run({ kind: "move", keys, shard: 2 }).finally(() => (moving.hasEnded = true));
       const samples: LoadResult[] = [];
       while (!moving.hasEnded) samples.push(await generator.closedLoop(SAMPLE_SECONDS));
@@ -116,18 +118,21 @@ async function moveAll(session: Session): Promise<JobRun> {
 
 /** A snapshot is written once. A move is written once for each copy, and here all copies share one disk. */
 async function snapshot(place: Place, { bytes }: Sizes, nodes: 1 | 3): Promise<readonly Row[]> {
-  const joinSeconds = await inSession(place, 1, bytes, (session) => session.join(), nodes);
-  const { seconds } = await inSession(place, 1, bytes, moveAll, nodes);
+  const measure = async (session: Session): Promise<readonly [number, JobRun]> => [
+    await session.join(),
+    await moveAll(session),
+  ];
+  const [joinSeconds, { seconds }] = await inSession(place, 1, bytes, measure, nodes);
   const copies = nodes === 1 ? "one copy" : "three copies";
   const title = `a move of ${megabytes(bytes)} with ${copies}, without throttle and clients, against a snapshot for a new member`;
   const detail = `${seconds.toFixed(1)} s against ${joinSeconds.toFixed(1)} s`;
   return [{ title, value: seconds / joinSeconds, unit: "×", floor: 3, aim: 1.5, detail }];
 }
 
-async function growth(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
-  const small = await inSession(place, 1, bytes / 2, moveAll);
-  const large = await inSession(place, 1, 5 * bytes, moveAll);
-  const memory = `${Math.round(small.growthBytes / MIB)} MiB while ${megabytes(bytes / 2)} move`;
+async function growth(place: Place, { bytes, growthNodes }: Sizes): Promise<readonly Row[]> {
+  const small = await inSession(place, 1, bytes / 2, moveAll, growthNodes);
+  const large = await inSession(place, 1, 5 * bytes, moveAll, growthNodes);
+  const memory = `${Math.round(small.growthBytes / MIB)} MiB while ${megabytes(bytes / 2)} move; nodes: ${growthNodes}`;
   return [
     {
       title: `growth of a node's memory while ${megabytes(5 * bytes)} move`,

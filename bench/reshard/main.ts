@@ -29,6 +29,11 @@ const help = {
       meaning: "data of the cases about speed; the largest move has five times as much",
       fallback: "1000",
     },
+    "growth-nodes": {
+      placeholder: "N",
+      meaning: "nodes of the case growth; one takes half the time",
+      fallback: "3",
+    },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
     "no-report": { meaning: "write no report" },
   },
@@ -36,6 +41,7 @@ const help = {
 
 async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
   const bytes = options.integer("megabytes", 1, 1_000_000) * 1e6;
+  const growthNodes = options.integer("growth-nodes", 1, 3);
   const wanted = options.list("cases", NAMES);
   const chosen = NAMES.filter((name) => wanted?.includes(name) !== false);
   const { basalt } = serverKinds(ROOT);
@@ -48,7 +54,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   try {
     const rows: Row[] = [];
     for (const name of chosen) {
-      const measured = await CASES[name]({ basalt, children, dataDir: data.path }, { bytes });
+      const measured = await CASES[name]({ basalt, children, dataDir: data.path }, { bytes, growthNodes });
       for (const row of measured) say(rowText(row));
       rows.push(...measured);
     }

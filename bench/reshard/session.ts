@@ -18,6 +18,10 @@ export const VALUE_BYTES = 1000;
 export const CLIENTS = 50;
 const CALL_MS = 10_000;
 const POLL_MS = 50;
+/** Each question costs the nodes CPU time, and a job notes its own end. */
+const JOB_POLL_MS = 200;
+const JOINING_NODE = 4;
+const REMOVAL_TRIES = 25;
 const QUIET_WINDOW_MS = 500;
 const QUIET_LIMIT_MS = 60_000;
 
@@ -97,7 +101,7 @@ export class Session {
     let growthBytes = 0;
     let job = await this.admin.call(leader, "submitJob", request, CALL_MS);
     while (job.endedMs === 0) {
-      await sleep(POLL_MS);
+      await sleep(JOB_POLL_MS);
       const { id } = job;
       job = (await this.admin.call(leader, "listJobs", {}, CALL_MS)).jobs.find((each) => each.id === id)!;
       growthBytes = Math.max(growthBytes, ...members.map(({ pid }, at) => residentBytes(pid) - before[at]!));
@@ -106,12 +110,12 @@ export class Session {
     return { job, seconds: (job.endedMs - job.createdMs) / 1000, growthBytes };
   }
 
-  /** The seconds from the start of a further node until it has applied all data. It gets them as a snapshot. */
+  /** The seconds from the start of a further node until it has applied all data. It gets them as a snapshot. Then it leaves again. */
   async join(): Promise<number> {
     const { basalt, children, dataDir } = this.place;
     const leader = await this.leader();
     const { commitIndex } = await this.admin.call(leader, "status", { groupId: 1 }, CALL_MS);
-    const program = await joiningNode(basalt, 4, leader);
+    const program = await joiningNode(basalt, JOINING_NODE, leader);
     const node = await children.started(ServerProcess.start(program, dataDir, children.environment));
     this.joined.push(node);
     const startedMs = performance.now();
@@ -120,7 +124,24 @@ export class Session {
       commitIndex
     )
       await sleep(POLL_MS);
-    return (performance.now() - startedMs) / 1000;
+    const seconds = (performance.now() - startedMs) / 1000;
+    await this.remove(leader, node);
+    await this.quiet();
+    return seconds;
+  }
+
+  /** The cluster refuses this while it is still changing its members for the join. */
+  private async remove(leader: string, node: MeasuredServer): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      try {
+        await this.admin.call(leader, "removeServer", { groupId: 1, id: String(JOINING_NODE) }, CALL_MS);
+        break;
+      } catch (error) {
+        if (tries === REMOVAL_TRIES) throw error;
+        await sleep(JOB_POLL_MS);
+      }
+    }
+    await this.place.children.ended(node);
   }
 
   /** The number of keys in the slots that a job has moved. */

@@ -6,7 +6,15 @@ export { hasSpaces } from "./selector";
 export { Selector } from "./selector";
 export { lineOfUser, readUsers, writeUsers } from "./user-file";
 export type { UserFile, UserSource } from "./user-file";
-export { USERS_VERSION, encodeUser, readAllUsers, storeUsers, storedNames, storedUser } from "./user-rows";
+export {
+  USERS_VERSION,
+  USER_PREFIX,
+  encodeUser,
+  readAllUsers,
+  storeUsers,
+  storedNames,
+  storedUser,
+} from "./user-rows";
 export type { UserChanges } from "./user-rows";
 export { UserRules, joinSelectors } from "./user-rules";
 export { DEFAULT_USER, User } from "./user";

@@ -25,6 +25,7 @@ import { Node } from "./node";
 import type { NodeOptions } from "./node-options";
 import { NodeShards } from "./node-shards";
 import { configRewriter, parametersOf, settingsOf } from "./redis-config";
+import { isReadableRow } from "./restored-rows";
 
 interface Above {
   cluster?: Cluster | undefined;
@@ -178,6 +179,7 @@ function newCluster(
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
     calls: () => multiKeyCallsOf(above.redis!),
     newLock: () => new AllKeysLock(above.redis!.coordinator!),
+    isReadableRow: (key, value) => isReadableRow(above.redis!, key, value),
     readOnly: placement.readOnly,
     access: () => above.redis!.access,
     audit: (event) => above.node!.access.audit.record(event),

@@ -1,11 +1,58 @@
-// Gives the users and settings of a backup a new version. Nodes take them only if they are newer than those that they know.
-import { USERS_VERSION } from "../access/index";
-import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../adapters/redis/index";
+// Checks the rows of a backup before they are stored, and gives its users and settings a new version.
+import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX, decodeAccessKey } from "../access/index";
+import type { AccessKey } from "../access/index";
+import { isValidTableRow } from "../adapters/dynamodb/store/index";
+import { SETTINGS_KEY, decodeLibrary, decodeSettings, encodeSettings } from "../adapters/redis/index";
+import type { RedisServer } from "../adapters/redis/index";
+import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { RenewRow } from "../cluster/index";
 import { notReady } from "../kv/index";
-import { VERSION_BYTES, versionBytes } from "../storage/index";
+import {
+  MetaField,
+  Space,
+  VERSION_BYTES,
+  decodeValueHeader,
+  isTableRow,
+  metaKey,
+  versionBytes,
+} from "../storage/index";
 
+type Readers = Pick<RedisServer, "parameters" | "access">;
+
+const LIBRARIES_VERSION = metaKey(MetaField.library);
+const FORMAT = "\x01";
+
+/** Nodes read these rows in the background, and end if one is corrupt. So a restore must not bring such a row. */
+export function isReadableRow(readers: Readers, key: ByteString, value: ByteString): boolean {
+  try {
+    return read(readers, key, value);
+  } catch (error) {
+    if (error instanceof BasaltError || error instanceof SyntaxError) return false;
+    throw error;
+  }
+}
+
+function read({ parameters, access }: Readers, key: ByteString, value: ByteString): boolean {
+  if (key === SETTINGS_KEY)
+    return decodeSettings(value).every((setting) => {
+      const parameter = parameters.find(setting.name);
+      return parameter?.isShared === true && !("problem" in parameter.judge(setting.value));
+    });
+  if (key === USERS_VERSION || key === LIBRARIES_VERSION)
+    return value.startsWith(FORMAT) && value.length === FORMAT.length + VERSION_BYTES;
+  if (key.startsWith(ACCESS_KEY_PREFIX)) {
+    const found = decodeAccessKey(value) as AccessKey | null;
+    return [found?.id, found?.secret, found?.user].every((field) => typeof field === "string");
+  }
+  if (isTableRow(key)) return isValidTableRow(key, value);
+  if (key.charCodeAt(0) === Space.header) decodeValueHeader(value);
+  else if (key.startsWith(USER_PREFIX)) access.users.rulesOf(key.slice(USER_PREFIX.length), value);
+  else if (key.startsWith(LIBRARIES_VERSION)) decodeLibrary(key.slice(LIBRARIES_VERSION.length), value);
+  return true;
+}
+
+/** Nodes take users and settings only if they are newer than those that they know. */
 export const renewRow: RenewRow = (session, key, value) => {
   const newVersion = (): ByteString => {
     const { versionMs, versionCounter } = session.newVersion();

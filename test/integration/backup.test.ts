@@ -1,11 +1,15 @@
 // `basalt restore` of the backup of the test vectors, intact and damaged. test/long/cluster/backup.test.ts has clusters under load.
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX } from "../../src/access/index";
+import { SETTINGS_KEY, encodeSettings } from "../../src/adapters/redis/index";
 import { runBackup, runRestore } from "../../src/cli/backup/backup-commands";
 import { encodeRestore } from "../../src/cluster/backups/restore-row";
 import type { RestoreRow } from "../../src/cluster/backups/restore-row";
 import { chunkOf } from "../../src/cluster/index";
+import { chunkOfRows } from "../../src/cluster/moves/chunk";
 import { AdminClient } from "../../src/peers/index";
+import { MetaField, Space, metaKey } from "../../src/storage/index";
 import { textOf, vectorsFolder } from "../unit/vectors";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { freePorts } from "./support/free-ports";
@@ -83,6 +87,33 @@ test("chunks with other rows or a wrong checksum are refused", async () => {
   await expect(load({ ...catalogRow, checksum: 1 })).rejects.toThrow("checksum is wrong");
   await expect(load({ ...catalogRow, count: 2 })).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   client.close();
+});
+
+const setting = (name: string, value: string): string =>
+  encodeSettings([{ name, value, version: "12345678" }]);
+const TABLES = metaKey(MetaField.table);
+
+test.each([
+  ["shareRows", "settings of an unknown format", SETTINGS_KEY, "\x07"],
+  ["shareRows", "settings that are cut short", SETTINGS_KEY, "\x01\x09ab"],
+  ["shareRows", "an unknown setting", SETTINGS_KEY, setting("colour", "red")],
+  ["shareRows", "a setting with a wrong value", SETTINGS_KEY, setting("timeout", "soon")],
+  ["shareRows", "a user", `${USER_PREFIX}ada`, "\x09"],
+  ["shareRows", "the version of the users", USERS_VERSION, ""],
+  ["shareRows", "a library", `${metaKey(MetaField.library)}lib`, "\x01"],
+  ["shareRows", "an access key without JSON", `${ACCESS_KEY_PREFIX}id`, "\x01{"],
+  ["shareRows", "an access key without a user", `${ACCESS_KEY_PREFIX}id`, "\x01null"],
+  ["finishRestore", "the head of the tables", `${TABLES}\0`, "\x01"],
+  ["finishRestore", "a table without JSON", `${TABLES}\x01t`, "\x01{"],
+  ["finishRestore", "a table without indexes", `${TABLES}\x01t`, '\x01{"name":"t","id":1}'],
+  ["loadRows", "the header of a key", `${String.fromCharCode(Space.header)}\0\0\0\0\0\0k`, "\x01"],
+] as const)("%s refuses a corrupt row: %s", async (call, _, key, value) => {
+  const client = new AdminClient({ secret: "", tls: undefined });
+  const chunk = { ...chunkOfRows({ keys: [key], values: [value] }), isUploaded: false };
+  const refusal = await client.call(address, call, { chunk }, 5000).catch((error: unknown) => error);
+  client.close();
+  expect(refusal).toMatchObject({ code: "INVALID_ARGUMENT" });
+  expect(String(refusal)).toContain("corrupt row");
 });
 
 /** Rows that all shards share cannot be taken back. So only the same backup may follow. */

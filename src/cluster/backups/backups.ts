@@ -31,6 +31,8 @@ export interface BackupsOptions extends RestoreOptions {
   readonly level: ClusterLevel;
   readonly newLock: () => AllKeysLock;
   readonly renewRow: RenewRow;
+  /** Whether the node could decode a row that comes from outside. */
+  readonly isReadableRow: (key: ByteString, value: ByteString) => boolean;
   readonly addressOf: (node: number) => string;
   /** Whether some leader refuses data, because disks are short of space. */
   readonly isShortOfSpace: () => boolean;
@@ -41,6 +43,7 @@ type Response<Name extends keyof BackupMethods> = Promise<Answer<BackupMethods[N
 
 /** More than the largest row. */
 const MAX_UPLOAD_BYTES = 520 * 1024 * 1024;
+const SHOWN_KEY_BYTES = 16;
 const TOO_OLD = refused("UNIMPLEMENTED", "The upgrade of this cluster is not finished.");
 
 export class Backups implements BackupService {
@@ -218,13 +221,25 @@ export class Backups implements BackupService {
     };
     if (isUploaded) this.uploaded = { pieces: [], bytes: 0 };
     try {
-      if (rowsOf(chunk).every(({ key }) => isAllowed(key))) return chunk;
-      return refused("INVALID_ARGUMENT", "The chunk has a row that does not belong into it.");
+      for (const { key, valueStart, end } of rowsOf(chunk)) {
+        if (!isAllowed(key))
+          return refused("INVALID_ARGUMENT", "The chunk has a row that does not belong into it.");
+        if (!this.options.isReadableRow(key, chunk.operations.toString("latin1", valueStart, end)))
+          return refused(
+            "INVALID_ARGUMENT",
+            `The chunk has a corrupt row, whose key begins with ${shown(key)}.`,
+          );
+      }
+      return chunk;
     } catch (error) {
       if (!(error instanceof BasaltError)) throw error;
       return refused(isUploaded ? "ABORTED" : "INVALID_ARGUMENT", error.message);
     }
   }
+}
+
+function shown(key: ByteString): string {
+  return `0x${Buffer.from(key.slice(0, SHOWN_KEY_BYTES), "latin1").toString("hex")}`;
 }
 
 function notTaking(shard: number): Refused {

@@ -5,7 +5,7 @@ import { notReady } from "../../kv/index";
 import type { PinnedView } from "../../kv/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { KeySet } from "../../routing/index";
-import { chunkOf, putsOf } from "../moves/chunk";
+import { chunkOfRows } from "../moves/chunk";
 import { pagesOf, sourceOfView } from "../moves/key-rows";
 import type { RowSource, Rows } from "../moves/key-rows";
 import type { MoveScope } from "../moves/move-scope";
@@ -68,7 +68,7 @@ export class PinnedBackups {
       const page = await file.pages.next();
       if (this.backups.get(id) !== backup) return undefined;
       if (page.done === true) break;
-      if (page.value.keys.length > 0) file.ready = frameOf(chunkOf(putsOf(page.value)));
+      if (page.value.keys.length > 0) file.ready = frameOf(chunkOfRows(page.value));
     }
     const piece = file.ready.subarray(0, PIECE_BYTES);
     file.ready = file.ready.subarray(PIECE_BYTES);

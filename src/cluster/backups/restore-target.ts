@@ -7,7 +7,7 @@ import type { ByteString } from "../../base/index";
 import { notReady } from "../../kv/index";
 import type { Incoming, NotReady, OwnershipRow, Session } from "../../kv/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
-import { chunkOf, putsOf } from "../moves/chunk";
+import { chunkOfRows } from "../moves/chunk";
 import type { Chunk } from "../moves/chunk";
 import { pagesOf } from "../moves/key-rows";
 import { pageLimits, rowsOfView } from "../moves/move-scope";
@@ -70,7 +70,7 @@ export class RestoreTarget {
       if (incoming === undefined) return null;
       let sum = NO_ROWS;
       for await (const page of pagesOf(incoming.keys, rowsOfView(scope, view), pageLimits(scope))) {
-        sum = addRows(sum, chunkOf(putsOf(page)));
+        sum = addRows(sum, chunkOfRows(page));
       }
       return sum;
     });

@@ -1,8 +1,9 @@
 // Sends the operations of one attempt to the target, in numbered chunks. A few are in flight. The target takes them only in their order, so after
 // a refusal or a silence, all that it has not confirmed are sent again.
 import type { ByteString } from "../../base/index";
-import { chunkOf } from "./chunk";
+import { putsOf, sealed } from "./chunk";
 import type { Chunk } from "./chunk";
+import type { Rows } from "./key-rows";
 
 const CHUNKS_IN_FLIGHT = 4;
 const RETRY_MS = 20;
@@ -20,7 +21,9 @@ export class ChunkSender {
   /** The number of chunks so far. */
   chunks = 0;
   bytes = 0;
-  private open: ByteString[] = [];
+  /** The next chunk: encoded operations, their number and their size. */
+  private open: Buffer[] = [];
+  private openCount = 0;
   private openBytes = 0;
   private readonly unconfirmed: {
     readonly number: number;
@@ -32,10 +35,21 @@ export class ChunkSender {
 
   async add(operations: readonly ByteString[]): Promise<void> {
     for (const operation of operations) {
-      this.open.push(operation);
-      this.openBytes += operation.length;
-      if (this.openBytes >= this.options.chunkBytes) await this.send();
+      if (this.append(Buffer.from(operation, "latin1"), 1)) await this.send();
     }
+  }
+
+  /** A page is not divided. */
+  async addPage(page: Rows): Promise<void> {
+    if (page.keys.length > 0 && this.append(putsOf(page), page.keys.length)) await this.send();
+  }
+
+  /** Returns whether the next chunk is full. */
+  private append(operations: Buffer, count: number): boolean {
+    this.open.push(operations);
+    this.openCount += count;
+    this.openBytes += operations.length;
+    return this.openBytes >= this.options.chunkBytes;
   }
 
   /** Resolves when the target has committed everything. */
@@ -52,10 +66,10 @@ export class ChunkSender {
 
   private async send(): Promise<void> {
     await this.confirmAllBut(CHUNKS_IN_FLIGHT - 1);
-    const chunk = chunkOf(this.open);
+    const chunk = sealed(this.open.length === 1 ? this.open[0]! : Buffer.concat(this.open), this.openCount);
     this.bytes += this.openBytes;
     this.open = [];
-    this.openBytes = 0;
+    this.openCount = this.openBytes = 0;
     const number = this.chunks++;
     this.unconfirmed.push({ number, chunk, answer: this.options.transmit(number, chunk) });
   }

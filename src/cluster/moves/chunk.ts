@@ -1,6 +1,6 @@
 // A chunk: operations on rows that travel from one group to another. They are encoded as in a log entry (storage/README.md), but name logical
 // databases. So the receiver only has to put its own physical ids in.
-import { BasaltError, xxhash32 } from "../../base/index";
+import { BasaltError, putVarint, varintLength, xxhash32 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Session } from "../../kv/index";
 import { OperationReader, OperationTag, packString } from "../../storage/index";
@@ -14,20 +14,39 @@ export interface Chunk {
   readonly checksum: number;
 }
 
-const PUT = String.fromCharCode(OperationTag.put);
-
 /** A put with its value, a deletion without one, or a range deletion with its end. */
 export function encodeOperation(tag: number, key: ByteString, second: ByteString): ByteString {
   return String.fromCharCode(tag) + packString(key) + (tag === OperationTag.delete ? "" : packString(second));
 }
 
-export function putsOf({ keys, values }: Rows): ByteString[] {
-  return keys.map((key, at) => PUT + packString(key) + packString(values[at]!));
+/** Encodes a put for each row. The result is a part of `spare` if it fits. */
+export function putsOf({ keys, values }: Rows, spare?: Buffer): Buffer {
+  const packedLength = (sum: number, { length }: ByteString): number => sum + varintLength(length) + length;
+  const length = values.reduce(packedLength, keys.reduce(packedLength, keys.length));
+  const puts = spare !== undefined && spare.length >= length ? spare : Buffer.allocUnsafe(length);
+  let at = 0;
+  const pack = (text: ByteString): void => {
+    at = putVarint(puts, at, text.length);
+    at += puts.write(text, at, "latin1");
+  };
+  keys.forEach((key, row) => {
+    puts[at++] = OperationTag.put;
+    pack(key);
+    pack(values[row]!);
+  });
+  return puts.subarray(0, length);
+}
+
+export function sealed(operations: Buffer, count: number): Chunk {
+  return { operations, count, checksum: xxhash32(operations, 0) };
 }
 
 export function chunkOf(encoded: readonly ByteString[]): Chunk {
-  const operations = Buffer.from(encoded.join(""), "latin1");
-  return { operations, count: encoded.length, checksum: xxhash32(operations, 0) };
+  return sealed(Buffer.from(encoded.join(""), "latin1"), encoded.length);
+}
+
+export function chunkOfRows(rows: Rows): Chunk {
+  return sealed(putsOf(rows), rows.keys.length);
 }
 
 export function isIntact({ operations, checksum }: Chunk): boolean {

@@ -5,7 +5,6 @@ import { notReady } from "../../kv/index";
 import type { Outgoing, PinnedView, Session } from "../../kv/index";
 import type { ScanPage } from "../../storage/index";
 import { ChangeFeed } from "./change-feed";
-import { putsOf } from "./chunk";
 import { ChunkSender } from "./chunk-sender";
 import { Freeze } from "./freeze";
 import { pagesOf } from "./key-rows";
@@ -172,8 +171,12 @@ export class CopyAttempt {
         return page;
       },
     };
-    for await (const page of pagesOf(this.outgoing.keys, source, pageLimits(scope, this.steering.bytesPerSecond)))
-      await sender.add(putsOf(page));
+    for await (const page of pagesOf(
+      this.outgoing.keys,
+      source,
+      pageLimits(scope, this.steering.bytesPerSecond),
+    ))
+      await sender.addPage(page);
   }
 
   /** Ends a step of the copy with the pause that the throttle asks for. */

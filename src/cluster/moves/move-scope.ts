@@ -4,8 +4,8 @@ import type { ByteString } from "../../base/index";
 import type { NotReady, PinnedView, Session } from "../../kv/index";
 import type { Logger } from "../../observability/index";
 import type { KeySet } from "../../routing/index";
-import { packString } from "../../storage/index";
 import type { RowStorage } from "../../storage/index";
+import { putsOf } from "./chunk";
 import { pagesOf } from "./key-rows";
 import type { RowSource } from "./key-rows";
 import type { Ask, MovedKeys } from "./move-messages";
@@ -68,7 +68,7 @@ export function rowsOfView({ tenure }: MoveScope, view: PinnedView): RowSource {
   };
 }
 
-/** SHA-256 of the keys and values of all rows, as packed strings. `check` throws if nobody needs it any more. */
+/** SHA-256 of the puts of all rows. `check` throws if nobody needs it any more. */
 export async function digestOf(
   scope: MoveScope,
   view: PinnedView,
@@ -77,10 +77,12 @@ export async function digestOf(
 ): Promise<string> {
   const hash = createHash("sha256");
   const { clock } = scope.tenure.evaluator;
+  let spare: Buffer | undefined;
   let beganMs = clock.monotonicMs();
   for await (const page of pagesOf(keys, rowsOfView(scope, view), pageLimits(scope, bytesPerSecond))) {
-    const packed = page.keys.map((key, at) => packString(key) + packString(page.values[at]!)).join("");
-    hash.update(packed, "latin1");
+    const packed = putsOf(page, spare);
+    hash.update(packed);
+    if (packed.length > (spare?.length ?? 0)) spare = packed;
     const waitMs = scope.throttle.waitMs(packed.length, beganMs, bytesPerSecond * DIGEST_SPEEDUP);
     for (let leftMs = waitMs; leftMs > 0; leftMs -= CHECK_MS) {
       await scope.tenure.sleep(Math.min(leftMs, CHECK_MS));

@@ -1,6 +1,6 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
 import { BasaltError } from "../../base/index";
-import type { Tracer } from "../../base/index";
+import type { ByteString, Tracer } from "../../base/index";
 import {
   Backups,
   Balancing,
@@ -76,6 +76,7 @@ export interface ClusterOptions
     Pick<ManagementOptions, "readOnly" | "access" | "traffic" | "spread"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly newLock: () => AllKeysLock;
+  readonly isReadableRow: (key: ByteString, value: ByteString) => boolean;
   readonly balancerTuning?: BalancerTuning | undefined;
   readonly leaderWaits: LeaderWaits;
   readonly tracer: Tracer | undefined;

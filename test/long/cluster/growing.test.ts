@@ -28,10 +28,11 @@ function say(text: string): void {
   process.stdout.write(`${new Date().toISOString()} ${text}\n`);
 }
 
-/** A short phase may pass between two looks. Then the node dies in the next one. */
+/** The rates make each phase last long enough to be seen. In `deltasync`, a move pays for its last page. */
 async function addShardAndKill(cluster: ProcessCluster, phase: string, victim: number): Promise<void> {
+  const rate = phase === "deltasync" ? "256KiB" : "2MiB";
   const { id } = JSON.parse(
-    await cluster.administer(..."shards add --move --detach --json --rate 2MiB".split(" ")),
+    await cluster.administer(...`shards add --move --detach --json --rate ${rate}`.split(" ")),
   ) as JobMessage;
   const jobIs = (problem: string, isSo: (job: JobMessage) => boolean) =>
     cluster.watchJob(id, SOON_MS, problem, isSo);
@@ -39,6 +40,7 @@ async function addShardAndKill(cluster: ProcessCluster, phase: string, victim: n
     `the job never reaches ${phase}`,
     (each) => each.endedMs > 0 || PHASES.indexOf(each.phase) >= PHASES.indexOf(phase),
   );
+  if (phase === "deltasync") expect(job.phase).toBe(phase);
   await cluster.kill(victim);
   say(`node ${victim} was killed in ${job.phase || job.state}`);
   await cluster.start(victim);

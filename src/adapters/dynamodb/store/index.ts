@@ -57,6 +57,7 @@ export {
 } from "./rows/stream-rows";
 export { NEW_ID, attributesOf, keyNamesOf, openStreamOf, projectedItem } from "./rows/table";
 export type { Capacity, Index, KeyAttribute, KeySchema, Stream, Table, TableName } from "./rows/table";
+export { isValidTableRow } from "./rows/table-rows";
 export { currentPosition, newestPosition, readShard } from "./stream-reader";
 export type { StreamShard } from "./stream-reader";
 export { TableStore } from "./table-store";

@@ -1,6 +1,6 @@
 // The frozen formats of moves and jobs, as fixed bytes.
 import { encodeJobRow, jobKey, readJobs } from "../../../../src/cluster/jobs/job";
-import { chunkOf, isIntact, putsOf } from "../../../../src/cluster/moves/chunk";
+import { chunkOfRows, isIntact } from "../../../../src/cluster/moves/chunk";
 import {
   CALL_FORMAT,
   MOVED_FORMAT,
@@ -33,7 +33,7 @@ test("the rows of jobs", () => {
 });
 
 test("a chunk, in its request", () => {
-  const chunk = chunkOf(putsOf({ keys: ["foo"], values: ["bar"] }));
+  const chunk = chunkOfRows({ keys: ["foo"], values: ["bar"] });
   const head = { group: 2, name: "chunk", request: { move: 1, attempt: 1, number: 0, count: 1 } };
   const bytes =
     '\x01\0\0\0\x50{"group":2,"name":"chunk","request":{"move":1,"attempt":1,"number":0,"count":1}}\0\x03foo\x03bar';

@@ -3,7 +3,7 @@ import { BasaltError } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { MetaField, getU32String, metaKey, u32String } from "../../../../storage/index";
 import { utf8Bytes, utf8Text } from "../values/attribute-values";
-import type { Table } from "./table";
+import type { KeySchema, Table } from "./table";
 
 /** The first byte of every value. */
 export const FORMAT = "\x01";
@@ -50,4 +50,30 @@ export function encodeTable(table: Table): ByteString {
 export function decodeTable(value: ByteString): Table {
   checkFormat(value);
   return JSON.parse(utf8Text(value.slice(1))) as Table;
+}
+
+/** Whether background jobs and requests can work with a row that comes from outside. Throws if it cannot be decoded. */
+export function isValidTableRow(key: ByteString, value: ByteString): boolean {
+  checkFormat(value);
+  if (key === HEAD_ROW) return value.length === encodeHead(decodeHead(null)).length;
+  if (!key.startsWith(DEFINITIONS.lower)) return key.length === idRow(0).length;
+  const table = decodeTable(value) as Table | null;
+  if (table === null || key !== definitionRow(table.name)) return false;
+  const { indexes, streams = [], tags } = table;
+  return (
+    [indexes, streams, tags].every((list) => Array.isArray(list)) &&
+    [table, ...indexes, ...streams].every(hasId) &&
+    [table, ...indexes].every((part) => isKeySchema(part.key) && typeof part.capacity === "object") &&
+    indexes.every(({ included }) => Array.isArray(included))
+  );
+}
+
+function hasId(part: { readonly id: number } | null): boolean {
+  return part !== null && part.id >>> 0 === part.id;
+}
+
+function isKeySchema(key: KeySchema | null | undefined): boolean {
+  const isList = (list: KeySchema["sort"] | undefined): boolean =>
+    Array.isArray(list) && list.every((each: { name?: unknown } | null) => typeof each?.name === "string");
+  return isList(key?.partition) && isList(key?.sort);
 }
