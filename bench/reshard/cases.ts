@@ -26,6 +26,9 @@ export interface Sizes {
 
 const MIB = 1024 * 1024;
 const CUTOVERS = 10;
+/** A cutover lies within this time before the end of its job. So does a freeze that was given up before it. */
+const CUTOVER_WINDOW_MS = 600;
+const GAP_SAMPLE_MS = 20;
 const SAMPLE_SECONDS = 1;
 const ALL_SLOTS = { slots: [{ first: 0, last: SLOT_COUNT - 1 }], ordered: [] };
 
@@ -49,22 +52,34 @@ async function inSession<T>(
   }
 }
 
-/** All slots go back and forth, so every cutover concerns every writer. */
+/** All slots go back and forth, so every cutover concerns every writer. Waits during the copy come from the disk, and count apart. */
 function cutover(place: Place): Promise<readonly Row[]> {
   return inSession(place, 2, 10 * MIB, async (session) => {
     const writers = session.ports.map((_, at) => new GapWriter(session.ports, at));
-    const longest = (): number => Math.max(...writers.map((writer) => writer.takeLongestGap()));
+    const samples: { readonly atMs: number; readonly gapMs: number }[] = [];
+    const sample = (): unknown =>
+      samples.push({
+        atMs: Date.now(),
+        gapMs: Math.max(...writers.map((writer) => writer.takeLongestGap())),
+      });
+    const sampling = setInterval(sample, GAP_SAMPLE_MS);
+    const longestSince = (sinceMs: number): number => {
+      sample();
+      return Math.max(...samples.filter(({ atMs }) => atMs >= sinceMs).map(({ gapMs }) => gapMs));
+    };
     try {
       await session.run({ kind: "move", keys: ALL_SLOTS, shard: 1 });
-      longest();
+      const beganMs = Date.now();
       await sleep(2000);
-      const restingMs = longest();
+      const restingMs = longestSince(beganMs + 2 * GAP_SAMPLE_MS);
       const gaps: number[] = [];
       for (let at = 0; at < CUTOVERS; at++) {
-        await session.run({ kind: "move", keys: ALL_SLOTS, shard: 2 - (at % 2) });
-        gaps.push(longest());
+        const { job } = await session.run({ kind: "move", keys: ALL_SLOTS, shard: 2 - (at % 2) });
+        gaps.push(longestSince(job.endedMs - CUTOVER_WINDOW_MS));
       }
-      const detail = `longest of ${CUTOVERS} moves, with a writer on each node; median ${median(gaps).toFixed(0)} ms; ${restingMs.toFixed(0)} ms without a move`;
+      const detail =
+        `longest in the last ${CUTOVER_WINDOW_MS} ms of ${CUTOVERS} moves, with a writer on each node; median ${median(gaps).toFixed(0)} ms; ` +
+        `${longestSince(beganMs).toFixed(0)} ms with the copying; ${restingMs.toFixed(0)} ms without a move`;
       return [
         {
           title: "longest wait of a writer at a cutover",
@@ -76,6 +91,7 @@ function cutover(place: Place): Promise<readonly Row[]> {
         },
       ];
     } finally {
+      clearInterval(sampling);
       for (const writer of writers) writer.stop();
     }
   });

@@ -21,7 +21,7 @@ const NAMES = Object.keys(CASES) as (keyof typeof CASES)[];
 const help = {
   command: "npm run bench:reshard",
   summary:
-    "Measures moves of keys on three nodes. Takes about a quarter of an hour, and 50 GB of disk. Writes a report.",
+    "Measures moves of keys on three nodes. Takes about twelve minutes, and 50 GB of disk. Writes a report.",
   options: {
     cases: { placeholder: "NAMES", meaning: `only some cases, of ${NAMES.join(",")}` },
     megabytes: {

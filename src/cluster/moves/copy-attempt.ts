@@ -4,6 +4,7 @@ import type { ByteString } from "../../base/index";
 import { notReady } from "../../kv/index";
 import type { Outgoing, PinnedView, Session } from "../../kv/index";
 import type { ScanPage } from "../../storage/index";
+import { Brake } from "./brake";
 import { ChangeFeed } from "./change-feed";
 import { ChunkSender } from "./chunk-sender";
 import { Freeze } from "./freeze";
@@ -16,9 +17,9 @@ import type { MoveScope } from "./move-scope";
 import { Interrupted } from "./tenure";
 
 const POLL_MS = 10;
-/** The freeze begins only when fewer changes than this are waiting. */
-const SMALL_BACKLOG_BYTES = 256 * 1024;
 const CATCH_UP_ROUNDS = 8;
+/** Writers are slowed down beyond a backlog of this many chunks: 32 MiB. */
+const LARGE_BACKLOG_CHUNKS = 128;
 /** A freeze that takes longer is given up. The next one may take twice as long, so that a move also ends on slow disks. */
 const FIRST_FREEZE_MS = 80;
 const LONGEST_FREEZE_MS = 2560;
@@ -37,6 +38,7 @@ export class CopyAttempt {
   facts: ByteString | undefined;
   private readonly feed: ChangeFeed;
   private readonly sender: ChunkSender;
+  private readonly brake: Brake;
   private readonly name: { readonly move: number; readonly attempt: number };
   /** When the last freeze began; monotonic. */
   frozenMs = 0;
@@ -57,6 +59,7 @@ export class CopyAttempt {
     const name = (this.name = { move, attempt: outgoing.attempt });
     this.feed = new ChangeFeed(outgoing.keys, evaluator.databases.all());
     evaluator.onEntries = this.feed.add;
+    this.brake = new Brake(scope.tenure);
     this.sender = new ChunkSender({
       get chunkBytes() {
         return pageLimits(scope, steering.bytesPerSecond).maxBytes;
@@ -107,6 +110,7 @@ export class CopyAttempt {
   close(): void {
     const { evaluator } = this.scope.tenure;
     this.isClosed = true;
+    this.brake.release();
     if (evaluator.onEntries === this.feed.add) evaluator.onEntries = undefined;
   }
 
@@ -139,9 +143,16 @@ export class CopyAttempt {
     while (this.steering.wish === "pause") await this.idle(10 * POLL_MS);
   }
 
-  private async addChanges(lastIndex = this.scope.tenure.evaluator.committedIndex): Promise<void> {
-    for (let changes = this.feed.take(lastIndex); changes !== undefined; changes = this.feed.take(lastIndex))
+  private async addChanges({
+    lastIndex = this.scope.tenure.evaluator.committedIndex,
+    brakeAboveBytes = LARGE_BACKLOG_CHUNKS * this.scope.chunkBytes,
+  } = {}): Promise<void> {
+    const { feed } = this;
+    for (let changes = feed.take(lastIndex); changes !== undefined; changes = feed.take(lastIndex)) {
+      if (feed.backlogBytes > brakeAboveBytes) this.brake.apply();
+      else this.brake.release();
       await this.sender.add(changes);
+    }
   }
 
   /** Storage then shows every change that has been added. An older page would undo such a change. */
@@ -190,15 +201,16 @@ export class CopyAttempt {
     this.step = { bytes: 0, beganMs: tenure.evaluator.clock.monotonicMs() };
   }
 
-  /** Resolves when the target answers, and is only a little behind. Steady writers may keep it further behind: then only a freeze helps. */
+  /** Resolves when the target answers, and is at most a chunk behind. Writers may keep it further behind: then only a freeze helps. */
   private async catchUp(): Promise<void> {
     for (
       let round = 0;
-      round === 0 || (this.feed.backlogBytes > SMALL_BACKLOG_BYTES && round < CATCH_UP_ROUNDS);
+      round === 0 || (this.feed.backlogBytes > this.scope.chunkBytes && round < CATCH_UP_ROUNDS);
       round++
     ) {
       await this.whilePaused();
-      await this.addChanges();
+      // The first rounds are enough unless writers keep up with the move.
+      await this.addChanges(round < CATCH_UP_ROUNDS / 2 ? {} : { brakeAboveBytes: this.scope.chunkBytes });
       await this.sender.probe();
     }
   }
@@ -229,7 +241,7 @@ export class CopyAttempt {
   private async compare(view: PinnedView): Promise<boolean | undefined> {
     const { scope, sender, outgoing } = this;
     const { bytesPerSecond } = this.steering;
-    await this.addChanges(view.index);
+    await this.addChanges({ lastIndex: view.index });
     await sender.flush();
     const request = { ...this.name, chunks: sender.chunks, bytesPerSecond };
     // No later chunk leaves before the target has pinned its view.
@@ -261,6 +273,7 @@ export class CopyAttempt {
     const { tenure, state } = this.scope;
     while (!(await tenure.evaluate((session) => state.mayRelease(session)))) await this.idle(10 * POLL_MS);
     await this.catchUp();
+    this.brake.release();
     const freeze = await Freeze.begin(tenure, freezeMs);
     if (freeze === undefined) return false;
     this.frozenMs = tenure.evaluator.clock.monotonicMs();
@@ -277,7 +290,7 @@ export class CopyAttempt {
   /** The other members can commit an entry before this node has synced it. The feed gets it only after that. */
   private async sendAllCommitted(): Promise<void> {
     await this.applied(this.scope.tenure.evaluator.committedIndex);
-    await this.addChanges();
+    await this.addChanges({ brakeAboveBytes: Number.POSITIVE_INFINITY });
     await this.sender.flush();
   }
 

@@ -82,6 +82,7 @@ export class ScriptedCluster {
       },
       reply: async () => {
         await this.world.runUntil(`${commands.join()} is answered`, () => link.outstanding === 0);
+        link.abandon();
         return link.operations.at(-1)!.reply;
       },
     };
