@@ -165,7 +165,7 @@ function restoreClient(world: ShardWorld): RestoreJob["client"] {
   };
   return {
     connect: () => Promise.resolve(),
-    call: persist as RestoreJob["client"]["call"],
+    call: persist,
     send: async (name, request, chunk) =>
       void (await persist(name, { ...request, chunk: { ...chunk, isUploaded: false } })),
   };

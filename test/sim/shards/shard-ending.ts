@@ -65,9 +65,6 @@ export const MAX_CLOCK_ERROR_MS = 10_000;
 const AHEAD_OF_ALL_CLOCKS_MS = 2 * MAX_CLOCK_ERROR_MS;
 
 export class ShardEnding {
-  /** Since then, nobody has set a time to live. */
-  private quietMs = 0;
-
   constructor(private readonly world: ShardWorld) {}
 
   async run(): Promise<void> {
@@ -114,7 +111,6 @@ export class ShardEnding {
     await world.runUntil("every command is answered and all nodes are equal", isQuiet);
     await world.runFor(LONGER_THAN_ANY_MESSAGE_MS);
     await world.runUntil("everything is quiet", isQuiet);
-    this.quietMs = world.agenda.nowMs;
     world.history.decideAll();
   }
 
@@ -199,7 +195,7 @@ export class ShardEnding {
 
   private async sweepEverything(): Promise<void> {
     // All times to live have passed by now, so that nothing expires after the sweeper's last look.
-    await this.world.runFor(this.quietMs + LONGER_THAN_ANY_TIME_TO_LIVE_MS - this.world.agenda.nowMs);
+    await this.world.runFor(LONGER_THAN_ANY_TIME_TO_LIVE_MS);
     const rests = (process: ClusterProcess): boolean =>
       process.replicas.every(({ evaluator, sweeper }) => !evaluator.available || sweeper.isResting);
     await this.world.runUntil(
