@@ -9,9 +9,8 @@ import { BusyMap, assert } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { RowRoutes } from "../../routing/index";
 import type { Effect } from "../effects";
-import type { TransactionEnd } from "./coordinator";
 import { groupOfEffect } from "./group-effects";
-import type { ShortForm, TransactionCommand } from "./transaction-command";
+import type { ShortForm, TransactionCommand, TransactionEnd } from "./transaction-command";
 
 /** So many transactions for the same groups run at once. Further commands wait. */
 const MAX_RUNNING = 2;

@@ -14,7 +14,7 @@ import { Habits } from "./habits";
 import { LeaderRequests } from "./leader-requests";
 import { TransactionAttempt } from "./transaction-attempt";
 import type { AttemptEnd, AttemptScope } from "./transaction-attempt";
-import type { TransactionCommand } from "./transaction-command";
+import type { TransactionCommand, TransactionEnd } from "./transaction-command";
 import { WatchedKeys } from "./watched-keys";
 
 export interface CoordinatorOptions {
@@ -34,9 +34,6 @@ export interface CoordinatorOptions {
   /** Receives the events of keys that commands do not report themselves. */
   readonly events: KeyEvents;
 }
-
-/** Of all outcomes but `committed` and `unknown`, a client may be sure that the command has had no effect. */
-export type TransactionEnd = "committed" | "unknown" | "leaderless" | "tooLarge" | "waiting";
 
 const REFUSALS_BEFORE_LOCKS = 2;
 /** Slow attempts that miss a leader let the shared wait begin anew each time. So a transaction also has a limit of its own. */
