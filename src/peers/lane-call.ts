@@ -11,6 +11,8 @@ export interface LaneCall {
   listener: MessageListener;
   /** Calls `written` when the network has taken the message. */
   write(message: Buffer, written?: () => void): void;
+  /** Sends at once what would leave with the other messages of this turn. */
+  hurry?(): void;
   /** Ends the call at once. `reason` is for the other side and may not reach it. */
   end(reason: string): void;
 }

@@ -53,6 +53,11 @@ export class LaneStream {
     }
   }
 
+  /** The frames that were sent do not wait for the end of the turn. */
+  hurry(): void {
+    this.call.hurry?.();
+  }
+
   /** Ends the stream from this side. The lane hears `ended` during this call. */
   end(reason: string): void {
     this.call.end(reason);

@@ -69,6 +69,8 @@ export class RaftLane extends Lane {
       this.queuedBytes += frame.length;
     }
     stream.pump();
+    // The followers sync while this node sends its replies.
+    if (batch.messages.some(({ message }) => message.entries.length > 0)) stream.hurry();
   }
 
   next(): Buffer | undefined {

@@ -42,6 +42,7 @@ export class Trunk {
   private readonly channels = Array.from({ length: LAST_CHANNEL + 1 }, () => new Channel());
   /** A write is planned, or under way. */
   private isSending = false;
+  private planned: NodeJS.Immediate | undefined;
   private afterWrite: (() => void)[] = [];
   /** The beginning of the preface or of a header, whose rest has not arrived. */
   private held = NO_BYTES;
@@ -74,6 +75,7 @@ export class Trunk {
     const call: LaneCall = {
       listener,
       write: (message, written) => this.write(channel, message, written),
+      hurry: () => this.hurry(),
       end: (reason) => this.end(reason),
     };
     this.channels[channel]!.user = { call, ended };
@@ -108,10 +110,17 @@ export class Trunk {
     this.channels[channel]!.unsent.push({ rest: message, written });
     if (this.isSending) return;
     this.isSending = true;
-    setImmediate(this.send);
+    this.planned = setImmediate(this.send);
+  }
+
+  private hurry(): void {
+    if (this.planned === undefined) return;
+    clearImmediate(this.planned);
+    this.send();
   }
 
   private readonly send = (): void => {
+    this.planned = undefined;
     if (this.hasEnded) return;
     const kinds: number[] = [];
     const pieces: Buffer[] = [];
@@ -142,7 +151,7 @@ export class Trunk {
     this.afterWrite = [];
     for (const written of afterWrite) written();
     this.isSending = this.channels.some(({ unsent }) => unsent.length > 0);
-    if (this.isSending) setImmediate(this.send);
+    if (this.isSending) this.planned = setImmediate(this.send);
   };
 
   // ── Receiving ─────────────────────────────────────────────────────────────────────────────────────────────────────
