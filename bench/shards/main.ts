@@ -6,16 +6,18 @@ import { Children } from "../children";
 import { runProgram, say } from "../command-line";
 import type { GivenOptions, ProgramHelp } from "../command-line";
 import { diskDirectory } from "../measure/index";
-import { readEnvironment, replaceReport } from "../report/index";
+import { readEnvironment, replaceReport, reportStem } from "../report/index";
 import { serverKinds } from "../servers/index";
 import { COMPARISON_NAMES, comparisons } from "./comparisons";
 import type { LayoutName, Side, Sides } from "./comparisons";
-import { renderReport } from "./report";
+import { renderChart, renderReport } from "./report";
 import { ShardedCluster } from "./sharded-cluster";
 import type { LoadRun, Setting } from "./sharded-cluster";
 
 /** This file is compiled to build/bench/shards/main.js. */
 const ROOT = join(__dirname, "../../..");
+
+const TRANSACTIONS_WARM_UP = 3;
 
 const help = {
   command: "npm run bench:shards",
@@ -25,7 +27,8 @@ const help = {
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "3" },
     "warm-up-seconds": {
       placeholder: "N",
-      meaning: "duration of each load before the first repetition, while the nodes compile their hot code",
+      meaning:
+        "duration of each load before the first repetition, while the nodes compile their hot code; three times as long for transactions",
       fallback: "8",
     },
     keys: { placeholder: "N", meaning: "number of keys, with values of 64 bytes", fallback: "100000" },
@@ -56,17 +59,19 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const clusters = await startClusters(sides, { basalt, children, dataDir: data.path, keys, jobs });
     const run = ({ layout, load }: Side, duration: number): Promise<LoadRun> =>
       clusters.get(layout)!.run(load, duration);
-    for (const side of sides) await run(side, warmUpSeconds);
+    for (const side of sides) await warmUp(side, warmUpSeconds, run);
     const results = new Map(names.map((name) => [name, new Array<Sides<LoadRun>>()]));
     for (let repetition = 1; repetition <= repetitions; repetition++) {
       for (const [name, pairs] of results)
         pairs.push(await onBoth(comparisons[name], repetition, (side) => run(side, seconds)));
       say(`repetition ${repetition} of ${repetitions} done`);
     }
-    const text = renderReport(results, { environment, keys, seconds, repetitions });
+    const chart = `${reportStem(environment, "shards")}-ratios.svg`;
+    const text = renderReport(results, { environment, keys, seconds, repetitions, chart });
     say(`\n${text}`);
     if (!options.has("no-report")) {
-      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "shards", text)}`);
+      const charts = [[chart, renderChart(results)]] as const;
+      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "shards", text, charts)}`);
     }
   } finally {
     await children.stop();
@@ -86,6 +91,19 @@ async function startClusters(
     clusters.set(layout, cluster);
   }
   return clusters;
+}
+
+/** Transactions run a hundred times less often than SETs, so V8 needs longer to find their hot code. */
+async function warmUp(
+  side: Side,
+  seconds: number,
+  run: (side: Side, seconds: number) => Promise<LoadRun>,
+): Promise<void> {
+  const { load } = side;
+  const hasTransactions = load.kind !== "commands" || load.workload === "mset";
+  const endMs = performance.now() + 1000 * seconds * (hasTransactions ? TRANSACTIONS_WARM_UP : 1);
+  // A run of BullMQ ends with its jobs, whatever the time.
+  while (performance.now() < endMs) await run(side, seconds);
 }
 
 /** Every second time in the opposite order, so that neither side always has the quieter moment. */

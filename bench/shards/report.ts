@@ -1,4 +1,5 @@
-// The report as Markdown.
+// The report as Markdown, and its chart.
+import { barChart } from "../charts/index";
 import { thousands } from "../report/index";
 import type { Environment } from "../report/index";
 import { median, spread } from "../statistics";
@@ -14,6 +15,8 @@ interface Facts {
   readonly keys: number;
   readonly seconds: number;
   readonly repetitions: number;
+  /** The name of the chart's file. */
+  readonly chart: string;
 }
 
 interface Figure {
@@ -36,7 +39,10 @@ export const figures = {
   },
 } as const satisfies Record<string, Figure>;
 
-export function renderReport(results: Results, { environment, keys, seconds, repetitions }: Facts): string {
+export function renderReport(
+  results: Results,
+  { environment, keys, seconds, repetitions, chart }: Facts,
+): string {
   const { startedAt, commit, modified, processor, cores, kernel, node, dataFileSystem, loadAverage } =
     environment;
   const rows = [...results].flatMap(([name, pairs]) => rowsOf(comparisons[name], pairs));
@@ -50,6 +56,8 @@ There were ${thousands(keys)} keys with values of ${VALUE_BYTES} bytes. Every sh
 | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |
 ${rows.join("\n")}
 
+![The ratios and their floors](${chart})
+
 Each load ran for ${seconds} s in each of ${repetitions} repetitions. Ratios were formed within a repetition, and the table shows medians. CPU is that of all
 nodes together. **Capacity is derived**: it is the number of requests, divided by the CPU seconds of the busiest node with all its threads. It estimates
 what the cluster would do with a core for each node. The base of the script has a hash tag, on the same three shards. BullMQ used a queue without a
@@ -62,6 +70,17 @@ started ${startedAt}; commit ${commit}${modified ? " with uncommitted changes" :
 ${environment.command}
 \`\`\`
 `;
+}
+
+export function renderChart(results: Results): string {
+  const groups = [...results].map(([name, pairs]) => {
+    const { title, figure, limits }: Comparison = comparisons[name];
+    const { of } = figures[figure];
+    const ratio = median(pairs.map(({ base, measured }) => of(measured) / of(base)));
+    return { name: figure === "capacity" ? `capacity: ${title}` : title, values: [ratio, limits?.floor] };
+  });
+  const series = ["measured", "floor"];
+  return barChart({ title: "Three shards against one, on two cores", axisTitle: "ratio", series, groups });
 }
 
 function rowsOf({ title, figure, limits }: Comparison, pairs: readonly Sides<LoadRun>[]): string[] {
