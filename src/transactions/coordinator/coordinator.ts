@@ -132,6 +132,8 @@ export class Transaction {
   private refusals = 0;
   /** The rows that the next attempt will probably need: those of the last one, or else the usual ones. */
   private known: readonly ByteString[];
+  /** The attempts read usual rows, which the command may not need. */
+  private followsHabit: boolean;
   /** The command reads the keys of whole databases. */
   private needsAllKeys = false;
   private current: TransactionAttempt | undefined;
@@ -147,6 +149,7 @@ export class Transaction {
   ) {
     this.age = earlier?.age;
     this.known = command.kind === undefined ? [] : scope.habits.usualRows(command.kind);
+    this.followsHabit = this.known.length > 0;
   }
 
   begin(): void {
@@ -201,6 +204,15 @@ export class Transaction {
     this.scope.ended(end);
   }
 
+  /** The usual rows may have caused the failure: they may be large, or lie in a group that has no leader. */
+  private beginWithoutHabit(): void {
+    const { kind } = this.command;
+    if (kind !== undefined) this.scope.habits.forget(kind);
+    this.followsHabit = false;
+    this.known = [];
+    this.options.scheduler.after(0, () => this.begin());
+  }
+
   private attemptEnded(end: AttemptEnd): void {
     const { clock, leaderWaits, placement, scheduler } = this.options;
     if (end.kind === "waiting") return this.scope.ended("waiting");
@@ -217,6 +229,8 @@ export class Transaction {
       if (isLater(end.floor, this.floor)) this.floor = end.floor;
       return void scheduler.after(Math.min(this.refusals - 1, MAX_DELAY_MS), () => this.begin());
     }
+    if (this.followsHabit && (end.kind === "leaderless" || end.kind === "tooLarge"))
+      return this.beginWithoutHabit();
     if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);
     const nowMs = clock.monotonicMs();
     if (nowMs - (this.leaderlessSinceMs ??= nowMs) >= MAX_LEADERLESS_MS) return this.end("leaderless");

@@ -1,7 +1,8 @@
 // The rows that commands usually read without naming them. A queue's script reads the same lists and the same nodes of their trees in each run.
 // What several recent commands of a kind have used is read in the first round of the next one.
 //
-// A wrong habit costs only a needless read: these rows come from their leaders and are watched, like all others.
+// A wrong habit costs only a needless read: these rows come from their leaders and are watched, like all others. If that read fails, the
+// command runs again without them.
 import { BusyMap } from "../../base/index";
 import type { ByteString } from "../../base/index";
 
@@ -19,6 +20,10 @@ export class Habits {
     const usual: ByteString[] = [];
     for (const [row, points] of this.habits.get(kind) ?? []) if (points >= POINTS.usual) usual.push(row);
     return usual;
+  }
+
+  forget(kind: string): void {
+    this.habits.delete(kind);
   }
 
   /** `used` has each element behind its header. So no element becomes usual without its header, which is watched in its place. */

@@ -104,6 +104,8 @@ export class ReadSet implements RowStorage {
   /** Rows that the present evaluation takes for absent although they have not been read. */
   private readonly guesses = new Set<ByteString>();
   private hasGuessedMember = false;
+  /** The headers of collections of which a range was read. It may have shown any member, so none is guessed. */
+  private readonly scanned = new Set<ByteString>();
   /** The headers and elements that the present evaluation has found, each element behind its header. */
   readonly used = new Set<ByteString>();
   /** A group has answered with headers. From then on, a change of libraries or scripts refuses the attempt. */
@@ -270,6 +272,7 @@ export class ReadSet implements RowStorage {
     const { guesses, guessing } = this;
     if (guessing === undefined || guesses.size >= MAX_GUESSES) return undefined;
     if (key !== header) {
+      if (this.scanned.has(header)) return undefined;
       const value = this.rows.get(header)?.value ?? null;
       if (value === null || !isMemberRow(decodeValueHeader(value), key)) return undefined;
       this.hasGuessedMember = true;
@@ -364,6 +367,7 @@ export class ReadSet implements RowStorage {
   private addPage(request: ScanRequest, found: FoundRows["ranges"][number]): void {
     const page = { keys: [...found.keys], values: [...found.values], done: found.isDone };
     const name = nameOf(request);
+    if (request.lower.charCodeAt(0) === Space.element) this.scanned.add(headerKeyOfElement(request.lower));
     // Another group has answered before.
     const other = this.pages.get(name);
     this.pages.set(name, other === undefined ? page : joinedPage(other, page, request.maxRows));

@@ -184,12 +184,12 @@ export class GroupRecords {
     return sequence;
   }
 
-  /** All groups have finished. If the coordinator has not confirmed the commit, the forgotten floor rises in the same batch. */
-  forget({ attempt, isRemembered }: CommittedTransaction): void {
+  /** All groups have finished. If the coordinator has not confirmed the commit, the forgotten floor rises in the same batch. Returns the batch. */
+  forget({ attempt, isRemembered }: CommittedTransaction): number {
     const [key] = outcomeRow({ attempt, unfinished: [] });
     this.committed.delete(nameOf(attempt));
     if (isRemembered) this.forgottenFloor = laterMoment(this.forgottenFloor, attempt.started);
-    this.writes.write((session) => {
+    return this.writes.write((session) => {
       session.delete(key);
       if (isRemembered) session.put(...floorRow(this.forgottenFloor, "forgottenFloor"));
     }, true);

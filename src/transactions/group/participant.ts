@@ -260,7 +260,8 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     this.queue.leave(attempt);
     reads.end(attempt);
     const early = records.committed.get(nameOf(attempt));
-    if (early?.isEarly === true) records.forget(early);
+    // The write may find that leadership is lost. Then the early end may be lost, too.
+    if (early?.isEarly === true && records.forget(early) < 0) return done({ kind: "notLeader" });
     const transaction = records.prepared.get(nameOf(attempt));
     if (transaction === undefined) return done(this.done());
     transaction.time = laterIfAny(transaction.time, time);

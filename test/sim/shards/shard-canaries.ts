@@ -53,14 +53,14 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   {
     name: "the home forgets a transaction before all groups have finished it",
     sabotage: inGroups(({ records, recovery }) => {
-      recovery["tellOthers"] = (transaction): void => records.forget(transaction);
+      recovery["tellOthers"] = (transaction): void => void records.forget(transaction);
     }),
   },
   {
     name: "the home forgets a commit that the coordinator has not confirmed, without raising its forgotten floor",
     sabotage: inGroups(({ records }) => {
       const forget = records.forget.bind(records);
-      records.forget = (transaction): void => forget({ ...transaction, isRemembered: false });
+      records.forget = (transaction): number => forget({ ...transaction, isRemembered: false });
     }),
   },
   {

@@ -294,4 +294,15 @@ describe("a group that has ended early", () => {
     talk(groups);
     expect(remembers(groups)).toBe(false);
   });
+
+  test("does not say that it has finished if its end is lost while it forgets", () => {
+    // Each write is proposed at once.
+    const groups = new Groups(2, { maxBatchBytes: 1 });
+    groups.answerTo(HOME, onHome);
+    groups.answerTo(OTHER, onOther);
+    groups.ask(OTHER, { kind: "commit", attempt });
+    jest.spyOn(groups.node(OTHER).group, "propose").mockReturnValueOnce(0);
+    const { answer } = groups.ask(OTHER, { kind: "finish", attempt, isCommitted: true });
+    expect(answer).toEqual({ kind: "notLeader" });
+  });
 });

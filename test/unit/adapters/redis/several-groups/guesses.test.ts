@@ -3,8 +3,9 @@ import { SeededRandom } from "../../../../../src/base/index";
 import { newShardedCluster } from "../redis-cluster";
 import { RedisNode } from "../redis-node";
 
-/** Keys of groups 1, 2 and 3. */
+/** Keys of groups 1, 1 and 3. */
 const [HASH, SET, SORTED] = ["a", "b", "foo"] as const;
+const IN_GROUP_2 = "k1";
 const MEMBERS = 300;
 /** Runs the commands in its argument, which are separated by commas. */
 const RUN = `
@@ -80,4 +81,27 @@ test("a wrong guess changes no reply and no data", () => {
     ...all.slice(9).map((each) => `ZREM ${SORTED} ${each}`),
   ]);
   run([`HGETALL ${HASH}`, `SMEMBERS ${SET}`, `ZRANGE ${SORTED} 0 -1 WITHSCORES`]);
+});
+
+test.each([
+  ["HRANDFIELD", HASH],
+  ["SRANDMEMBER", SET],
+  ["SPOP", SET],
+])("%s finds the members that it has drawn from a range", (command, key) => {
+  const client = newShardedCluster().connect(1);
+  const members = Array.from({ length: 6000 }, (_, at) => `m${at}`);
+  if (key === SET) client.call("SADD", SET, ...members);
+  else client.call("HSET", HASH, ...members.flatMap((member) => [member, 1]));
+  const count = command === "SPOP" ? 101 : 2;
+  const [drawn] = client.call("EVAL", RUN, 2, HASH, SORTED, `${command} ${key} ${count}`) as string[][];
+  expect(new Set(drawn).size).toBe(count);
+});
+
+test("a command does not fail for a group that only its usual rows need", () => {
+  const cluster = newShardedCluster();
+  const client = cluster.connect(1);
+  const run = (command: string) => client.call("EVAL", RUN, 2, HASH, IN_GROUP_2, command);
+  for (const count of [1, 2, 3]) expect(run(`INCR ${SORTED}`)).toEqual([count]);
+  Object.defineProperty(cluster.node(1).server.placement.all[2], "leader", { value: 0 });
+  expect(run(`INCR ${IN_GROUP_2}`)).toEqual([1]);
 });
