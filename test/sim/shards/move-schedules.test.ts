@@ -89,11 +89,13 @@ schedule("the target's sweeper leaves arriving elements alone", /sweeps keys/, a
 });
 
 schedule("a transaction that has its OK ends before Release", /ignores prepared/, async (cluster) => {
-  const { router } = cluster.process(1).transactions;
-  const serve = router.serve.bind(router);
-  // Only recovery ends it, after a second.
-  router.serve = (group, message, done): void =>
-    message.kind === "commit" ? undefined : serve(group, message, done);
+  // No group hears of the commit. Only recovery ends it, after a second.
+  for (const node of [1, 2, 3]) {
+    const { router } = cluster.process(node).transactions;
+    const serve = router.serve.bind(router);
+    router.serve = (group, message, done): void =>
+      message.kind === "commit" ? undefined : serve(group, message, done);
+  }
   expect(await cluster.send(1, `MSET ${STRINGS[0]} 1 ${KEY} 1`)).toBe("OK");
   await cluster.ended(await cluster.move(KEY, 3));
   expect(await cluster.send(1, `GET ${KEY}`)).toBe("1");
