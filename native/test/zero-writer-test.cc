@@ -94,6 +94,11 @@ TEST(ZerosFollowAnOpenLogAndAreCutWhenItCloses) {
     uint64_t size = 0;
     CHECK(system.GetFileSize(path, IOOptions(), &size, nullptr).ok() && size == written.size());
   }
+  // After a large append, zeros come again only behind some small ones.
+  for (int left = 64; left > 0; left--) {
+    CHECK(file->Append("small", IOOptions(), nullptr).ok());
+    written += "small";
+  }
   WaitForZeros(path, written.size() + (1 << 20));
   const std::string before = ContentsOf(path);
   CHECK(before.compare(0, written.size(), written) == 0);
