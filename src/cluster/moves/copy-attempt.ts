@@ -45,7 +45,7 @@ export class CopyAttempt {
   /** The chunks before the validation. */
   private bulkChunks = Number.POSITIVE_INFINITY;
   private isClosed = false;
-  /** What the copy has read since its last pause. */
+  /** The amount that the copy has read since its last pause. */
   private step = { bytes: 0, beganMs: 0 };
 
   /** Create it in the evaluation that logs the attempt, so that it sees every later change. */

@@ -1,4 +1,4 @@
-// What the JavaScript thread tells the watchdog's thread. That thread loads this file, so it imports nothing.
+// The JavaScript thread's orders to the watchdog's thread. That thread loads this file, so it imports nothing.
 
 /** The JavaScript thread notes the time this often, and the watchdog reads it as often. */
 export const BEAT_MS = 50;

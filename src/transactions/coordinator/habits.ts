@@ -1,5 +1,5 @@
 // The rows that commands usually read without naming them. A queue's script reads the same lists and the same nodes of their trees in each run.
-// What several recent commands of a kind have used is read in the first round of the next one.
+// Rows that several recent commands of a kind have used are read in the first round of the next one.
 //
 // A wrong habit costs only a needless read: these rows come from their leaders and are watched, like all others. If that read fails, the
 // command runs again without them.
