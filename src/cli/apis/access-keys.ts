@@ -1,11 +1,9 @@
 // `basalt access-keys`: creates, lists and deletes the keys with which clients of the DynamoDB API sign their requests.
-import { BasaltError } from "../../base/index";
-import { accessKeyOptions, loadOptions, optionsHelp } from "../../config/index";
-import { separateArguments } from "../arguments";
-import { actionLines, actionNamed } from "../cluster-command";
+import { accessKeyOptions } from "../../config/index";
 import type { Action, ClusterCommandLine } from "../cluster-command";
+import { runApiCommand } from "./api-command";
+import type { ApiCommand } from "./api-command";
 import { DynamoDbClient } from "./dynamodb-client";
-import { ExitCode } from "../serve";
 import { tableText } from "../table-text";
 
 interface KeyPage {
@@ -62,36 +60,16 @@ const ACTIONS: Readonly<Record<string, Action<DynamoDbClient>>> = {
   },
 };
 
-const HELP = `Usage: basalt access-keys COMMAND [OPTIONS]
-
-On a server with a password, clients of the DynamoDB API sign their requests with an access key. Each key belongs to a user.
-These commands need a user that may run ACL SETUSER. Any node will do.
-
-${actionLines(ACTIONS)}
-
-Options:
-${optionsHelp(accessKeyOptions)}
-
-Every option can also be set in the environment: --password-file is BASALT_PASSWORD_FILE.
-The exit code is 1 if the command failed.
-`;
+const COMMAND: ApiCommand<typeof accessKeyOptions, DynamoDbClient> = {
+  name: "access-keys",
+  options: accessKeyOptions,
+  actions: ACTIONS,
+  introduction: `On a server with a password, clients of the DynamoDB API sign their requests with an access key. Each key belongs to a user.
+These commands need a user that may run ACL SETUSER. Any node will do.`,
+  client: (options) => new DynamoDbClient(options),
+};
 
 /** Runs `basalt access-keys WORDS` and returns the exit code. */
-export async function runAccessKeys(words: readonly string[], line: ClusterCommandLine): Promise<number> {
-  try {
-    const { given, flags } = separateArguments(words);
-    const options = loadOptions(accessKeyOptions, flags, line.environment, "access-keys");
-    const [name, ...rest] = given;
-    if (options === "help" || name === undefined) {
-      line.print(HELP);
-      return options === "help" ? ExitCode.stopped : ExitCode.cannotStart;
-    }
-    const action = actionNamed({ name: "access-keys", actions: ACTIONS }, name, rest);
-    await action.run(new DynamoDbClient(options), rest, (text) => line.print(text));
-    return ExitCode.stopped;
-  } catch (error) {
-    if (!(error instanceof BasaltError)) throw error;
-    line.complain(error.message);
-    return ExitCode.cannotStart;
-  }
+export function runAccessKeys(words: readonly string[], line: ClusterCommandLine): Promise<number> {
+  return runApiCommand(COMMAND, words, line);
 }
