@@ -10,7 +10,7 @@ export {
   routeOf,
 } from "./catalog";
 export type { Catalog, CatalogChange, ShardGroup } from "./catalog";
-export { FIRST_GROUP, NEVER, RouteState } from "./route";
+export { FIRST_GROUP, NEVER, NO_GROUP, RouteState } from "./route";
 export type { Route, RouteOf, Timestamp } from "./route";
 export {
   FIRST_ORDERED_ROUTE,

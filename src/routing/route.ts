@@ -28,6 +28,8 @@ export interface RouteOf<Bound> {
 export type Route = RouteOf<number>;
 
 export const FIRST_GROUP = 1;
+/** Stands for the owner of keys that nobody serves at the moment. */
+export const NO_GROUP = 0;
 export const NEVER: Timestamp = { ms: 0, counter: 0 };
 
 /** The route that contains a slot or key. The routes are sorted, and leave no gap. */

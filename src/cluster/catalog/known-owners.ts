@@ -5,11 +5,9 @@
 //
 // So clients reach a new owner at once, also while group 1 has no leader.
 import type { Scheduler } from "../../base/index";
-import { KeySet } from "../../routing/index";
+import { KeySet, NO_GROUP } from "../../routing/index";
 import type { RouteEngine } from "../../routing/index";
 
-/** Every group has a higher number. */
-export const NO_GROUP = 0;
 /** A source repeats its announcement until the catalog has changed. This leaves time for that change to arrive. */
 const FORGET_MS = 2000;
 

@@ -11,6 +11,7 @@
 // Only the home decides. An "unknown" is safe: the home has first raised its floor, so it can no longer prepare.
 import type { Clock, Scheduler } from "../../base/index";
 import { FIRST_MOMENT, laterIfAny } from "../../kv/index";
+import { NO_GROUP } from "../../routing/index";
 import type { CommittedTransaction, GroupRecords, PreparedTransaction } from "./group-records";
 import type { GroupWrites } from "./group-writes";
 import type { TransactionOutcome, TransactionRequest, TransactionTransport } from "../protocol";
@@ -199,7 +200,8 @@ export class Recovery {
     done: (outcome: TransactionOutcome) => void,
   ): void {
     const { options } = this;
-    if (options.isRemoved?.(group) === true) return done(answerOfRemoved(request));
+    // A coordinator names `NO_GROUP` for keys that are changing hands. Nobody prepares in its name.
+    if (group === NO_GROUP || options.isRemoved?.(group) === true) return done(answerOfRemoved(request));
     const node = options.leaderOf(group);
     if (node !== 0) options.transport.request(node, group, request, done);
   }

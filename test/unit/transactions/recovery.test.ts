@@ -251,6 +251,13 @@ test("a transaction aborts if its home was removed before it prepared", () => {
   expect(groups.read(OTHER, "b")).toBe(null);
 });
 
+test("a transaction aborts if its coordinator knew no owner for one of its keys", () => {
+  const groups = new Groups(2);
+  groups.answerTo(OTHER, preparing(attempt, [0, OTHER], [putting("b", "1")]));
+  talk(groups);
+  expect(groups.read(OTHER, "b")).toBe(null);
+});
+
 describe("a group that has ended early", () => {
   function endedEarly(): Groups {
     const groups = new Groups(2);
