@@ -130,8 +130,7 @@ export interface GroupSurroundings {
   readonly timing: GroupTiming;
   readonly tickMs: number;
   readonly compaction: CompactionLimits;
-  /** Queues a message to another member. */
-  /** `mayWait`: the message is for a spare follower. */
+  /** Queues a message to another member. `mayWait`: the message is for a spare follower. */
   send(group: number, message: Message, mayWait: boolean): void;
   readonly snapshots: SnapshotSurroundings;
   readonly pulses: NodePulses;

@@ -9,6 +9,7 @@ import type { LogBatch } from "../../storage/index";
 import { APPEND_THREAD, APPLY_THREAD, MessageType, RawNode } from "../core/index";
 import type { ConfChange, ConfState, Message, NodeId, ProgressStatus, Snapshot } from "../core/index";
 import { ApplyWork } from "./log/apply-work";
+import { mayAwaitBusyLeader } from "./leadership/busy-signs";
 import { Candidacy } from "./leadership/candidacy";
 import { compactionIndex, isWorthCompacting } from "./log/compaction";
 import { isAlone } from "./configuration-change";
@@ -203,12 +204,15 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     }
   }
 
-  /** The last messages to this node were lost. */
+  /** This node lives, but cannot answer at the moment. */
   reportBusy(node: NodeId): void {
-    if (this.node.isLeader) this.node.heardMember(memberOn(this.configuration, node));
-    else if (nodeOfReplica(this.node.leader) === node) this.node.heardLeader();
+    if (this.node.isLeader) return this.node.heardMember(memberOn(this.configuration, node));
+    if (nodeOfReplica(this.node.leader) !== node) return;
+    if (mayAwaitBusyLeader(this.candidacy.heartbeatMs, this.surroundings.clock.monotonicMs()))
+      this.node.heardLeader();
   }
 
+  /** The last messages to this node were lost. */
   reportUnreachable(node: NodeId): void {
     if (this.isClosed) return;
     const id = memberOn(this.configuration, node);

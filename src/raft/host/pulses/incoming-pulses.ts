@@ -2,6 +2,7 @@
 // this one follows.
 import type { Clock } from "../../../base/index";
 import type { NodeId, Term } from "../../core/index";
+import { mayAwaitBusyLeader } from "../leadership/busy-signs";
 import type { LedGroup, Pulse, PulseAnswer } from "./pulse";
 
 /** A replica on this node. */
@@ -44,7 +45,7 @@ export class IncomingPulses {
 
   /** The other node is busy. Its next pulse may take a whole election timeout from now. */
   awaitNext(): void {
-    this.ticksSincePulse = 0;
+    if (mayAwaitBusyLeader(this.heardMs, this.clock.monotonicMs())) this.ticksSincePulse = 0;
   }
 
   /**

@@ -59,6 +59,16 @@ describe.each([
     expect([2, 3].filter((id) => cluster.node(id).group.status.leading)).toHaveLength(1);
   });
 
+  test("does not wait for ever for a node that is often busy, but has ceased to lead", () => {
+    const cluster = led();
+    cluster.restart(1);
+    for (let tick = 0; tick < 15_000 / TICK_MS && cluster.leaders.length === 0; tick++) {
+      if (tick % 6 === 0) for (const id of [2, 3]) cluster.node(id).host.reportBusy(1);
+      cluster.pass(TICK_MS);
+    }
+    expect(cluster.leaders).toHaveLength(1);
+  });
+
   test("does not wait for a dead leader because a follower is busy", () => {
     const cluster = led();
     cluster.isolate(1);

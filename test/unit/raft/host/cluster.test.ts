@@ -53,8 +53,8 @@ test("one turn's messages of all groups travel in one batch per node and lane", 
 
 describe("while entries follow each other", () => {
   /** Ten entries are committed, one after another, and no time passes. Node 3 answers after node 2. */
-  function busyCluster() {
-    const cluster = new HostCluster();
+  function busyCluster(voters = [1, 2, 3]) {
+    const cluster = new HostCluster(voters);
     const leader = cluster.lead(1);
     cluster.pass(4 * TICK_MS);
     cluster.sent = [];
@@ -94,6 +94,30 @@ describe("while entries follow each other", () => {
     expect(group.status.commitIndex).toBe(first - 1);
     cluster.pass(TICK_MS);
     expect([write(), write()].at(-1)).toBe(group.status.commitIndex);
+  });
+
+  test.each([
+    { voters: [1, 2], dead: [] },
+    { voters: [1, 2, 3, 4], dead: [2] },
+    { voters: [1, 2, 3, 4], dead: [4] },
+    { voters: [1, 2, 3, 4, 5], dead: [2, 3] },
+    { voters: [1, 2, 3, 4, 5], dead: [3, 4] },
+  ])("with the voters $voters, of which $dead die, at most one commit waits", ({ voters, dead }) => {
+    const { cluster, write } = busyCluster(voters);
+    const { group } = cluster.node(1);
+    for (const id of dead) cluster.isolate(id);
+    write();
+    cluster.pass(TICK_MS);
+    expect([write(), write(), write()].at(-1)).toBe(group.status.commitIndex);
+  });
+
+  test("a spare follower can take over the leadership", () => {
+    const { cluster, write } = busyCluster();
+    const last = write();
+    cluster.node(1).group.transferLeadership(3);
+    cluster.pass(2 * TICK_MS);
+    expect(cluster.leaders).toEqual([cluster.node(3)]);
+    expect(cluster.node(3).group.status.commitIndex).toBeGreaterThan(last);
   });
 });
 
