@@ -134,6 +134,8 @@ export class JobRun {
   /** Calls `attempt` until the current catalog shows its effect. */
   private async until(isDone: () => boolean, attempt: () => Promise<unknown>): Promise<void> {
     const { tenure } = this.table;
+    // The leadership may have ended because the storage has failed.
+    tenure.check();
     for (let tries = 0; !(this.scope.catalog.isCurrent && isDone()); tries++) {
       if (tries > 0) await tenure.sleep(POLL_MS);
       if (this.scope.catalog.isCurrent && !isDone()) await attempt();
