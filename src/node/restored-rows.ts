@@ -1,8 +1,15 @@
 // Checks the rows of a backup before they are stored, and gives its users and settings a new version.
 import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX, decodeAccessKey } from "../access/index";
 import type { AccessKey } from "../access/index";
-import { isValidTableRow } from "../adapters/dynamodb/store/index";
-import { SETTINGS_KEY, decodeLibrary, decodeSettings, encodeSettings } from "../adapters/redis/index";
+import { isValidItemRow, isValidTableRow } from "../adapters/dynamodb/store/index";
+import { checkOrderedRow } from "../adapters/grpc/ordered/index";
+import {
+  SETTINGS_KEY,
+  decodeLibrary,
+  decodeSettings,
+  encodeSettings,
+  isValidHeader,
+} from "../adapters/redis/index";
 import type { RedisServer } from "../adapters/redis/index";
 import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
@@ -12,9 +19,13 @@ import {
   MetaField,
   Space,
   VERSION_BYTES,
+  databaseOfKey,
   decodeValueHeader,
+  elementPrefixLength,
+  headerKey,
   isTableRow,
   metaKey,
+  userKeyOfHeader,
   versionBytes,
 } from "../storage/index";
 
@@ -23,7 +34,10 @@ type Readers = Pick<RedisServer, "parameters" | "access">;
 const LIBRARIES_VERSION = metaKey(MetaField.library);
 const FORMAT = "\x01";
 
-/** Nodes read these rows in the background, and end if one is corrupt. So a restore must not bring such a row. */
+/**
+ * A node ends if it reads a corrupt row, and background jobs read rows without being asked. So a restore must not bring such a row.
+ * Each row is judged alone: this does not find a missing row, or rows that contradict each other.
+ */
 export function isReadableRow(readers: Readers, key: ByteString, value: ByteString): boolean {
   try {
     return read(readers, key, value);
@@ -46,10 +60,15 @@ function read({ parameters, access }: Readers, key: ByteString, value: ByteStrin
     return [found?.id, found?.secret, found?.user].every((field) => typeof field === "string");
   }
   if (isTableRow(key)) return isValidTableRow(key, value);
-  if (key.charCodeAt(0) === Space.header) decodeValueHeader(value);
-  else if (key.startsWith(USER_PREFIX)) access.users.rulesOf(key.slice(USER_PREFIX.length), value);
+  if (key.charCodeAt(0) === Space.header)
+    return (
+      key === headerKey(databaseOfKey(key), userKeyOfHeader(key)) && isValidHeader(decodeValueHeader(value))
+    );
+  if (key.charCodeAt(0) === Space.element) return elementPrefixLength(key) > 0;
+  if (key.startsWith(USER_PREFIX)) access.users.rulesOf(key.slice(USER_PREFIX.length), value);
   else if (key.startsWith(LIBRARIES_VERSION)) decodeLibrary(key.slice(LIBRARIES_VERSION.length), value);
-  return true;
+  else checkOrderedRow(key, value);
+  return isValidItemRow(key, value);
 }
 
 /** Nodes take users and settings only if they are newer than those that they know. */

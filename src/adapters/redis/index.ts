@@ -28,6 +28,7 @@ export type { GroupFigures } from "./accounting/group-figures";
 export { memoryFigures } from "./accounting/memory-figures";
 export { listenFailure } from "./sockets/listen-failure";
 export { SETTINGS_KEY, decodeSettings, encodeSettings } from "./parameters/stored-settings";
+export { isValidHeader } from "./commands/collections/valid-header";
 export { decodeLibrary } from "./scripting/function-libraries";
 export { CommandRequests } from "./requests/command-requests";
 export { ParsedCommand } from "./requests/parsed-command";

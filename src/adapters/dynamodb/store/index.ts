@@ -58,6 +58,7 @@ export {
 export { NEW_ID, attributesOf, keyNamesOf, openStreamOf, projectedItem } from "./rows/table";
 export type { Capacity, Index, KeyAttribute, KeySchema, Stream, Table, TableName } from "./rows/table";
 export { isValidTableRow } from "./rows/table-rows";
+export { isValidItemRow } from "./rows/valid-rows";
 export { currentPosition, newestPosition, readShard } from "./stream-reader";
 export type { StreamShard } from "./stream-reader";
 export { TableStore } from "./table-store";

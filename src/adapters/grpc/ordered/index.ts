@@ -8,5 +8,6 @@ export { OrderedStore } from "./ordered-store";
 export type { OrderedStoreOptions } from "./ordered-store";
 export type { KeyRange, OrderedRoutes } from "./ranges";
 export type { KeyError } from "./refusals";
+export { checkOrderedRow } from "./row-formats";
 export type { ScanRequest } from "./scan";
 export { adoptHorizon, horizonOf } from "./moved-horizon";

@@ -216,6 +216,13 @@ export function encodeLastTimestamp(time: Timestamp): ByteString {
   return FORMAT + time;
 }
 
+/** Decodes a row that comes from outside. Rows of other spaces, and long values, pass. Throws BasaltError CORRUPT_ROW. */
+export function checkOrderedRow(key: ByteString, value: ByteString): void {
+  if (key[0] === HEAD || key[0] === VERSION) decodeTimed(value);
+  else if (key[0] === INTENT) decodeIntent(value);
+  else if (key[0] === TRANSACTION) decodeState(value);
+}
+
 function contentAt(row: ByteString, at: number): Content {
   const content = row.slice(at);
   const isValid =

@@ -6,7 +6,13 @@ import { HashBuilder, eachPage } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import { LzfDecoder, elementPages, hasFieldExpiries, kindOf } from "../../../../rdb/index";
 import type { ElementPage, RdbInput } from "../../../../rdb/index";
-import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, isLongName } from "../../../../storage/index";
+import {
+  INLINE_STRING_MAX_BYTES,
+  MEMBER_ROWS,
+  ValueEncoding,
+  ValueType,
+  isLongName,
+} from "../../../../storage/index";
 import { ERR_BAD_DATA, resultTooLarge } from "../../errors";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { NamedBuilder } from "../collections/named-builder";
@@ -19,7 +25,6 @@ import { storedScore } from "../sorted-sets/scores";
 import { SortedSetBuilder } from "../sorted-sets/sorted-set-builder";
 import type { RestoreTarget, RestoredValue } from "./restore-target";
 import { restoredStream } from "./restored-stream";
-import { MEMBER_ROWS } from "../sorted-sets/sorted-set-view";
 import { putChunks } from "../strings/long-strings";
 
 /** The share of `maxResultBytes` for the names that are remembered. */

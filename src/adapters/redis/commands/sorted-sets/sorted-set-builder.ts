@@ -4,6 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import {
+  MEMBER_ROWS,
   PACKED_MAX_BYTES,
   PACKED_MAX_ELEMENTS,
   PackedCursor,
@@ -20,7 +21,7 @@ import { NotificationClass, notify } from "../key-events";
 import { elementsOf } from "../strings/string-values";
 import { PartedRows } from "./parted-rows";
 import { SCORE_BYTES, memberOf } from "./scores";
-import { MEMBER_ROWS, TREE_ROWS } from "./sorted-set-view";
+import { TREE_ROWS } from "./sorted-set-view";
 
 export type Version = Pick<ValueHeader, "versionMs" | "versionCounter">;
 

@@ -6,6 +6,7 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { HeldValue, NotReady, RowWriter, Session, Steps } from "../../../../kv/index";
 import {
+  MEMBER_ROWS,
   PACKED_MAX_BYTES,
   PACKED_MAX_ELEMENTS,
   PackedCursor,
@@ -27,7 +28,7 @@ import { PartedRows } from "./parted-rows";
 import { SCORE_BYTES, memberOf, storedScore } from "./scores";
 import { SortedSetBuilder, staged } from "./sorted-set-builder";
 import type { Version } from "./sorted-set-builder";
-import { MEMBER_ROWS, SortedSetView, TREE_ROWS } from "./sorted-set-view";
+import { SortedSetView, TREE_ROWS } from "./sorted-set-view";
 
 export class SortedSetEditor extends SortedSetView<TreeEditor> implements HeldValue {
   /** Undefined until a new set needs it. */

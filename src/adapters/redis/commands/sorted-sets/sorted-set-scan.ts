@@ -4,6 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Page, Steps } from "../../../../kv/index";
 import {
+  MEMBER_ROWS,
   ValueEncoding,
   ValueType,
   contentInRow,
@@ -21,7 +22,7 @@ import type { ScanOptions } from "../keyspace/scan-options";
 import { countLookup, isWrongType } from "../lookup";
 import { elementsOf } from "../strings/string-values";
 import { memberOf, scoreOf } from "./scores";
-import { ELEMENTS_A_TURN, MEMBER_ROWS, TREE_ROWS, viewOf } from "./sorted-set-view";
+import { ELEMENTS_A_TURN, TREE_ROWS, viewOf } from "./sorted-set-view";
 
 /** One more than the highest hash. */
 const HASHES_END = 0x1_0000_0000;

@@ -1,11 +1,12 @@
 // The facts about sorted sets that commands for all types (RENAME, COPY, OBJECT …) need.
 import { notReady } from "../../../../kv/index";
 import { formatFloat } from "../../../../resp/index";
+import { MEMBER_ROWS } from "../../../../storage/index";
 import { treeRows } from "../collections/collection-type";
 import type { CollectionType } from "../collections/collection-type";
 import { decodeRoot } from "../collections/counted-tree/tree-nodes";
 import { SCORE_BYTES, memberOf, scoreOf } from "./scores";
-import { MEMBER_ROWS, TREE_ROWS, viewOf } from "./sorted-set-view";
+import { TREE_ROWS, viewOf } from "./sorted-set-view";
 
 /** Few, because each may have 16 MiB. */
 const ELEMENTS_A_SLICE = 16;

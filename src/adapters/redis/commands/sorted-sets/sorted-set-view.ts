@@ -8,7 +8,14 @@
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
-import { PackedCursor, ValueEncoding, ValueType, contentOfName, nameSubKey } from "../../../../storage/index";
+import {
+  MEMBER_ROWS,
+  PackedCursor,
+  ValueEncoding,
+  ValueType,
+  contentOfName,
+  nameSubKey,
+} from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { CommandContext } from "../../table/context";
 import type { StoredValue } from "../collections/collection-type";
@@ -22,7 +29,6 @@ import { SCORE_BYTES } from "./scores";
 
 /** A command that visits more elements than this begins as a long one. */
 export const ELEMENTS_A_TURN = 1000;
-export const MEMBER_ROWS = "\x01";
 export const TREE_ROWS = "\x02";
 
 export class SortedSetView<Tree extends CountedTree = CountedTree> {
