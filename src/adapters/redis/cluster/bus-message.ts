@@ -15,7 +15,7 @@
 //     confirm         format (u8) ‖ 10 (u8) ‖ sender (u64) ‖ round (u64): asks for the next message
 //     confirmed       format (u8) ‖ 11 (u8) ‖ sender (u64) ‖ round (u64)
 //     subscriptions   format (u8) ‖ 12 (u8) ‖ sender (u64) ‖ number of the message (u64) ‖
-//                     the start of the sender's process in ms, modulo 2^32 (u32) ‖ packed strings, each of them
+//                     a name of the whole table (u32) ‖ packed strings, each of them
 //                     0 for a channel, 1 for a pattern, 2 for a shard channel (u8) ‖ subscribers (u32) ‖ name
 //     resubscribe     format (u8) ‖ 13 (u8) ‖ sender (u64) ‖ 0 (u64): asks for all subscriptions
 //     sharedSettings  format (u8) ‖ 14 (u8) ‖ committed settings, in the format of their row
@@ -83,7 +83,7 @@ export type BusMessage =
       readonly kind: "subscriptions";
       readonly node: number;
       readonly number: number;
-      readonly process: number;
+      readonly table: number;
       readonly counts: readonly SubscriptionCount[];
     }
   | { readonly kind: "sharedSettings"; readonly settings: readonly StoredSetting[] }
@@ -138,7 +138,7 @@ export function encodeRound(kind: "confirm" | "confirmed" | "catchUp", node: num
 export function encodeSubscriptions(
   node: number,
   number: number,
-  process: number,
+  table: number,
   counts: readonly SubscriptionCount[],
 ): Buffer {
   const strings = counts.map(({ kind, count, name }) => {
@@ -146,7 +146,7 @@ export function encodeSubscriptions(
   });
   return Buffer.concat([
     numbered(Kind.subscriptions, node, number),
-    bytesOf(u32String(process) + packStrings(strings)),
+    bytesOf(u32String(table) + packStrings(strings)),
   ]);
 }
 
@@ -183,7 +183,7 @@ function decodeNumbered(kind: Kind, message: Buffer): BusMessage | undefined {
   if (kind === Kind.confirmed) return { kind: "confirmed", ...head };
   if (kind === Kind.catchUp) return { kind: "catchUp", ...head };
   if (kind === Kind.resubscribe) return { kind: "resubscribe", ...head };
-  const process = reader.u32();
+  const table = reader.u32();
   if (reader.failed) return undefined;
   const counts: SubscriptionCount[] = [];
   for (const text of unpackStrings(message.toString("latin1", NUMBERED_BYTES + 4))) {
@@ -191,7 +191,7 @@ function decodeNumbered(kind: Kind, message: Buffer): BusMessage | undefined {
     if (its === undefined || text.length < COUNT_HEAD_BYTES) return undefined;
     counts.push({ kind: its, count: getU32String(text, 1), name: text.slice(COUNT_HEAD_BYTES) });
   }
-  return { kind: "subscriptions", ...head, process, counts };
+  return { kind: "subscriptions", ...head, table, counts };
 }
 
 function decodeOwnSettings(strings: readonly ByteString[]): BusMessage {

@@ -72,7 +72,7 @@ export function deliver(bytes: Buffer, to: Receivers): void {
       return to.confirmations.answered(message.node, message.number);
     case "subscriptions":
       if (!to.parameters.settings.clusterMode)
-        to.remoteSubscriptions.told(message.node, message.number, message.process, message.counts);
+        to.remoteSubscriptions.told(message.node, message.number, message.table, message.counts);
       return;
     case "resubscribe":
       return to.subscriptionFeed.restart(message.node);

@@ -11,10 +11,10 @@ class NodeTable implements Record<SubscriptionKind, Map<ByteString, number>> {
   readonly pattern = new Map<ByteString, number>();
   readonly shard = new Map<ByteString, number>();
   lastNumber = 0;
-  /** A message was lost, or a late one of the node's earlier process has come between those of the present one. */
+  /** A message was lost, or one belongs to another table of the node. */
   hasGap = false;
 
-  constructor(readonly process: number) {}
+  constructor(readonly name: number) {}
 }
 
 export class RemoteSubscriptions {
@@ -48,11 +48,11 @@ export class RemoteSubscriptions {
     for (const table of this.tables.values()) yield* table[kind].keys();
   }
 
-  told(node: number, number: number, process: number, counts: readonly SubscriptionCount[]): void {
+  told(node: number, number: number, tableName: number, counts: readonly SubscriptionCount[]): void {
     if (number === 1) this.forget(node);
-    const table = this.tables.get(node) ?? new NodeTable(process);
+    const table = this.tables.get(node) ?? new NodeTable(tableName);
     this.tables.set(node, table);
-    table.hasGap ||= number !== table.lastNumber + 1 || process !== table.process;
+    table.hasGap ||= number !== table.lastNumber + 1 || tableName !== table.name;
     table.lastNumber = number;
     for (const { kind, name, count } of counts) {
       if (count > 0) table[kind].set(name, count);

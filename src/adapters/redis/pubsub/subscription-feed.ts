@@ -1,7 +1,8 @@
 // Tells the other nodes how many subscribers this node has for each channel and pattern. remote-subscriptions.ts receives that.
 //
 // The messages to a node are numbered. Number 1 begins the whole table, and changes follow. A node that finds a gap asks for the whole
-// table again. So that it also notices the loss of the last message, an empty one follows every second.
+// table again. So that it also notices the loss of the last message, an empty one follows every second. Each table has a
+// name of its own. Otherwise number 5 of a new table, whose beginning was lost, would seem to follow number 4 of the old one.
 import type { ByteString, Scheduler } from "../../../base/index";
 import type { Broadcasts } from "../cluster/broadcasts";
 import { encodeSubscriptions } from "../cluster/bus-message";
@@ -9,12 +10,15 @@ import type { SubscriptionCount, SubscriptionKind, Subscriptions } from "./subsc
 
 /** A message has about this size at most. Of a large table, one message leaves at each `refresh`. */
 const MESSAGE_BYTES = 1024 * 1024;
+/** Keeps the names of tables apart from those of a process that has started a little later. */
+const NAME_STEP = 1_000_003;
 const ENTRY_BYTES = 16;
 const REFRESHES_PER_EMPTY_MESSAGE = 10;
 
 type Name = readonly [kind: SubscriptionKind, name: ByteString];
 
 interface Receiver {
+  readonly name: number;
   lastNumber: number;
   /** The names of the whole table that the node has not been told yet. */
   rest: Iterator<Name> | undefined;
@@ -24,6 +28,7 @@ export class SubscriptionFeed {
   private readonly receivers = new Map<number, Receiver>();
   private changes: Name[] = [];
   private refreshes = 0;
+  private tables = 0;
 
   constructor(
     private readonly self: number,
@@ -41,7 +46,8 @@ export class SubscriptionFeed {
 
   /** A node wants the whole table. */
   restart(node: number): void {
-    const receiver = { lastNumber: 0, rest: this.subscriptions.names() };
+    const name = (this.startedMs + NAME_STEP * this.tables++) >>> 0;
+    const receiver = { name, lastNumber: 0, rest: this.subscriptions.names() };
     this.receivers.set(node, receiver);
     this.continueTable(node, receiver);
   }
@@ -91,7 +97,6 @@ export class SubscriptionFeed {
   }
 
   private send(node: number, receiver: Receiver, counts: readonly SubscriptionCount[]): void {
-    const process = this.startedMs >>> 0;
-    this.broadcasts.tell(node, encodeSubscriptions(this.self, ++receiver.lastNumber, process, counts));
+    this.broadcasts.tell(node, encodeSubscriptions(this.self, ++receiver.lastNumber, receiver.name, counts));
   }
 }

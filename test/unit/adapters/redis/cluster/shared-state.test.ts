@@ -73,7 +73,7 @@ test("golden bytes", () => {
     [
       encodeSubscriptions(2, 7, 9, counts),
       "010c00000000000000020000000000000007" + "00000009" + "07010000012c6e2a",
-      { kind: "subscriptions", node: 2, number: 7, process: 9, counts },
+      { kind: "subscriptions", node: 2, number: 7, table: 9, counts },
     ],
     [
       encodeSubscriptionsRequest(2),
