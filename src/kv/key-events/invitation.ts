@@ -9,7 +9,8 @@
 //                                        →   replies with the element
 //
 // AWAIT has no effects. So if the leader dies during the wait, the client's node knows that its client has taken nothing, and
-// can ask the next leader. If the client's node has died, the invitation lapses, and the next client gets the element.
+// can ask the next leader. If the client's node has died, the invitation lapses, and the next client gets the element. A dead node
+// may have thousands of clients in the queue. So each lapse invites two more of them, and they lapse together.
 //
 // Commands over several groups wait in the same way, with other messages (transactions/group/data-waits.ts).
 import type { ByteString, Scheduler } from "../../base/index";
@@ -19,6 +20,7 @@ import type { KeyWaiter } from "./key-waits";
 
 /** An invited client has this long to come for its data. */
 const LAPSES_AFTER_MS = 100;
+const INVITED_BY_A_LAPSE = 2;
 /** The question for data is answered at the latest after this time. So nothing remains of a node that has died. */
 const LONGEST_AWAIT_MS = 30_000;
 
@@ -39,6 +41,8 @@ export class Invitation implements KeyWaiter {
   constructor(
     private readonly evaluator: Evaluator,
     private readonly scheduler: Scheduler,
+    /** The node of the client. */
+    private readonly node: number | undefined,
     { database, keys, type, consumerGroup, sinceMs }: AwaitedKeys,
     readonly holdsOthersBack = false,
   ) {
@@ -85,7 +89,7 @@ export class Invitation implements KeyWaiter {
 
   keyIsReady(userKey: ByteString): void {
     this.isInvited = true;
-    this.startTimer(LAPSES_AFTER_MS, () => this.end());
+    this.startTimer(LAPSES_AFTER_MS, () => this.lapse(userKey));
     // Only the command can tell whether its other streams have got new entries meanwhile.
     this.readyKey = this.type === ValueType.stream && this.keys.length > 1 ? undefined : userKey;
     this.tell(userKey);
@@ -104,6 +108,16 @@ export class Invitation implements KeyWaiter {
     keyWaits.declined(this);
     // An evaluation may be under way now.
     this.scheduler.atTurnEnd("evaluate", () => keyWaits.serve());
+  }
+
+  private lapse(userKey: ByteString): void {
+    let left = INVITED_BY_A_LAPSE;
+    for (const next of this.evaluator.keyWaits.rivalsOf(this, userKey)) {
+      if (next.isInvited) continue;
+      if (left-- === 0 || !(next instanceof Invitation) || next.node !== this.node) break;
+      next.keyIsReady(userKey);
+    }
+    this.end();
   }
 
   private tell(readyKey?: ByteString): void {

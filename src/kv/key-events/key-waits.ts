@@ -136,6 +136,14 @@ export class KeyWaits {
     return this.index.of(physical, userKey);
   }
 
+  /** All who compete with a waiter for the data of a key, in the order of their waiting. */
+  *rivalsOf(waiter: KeyWaiter, userKey: ByteString): Generator<KeyWaiter> {
+    const physical = this.all.get(waiter);
+    if (physical === undefined) return;
+    for (const other of this.waitersOf(physical, userKey))
+      if (other.type === waiter.type && other.consumerGroup === waiter.consumerGroup) yield other;
+  }
+
   /** The keys of the waiter may have data already. Call `serve` afterwards. */
   lookAgain(waiter: KeyWaiter): void {
     const physical = this.all.get(waiter);

@@ -49,7 +49,7 @@ export class DataWaits {
     if (invitation?.serves(evaluator, awaited) === true) invitation.renew();
     else {
       invitation?.end();
-      invitation = new Invitation(evaluator, scheduler, awaited, true);
+      invitation = new Invitation(evaluator, scheduler, attempt.node, awaited, true);
     }
     if (before !== undefined) this.commands.delete(before.attempt);
     const name = nameOf(attempt);

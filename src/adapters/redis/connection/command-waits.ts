@@ -116,7 +116,7 @@ export class CommandWaits {
       this.invitation = invitation;
     } else {
       invitation?.end();
-      this.invitation = new Invitation(evaluator, server.scheduler, awaited);
+      this.invitation = new Invitation(evaluator, server.scheduler, connection.homeNode, awaited);
     }
     // The command has come for one key, while another one may have got data.
     if (connection.readyKey !== undefined && keys.length > 1) evaluator.keyWaits.lookAgain(this.invitation);

@@ -257,11 +257,13 @@ describe("on a node that does not lead", () => {
     expect(next!.taken()).toEqual([["l", "x"]]);
   });
 
-  test("if the client's node has died, the element goes to the next client", () => {
+  test.each([
+    [1, 300],
+    [100, 900],
+  ])("if the node of %d clients has died, the next client gets the element within %d ms", (count, ms) => {
     const cluster = new RedisCluster();
     cluster.lead(1);
-    const dead = cluster.connect(2);
-    dead.send("BLPOP", "l", 0);
+    for (let i = 0; i < count; i++) cluster.connect(2).send("BLPOP", "l", 0);
     for (let i = 0; i < 3; i++) cluster.settle();
     const [live] = [cluster.connect(1)];
     live.send("BLPOP", "l", 0);
@@ -271,7 +273,7 @@ describe("on a node that does not lead", () => {
     const node = cluster.node(2);
     node.server.forwarder!.send = () => undefined;
     cluster.connect(3).call("RPUSH", "l", "x");
-    cluster.pass(300);
+    cluster.pass(ms);
     expect(live.taken()).toEqual([["l", "x"]]);
   });
 
