@@ -58,13 +58,16 @@ export class ClientList {
     return connection;
   }
 
-  /** Creates a stand-in for a client of another node, which has accepted it already. */
+  /**
+   * Creates a stand-in for a client of another node, which has accepted it already. With a placement, it runs the command of a transaction.
+   * Then it is no client, so that only the transaction can end it.
+   */
   standIn(client: ClientName, placement?: Placement): StandIn {
     return new StandIn(client, this.pool, (socket) => {
       const connection = this.newConnection(socket, placement);
       connection.isStandIn = true;
       connection.homeNode = client.node;
-      this.add(connection);
+      if (placement === undefined) this.add(connection);
       return connection;
     });
   }

@@ -36,6 +36,8 @@ export class OutputPace {
     const { normal } = settings.outputBufferLimits;
     const isNormal = !client.isMonitor && !client.isSubscribed;
     if (isNormal && normal.hardBytes === 0 && normal.softBytes === 0) return;
+    // The limit holds where the client is connected.
+    if (client.isStandIn) return;
     const outputClass = client.isMonitor ? "monitor" : client.isSubscribed ? "pubsub" : "normal";
     const { pendingBytes } = client.replies;
     if (this.guard.mustCutOff(pendingBytes, outputClass, settings, clock.monotonicMs())) client.cutOff();

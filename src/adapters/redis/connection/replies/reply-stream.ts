@@ -295,13 +295,14 @@ export class ReplyStream implements ReleaseWaiter {
     socket.write(block);
   }
 
-  /** The connection is gone. */
+  /** The connection is gone. A long command goes on, so its incomplete reply stays: a script reads the replies to its calls there. */
   close(): void {
     this.isClosed = true;
     this.deferred = [];
     this.deferredBytes = 0;
     this.gates.clear();
-    this.writer.discard();
+    const dropped = this.writer.take(this.partStands ? this.writer.length : this.replyAt);
+    if (dropped !== undefined) this.scope.pool.release(dropped);
     this.answeredBytes = this.sentBytes;
   }
 

@@ -150,6 +150,30 @@ describe("clients of one node that change the same key", () => {
     expect(finish().slice(2)).toEqual([[1], [2]]);
   });
 
+  test("run wholly or not at all, whenever CLIENT KILL ends them", () => {
+    const { cluster } = clientsOf(0);
+    for (let steps = 0; steps < 12; steps++) {
+      const killer = cluster.connect(1);
+      for (let data = 0; data < 3; data++) cluster.connect(1).send(...addJob(data));
+      for (let step = 0; step < steps; step++) {
+        cluster.hop();
+        cluster.hosts.settle();
+      }
+      expect(killer.call("CLIENT", "KILL", "TYPE", "normal")).toBeGreaterThanOrEqual(3);
+      cluster.pass(10 * TICK_MS);
+      expect(killer.call("LLEN", B)).toBe(Number(killer.call("GET", A)));
+    }
+  });
+
+  test("take effect although their reply exceeds the limit of their output", () => {
+    const { cluster, clients, finish } = clientsOf(1);
+    cluster.connect(1).call("CONFIG", "SET", "client-output-buffer-limit", "normal 1000 0 0");
+    const script = "redis.call('MSET', KEYS[1], 1, KEYS[2], 2) return string.rep('x', 200000)";
+    clients[0]!.send("EVAL", script, 2, A, B);
+    finish();
+    expect(cluster.connect(1).call("MGET", A, B)).toEqual(["1", "2"]);
+  });
+
   test("run one by one if they are too much for one transaction", () => {
     const { cluster, clients, finish, statistics } = clientsOf(3);
     // The scripts name two keys each.

@@ -28,6 +28,38 @@ test("a script whose rows are not in memory starts again, and its effects happen
   expect(client.call("MGET", "a", "b")).toEqual(["2", "12"]);
 });
 
+test.each(["alone", "in a transaction"])(
+  "a long script %s gets whole replies, whenever its client leaves",
+  (place) => {
+    const members = Array.from({ length: 3000 }, (_, at) => `member ${at}`);
+    const script = `
+      for i = 1, 40 do redis.call('SET', 'busy', i) end
+      redis.call('SET', 'found', #redis.call('LRANGE', 'l', 0, -1) + #redis.call('SMEMBERS', 's'))`;
+    const node = new RedisNode();
+    const other = node.connect();
+    other.pipeline(["RPUSH", "l", ...members], ["SADD", "s", ...members]);
+    node.isInMemory = () => false;
+    // Each reading of the clock takes a while, so a turn ends soon.
+    let nowMs = 0;
+    Object.defineProperty(node.kv.clock, "monotonic", { get: () => (nowMs += 0.5) });
+    for (let turns = 0, isAnswered = false; !isAnswered; turns++) {
+      other.call("DEL", "found", "busy");
+      node.kv.evaluator.following();
+      node.kv.lead(node.kv.group.term + 1);
+      const client = node.connect();
+      if (place === "alone") client.send(["EVAL", script, 0]);
+      else client.pipeline(["MULTI"], ["GET", "busy"], ["EVAL", script, 0]);
+      if (place !== "alone") client.send(["EXEC"]);
+      for (let turn = 0; turn < turns; turn++) node.turn();
+      isAnswered = client.taken().length > 0;
+      client.close();
+      for (let turn = 0; turn < 100; turn++) node.turn();
+      expect(other.call("GET", "found")).toBe(other.call("EXISTS", "busy") === 1 ? "6000" : null);
+      expect(node.pool.lentBytes).toBe(0);
+    }
+  },
+);
+
 test("a script in a transaction sees what was written before it", () => {
   const client = new RedisNode().connect();
   const replies = client.pipeline(
