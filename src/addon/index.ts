@@ -2,6 +2,7 @@
 export type { AppliedRecord, GroupLogState, HardStateRecord } from "./group-records";
 export { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError, loadAddon } from "./native-addon";
 export type {
+  Allocator,
   NativeEngine,
   NativeGet,
   NativeGetBehind,

@@ -151,6 +151,23 @@ export interface NativeEngine {
   readonly fileOperations?: () => number;
 }
 
+/** The allocator of all memory outside V8's heap. */
+export interface Allocator {
+  /** `jemalloc-5.3.0` or `libc`. */
+  readonly name: string;
+  /** Only jemalloc has these figures. */
+  usage(): AllocatorUsage | undefined;
+}
+
+export interface AllocatorUsage {
+  /** The bytes that the program has requested and not freed. */
+  readonly allocatedBytes: number;
+  /** The pages that hold these bytes. */
+  readonly activeBytes: number;
+  /** Those pages, the allocator's own tables, and free pages that the system has not got back. */
+  readonly residentBytes: number;
+}
+
 export interface NativeAddon {
   readonly Engine: new (
     options: EngineOptions,
@@ -161,8 +178,7 @@ export interface NativeAddon {
   ) => NativeEngine;
   readonly Sockets: NativeSocketSetConstructor;
   readonly ScriptState: NativeScriptStateConstructor;
-  /** The allocator of native memory, for INFO: `jemalloc-5.3.0` or `libc`. */
-  readonly allocator: string;
+  readonly allocator: Allocator;
 }
 
 const ROOT = join(__dirname, "..", "..", "..");

@@ -41,6 +41,8 @@ export const Level = {
   earlyEnds: 4,
   /** Signs of life from a node whose JavaScript thread is busy. */
   busySigns: 4,
+  /** The GETs of many clients in one question to their leader. */
+  quickReads: 4,
 } as const;
 
 /** The highest level that this release can run. */

@@ -15,13 +15,17 @@ function preloaded(environment: NodeJS.ProcessEnv): string {
 }
 
 async function allocatorOf(environment: Record<string, string>): Promise<string | undefined> {
+  return /^mem_allocator:(.*)\r$/m.exec(await memoryOf(environment))?.[1];
+}
+
+async function memoryOf(environment: Record<string, string>): Promise<string> {
   const directory = temporaryDirectory("allocator");
   const basalt = await BasaltProcess.start({ directory: directory.path, environment });
   try {
     const client = await RedisClient.connect(basalt.redisPort);
     const info = String(await client.send("INFO", "memory"));
     await client.close();
-    return /^mem_allocator:(.*)\r$/m.exec(info)?.[1];
+    return info;
   } finally {
     await basalt.kill();
     directory.remove();
@@ -30,6 +34,15 @@ async function allocatorOf(environment: Record<string, string>): Promise<string 
 
 test("the server runs with jemalloc if it is installed", async () => {
   expect(await allocatorOf({})).toMatch(preloaded({}) === "" ? /^libc$/ : /^jemalloc-\d+\.\d+\.\d+$/);
+});
+
+test("INFO shows what jemalloc has allocated, and nothing of that kind for another allocator", async () => {
+  const figuresOf = async (environment: Record<string, string>): Promise<number[]> =>
+    [...(await memoryOf(environment)).matchAll(/^allocator_\w+:(\d+)/gm)].map(([, bytes]) => Number(bytes));
+  const figures = await figuresOf({});
+  expect(figures).toHaveLength(preloaded({}) === "" ? 0 : 3);
+  expect(figures.every((bytes, at) => bytes > (figures[at - 1] ?? 2 ** 20))).toBe(true);
+  expect(await figuresOf({ BASALT_ALLOCATOR: "system" })).toEqual([]);
 });
 
 test("the server runs with the system's allocator if BASALT_ALLOCATOR asks for it", async () => {

@@ -1,4 +1,5 @@
 // Everything that a Redis server is made of.
+import type { Allocator } from "../../addon/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import { SinglePlacement } from "../../kv/index";
 import type { CoordinatorOptions } from "../../transactions/index";
@@ -64,7 +65,7 @@ export interface RedisServerOptions {
   /** The socket layer that `listen` uses. Default: native. */
   readonly socketLayer?: SocketLayerName;
   /** The allocator of native memory, for INFO. Default: libc. */
-  readonly allocator?: string;
+  readonly allocator?: Allocator;
   /** Receives the messages of redis.log in scripts. Default: they are dropped. */
   readonly scriptLog?: ScriptLog;
   /** Default: a disk that is never short of space. */

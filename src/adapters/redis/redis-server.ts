@@ -1,5 +1,6 @@
 // The Redis server of a node. It puts its parts together, and opens and closes its ports. Commands find everything here that
 // they need besides their data: settings, statistics, subscriptions, monitors.
+import type { Allocator } from "../../addon/index";
 import { randomBytes } from "node:crypto";
 import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
 import { LeaderWaits } from "../../dispatch/index";
@@ -45,6 +46,8 @@ import type { DocumentedCommand } from "./documentation/documented-command";
 import { documentation } from "./documentation/index";
 import type { Repetition } from "./connection/recovery/repetition";
 import { CommandForwarder } from "./forwarding/command-forwarder";
+import { QUICK_READ_SERVICE } from "./forwarding/quick-reads/messages";
+import { QuickReadService } from "./forwarding/quick-reads/quick-read-service";
 import type { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import { VIEW_SERVICE } from "./keyspace/view-messages";
@@ -141,7 +144,8 @@ export class RedisServer implements ConnectionServer {
   /** Stands for AWAIT, which only nodes send. */
   readonly awaits = placeholderCommand("await");
   readonly pool: OutputBlockPool;
-  readonly allocator: string;
+  readonly quickReadService = new QuickReadService(this);
+  readonly allocator: Allocator | undefined;
   private readonly ports: Ports;
   readonly clientList: ClientList;
   readonly clients: ReadonlyMap<number, Connection>;
@@ -231,7 +235,7 @@ export class RedisServer implements ConnectionServer {
     this.dataDirectory = options.dataDirectory;
     this.shutdown = options.shutdown;
     this.placement = options.placement ?? placementOfOneGroup(options);
-    const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement);
+    const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement, scheduler);
     this.forwarder = forwarder;
     this.tracer = options.tracer;
     this.leaderWaits =
@@ -279,7 +283,7 @@ export class RedisServer implements ConnectionServer {
       accept: (socket) => this.accept(socket),
       freePlaces: () => this.clientList.freePlaces,
     });
-    this.allocator = options.allocator ?? "libc";
+    this.allocator = options.allocator;
     this.diskSpace = options.diskSpace ?? UNMEASURED_DISK;
     this.random = options.random;
     this.keySampler = new KeySampler(options.random);
@@ -316,9 +320,10 @@ export class RedisServer implements ConnectionServer {
     if (this.tracking.clientCount > 0) this.changeFeeds.listen(evaluator, this.tracking, true);
   }
 
-  /** Lets nodes without a replica of a group read it here, and follow its changes. */
+  /** Lets other nodes read a group here, and follow its changes. */
   offerServices({ services }: Pick<Receiver, "services">): void {
     services.set(VIEW_SERVICE, this.viewService).set(CHANGE_SERVICE, this.changeFeeds);
+    services.set(QUICK_READ_SERVICE, this.quickReadService);
   }
 
   get documentation(): ReadonlyMap<string, DocumentedCommand> {

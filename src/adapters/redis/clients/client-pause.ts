@@ -46,6 +46,10 @@ export class ClientPause {
     return this.kind === "all" || mayWrite(command, transaction);
   }
 
+  get holdsAll(): boolean {
+    return this.kind === "all";
+  }
+
   /** Starts a pause, or extends the current one. A pause never becomes shorter or less strict. */
   pause(kind: PauseKind, durationMs: number): void {
     const endMs = this.clock.monotonicMs() + durationMs;

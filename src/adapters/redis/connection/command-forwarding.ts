@@ -8,15 +8,14 @@ import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
 import type { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
+import { QuickGet } from "./quick-get";
+import type { GetExecution } from "./quick-get";
 
 /** The execution of the connection's commands. */
-interface ForwardingExecution {
+interface ForwardingExecution extends GetExecution {
   readonly waits: CommandWaits;
-  readonly startedMs: number;
-  runAgain(command: Command): void;
   runOverGroups(command: Command): void;
   notRun(command: Command): void;
-  suspend(wait: (resume: () => void) => void, again: () => void): void;
   answered(command: Command, sequence: number): void;
 }
 
@@ -27,6 +26,7 @@ export class CommandForwarding {
   ownRetries: Retries | undefined;
   /** The leader has given this command back, because it needs keys of other groups. */
   private farCommand: Command | undefined;
+  private quickGet: QuickGet | undefined;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -45,6 +45,10 @@ export class CommandForwarding {
     const to = forwarder.targetOf(connection.site.leader);
     if (to === undefined) return this.awaitLeader(command, () => execution.notRun(command));
     if (command.isPipelined && !connection.transaction.hasWatched) {
+      if (command.name === "get") {
+        this.quickGet ??= new QuickGet(connection, execution, forwarder.quickReads, command);
+        if (this.quickGet.run(to)) return;
+      }
       this.pipeline ??= this.newPipeline(forwarder);
       return this.pipeline.add(command, connection.args, to);
     }

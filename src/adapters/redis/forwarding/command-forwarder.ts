@@ -1,6 +1,6 @@
 // Turns the commands of this node's clients into requests for the forwarder (dispatch/forwarder.ts), and knows where each client has a
 // stand-in. Which node watches keys for a client is kept in the client's TransactionState.
-import type { ByteString, Span } from "../../../base/index";
+import type { ByteString, Scheduler, Span } from "../../../base/index";
 import { encodeCommand, roomFor, writeArguments } from "../../../resp/index";
 import type { Arguments } from "../../../resp/index";
 import type { User } from "../../../access/index";
@@ -13,6 +13,7 @@ import type {
   WatchedState,
 } from "../../../dispatch/index";
 import type { Placement, Site } from "../../../kv/index";
+import { QuickReads } from "./quick-reads/quick-reads";
 
 /** A client whose commands run elsewhere. */
 export interface AskingClient {
@@ -63,11 +64,15 @@ export class CommandForwarder {
   >();
   /** The sum of the terms of all groups that have a leader. */
   private terms = 0;
+  readonly quickReads: QuickReads;
 
   constructor(
     readonly nodes: Forwarder,
     private readonly placement: Placement,
-  ) {}
+    scheduler: Scheduler,
+  ) {
+    this.quickReads = new QuickReads(nodes, scheduler);
+  }
 
   /** The leader of a group, if it is another node; otherwise undefined. */
   targetOf(leader: number): number | undefined {
@@ -141,11 +146,12 @@ export class CommandForwarder {
     this.ask(to, client, AWAIT, end);
   }
 
-  /** A leader that is cut off or paused does not say that it was replaced. Call this often, so that blocked clients turn to the next one. */
+  /** A leader that is cut off or paused does not say that it was replaced. Call this often, so that waiting clients turn to the next one. */
   checkLeaders(): void {
     const terms = this.placement.all.reduce((sum, { leader, term }) => sum + (leader === 0 ? 0 : term), 0);
     if (terms === this.terms) return;
     this.terms = terms;
+    this.quickReads.giveUp();
     for (const { to, site, end } of [...this.awaiting.values()])
       if (site.leader !== 0 && site.leader !== to) end();
   }

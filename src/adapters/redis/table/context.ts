@@ -1,5 +1,6 @@
 // The parts of the server and of a client that command functions may use. Commands import these interfaces instead of
 // the classes `RedisServer` and `Connection`, which avoids import cycles.
+import type { Allocator } from "../../../addon/index";
 import type { KeyWait } from "../blocking/key-wait";
 import type { ByteString, Clock, ClusterLevel, Scheduler, SeededRandom, Span } from "../../../base/index";
 import type {
@@ -142,7 +143,7 @@ export interface ServerContext {
   readonly startedAtMs: number;
   readonly configFile: string | undefined;
   readonly dataDirectory: string;
-  readonly allocator: string;
+  readonly allocator: Allocator | undefined;
   /** The port of the Redis protocol; 0 if it is closed. */
   readonly port: number;
   /** The system interface that serves the sockets: io_uring or epoll. */

@@ -96,6 +96,7 @@ export function memoryLines(server: ServerContext): Lines {
     ...scriptLines(server, memory),
     ...both("maxmemory", 0),
     "maxmemory_policy:noeviction",
+    ...allocatorLines(server),
     `mem_fragmentation_ratio:${(residentBytes / usedBytes).toFixed(2)}`,
     `mem_fragmentation_bytes:${residentBytes - usedBytes}`,
     "mem_not_counted_for_evict:0",
@@ -104,9 +105,19 @@ export function memoryLines(server: ServerContext): Lines {
     `mem_clients_normal:${memory.clientBytes}`,
     "mem_cluster_links:0",
     `mem_aof_buffer:${memory.inFlightBytes}`,
-    `mem_allocator:${server.allocator}`,
+    `mem_allocator:${server.allocator?.name ?? "libc"}`,
     "active_defrag_running:0",
     "lazyfree_pending_objects:0",
+  ];
+}
+
+function allocatorLines({ allocator }: ServerContext): Lines {
+  const usage = allocator?.usage();
+  if (usage === undefined) return [];
+  return [
+    `allocator_allocated:${usage.allocatedBytes}`,
+    `allocator_active:${usage.activeBytes}`,
+    `allocator_resident:${usage.residentBytes}`,
   ];
 }
 
