@@ -9,9 +9,14 @@ export interface DataPicture {
   readonly keys: ReadonlyMap<string, string>;
 }
 
-/** Takes the time to live from every key, so that none expires between two pictures. */
+/** Takes the time to live from every key and field, so that none expires between two pictures. */
 export async function stopExpiry(client: RedisClient, databases: number): Promise<void> {
-  await forEachKey(client, databases, (key) => client.send("PERSIST", key));
+  await forEachKey(client, databases, async (key) => {
+    await client.send("PERSIST", key);
+    const fields = await client.send("HKEYS", key);
+    if (Array.isArray(fields) && fields.length > 0)
+      await client.send("HPERSIST", key, "FIELDS", fields.length, ...fields.map(String));
+  });
 }
 
 /** Clients must not write while the picture is taken. */

@@ -16,11 +16,22 @@ const NO_KEY = -2;
 const NO_VALUE = "0".repeat(40);
 /** Commands and digests are not evaluated at the very same moment. */
 const CLOCK_TOLERANCE_MS = 50;
+/** The time at which the first field of a hash expires, or -1. */
+const FIRST_FIELD_EXPIRY = `
+  local first = -1
+  if redis.call('TYPE', KEYS[1]).ok ~= 'hash' then return first end
+  for _, field in ipairs(redis.call('HKEYS', KEYS[1])) do
+    local ms = redis.call('HPEXPIRETIME', KEYS[1], 'FIELDS', 1, field)[1]
+    if ms >= 0 and (first < 0 or ms < first) then first = ms end
+  end
+  return first`;
 
 interface Known {
   readonly digest: string;
   /** In milliseconds since 1970; negative without a time to live. */
   readonly expiresMs: number;
+  /** From then on, the digest says nothing, because a field has expired. Negative if none will. */
+  readonly changesMs: number;
   /** The last request that wrote the key, with its replies. */
   readonly writtenBy: string;
 }
@@ -45,18 +56,24 @@ export class OwnKeys {
 
   /** Commands to send right behind a write to these keys; `learn` takes their replies. */
   questions(keys: readonly ByteString[]): Word[][] {
-    return [...askLeader("DEBUG", "DIGEST-VALUE", ...keys), ...keys.map((key) => ["PEXPIRETIME", key])];
+    return [
+      ...keys.map((key) => ["EVAL_RO", FIRST_FIELD_EXPIRY, "1", key]),
+      ...askLeader("DEBUG", "DIGEST-VALUE", ...keys),
+      ...keys.map((key) => ["PEXPIRETIME", key]),
+    ];
   }
 
   learn(keys: readonly ByteString[], replies: readonly Reply[], writtenBy: string): void {
-    const [, , answer, ...times] = replies;
+    const [, , answer, ...times] = replies.slice(keys.length);
     const digests = Array.isArray(answer) ? answer[0] : undefined;
-    if (!Array.isArray(digests) || times.some((time) => time instanceof ReplyError)) return this.giveUp(keys);
+    if (!Array.isArray(digests) || replies.some((reply) => reply instanceof ReplyError))
+      return this.giveUp(keys);
     keys.forEach((key, at) => {
       const expiresMs = Number(times[at]);
       this.known.set(key, {
         digest: expiresMs === NO_KEY ? NO_VALUE : String(digests[at]),
         expiresMs,
+        changesMs: Number(replies[at]),
         writtenBy,
       });
     });
@@ -74,11 +91,10 @@ export class OwnKeys {
   /** One sentence for each key that does not hold its last acknowledged value. */
   async check(client: RedisClient): Promise<string[]> {
     const wrong: string[] = [];
-    for (const [key, { digest, expiresMs, writtenBy }] of this.known) {
+    for (const [key, { digest, expiresMs, changesMs, writtenBy }] of this.known) {
       const found = await digestOf(client, "DIGEST-VALUE", key);
       if (found === digest) continue;
-      const hasExpired = expiresMs >= 0 && expiresMs <= Date.now() + CLOCK_TOLERANCE_MS;
-      if (hasExpired && found === NO_VALUE) continue;
+      if (hasPassed(changesMs) || (hasPassed(expiresMs) && found === NO_VALUE)) continue;
       wrong.push(`${key} has the digest ${String(found)}; last acknowledged: ${digest}, after ${writtenBy}`);
     }
     return wrong;
@@ -89,4 +105,8 @@ export class OwnKeys {
     this.known.clear();
     this.generation = 0;
   }
+}
+
+function hasPassed(ms: number): boolean {
+  return ms >= 0 && ms <= Date.now() + CLOCK_TOLERANCE_MS;
 }

@@ -126,6 +126,11 @@ export class EvaluationNotes {
     return { ...this.order(this.evaluator["overlay"].open.sequence, false), wrote: true };
   }
 
+  /** The position of a read of committed data that is being evaluated now. */
+  get committedOrder(): Order {
+    return this.order(this.evaluator.releasedSequence, true);
+  }
+
   /** The same command, wrapped so that its evaluation is noted. Subcommands are wrapped, too. */
   observed(spec: CommandSpec): CommandSpec {
     const { function: definition, subcommands } = spec;

@@ -1,6 +1,7 @@
 // Canaries of the cluster: bugs that are put into every process on purpose. The simulator's permanent checks must find
 // each of them within a bounded number of ordinary seeds. A canary that is not found is a hole in the simulator.
 import { assert } from "../../../src/base/index";
+import { notReady } from "../../../src/kv/index";
 import { MessageType } from "../../../src/raft/core/index";
 import { MemberLogs } from "../../../src/cluster/membership/member-logs";
 import { Space, u32String } from "../../../src/storage/keys";
@@ -277,6 +278,22 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
         step(message);
         Reflect.deleteProperty(raftLog, "matchTerm");
         if (!core.awaitsSnapshot) raftLog.committed = committed;
+      };
+    },
+  },
+  {
+    name: "a quick read takes a key for absent if it would have to wait for it",
+    sabotage: ({ server, evaluator: { session } }) => {
+      const service = server.quickReadService;
+      const read = service["read"].bind(service);
+      const headerOf = session.headerOf.bind(session);
+      service["read"] = (...given): void => {
+        session.headerOf = (...key) => {
+          const header = headerOf(...key);
+          return header === notReady ? null : header;
+        };
+        read(...given);
+        Reflect.deleteProperty(session, "headerOf");
       };
     },
   },

@@ -3,6 +3,7 @@ import { SeededRandom } from "../../../src/base/index";
 import { ReferenceServer } from "../../compat/reference-server";
 import { RedisClient } from "../../integration/support/redis-client";
 import type { Reply } from "../../../src/resp/index";
+import { collectionScript, someCollections } from "../shards/collection-scripts";
 import type { Operation } from "../checks/history";
 import { applyCommand, applyOperation } from "./model";
 import { EMPTY_STATE } from "./state";
@@ -32,6 +33,7 @@ function isComparable(words: readonly string[]): boolean {
 async function forRandomCommands(
   send: (client: RedisClient, words: readonly string[]) => Promise<Reply>,
   compare: (words: readonly string[], reply: Reply) => void,
+  generate = randomCommand,
 ): Promise<void> {
   const reference = await ReferenceServer.start();
   if (reference === undefined) {
@@ -43,7 +45,7 @@ async function forRandomCommands(
   let values = 0;
   try {
     for (let sent = 0; sent < COMMANDS; sent += PIPELINED) {
-      const commands = Array.from({ length: PIPELINED }, () => randomCommand(random, () => `v${++values}`));
+      const commands = Array.from({ length: PIPELINED }, () => generate(random, () => `v${++values}`));
       const compared = commands.filter(isComparable).map(withoutWaiting);
       const replies = await Promise.all(compared.map((words) => send(client, words)));
       compared.forEach((words, at) => compare(words, replies[at]!));
@@ -54,7 +56,13 @@ async function forRandomCommands(
   }
 }
 
-test("the reference model replies like redis-server", async () => {
+const randomScript: typeof randomCommand = (random, value) =>
+  collectionScript(random, value, someCollections(random), random.chance(0.02));
+
+test.each([
+  ["commands", randomCommand],
+  ["scripts on collections", randomScript],
+])("the reference model replies to %s like redis-server", async (_name, generate) => {
   let state = EMPTY_STATE;
   await forRandomCommands(
     (client, words) => client.send(...words),
@@ -63,6 +71,7 @@ test("the reference model replies like redis-server", async () => {
       state = outcome.state;
       expect([words, replyText({ words }, reply)]).toEqual([words, outcome.reply]);
     },
+    generate,
   );
 });
 

@@ -12,6 +12,7 @@ import { NIL, WRONG_TYPE, array, integer } from "./replies";
 import { runOnUnkeyed } from "./scripts";
 import { Draft } from "./state";
 import type { State, StringValue } from "./state";
+import { RUN_STEPS, runSteps } from "./steps";
 import { mayWaitForEntries, readAfterWait, runOnStream } from "./streams";
 
 export interface Outcome {
@@ -117,6 +118,7 @@ function run(draft: Draft, words: readonly string[], seen?: string): string {
     case "INCR":
       return increment(draft, key);
     case "EVAL": {
+      if (words[1] === RUN_STEPS) return runSteps(words, (step) => run(draft, step));
       const reply = increment(draft, words[3]!);
       if (reply.startsWith(":")) draft.set(words[4]!, string(reply.slice(1)));
       return reply;

@@ -6,6 +6,7 @@ import { decodeBusMessage } from "../../../src/adapters/redis/cluster/bus-messag
 import { Connection } from "../../../src/adapters/redis/connection/connection";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { STRINGS } from "./shard-keys";
+import { eachReadSet } from "./shortcut-counts";
 import { participantOf } from "./transaction-notes";
 
 export interface ShardCanary {
@@ -80,6 +81,19 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
       records.end = (transaction, isCommitted, unfinished = []): number =>
         end(transaction, isCommitted, unfinished[0] === transaction.record.participants[0] ? [] : unfinished);
     }),
+  },
+  {
+    name: "a guess that a member is absent is not checked",
+    sabotage: (process) =>
+      eachReadSet(process, (rows) => {
+        const guess = rows["guess"].bind(rows);
+        rows["guess"] = (key, header) => {
+          const row = guess(key, header);
+          if (key !== header) rows["guesses"].delete(key);
+          rows["hasGuessedMember"] = false;
+          return row;
+        };
+      }),
   },
   {
     name: "a read passes the lock of a transaction",

@@ -88,6 +88,7 @@ export class ShardEnding {
     world.replicaOperator?.calm();
     world.balancer?.calm();
     world.backups?.calm();
+    world.crowds?.calm();
     world.subscribers.calm();
     world.exporter.calm();
     world.bank.calm();

@@ -58,9 +58,15 @@ export class ShardTables {
     this.clients = new TableClients(world, random.fork());
   }
 
+  /** Without this, the table is created under faults, which can take most of a run. */
+  async prepare(): Promise<void> {
+    this.begin(() => this.create());
+    await this.world.runUntil("the table is created", () => this.hasEnded);
+  }
+
   start(): void {
     this.begin(async () => {
-      await this.create();
+      if (this.iterators.length === 0) await this.create();
       const steps = [
         ...(this.isShort ? [1] : [1, 2]).flatMap(() => [() => this.transfer(), () => this.changeThing()]),
         ...[() => this.count(), () => this.checkSum()],

@@ -6,6 +6,7 @@ import { fieldGenerators } from "../workload/field-workload";
 import { streamGenerators } from "../workload/stream-workload";
 import { DATABASES, timeout } from "../workload/workload";
 import type { CounterKey, Workload } from "../workload/workload";
+import { collectionScript, someCollections } from "./collection-scripts";
 import {
   COUNTERS,
   HASHES,
@@ -83,6 +84,7 @@ const ON_SEVERAL_KEYS: Generators = [
   [3, (random) => ["EVAL", COUNT_INTO, "2", key(random, COUNTERS), string(random)]],
   // The script does not name its second key.
   [3, (random) => ["EVAL", COUNT_INTO, "1", key(random, COUNTERS), string(random)]],
+  [6, (random, value) => collectionScript(random, value, someCollections(random), random.chance(0.4))],
   [1, () => ["FLUSHDB"]],
   [1, (random) => ["SWAPDB", String(random.pick(DATABASES)), String(random.pick(DATABASES))]],
   [2, (random) => ["ZUNIONSTORE", sortedSet(random), "2", sortedSet(random), sortedSet(random)]],

@@ -25,6 +25,7 @@ import { Proposals } from "../checks/proposals";
 import { FIRST_FACTOR, PLACED_NODES, ReplicaOperator } from "../replicas/replica-operator";
 import { SimulationFailure } from "../simulation-failure";
 import { AccessChecks } from "./access-checks";
+import { Crowds } from "./crowds";
 import { Exporter } from "./exporter";
 import { GlobalOrder } from "./global-order";
 import { Resharder } from "./resharder";
@@ -36,6 +37,7 @@ import { ADDED_GROUPS, FIRST_GROUPS, MOST_GROUPS, SHARD_KEYS } from "./shard-key
 import { ShardOperator, useOffers } from "./shard-operator";
 import { ShardTables } from "./shard-tables";
 import { SHARD_PIPELINES, ShardWorkload } from "./shard-workload";
+import { ShortcutCounts } from "./shortcut-counts";
 import { Subscribers } from "./subscribers";
 import { TransactionNotes, participantOf } from "./transaction-notes";
 
@@ -110,6 +112,8 @@ export class ShardWorld extends SimulatedCluster {
   readonly tables: ShardTables | undefined;
   readonly balancer: ShardBalancer | undefined;
   readonly backups: ShardBackups | undefined;
+  readonly crowds: Crowds | undefined;
+  private readonly shortcuts = new ShortcutCounts();
   private readonly network: Network;
   /** The faults have stopped, and no client waits for a reply. */
   private hasEnded = false;
@@ -195,6 +199,7 @@ export class ShardWorld extends SimulatedCluster {
     this.exporter = new Exporter(this, this.history, random.fork());
     this.tables = options.hasTables === true ? new ShardTables(this, random.fork(), isShort) : undefined;
     this.backups = takesBackups ? new ShardBackups(this, random.fork()) : undefined;
+    this.crowds = isScripted ? undefined : new Crowds(this, random.fork());
   }
 
   private surroundings(limits: NodeLimits): ClusterSurroundings {
@@ -226,6 +231,7 @@ export class ShardWorld extends SimulatedCluster {
       sabotage: (process) => {
         process.eachReplica((replica) => this.checksOf(replica).raft.watch(replica));
         this.transactions.watch(process);
+        this.shortcuts.watch(process);
         this.bank.watch(process);
         this.balancer?.watch(process);
         this.shortenMemory(process);
@@ -345,11 +351,13 @@ export class ShardWorld extends SimulatedCluster {
     try {
       for (const node of this.nodes) this.startLater(node, this.random.fraction() * 100);
       if (isShort) await this.runUntil("the cluster is founded", () => this.isFounded);
+      else if (this.tables !== undefined) await this.tables.prepare();
       this.clients.start();
       this.faults.start();
       if (this.resharder === undefined) this.operator.start(mainMs);
       else this.resharder.start();
       this.replicaOperator?.start(mainMs);
+      this.crowds?.start();
       this.subscribers.start();
       this.exporter.start();
       this.bank.start();
@@ -409,6 +417,7 @@ export class ShardWorld extends SimulatedCluster {
       "changes of users and settings": succeeded(/^(ACL|CONFIG)/),
       "checks of those on a node": this.access.witnessed,
       exports: this.exporter.dumps,
+      ...this.shortcuts.figures,
       ...this.bank.figures,
       ...this.replicaOperator?.figures,
       ...this.tables?.figures,

@@ -4,7 +4,7 @@ import { SHARDS, averagesText } from "../runner/simulators";
 import { KEYS_BY_GROUP } from "./shard-keys";
 import { ShardWorld } from "./shard-world";
 
-const SEEDS = 16;
+const SEEDS = 24;
 
 test("ordinary seeds pass, and together they do enough of everything", async () => {
   const sum = await sumOfSeeds(SHARDS, SEEDS);

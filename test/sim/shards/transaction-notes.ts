@@ -22,6 +22,7 @@ import { SlotGuard } from "../../../src/cluster/shards/slot-guard";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
 import type { Operation, Order } from "../checks/history";
+import { watchFollowers } from "./followers";
 import type { GlobalOrder } from "./global-order";
 
 const READ_HERE: ReadonlySet<string> = new Set(["MGET", "EXISTS"]);
@@ -45,7 +46,7 @@ export class TransactionNotes {
   private readonly decidedEarly = new Set<string>();
   /** Attempts whose homes have told other groups to commit. */
   private readonly committed = new Set<string>();
-  /** Commands that have joined the transaction of an earlier one in their pipeline. */
+  /** Commands that have joined the transaction of an earlier one. */
   private readonly followers = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
   /** The glance that is being answered. */
@@ -152,6 +153,7 @@ export class TransactionNotes {
       blind.set(command, operationOf(process, command));
       return runBlind(command, done);
     };
+    const followersOf = watchFollowers(process);
     const run = coordinator.run.bind(coordinator);
     coordinator.run = (command, done, earlier) => {
       if (command instanceof AllKeysLock || command instanceof SpanningRun)
@@ -159,7 +161,7 @@ export class TransactionNotes {
       const [operation, ...followers] =
         command instanceof SharedWrites
           ? command.writes.map((write) => blind.get(write.command)!)
-          : [operationOf(process, command), ...followersOf(process, command)];
+          : [operationOf(process, command), ...followersOf(command)];
       assert(operation !== undefined, "a transaction has a command");
       starting = operation;
       followers.forEach((follower, at) => {
@@ -328,14 +330,6 @@ export class TransactionNotes {
 function operationOf(process: ClusterProcess, command: TransactionCommand): Operation {
   assert(command instanceof SpanningCommand, "only clients begin transactions");
   return process.operationOf(command["client"] as Connection);
-}
-
-/** The pipelined commands that run in the same transaction as the first one. */
-function followersOf(process: ClusterProcess, command: TransactionCommand): readonly Operation[] {
-  if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
-  const origin = process.originOf((command["client"] as Connection).id);
-  assert(origin !== undefined, "only the client's own node joins its commands");
-  return origin.operations.slice(origin.runningAt + 1, origin.runningAt + command["together"].length);
 }
 
 /** A command that shares a transaction has the time and the fate of the first one, and comes `position` places behind it. */

@@ -8,6 +8,7 @@ import type { Reply } from "../../../src/resp/index";
 import type { Operation } from "../checks/history";
 import { transactionText } from "../reference/model";
 import { COUNT_INTO } from "../reference/scripts";
+import { RUN_STEPS, stepsOf, stepsText } from "../reference/steps";
 import { fieldGenerators } from "./field-workload";
 import { STREAMS, streamGenerators } from "./stream-workload";
 
@@ -245,6 +246,7 @@ export function replyText(
   if (transaction !== undefined) {
     return transactionText(reply.map((each, at) => replyText({ words: transaction.queued[at] ?? [] }, each)));
   }
+  if (words[1] === RUN_STEPS) return stepsText(stepsOf(words).map((step, at) => replyText(step, reply[at]!)));
   const items = reply.map(itemText);
   if (words[0] === "HGETALL") {
     const fields = items.flatMap((item, at) => (at % 2 === 0 ? [`${item}=${items[at + 1]}`] : []));

@@ -33,6 +33,16 @@ interface Client {
   readonly again: (readonly string[])[];
 }
 
+function newClient(): Client {
+  return { link: undefined, transactions: undefined, next: undefined, heardMs: 0, again: [] };
+}
+
+function takesClients({ process, isCutFromClients }: ClusterNode): boolean {
+  return (
+    process !== undefined && process.failure === undefined && !process.life.isStopped && !isCutFromClients
+  );
+}
+
 export interface PipelinedCommands {
   /** Only the commands of one key keep their order. */
   readonly onOneKey: Workload["command"];
@@ -65,6 +75,8 @@ export class ClusterClients {
   private readonly all: readonly Client[];
   /** Connections that their clients have given up. Their servers may still hold them open. */
   private abandoned: ClusterLink[] = [];
+  /** The number of clients of `sendAtOnce` that have not left yet. */
+  private visitors = 0;
   private lastProcess = 0;
   private lastValue = 0;
   private isCalm = false;
@@ -72,13 +84,7 @@ export class ClusterClients {
   private hurriedUntilMs = 0;
 
   constructor(private readonly surroundings: ClientsSurroundings) {
-    this.all = Array.from({ length: surroundings.clients }, () => ({
-      link: undefined,
-      transactions: undefined,
-      next: undefined,
-      heardMs: 0,
-      again: [],
-    }));
+    this.all = Array.from({ length: surroundings.clients }, newClient);
   }
 
   start(): void {
@@ -96,7 +102,7 @@ export class ClusterClients {
   }
 
   get allAnswered(): boolean {
-    return this.all.every(({ link }) => link === undefined || link.outstanding === 0);
+    return this.visitors === 0 && this.all.every(({ link }) => link === undefined || link.outstanding === 0);
   }
 
   /** Whether all connections that were given up have ended at their servers, too. */
@@ -166,10 +172,7 @@ export class ClusterClients {
     const wanted = client.next ?? random.pick(nodes).nodeId;
     client.next = undefined;
     const node = nodes.find(({ nodeId }) => nodeId === wanted);
-    const process = node?.process;
-    if (node === undefined || process?.failure !== undefined || node.isCutFromClients) return;
-    if (process === undefined || process.life.isStopped) return;
-    this.open(client, node, random.pick(DATABASES));
+    if (node !== undefined && takesClients(node)) this.open(client, node, random.pick(DATABASES));
   }
 
   /** Connects to a running node. */
@@ -257,6 +260,25 @@ export class ClusterClients {
     if (random.chance(0.3)) transactions.sendWithoutWaiting();
   }
 
+  /** Each command gets a new client of this node, which leaves after its reply or its timeout. */
+  sendAtOnce(node: ClusterNode, database: number, commands: readonly (readonly string[])[]): void {
+    const { agenda, patienceMs } = this.surroundings;
+    if (!takesClients(node)) return;
+    for (const words of commands) {
+      const client = newClient();
+      const link = this.open(client, node, database);
+      this.sendOn(link, { words });
+      this.visitors++;
+      const poll = (): void => {
+        if (link.outstanding > 0 && agenda.nowMs - client.heardMs <= patienceMs)
+          return agenda.after(PAUSE_MS, poll);
+        this.visitors--;
+        this.leave(client, link);
+      };
+      poll();
+    }
+  }
+
   /** One of the clients disconnects. */
   disconnectOne(): void {
     const client = this.surroundings.random.pick(this.all);
@@ -267,14 +289,7 @@ export class ClusterClients {
 
   /** A last client, free of faults, sends commands to one node. */
   ask(node: ClusterNode, database: number, commands: readonly (readonly string[])[]): ClusterLink {
-    const client: Client = {
-      link: undefined,
-      transactions: undefined,
-      next: undefined,
-      heardMs: 0,
-      again: [],
-    };
-    const link = this.open(client, node, database);
+    const link = this.open(newClient(), node, database);
     if (this.surroundings.pipelined !== undefined) this.sendInOrderOfKeys(link, commands);
     else for (const words of commands) this.sendOn(link, { words });
     return link;

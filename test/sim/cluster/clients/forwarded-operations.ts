@@ -135,7 +135,10 @@ export class ForwardedOperations {
   }
 
   originOf(process: ClusterProcess, connection: number): Origin | undefined {
-    const isWanted = (origin: Origin): boolean => origin.connection.id === connection;
+    return this.findOrigin(process, (origin) => origin.connection.id === connection);
+  }
+
+  findOrigin(process: ClusterProcess, isWanted: (origin: Origin) => boolean): Origin | undefined {
     return process.links.find(isWanted) ?? this.repetitions.get(process)?.find(isWanted);
   }
 }

@@ -37,6 +37,7 @@ import type { ClusterNode } from "./cluster-node";
 import type { Origin } from "../clients/forwarded-operations";
 import { ForwardingPath } from "../clients/forwarding-path";
 import type { PathSurroundings } from "../clients/forwarding-path";
+import { encourageQuickReads, noteQuickReads } from "../clients/quick-read-notes";
 import { NodeLinks } from "./node-links";
 import type { LinksSurroundings } from "./node-links";
 import type { ProcessBasis } from "./process-basis";
@@ -169,6 +170,7 @@ export class ClusterProcess implements Replica {
     this.placement = shards.placement;
     this.offers = shards.offers;
     surroundings.path.forwarded.watch(this);
+    noteQuickReads(this);
     this.noteGivingUp();
     surroundings.sabotage?.(this);
     agenda.begin(() => this.run());
@@ -306,10 +308,15 @@ export class ClusterProcess implements Replica {
     return this.surroundings.path.forwarded.originOf(this, connection);
   }
 
+  findOrigin(isWanted: (origin: Origin) => boolean): Origin | undefined {
+    return this.surroundings.path.forwarded.findOrigin(this, isWanted);
+  }
+
   /** A reply to a client is about to count. */
   replyingTo(link: ClusterLink): void {
     this.surroundings.path.forwarded.replying(link);
     this.replying(link.running);
+    encourageQuickReads(link.connection);
   }
 
   /** Whether this process may have lost track of a command that was sent at this step. */

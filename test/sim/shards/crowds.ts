@@ -1,0 +1,67 @@
+// Several clients that send to one node at the same moment, so that they share transactions. Ordinary clients are too few for that.
+//
+// A crowd sends either MSETs of the same keys, or scripts with the same first key. Most crowds of a run use the same node, database and
+// collections. So that node learns the habits of their script.
+import type { SeededRandom } from "../../../src/base/index";
+import { DATABASES } from "../workload/workload";
+import { collectionScript, someCollections } from "./collection-scripts";
+import type { Collections } from "./collection-scripts";
+import { STRINGS } from "./shard-keys";
+import type { ShardWorld } from "./shard-world";
+
+const MAX_PAUSE_MS = 1400;
+
+export class Crowds {
+  private readonly nodeAt: number;
+  private readonly database: number;
+  private readonly collections: Collections;
+  private hasFilled = false;
+  private isCalm = false;
+
+  constructor(
+    private readonly world: Pick<ShardWorld, "agenda" | "clients" | "nodes">,
+    private readonly random: SeededRandom,
+  ) {
+    this.nodeAt = random.below(world.nodes.length);
+    this.database = random.pick(DATABASES);
+    this.collections = someCollections(random);
+  }
+
+  start(): void {
+    this.world.agenda.after(this.random.fraction() * MAX_PAUSE_MS, () => {
+      if (this.isCalm) return;
+      this.send();
+      this.start();
+    });
+  }
+
+  calm(): void {
+    this.isCalm = true;
+  }
+
+  private send(): void {
+    const { world, random } = this;
+    const node = random.chance(0.85) ? world.nodes[this.nodeAt]! : random.pick(world.nodes);
+    world.clients.sendAtOnce(node, this.database, random.chance(0.7) ? this.scripts() : this.writes());
+  }
+
+  /** The first one runs alone, and the others share the next transaction. */
+  private scripts(): string[][] {
+    const { world, random, collections } = this;
+    const fills = !this.hasFilled || random.chance(0.3);
+    this.hasFilled = true;
+    return [fills, false, false].map((each) =>
+      collectionScript(random, world.clients.newValue, collections, each),
+    );
+  }
+
+  /** Two get transactions of their own, and the others share one. */
+  private writes(): string[][] {
+    const { world, random } = this;
+    const keys = random.shuffle([...STRINGS]).slice(0, random.between(2, 3));
+    return Array.from({ length: 4 }, () => [
+      "MSET",
+      ...keys.flatMap((key) => [key, world.clients.newValue()]),
+    ]);
+  }
+}

@@ -1,0 +1,42 @@
+// Finds the commands that run in the transaction of another one: those behind it in a pipeline, and those of other clients on a hot key.
+import { assert } from "../../../src/base/index";
+import type { TransactionCommand } from "../../../src/transactions/coordinator/transaction-command";
+import type { Connection } from "../../../src/adapters/redis/connection/connection";
+import type { PipelinedCommand } from "../../../src/adapters/redis/connection/spanning/spanning-pipeline";
+import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning-command";
+import type { Operation } from "../checks/history";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+
+interface Waiting {
+  /** The client's connection keeps this function while it waits. Nothing else tells whose command it is. */
+  readonly callOff: () => void;
+  /** The position among the waiting commands of that client. */
+  readonly position: number;
+}
+
+/** Call the result when a transaction begins. It gives the operations after the first one, in their order. */
+export function watchFollowers(
+  process: ClusterProcess,
+): (command: TransactionCommand) => readonly Operation[] {
+  const { hotKeys } = process.server;
+  const waiting = new WeakMap<PipelinedCommand, Waiting>();
+  const wait = hotKeys.wait.bind(hotKeys);
+  hotKeys.wait = (name, sharer) => {
+    const callOff = wait(name, sharer);
+    sharer.commands.forEach((command, position) => waiting.set(command, { callOff, position }));
+    return callOff;
+  };
+  return (command) => {
+    if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
+    const operations = command["together"].map((each, at) => {
+      const waited = waiting.get(each);
+      const origin =
+        waited === undefined
+          ? process.originOf((command["client"] as Connection).id)
+          : process.findOrigin(({ connection }) => connection.callOff === waited.callOff);
+      assert(origin !== undefined, "only the client's own node joins its commands");
+      return origin.operations[origin.runningAt + (waited?.position ?? at)]!;
+    });
+    return operations.slice(1);
+  };
+}

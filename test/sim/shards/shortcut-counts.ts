@@ -1,0 +1,84 @@
+// Counts how often coordinators take their shortcuts (src/transactions/README.md). Tests check with these figures that runs reach them all.
+import { Space } from "../../../src/storage/index";
+import { SharedWrites } from "../../../src/transactions/coordinator/blind-writes";
+import type { ReadSet } from "../../../src/transactions/coordinator/read-set";
+import type { ClusterProcess } from "../cluster/nodes/cluster-process";
+
+const isElement = (row: string): boolean => row.charCodeAt(0) === Space.element;
+
+/** Calls `begun` for each attempt of a command, before any of its rows have arrived. */
+export function eachReadSet({ server }: ClusterProcess, begun: (rows: ReadSet) => void): void {
+  const coordinator = server.coordinator!;
+  const run = coordinator.run.bind(coordinator);
+  coordinator.run = (...command) => {
+    const transaction = run(...command);
+    const tell = (): void => {
+      const attempt = transaction["current"];
+      if (attempt !== undefined) begun(attempt["rows"]);
+    };
+    const begin = transaction.begin.bind(transaction);
+    transaction.begin = (): void => {
+      begin();
+      tell();
+    };
+    tell();
+    return transaction;
+  };
+}
+
+export class ShortcutCounts {
+  readonly figures = {
+    "right guesses of members": 0,
+    "wrong guesses of members": 0,
+    "habits with elements": 0,
+    "transactions shared by MSETs": 0,
+    "transactions shared on a hot key": 0,
+  };
+
+  watch(process: ClusterProcess): void {
+    eachReadSet(process, (rows) => this.countGuesses(rows));
+    this.countHabits(process);
+    this.countSharing(process);
+  }
+
+  private countGuesses(rows: ReadSet): void {
+    const fetch = rows.fetch.bind(rows);
+    rows.fetch = (keys, arrived): void => {
+      const members = [...rows["guesses"]].filter(isElement);
+      fetch(keys, () => {
+        for (const member of members) {
+          const isRight = rows["rows"].get(member)?.value === null;
+          this.figures[isRight ? "right guesses of members" : "wrong guesses of members"]++;
+        }
+        arrived();
+      });
+    };
+  }
+
+  private countHabits({ server }: ClusterProcess): void {
+    const habits = server.coordinator!["habits"];
+    const usualRows = habits.usualRows.bind(habits);
+    habits.usualRows = (kind) => {
+      const rows = usualRows(kind);
+      if (rows.some(isElement)) this.figures["habits with elements"]++;
+      return rows;
+    };
+  }
+
+  /** Only transactions of several clients count. */
+  private countSharing({ server }: ClusterProcess): void {
+    const { hotKeys } = server;
+    const coordinator = server.coordinator!;
+    const run = coordinator.run.bind(coordinator);
+    coordinator.run = (command, ...rest) => {
+      if (command instanceof SharedWrites && command.writes.length > 1)
+        this.figures["transactions shared by MSETs"]++;
+      return run(command, ...rest);
+    };
+    const ended = hotKeys["ended"].bind(hotKeys);
+    hotKeys["ended"] = (name, line, served): void => {
+      if (served > 1) this.figures["transactions shared on a hot key"]++;
+      ended(name, line, served);
+    };
+  }
+}
