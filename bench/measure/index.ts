@@ -10,6 +10,7 @@ export {
   machineCpuOf,
   machineCpuUs,
   processUsage,
+  mappedFileBytes,
   residentBytes,
   totalUs,
 } from "./process-usage";

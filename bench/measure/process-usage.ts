@@ -40,6 +40,11 @@ export function residentBytes(pid: number): number {
   return numberAfter("VmRSS:", readIfAllowed(`/proc/${pid}/status`)) * 1024;
 }
 
+/** The part of the resident memory that maps files, mostly code. */
+export function mappedFileBytes(pid: number): number {
+  return numberAfter("RssFile:", readIfAllowed(`/proc/${pid}/status`)) * 1024;
+}
+
 /** Reads fields 14 and 15 of /proc/PID/stat. The name in field 2 may contain spaces and parentheses. */
 export function cpuTimeOf(statLine: string): CpuTime {
   const fields = statLine.slice(statLine.lastIndexOf(")") + 2).split(" ");

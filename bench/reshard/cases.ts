@@ -25,6 +25,7 @@ export interface Sizes {
 }
 
 const MIB = 1024 * 1024;
+const GROWTH_CACHE_MIB = 128;
 const CUTOVERS = 10;
 /** A cutover lies within this time before the end of its job. So does a freeze that was given up before it. */
 const CUTOVER_WINDOW_MS = 600;
@@ -146,10 +147,12 @@ async function snapshot(place: Place, { bytes }: Sizes, nodes: 1 | 3): Promise<r
   return [{ title, value: seconds / joinSeconds, unit: "×", floor: 3, aim: 1.5, detail }];
 }
 
-async function growth(place: Place, { bytes, growthNodes }: Sizes): Promise<readonly Row[]> {
+/** The block cache keeps the indexes of replaced tables until it is full. A large one would hide what the move itself needs. */
+async function growth(usual: Place, { bytes, growthNodes }: Sizes): Promise<readonly Row[]> {
+  const place = { ...usual, flags: ["--cache-bytes", String(GROWTH_CACHE_MIB * MIB)] };
   const small = await inSession(place, 1, bytes / 2, moveAll, growthNodes);
   const large = await inSession(place, 1, 5 * bytes, moveAll, growthNodes);
-  const memory = `${Math.round(small.growthBytes / MIB)} MiB while ${megabytes(bytes / 2)} move; nodes: ${growthNodes}`;
+  const memory = `${Math.round(small.growthBytes / MIB)} MiB while ${megabytes(bytes / 2)} move; nodes: ${growthNodes}; block cache: ${GROWTH_CACHE_MIB} MiB`;
   return [
     {
       title: `growth of a node's memory while ${megabytes(5 * bytes)} move`,

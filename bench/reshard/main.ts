@@ -21,7 +21,7 @@ const NAMES = Object.keys(CASES) as (keyof typeof CASES)[];
 const help = {
   command: "npm run bench:reshard",
   summary:
-    "Measures moves of keys on three nodes. Takes about twelve minutes, and 50 GB of disk. Writes a report.",
+    "Measures moves of keys on three nodes. Takes about twelve minutes, and 20 GB of disk. Writes a report.",
   options: {
     cases: { placeholder: "NAMES", meaning: `only some cases, of ${NAMES.join(",")}` },
     megabytes: {
@@ -31,8 +31,8 @@ const help = {
     },
     "growth-nodes": {
       placeholder: "N",
-      meaning: "nodes of the case growth; one takes half the time",
-      fallback: "3",
+      meaning: "nodes of the case growth; three need a quarter of an hour more, and 50 GB of disk",
+      fallback: "1",
     },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
     "no-report": { meaning: "write no report" },
@@ -54,7 +54,8 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   try {
     const rows: Row[] = [];
     for (const name of chosen) {
-      const measured = await CASES[name]({ basalt, children, dataDir: data.path }, { bytes, growthNodes });
+      const place = { basalt, children, dataDir: data.path, flags: [] };
+      const measured = await CASES[name](place, { bytes, growthNodes });
       for (const row of measured) say(rowText(row));
       rows.push(...measured);
     }
@@ -81,7 +82,7 @@ function reportOf(rows: readonly Row[], environment: Environment): string {
   return `# Moving keys between shards, ${startedAt.slice(0, 10)}
 
 Three nodes and the load generator shared one machine and one disk. Each node had a replica of every shard, so every moved byte was written three times.
-The row with one copy had a single node.
+The row with one copy had a single node, and the rows about growth say how many they had.
 Values had ${VALUE_BYTES} random bytes, and a load had ${CLIENTS} clients. Each case ran once, on a cluster of its own.
 
 | what | measured | floor | aim | reached | details |

@@ -29,6 +29,8 @@ export interface Place {
   readonly basalt: ServerKind;
   readonly children: Children;
   readonly dataDir: string;
+  /** Further options of the nodes. */
+  readonly flags: readonly string[];
 }
 
 export interface JobRun {
@@ -50,7 +52,7 @@ export class Session {
 
   /** The balancer is off, so that only the measured job runs. */
   static async start(place: Place, shards: number, bytes: number, nodes?: number): Promise<Session> {
-    const kind = await basaltCluster(place.basalt, ["--shards", String(shards)], nodes);
+    const kind = await basaltCluster(place.basalt, ["--shards", String(shards), ...place.flags], nodes);
     const cluster = await RunningCluster.start(kind, place.dataDir, place.children);
     const session = new Session(place, cluster, Math.ceil(bytes / VALUE_BYTES));
     await session.admin.call(await session.leader(), "setBalancer", { isOn: false }, CALL_MS);

@@ -2,6 +2,8 @@
 import type { WorkloadName } from "../load/index";
 
 export const CLIENTS = 50;
+/** With 50 clients, the cores idle a seventh of the time. Capacity needs a load that saturates them. */
+const MANY_CLIENTS = 1000;
 export const VALUE_BYTES = 64;
 
 /** Every shard has three copies. */
@@ -64,7 +66,7 @@ function capacity(
   measured: LayoutName,
   limits: Comparison["limits"],
 ): Comparison {
-  const load = { ...commands("set", 16), knowsShards: true };
+  const load = { ...commands("set", 16, MANY_CLIENTS), knowsShards: true };
   const sides = { base: { layout: base, load }, measured: { layout: measured, load } };
   return { title, figure: "capacity", ...sides, limits };
 }
@@ -77,15 +79,18 @@ function script(through: ScriptLoad["through"], limits?: Comparison["limits"]): 
 }
 
 export const comparisons = {
-  capacity: capacity("SET, pipeline 16, clients know the shards", "one", "three", { floor: 1.3, aim: 1.6 }),
+  capacity: capacity("SET, pipeline 16, 1,000 clients that know the shards", "one", "three", {
+    floor: 1.3,
+    aim: 1.6,
+  }),
   capacitySix: capacity("the same, six shards on six nodes against three on three", "three", "six", {
     floor: 1.7,
     aim: 2,
   }),
   set: threeAgainstOne("SET", commands("set"), { floor: 0.85, aim: 1 }),
   get: threeAgainstOne("GET", commands("get"), { floor: 0.85, aim: 1 }),
-  setMany: threeAgainstOne("SET, 1,000 clients", commands("set", 1, 1000)),
-  getMany: threeAgainstOne("GET, 1,000 clients", commands("get", 1, 1000)),
+  setMany: threeAgainstOne("SET, 1,000 clients", commands("set", 1, MANY_CLIENTS)),
+  getMany: threeAgainstOne("GET, 1,000 clients", commands("get", 1, MANY_CLIENTS)),
   setP16: threeAgainstOne("SET, pipeline 16", commands("set", 16)),
   mset: threeAgainstOne("MSET of 10 keys", commands("mset"), { floor: 0.4, aim: 0.6 }),
   mget: threeAgainstOne("MGET of 10 keys", commands("mget"), { floor: 0.5, aim: 0.7 }),

@@ -9,7 +9,7 @@ import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport, reportStem } from "../report/index";
 import { serverKinds } from "../servers/index";
 import { COMPARISON_NAMES, comparisons } from "./comparisons";
-import type { LayoutName, Side, Sides } from "./comparisons";
+import type { ComparisonName, LayoutName, Side, Sides } from "./comparisons";
 import { renderChart, renderReport } from "./report";
 import { ShardedCluster } from "./sharded-cluster";
 import type { LoadRun, Setting } from "./sharded-cluster";
@@ -59,12 +59,15 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const clusters = await startClusters(sides, { basalt, children, dataDir: data.path, keys, jobs });
     const run = ({ layout, load }: Side, duration: number): Promise<LoadRun> =>
       clusters.get(layout)!.run(load, duration);
-    for (const side of sides) await warmUp(side, warmUpSeconds, run);
     const results = new Map(names.map((name) => [name, new Array<Sides<LoadRun>>()]));
-    for (let repetition = 1; repetition <= repetitions; repetition++) {
-      for (const [name, pairs] of results)
-        pairs.push(await onBoth(comparisons[name], repetition, (side) => run(side, seconds)));
-      say(`repetition ${repetition} of ${repetitions} done`);
+    // The loads for capacity write so much that their compactions would disturb the next load.
+    const isHeavy = (name: ComparisonName): number => Number(comparisons[name].figure === "capacity");
+    for (const name of [...names].sort((one, other) => isHeavy(one) - isHeavy(other))) {
+      const comparison = comparisons[name];
+      for (const side of [comparison.base, comparison.measured]) await warmUp(side, warmUpSeconds, run);
+      for (let repetition = 1; repetition <= repetitions; repetition++)
+        results.get(name)!.push(await onBoth(comparison, repetition, (side) => run(side, seconds)));
+      say(`done: ${comparison.title}`);
     }
     const chart = `${reportStem(environment, "shards")}-ratios.svg`;
     const text = renderReport(results, { environment, keys, seconds, repetitions, chart });

@@ -15,7 +15,7 @@ export interface SoakSample {
   readonly loadSeconds: number;
 }
 
-export type ChartName = "memory" | "rocksdb" | "descriptors" | "latency" | "load";
+export type ChartName = "resident" | "memory" | "rocksdb" | "descriptors" | "latency" | "load";
 
 export interface SoakFigure {
   readonly name: string;
@@ -33,7 +33,8 @@ export const total =
 const info = (...names: readonly string[]) =>
   total((node) => names.reduce((sum, name) => sum + Number(node.info.get(name) ?? NaN), 0));
 
-const resident = total(({ residentBytes }) => residentBytes);
+/** The system drops pages of files and reads them again as it likes, and the nodes share them. So they say nothing about a leak. */
+const resident = total(({ residentBytes, mappedFileBytes }) => residentBytes - mappedFileBytes);
 const rocksDbBytes = info("used_memory_block_cache", "used_memory_memtables", "used_memory_table_readers");
 const heapBytes = info("used_memory_heap_committed", "used_memory_external");
 const accountedBytes = (sample: SoakSample): number => rocksDbBytes(sample) + heapBytes(sample);
@@ -45,12 +46,19 @@ const mebibytes =
 
 const orAtLeast = (share: number, least: number) => (level: number) => Math.max(level * share, least);
 
-export const soakFigures: readonly SoakFigure[] = [
+const soakFigures: readonly SoakFigure[] = [
   {
-    name: "resident",
-    chart: "memory",
+    name: "resident, without mapped files",
+    chart: "resident",
     value: mebibytes(resident),
     tolerance: orAtLeast(0.08, 16),
+  },
+  { name: "mapped files", chart: "resident", value: mebibytes(total((node) => node.mappedFileBytes)) },
+  {
+    name: "allocated outside the heap",
+    chart: "resident",
+    value: mebibytes(info("allocator_allocated")),
+    tolerance: orAtLeast(0.15, 32),
   },
   {
     name: "JavaScript heap",
@@ -73,9 +81,9 @@ export const soakFigures: readonly SoakFigure[] = [
     tolerance: orAtLeast(0.3, 32),
   },
   {
-    // Code, stacks and the allocator's own memory. A leak in memory that no other figure counts appears here.
+    // Stacks and the allocator's free pages. A leak in memory that no other figure counts appears here.
     name: "resident, not accounted for",
-    chart: "memory",
+    chart: "resident",
     value: mebibytes((sample) => resident(sample) - accountedBytes(sample)),
     tolerance: orAtLeast(0.15, 16),
   },
@@ -124,3 +132,8 @@ export const soakFigures: readonly SoakFigure[] = [
     tolerance: orAtLeast(0.05, 100),
   },
 ];
+
+/** The figures that a run has. Only jemalloc tells how much is allocated. */
+export function figuresOf(sample: SoakSample): readonly SoakFigure[] {
+  return soakFigures.filter(({ value }) => !Number.isNaN(value(sample)));
+}

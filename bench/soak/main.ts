@@ -10,7 +10,7 @@ import type { GivenOptions, ProgramHelp } from "../command-line";
 import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport, reportStem } from "../report/index";
 import { PROTOCOLS, serverKinds, withSmallCaches } from "../servers/index";
-import { soakFigures } from "./figures";
+import { figuresOf } from "./figures";
 import type { SoakSample } from "./figures";
 import type { SoakLoadSpec } from "./load-messages";
 import { conclusion, soakCharts, soakReport, trendsOf } from "./report";
@@ -35,12 +35,12 @@ const help = {
     rate: {
       placeholder: "N",
       meaning: "most Redis commands per second, all clients together",
-      fallback: "120",
+      fallback: "1000",
     },
     "api-rate": {
       placeholder: "N",
       meaning: "most requests per second of each other protocol",
-      fallback: "8",
+      fallback: "50",
     },
     "move-seconds": { placeholder: "N", meaning: "pause between two moves of keys", fallback: "30" },
     "cache-bytes": {
@@ -155,7 +155,7 @@ async function watch(
 }
 
 function progressLine(sample: SoakSample): string {
-  const figures = soakFigures.map(({ name, value }) => `${name} ${value(sample).toFixed(0)}`);
+  const figures = figuresOf(sample).map(({ name, value }) => `${name} ${value(sample).toFixed(0)}`);
   return `${(sample.seconds / 60).toFixed(1)} min: ${figures.join("; ")}`;
 }
 

@@ -2,14 +2,15 @@
 import { lineChart } from "../charts/index";
 import type { Environment } from "../report/index";
 import { PROTOCOLS, PROTOCOL_TITLES } from "../servers/index";
-import { soakFigures, total } from "./figures";
+import { figuresOf, total } from "./figures";
 import type { ChartName, SoakFigure, SoakSample } from "./figures";
 import type { SoakLoadSpec } from "./load-messages";
 import { trendOf } from "./trend";
 import type { Trend } from "./trend";
 
 const CHARTS: Readonly<Record<ChartName, { readonly title: string; readonly axis: string }>> = {
-  memory: { title: "Memory", axis: "MiB" },
+  resident: { title: "Resident memory", axis: "MiB" },
+  memory: { title: "Memory in use", axis: "MiB" },
   rocksdb: { title: "RocksDB on disk", axis: "MiB" },
   descriptors: { title: "Descriptors and clients", axis: "" },
   latency: { title: "Latency of a round trip", axis: "ms" },
@@ -24,7 +25,7 @@ export interface FigureTrend {
 }
 
 export function trendsOf(samples: readonly SoakSample[]): FigureTrend[] {
-  return soakFigures.flatMap((figure) => {
+  return figuresOf(samples[0]!).flatMap((figure) => {
     const { tolerance } = figure;
     if (tolerance === undefined) return [];
     const points = samples.map((sample) => ({ seconds: sample.seconds, value: figure.value(sample) }));
@@ -36,7 +37,7 @@ export function trendsOf(samples: readonly SoakSample[]): FigureTrend[] {
 export function soakCharts(stem: string, samples: readonly SoakSample[]): ReadonlyMap<string, string> {
   const charts = new Map<string, string>();
   for (const [name, { title, axis }] of Object.entries(CHARTS)) {
-    const series = soakFigures
+    const series = figuresOf(samples[0]!)
       .filter(({ chart }) => chart === name)
       .map((figure) => ({
         name: figure.name,

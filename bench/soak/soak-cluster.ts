@@ -9,7 +9,7 @@ import { basaltCluster, grpcAddressOf } from "../cluster/members";
 import { RunningCluster } from "../cluster/running-cluster";
 import type { MeasuredServer } from "../cluster/running-cluster";
 import { createTable } from "../dynamodb/calls";
-import { processUsage, residentBytes, totalUs } from "../measure/index";
+import { mappedFileBytes, processUsage, residentBytes, totalUs } from "../measure/index";
 import { Questions } from "../questions";
 import { portsOf, withAllProtocols } from "../servers/index";
 import type { ProtocolPorts, ServerKind } from "../servers/index";
@@ -27,6 +27,7 @@ const MOVED_KEYS = {
 
 export interface NodeSample {
   readonly residentBytes: number;
+  readonly mappedFileBytes: number;
   readonly descriptors: number;
   readonly directoryBytes: number;
   /** Since the node's start. */
@@ -100,6 +101,7 @@ async function sampleOf(node: MeasuredServer): Promise<NodeSample> {
   });
   return {
     residentBytes: residentBytes(node.pid),
+    mappedFileBytes: mappedFileBytes(node.pid),
     descriptors: readdirSync(`/proc/${node.pid}/fd`).length,
     directoryBytes: directoryBytes(node.dataDir),
     cpuUs: totalUs(processUsage(node.pid)),
