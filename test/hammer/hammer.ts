@@ -17,6 +17,7 @@ import { playRound } from "./rounds";
 import { readServerFacts } from "./server/server-facts";
 import { describeState } from "./server/server-state";
 import { SingleServer } from "./server/server-under-test";
+import { StackRequest } from "./server/stack-request";
 import { Suspicion } from "./suspicion";
 
 export interface HammerOptions {
@@ -46,6 +47,9 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   const { nodes, shards } = options;
   const mover =
     options.moves === true ? new KeyMover(shards, new SeededRandom(options.seed), alarm) : undefined;
+  const stacks = new StackRequest();
+  // All servers inherit these variables.
+  Object.assign(process.env, stacks.environment);
   const server =
     nodes === 1 ? new SingleServer(shards, alarm) : new ClusterUnderTest(nodes, shards, alarm, mover);
   const answers = setInterval(() => {
@@ -55,6 +59,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
       alarm.raise(`Not answered within 30 seconds of its turn: ${journal.line(entry)}`);
   }, CLOCK_INTERVAL_MS);
   const abort = (): void => {
+    stacks.remove();
     void server.remove().then(() => process.exit(EXIT_INTERRUPTED));
   };
   process.once("SIGINT", abort);
@@ -65,6 +70,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
     await server.stop();
     if (mover !== undefined) say(`${mover.doneJobs.size} jobs have moved keys.`);
   } catch (error) {
+    stacks.send();
     say(journal.report());
     for (const { port } of server.nodes)
       say(`The state of the server at port ${port}:\n${await describeState(port)}`);
@@ -77,6 +83,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
     process.off("SIGINT", abort);
     process.off("SIGTERM", abort);
     await server.remove();
+    stacks.remove();
   }
 }
 

@@ -33,7 +33,7 @@ export interface ServerUnderTest {
   readonly log: string;
 }
 
-const OUTPUT_SHOWN = 3000;
+const OUTPUT_SHOWN = 4000;
 
 /** One process, started with the users' command line. It has a configuration file, because CONFIG REWRITE needs one. */
 export class SingleServer implements ServerUnderTest {
