@@ -1,4 +1,6 @@
 // Compares the memtable of kv_data with a model, both alone and inside RocksDB, and reads it during writes.
+#include <malloc.h>
+
 #include <map>
 #include <memory>
 #include <thread>
@@ -145,6 +147,17 @@ TEST(TheMemtableIndexMatchesAModel) {
     }
     CheckOrder(sample.index(), model);
   }
+}
+
+TEST(LookupsInTheMemtableLeakNoMemory) {
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallOptions(directory.path()));
+  const std::string key = "\x10row";
+  CHECK(engine.Write({Put(key, "value")}));
+  constexpr size_t kLookups = 100000;
+  const size_t before = mallinfo2().uordblks;
+  for (size_t left = kLookups; left > 0; left--) CHECK(engine.Read(key) == "value");
+  CHECK(mallinfo2().uordblks < before + 8 * kLookups);
 }
 
 TEST(ADuplicateVersionIsRefused) {

@@ -52,9 +52,6 @@ class RowIterator : public MemTableRep::Iterator {
  public:
   /** With `only_equal`, Seek finds only versions of exactly that row. */
   RowIterator(const MemtableIndex* index, bool only_equal) : index_(index), only_equal_(only_equal) {}
-  ~RowIterator() override { iterator_memory.Give(this); }
-  static void* operator new(size_t bytes) { return iterator_memory.Take(bytes); }
-  static void operator delete(void*) {}
 
   bool Valid() const override { return at_.version != nullptr; }
   const char* key() const override { return at_.version->entry(); }
@@ -76,6 +73,28 @@ class RowIterator : public MemTableRep::Iterator {
   MemtableIndex::Place at_;
 };
 
+class ScanIterator final : public RowIterator {
+ public:
+  explicit ScanIterator(const MemtableIndex* index) : RowIterator(index, false) {}
+  ~ScanIterator() override { iterator_memory.Give(this); }
+  static void* operator new(size_t bytes) { return iterator_memory.Take(bytes); }
+  static void operator delete(void*) {}
+};
+
+/**
+ * MemTableRep::Get asks for an iterator and never destroys it. We cannot override Get, because the public headers do
+ * not define its key. A thread makes one lookup at a time, so all its lookups use the same memory.
+ */
+class LookupIterator final : public RowIterator {
+ public:
+  explicit LookupIterator(const MemtableIndex* index) : RowIterator(index, true) {}
+  static void* operator new(size_t) {
+    alignas(LookupIterator) static thread_local char memory[sizeof(LookupIterator)];
+    return memory;
+  }
+  static void operator delete(void*) {}
+};
+
 class IndexedMemtable : public MemTableRep {
  public:
   explicit IndexedMemtable(Allocator* allocator) : MemTableRep(allocator), index_(AllocateIn, this) {}
@@ -89,12 +108,12 @@ class IndexedMemtable : public MemTableRep {
     return place.version != nullptr && place.version->tag() == TagOf(internal);
   }
   size_t ApproximateMemoryUsage() override { return index_.table_bytes(); }
-  Iterator* GetIterator(Arena*) override { return new RowIterator(&index_, false); }
+  Iterator* GetIterator(Arena*) override { return new ScanIterator(&index_); }
   /**
    * RocksDB uses this iterator for Get. It would also use it for scans if the column family had a prefix extractor,
    * which it does not.
    */
-  Iterator* GetDynamicPrefixIterator(Arena*) override { return new RowIterator(&index_, true); }
+  Iterator* GetDynamicPrefixIterator(Arena*) override { return new LookupIterator(&index_); }
 
  private:
   static char* AllocateIn(void* memtable, size_t bytes) {
