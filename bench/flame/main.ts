@@ -1,9 +1,7 @@
 // `npm run flame`: draws a flame graph of the server under a load. 0x shows only JavaScript, with V8's own profiler.
 // perf shows everything: JavaScript, the addon, RocksDB and the kernel. The output goes to build/flame/, which git
 // ignores.
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { BasaltError } from "../../src/base/index";
@@ -15,15 +13,16 @@ import type { LoadSpec } from "../load/index";
 import { diskDirectory } from "../measure/index";
 import { ServerProcess, serverKinds } from "../servers/index";
 import { flameGraph } from "./flame-graph";
+import { costTable, costsOf } from "./parts";
+import { NAMES_OPTION, checkPerf, recorded, removeNames } from "./perf";
 import { ProfiledServer } from "./profiled-server";
-import { foldPerfScript, foldedText, innermost, threads } from "./stacks";
+import { foldedText, innermost, threads } from "./stacks";
 import type { FrameShare } from "./stacks";
 
 /** This file is compiled to build/bench/flame/main.js. */
 const ROOT = join(__dirname, "../../..");
 const TOOLS = ["0x", "perf"] as const;
 type Tool = (typeof TOOLS)[number];
-const PERF_HERTZ = "499";
 const SHOWN_FRAMES = 12;
 
 const help = {
@@ -112,25 +111,6 @@ function outputDirectory(options: Options, tool: Tool, load: string): string {
   return out;
 }
 
-/** Throws an error that says what to do if perf is missing or not allowed. */
-function checkPerf(): void {
-  const { status, stderr, error } = spawnSync("perf", ["record", "-o", "/dev/null", "--", "true"], {
-    encoding: "utf8",
-  });
-  if (error !== undefined) {
-    throw new BasaltError(
-      "NO_PERF",
-      "perf is not installed: install it (Debian: `sudo apt-get install linux-perf`), or use --tool 0x.",
-    );
-  }
-  if (status !== 0) {
-    throw new BasaltError(
-      "NO_PERF",
-      `perf is not allowed on this machine (see kernel.perf_event_paranoid): ${stderr.trim().slice(-500)}`,
-    );
-  }
-}
-
 async function with0x({ out, serve, children, spec, seconds, warmUpSeconds }: Profile): Promise<void> {
   const entry = require.resolve("0x/cmd.js");
   const page = join(out, "0x");
@@ -141,7 +121,7 @@ async function with0x({ out, serve, children, spec, seconds, warmUpSeconds }: Pr
   const server = await children.started(
     ProfiledServer.start(command, spec.port, join(out, "server.log"), out, children.environment),
   );
-  await underLoad(children, spec, warmUpSeconds, seconds, () => Promise.resolve());
+  await underLoad(children, spec, warmUpSeconds, (load) => load(seconds));
   say("drawing");
   await server.finish();
   say(`flame graph: ${join(page, "flamegraph.html")}`);
@@ -149,45 +129,26 @@ async function with0x({ out, serve, children, spec, seconds, warmUpSeconds }: Pr
 
 async function withPerf(profile: Profile): Promise<void> {
   const { out, program, serve, children, spec, seconds, warmUpSeconds, callGraph } = profile;
-  // V8 writes the names of compiled functions to /tmp/perf-PID.map, the only place where perf looks for them.
-  const command = [program, "--perf-basic-prof", ...serve];
+  const command = [program, NAMES_OPTION, ...serve];
   const server = await children.started(
     ProfiledServer.start(command, spec.port, join(out, "server.log"), out, children.environment),
   );
   const pid = await server.pid();
   if (pid === undefined) throw new BasaltError("PROFILE_FAILED", "The server under perf has exited.");
-  const names = `/tmp/perf-${pid}.map`;
   try {
-    const recorded = join(out, "perf.data");
-    await underLoad(children, spec, warmUpSeconds, seconds, () =>
-      outputOf([
-        "perf",
-        "record",
-        "-q",
-        "-F",
-        PERF_HERTZ,
-        "--call-graph",
-        callGraph,
-        "-p",
-        String(pid),
-        "-o",
-        recorded,
-        "--",
-        "sleep",
-        String(seconds),
-      ]),
+    const recording = { pids: [pid], callGraph, file: join(out, "perf.data"), root: ROOT };
+    const { stacks, result } = await underLoad(children, spec, warmUpSeconds, (load) =>
+      recorded(recording, () => load(seconds)),
     );
-    const text = await outputOf(["perf", "script", "-i", recorded, "-F", "comm,pid,tid,ip,sym,dso"]);
-    const stacks = foldPerfScript(text, ROOT);
-    if (stacks.size === 0) throw new BasaltError("PROFILE_FAILED", "perf recorded no samples.");
     writeFileSync(join(out, "perf.folded"), foldedText(stacks));
     writeFileSync(join(out, "flame.svg"), flameGraph(titleOf(spec), stacks));
     sayShares("threads:", threads(stacks));
     sayShares("innermost frames:", innermost(stacks).slice(0, SHOWN_FRAMES));
+    say(costTable(new Map([[spec.workload, costsOf(stacks, result)]])));
     say(`flame graph: ${join(out, "flame.svg")}; the folded stacks are in the same directory`);
   } finally {
     await children.ended(server);
-    rmSync(names, { force: true });
+    removeNames(pid);
   }
 }
 
@@ -196,39 +157,26 @@ function sayShares(title: string, shares: readonly FrameShare[]): void {
   for (const { frame, share } of shares) say(`  ${(share * 100).toFixed(1).padStart(5)} %  ${frame}`);
 }
 
-/** Loads the server, first to warm it up. `record` runs during the second load. */
-async function underLoad(
+/** Warms the server up. Then `record` gets a function that loads it for some seconds and counts the requests. */
+async function underLoad<T>(
   children: Children,
   spec: LoadSpec,
   warmUpSeconds: number,
-  seconds: number,
-  record: () => Promise<unknown>,
-): Promise<void> {
+  record: (load: (seconds: number) => Promise<number>) => Promise<T>,
+): Promise<T> {
   const generator = await children.started(GeneratorProcess.start(spec, children.environment));
   if (warmUpSeconds > 0) await generator.closedLoop(warmUpSeconds);
-  const [{ operations, elapsedUs }] = await Promise.all([generator.closedLoop(seconds), record()]);
-  say(`${Math.round((operations / elapsedUs) * 1e6)} operations/s under the profiler`);
+  const result = await record(async (seconds) => {
+    const { operations, elapsedUs } = await generator.closedLoop(seconds);
+    say(`${Math.round((operations / elapsedUs) * 1e6)} operations/s under the profiler`);
+    return operations;
+  });
   await children.ended(generator);
+  return result;
 }
 
 function titleOf({ workload, pipeline, clients, valueBytes }: LoadSpec): string {
   return `Basalt, ${workload}, pipeline ${pipeline}, ${clients} clients, ${valueBytes} B`;
-}
-
-/** Runs a command and returns its standard output. */
-async function outputOf(words: readonly string[]): Promise<string> {
-  const [program, ...args] = words;
-  const child = spawn(program!, args, { stdio: ["ignore", "pipe", "pipe"] });
-  const parts: Buffer[] = [];
-  let complaint = "";
-  child.stdout.on("data", (part: Buffer) => parts.push(part));
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (complaint += text));
-  await once(child, "close");
-  if (child.exitCode === 0) return Buffer.concat(parts).toString("utf8");
-  throw new BasaltError(
-    "PROFILE_FAILED",
-    `${words.slice(0, 2).join(" ")} failed: ${complaint.trim().slice(-1000)}`,
-  );
 }
 
 runProgram(help, flame);

@@ -89,6 +89,7 @@ export const comparisons = {
   }),
   set: threeAgainstOne("SET", commands("set"), { floor: 0.85, aim: 1 }),
   get: threeAgainstOne("GET", commands("get"), { floor: 0.85, aim: 1 }),
+  setDirect: threeAgainstOne("SET, clients that know the shards", { ...commands("set"), knowsShards: true }),
   setMany: threeAgainstOne("SET, 1,000 clients", commands("set", 1, MANY_CLIENTS)),
   getMany: threeAgainstOne("GET, 1,000 clients", commands("get", 1, MANY_CLIENTS)),
   setP16: threeAgainstOne("SET, pipeline 16", commands("set", 16)),

@@ -9,15 +9,13 @@ import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport, reportStem } from "../report/index";
 import { serverKinds } from "../servers/index";
 import { COMPARISON_NAMES, comparisons } from "./comparisons";
-import type { ComparisonName, LayoutName, Side, Sides } from "./comparisons";
+import type { ComparisonName, Side, Sides } from "./comparisons";
 import { renderChart, renderReport } from "./report";
-import { ShardedCluster } from "./sharded-cluster";
-import type { LoadRun, Setting } from "./sharded-cluster";
+import { startClusters, warmUp } from "./preparation";
+import type { LoadRun } from "./sharded-cluster";
 
 /** This file is compiled to build/bench/shards/main.js. */
 const ROOT = join(__dirname, "../../..");
-
-const TRANSACTIONS_WARM_UP = 3;
 
 const help = {
   command: "npm run bench:shards",
@@ -57,16 +55,16 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   try {
     const sides = names.flatMap((name) => [comparisons[name].base, comparisons[name].measured]);
     const clusters = await startClusters(sides, { basalt, children, dataDir: data.path, keys, jobs });
-    const run = ({ layout, load }: Side, duration: number): Promise<LoadRun> =>
-      clusters.get(layout)!.run(load, duration);
+    const run = ({ layout, load }: Side): Promise<LoadRun> => clusters.get(layout)!.run(load, seconds);
     const results = new Map(names.map((name) => [name, new Array<Sides<LoadRun>>()]));
     // The loads for capacity write so much that their compactions would disturb the next load.
     const isHeavy = (name: ComparisonName): number => Number(comparisons[name].figure === "capacity");
     for (const name of [...names].sort((one, other) => isHeavy(one) - isHeavy(other))) {
       const comparison = comparisons[name];
-      for (const side of [comparison.base, comparison.measured]) await warmUp(side, warmUpSeconds, run);
+      for (const { layout, load } of [comparison.base, comparison.measured])
+        await warmUp(clusters.get(layout)!, load, warmUpSeconds);
       for (let repetition = 1; repetition <= repetitions; repetition++)
-        results.get(name)!.push(await onBoth(comparison, repetition, (side) => run(side, seconds)));
+        results.get(name)!.push(await onBoth(comparison, repetition, run));
       say(`done: ${comparison.title}`);
     }
     const chart = `${reportStem(environment, "shards")}-ratios.svg`;
@@ -80,33 +78,6 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     await children.stop();
   }
   return 0;
-}
-
-/** Starts the clusters that the sides need, and writes all keys. */
-async function startClusters(
-  sides: readonly Side[],
-  setting: Setting,
-): Promise<Map<LayoutName, ShardedCluster>> {
-  const clusters = new Map<LayoutName, ShardedCluster>();
-  for (const layout of new Set(sides.map((side) => side.layout))) {
-    const cluster = await ShardedCluster.start(layout, setting);
-    if (sides.some(({ load }) => load.kind === "commands")) await cluster.preload();
-    clusters.set(layout, cluster);
-  }
-  return clusters;
-}
-
-/** Transactions run a hundred times less often than SETs, so V8 needs longer to find their hot code. */
-async function warmUp(
-  side: Side,
-  seconds: number,
-  run: (side: Side, seconds: number) => Promise<LoadRun>,
-): Promise<void> {
-  const { load } = side;
-  const hasTransactions = load.kind !== "commands" || load.workload === "mset";
-  const endMs = performance.now() + 1000 * seconds * (hasTransactions ? TRANSACTIONS_WARM_UP : 1);
-  // A run of BullMQ ends with its jobs, whatever the time.
-  while (performance.now() < endMs) await run(side, seconds);
 }
 
 /** Every second time in the opposite order, so that neither side always has the quieter moment. */

@@ -55,6 +55,10 @@ export class ShardedCluster {
     return cluster;
   }
 
+  get pids(): readonly number[] {
+    return this.cluster.members.map(({ pid }) => pid);
+  }
+
   async preload(): Promise<void> {
     const load = { workload: "set", pipeline: 1, clients: CLIENTS, knowsShards: false } as const;
     await this.withGenerator(load, [], (generator) => generator.preload(this.setting.keys));
@@ -94,7 +98,7 @@ export class ShardedCluster {
   }
 
   private async withCpu(run: () => Promise<Completed>): Promise<LoadRun> {
-    const pids = this.cluster.members.map(({ pid }) => pid);
+    const { pids } = this;
     const usedUs = (): number[] => pids.map((pid) => totalUs(processUsage(pid)));
     const before = usedUs();
     const { operations, elapsedUs } = await run();

@@ -1,5 +1,7 @@
 // Tests how perf's output is folded into stacks and drawn as a flame graph.
 import { flameGraph } from "../../../bench/flame/flame-graph";
+import { costTable, costsOf, partOf } from "../../../bench/flame/parts";
+import { SAMPLE_US } from "../../../bench/flame/perf";
 import { foldPerfScript, foldedText, innermost, threads } from "../../../bench/flame/stacks";
 
 const SCRIPT = `node  29/29
@@ -61,4 +63,26 @@ test("a frame that is too narrow to be seen is left out together with the frames
   expect(svg).toContain("deep");
   expect(svg).not.toContain("narrow");
   expect(svg).not.toContain("hidden");
+});
+
+const COMMAND =
+  "node;JS:*run src/adapters/redis/connection/connection.js:1:1;JS:*set src/adapters/redis/commands/set.js:1:1";
+
+test.each([
+  [COMMAND, "commands, Lua"],
+  [`${COMMAND};JS:*copy src/base/bytes.js:1:1;Builtins_StringAdd`, "commands, Lua"],
+  [`${COMMAND};JS:*put src/kv/batch.js:1:1`, "rows, batches"],
+  [`${COMMAND};v8::internal::Heap::CollectGarbage;memcpy`, "V8's compilers and collector"],
+  [`${COMMAND};do_syscall_64_[k];tcp_sendmsg_[k];ip_output_[k]`, "kernel: sends"],
+  ["node;do_syscall_64_[k];ep_poll_[k]", "kernel: receives, wake-ups, other"],
+  ["basalt-log;do_syscall_64_[k];ext4_sync_file_[k]", "log thread"],
+  ["node;uv_run", "Node, other"],
+])("the stack %s belongs to the part %s", (stack, part) => {
+  expect(partOf(stack)).toBe(part);
+});
+
+test("the costs of the parts are divided by the requests, and add up", () => {
+  const table = costTable(new Map([["get", costsOf(stacks, SAMPLE_US / 10)]]));
+  expect(table).toContain("| rows, batches | 20.0 |");
+  expect(table).toContain("| all | 40.0 |");
 });
