@@ -31,6 +31,7 @@ export class SeededRandom {
   /** Uniform in [0, bound); `bound` is an integer in [1, 2^32]. */
   below(bound: number): number {
     if (!(bound >= 1)) throw new RangeError("a random number is drawn from an empty range");
+    if (bound > 0x1_0000_0000) throw new RangeError("a random number is drawn from more than 32 bits");
     const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);
     for (;;) {
       const value = this.next32();

@@ -22,7 +22,7 @@ const VIEWED_MAX_BYTES = 64 * 1024;
  */
 interface Latin1 {
   latin1Slice(start: number, end: number): string;
-  latin1Write(text: string, at: number): number;
+  latin1Write(text: string, at: number, length: number): number;
 }
 
 const charOf = String.fromCharCode;
@@ -84,7 +84,8 @@ export class WordCopier {
 export function writeText(text: ByteString, target: Buffer, at: number): void {
   const length = text.length;
   if (length > LOOP_TEXT_BYTES) {
-    (target as Buffer & Latin1).latin1Write(text, at);
+    // Without the length, Node 20 writes nothing if the buffer has room for 2 GiB or more.
+    (target as Buffer & Latin1).latin1Write(text, at, length);
   } else {
     for (let i = 0; i < length; i++) target[at + i] = text.charCodeAt(i);
   }

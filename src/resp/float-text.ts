@@ -2,8 +2,9 @@
 // characters before or after the number. Formatting equals C's "%.17g". Too slow for hot paths; use integers there.
 import type { ByteString } from "../base/index";
 
-const DECIMAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
-const HEXADECIMAL = /^([+-]?)0x(?:([0-9a-f]+)\.?([0-9a-f]*)|\.([0-9a-f]+))(?:p([+-]?\d+))?$/i;
+// A run of digits must have only one way to match. With `\d+\.?\d*`, 20,000 digits and a letter take two seconds.
+const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const HEXADECIMAL = /^([+-]?)0x(?:([0-9a-f]+)(?:\.([0-9a-f]*))?|\.([0-9a-f]+))(?:p([+-]?\d+))?$/i;
 const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 const HAS_NONZERO_DIGIT = /^[+-]?[0.]*[1-9]/;
 
@@ -19,6 +20,11 @@ export function floatOf(text: ByteString): number | undefined {
   if (!hexadecimal) return undefined;
   const [, sign, whole = "", fraction = "", bareFraction = "", exponent = "0"] = hexadecimal;
   return hexadecimalFloat(sign === "-", whole, fraction || bareFraction, Number(exponent));
+}
+
+/** Whether `Number` reads the text as strtod does. The value may be outside the range of a double. */
+export function isDecimal(text: ByteString): boolean {
+  return DECIMAL.test(text);
 }
 
 function inRange(value: number, nonzero: boolean): number | undefined {

@@ -41,6 +41,8 @@ const MAX_INT32 = 0x7fff_ffff;
 const NINE_DIGITS = 1_000_000_000;
 /** Up to this length, `bulkPart` copies by a loop. */
 const LOOP_PART_BYTES = 32;
+/** A buffer has at most 4 GiB. */
+const MAX_DOUBLED_BYTES = 3 * 2 ** 30;
 const LINE_BREAKS = /[\r\n]/g;
 
 export class ReplyWriter {
@@ -112,7 +114,7 @@ export class ReplyWriter {
 
   /** Reserves room for `count` more bytes. A long reply that is written in pieces then does not move as it grows. */
   makeRoom(count: number): void {
-    if (this.position + count > this.bytes.length) this.moveTo(this.position + count);
+    if (this.position + count > this.bytes.length) this.grow(count);
   }
 
   /** "+OK". */
@@ -380,9 +382,9 @@ export class ReplyWriter {
     return at;
   }
 
-  /** Moves to a block of at least twice the size, with room for `count` more bytes. */
+  /** Moves to a block of twice the size or more, with room for `count` more bytes. */
   private grow(count: number): void {
-    this.moveTo(Math.max(this.position + count, this.bytes.length * 2));
+    this.moveTo(Math.max(this.position + count, Math.min(this.bytes.length * 2, MAX_DOUBLED_BYTES)));
   }
 
   private moveTo(size: number): void {

@@ -26,6 +26,8 @@ export const ERR_ALL_GROUPS =
 export const ERR_FOREIGN_KEY = "ERR Script attempted to access a non local key in a cluster node";
 export const ERR_TOO_LARGE =
   "ERR The effects of this command exceed a limit (16 MiB for one value, 1 GiB for all of them). Nothing was changed. Split it into smaller commands";
+export const ERR_REPLY_TOO_LARGE =
+  "ERR The reply of a write, a script or a transaction waits in memory, and this one exceeds the limit of 2 GiB. Nothing was changed. Read large values with commands of their own";
 /** Redis's code for a full memory. Clients know it, and it stands for the same commands: those that add data. */
 export const ERR_DISK_IS_SHORT =
   "OOM command not allowed when the leader has less free disk space than 'min-free-disk'. Delete data or enlarge the disk";

@@ -43,6 +43,10 @@ const secondsFromNow: Maker = ({ random }) => String(Math.floor(Date.now() / 100
 const offset: Maker = ({ mayBeVeryLarge, random }) =>
   String(mayBeVeryLarge && random.chance(0.02) ? random.below(FAR_OFFSET) : random.below(500));
 
+/** A negative count allows repetition, which multiplies the size of large elements. */
+const draws: Maker = ({ mayBeVeryLarge, random }) =>
+  String(random.between(mayBeVeryLarge ? -10 : -2000, 1000));
+
 /** An id above those of all entries. */
 const newEntryId: Maker = () => String(Date.now());
 /** There is one group, so that most commands find it. */
@@ -148,6 +152,9 @@ const BY_NAME: Readonly<Record<string, Maker>> = {
   "command-name": ({ facts, random }) => random.pick(facts.commandNames),
   "config|set:value": ({ facts, words }) => facts.settings.get(String(words.at(-1))) ?? "",
   count: between(1, 1000),
+  "hrandfield:count": draws,
+  "srandmember:count": draws,
+  "zrandmember:count": draws,
   cursor: () => "0",
   db: database,
   "destination-db": database,
@@ -193,7 +200,9 @@ const BY_TYPE: Readonly<Record<string, Maker>> = {
     if (random.chance(0.02)) return random.pick(["9223372036854775807", "-9223372036854775808"]);
     return String(random.between(-100, 1000));
   },
-  pattern: oneOf("*", "string:*", "*[0-3]", "c?annel:*", "nothing"),
+  // A long SORT in a transaction would hold gigabytes of very large strings in its reply.
+  pattern: ({ mayBeVeryLarge, random }) =>
+    random.pick(["*", mayBeVeryLarge ? "string:*" : "light:string:*", "*[0-3]", "c?annel:*", "nothing"]),
   string: ({ mayBeVeryLarge, payloads, random }) => payloads.value(random, mayBeVeryLarge),
   "unix-time": secondsFromNow,
 };

@@ -60,3 +60,7 @@ test("a shuffle keeps all items, and forked generators draw different numbers", 
   const draws = [left, right, random].map((generator) => generator.bytes(8).toString("hex"));
   expect(new Set(draws).size).toBe(3);
 });
+
+test("a range of more than 32 bits is refused", () => {
+  expect(() => new SeededRandom(1).below(2 ** 32 + 1)).toThrow(RangeError);
+});

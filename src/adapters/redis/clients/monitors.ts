@@ -33,6 +33,13 @@ const ESCAPES: Readonly<Record<number, string>> = {
   0x22: '\\"',
   0x5c: "\\\\",
 };
+/** How each byte is shown. */
+const SHOWN = Array.from({ length: 256 }, (_, byte) => {
+  const isPrintable = byte >= 0x20 && byte < 0x7f;
+  const hex = `\\x${byte.toString(16).padStart(2, "0")}`;
+  return ESCAPES[byte] ?? (isPrintable ? String.fromCharCode(byte) : hex);
+});
+const LONGEST_ESCAPE = 4;
 const PLAIN = /^[ !#-[\]-~]*$/;
 /** Longer arguments are cut to this length. */
 const SHOWN_BYTES = 1024 * 1024;
@@ -135,11 +142,12 @@ function quoted(args: Arguments, index: number): string {
   const end = Math.min(args.end(index), start + SHOWN_BYTES);
   const text = args.buffer.toString("latin1", start, end);
   if (PLAIN.test(text)) return `"${text}"`;
-  let shown = "";
+  // Appending to a string would take half a second for each megabyte.
+  const shown = Buffer.allocUnsafe(LONGEST_ESCAPE * text.length);
+  let length = 0;
   for (let i = 0; i < text.length; i++) {
-    const byte = text.charCodeAt(i);
-    const isPrintable = byte >= 0x20 && byte < 0x7f;
-    shown += ESCAPES[byte] ?? (isPrintable ? text.charAt(i) : `\\x${byte.toString(16).padStart(2, "0")}`);
+    const escape = SHOWN[text.charCodeAt(i)]!;
+    for (let at = 0; at < escape.length; at++) shown[length++] = escape.charCodeAt(at);
   }
-  return `"${shown}"`;
+  return `"${shown.toString("latin1", 0, length)}"`;
 }

@@ -1,13 +1,15 @@
 // Commands such as DEL and HMGET take any number of keys or names. Half a million would stop the node for a second, and the other
 // nodes would elect a new leader. So a very long list is worked through in parts.
 import { assert } from "../../../base/index";
+import type { ByteString } from "../../../base/index";
 import { loaded, notReady } from "../../../kv/index";
 import type { NotReady, Steps } from "../../../kv/index";
 import type { CommandContext } from "../table/context";
+import type { Pace } from "./pace";
 
 /** Up to this many arguments are handled in one turn. Reading in parts is slower (perf-reports/rows.md). */
 export const MAX_ARGUMENTS_AT_ONCE = 10_000;
-const ARGUMENTS_A_PART = 250;
+export const ARGUMENTS_A_PART = 250;
 
 export const ITEMS_A_STEP = 1000;
 
@@ -21,6 +23,18 @@ export function* eachInSteps<T>(items: readonly T[], visit: (item: T, at: number
   for (let at = 0; at < items.length; at++) {
     visit(items[at]!, at);
     if (isPauseDue(at)) yield "pause";
+  }
+}
+
+/** The same for texts, which may be long. */
+export function* eachTextInSteps(
+  texts: readonly ByteString[],
+  pace: Pace,
+  visit: (text: ByteString) => void,
+): Steps {
+  for (const text of texts) {
+    visit(text);
+    if (pace.isSpentByItem(text.length)) yield "pause";
   }
 }
 

@@ -3,6 +3,9 @@
 /** About a millisecond of copying. */
 export const STEP_BYTES = 1024 * 1024;
 
+/** An item of a reply costs about as much as copying this many bytes. */
+const ITEM_BYTES = 1024;
+
 export class Pace {
   private bytes = 0;
 
@@ -12,5 +15,10 @@ export class Pace {
     if (this.bytes < STEP_BYTES) return false;
     this.bytes = 0;
     return true;
+  }
+
+  /** Adds an item of this size. A thousand short items are a step, and so is one long item. */
+  isSpentByItem(bytes: number): boolean {
+    return this.isSpent(ITEM_BYTES + bytes);
   }
 }

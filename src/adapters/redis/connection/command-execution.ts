@@ -19,6 +19,7 @@ import type { Arguments } from "../../../resp/index";
 import { auditAnswered, auditQueued } from "../access/command-audit";
 import {
   ERR_NOT_PROPOSED,
+  ERR_REPLY_TOO_LARGE,
   ERR_READ_ONLY_SHARD,
   ERR_TOO_LARGE,
   ERR_TRANSACTION_TOO_LARGE,
@@ -32,7 +33,7 @@ import { ALL_GROUPS } from "./command-site";
 import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
 import { missKeysAhead } from "./keys-ahead";
-import { readLong, readOverGroups, runLocally, writeLong } from "./long-forms";
+import { readLong, readOverGroups, replyTooLarge, runLocally, writeLong } from "./long-forms";
 import { writesReadOnly } from "./read-only";
 import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
@@ -270,8 +271,9 @@ export class CommandExecution {
       }
       if (outcome === notReady) return this.evaluateLoaded(command, attempt + 1, evaluator);
       evaluator.abandon();
+      const isRead = command.isRead || definition.onlyReads?.(connection.args) === true;
       // A transaction over several groups has no snapshot, but nothing else runs on its evaluator.
-      if (command.isRead && !this.isSpanning) this.readLong(command, evaluator);
+      if (isRead && !this.isSpanning) this.readLong(command, evaluator);
       else this.writeLong(command, evaluator);
       return;
     }
@@ -420,6 +422,7 @@ export class CommandExecution {
     if (!connection.replies.takeBack()) return;
     if (sequence === effectsTooLarge)
       this.ended(command, this.isSpanning ? ERR_TRANSACTION_TOO_LARGE : ERR_TOO_LARGE);
+    else if (sequence === replyTooLarge) this.ended(command, ERR_REPLY_TOO_LARGE);
     else if (this.mayRunAgain(command)) this.forwarding.runWhenLed(command);
     else this.notRun(command);
   }

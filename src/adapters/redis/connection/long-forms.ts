@@ -11,6 +11,9 @@ import type { ExecutingClient } from "./executing-client";
 
 type Done = (sequence: number) => void;
 
+/** Replaces the sequence of a long command that was taken back because of its reply. */
+export const replyTooLarge = -3;
+
 /** `isStale`: reads what this node has applied, although it does not lead. */
 export function readLong(
   client: ExecutingClient,
@@ -21,18 +24,24 @@ export function readLong(
 ): void {
   const overtaking = isStale ? undefined : watchForOvertaking(client, command, evaluator);
   let hasMoved = false;
+  let isTooLarge = false;
+  function* steps(): Steps {
+    // The replies to the calls of a script are not sent in parts.
+    isTooLarge = !(yield* withinReplyLimit(client, stepsOf(client, command)));
+  }
   const start = (reader: PinnedReader): Steps => {
     overtaking?.end();
     // The group may have given slots away while the read waited for its view. The view lacks the writes of their new owner.
     hasMoved = isStale ? !showsKeys(reader, client, command) : !ownsKeys(evaluator, client, command);
     if (hasMoved || overtaking?.hasHappened === true) return noSteps();
     client.reader = reader;
-    return stepsOf(client, command);
+    return steps();
   };
   const ended = (sequence: number): void => {
     overtaking?.end();
     client.reader = evaluator.session;
     if (hasMoved) return done(effectsNotProposed);
+    if (isTooLarge) return done(replyTooLarge);
     // A blocking command must not wait because its snapshot has no data: nobody would tell it of the changes since then.
     const isOvertaken = overtaking?.hasHappened === true || client.awaited !== undefined;
     client.awaited = undefined;
@@ -53,7 +62,7 @@ function watchForOvertaking(
   { locks }: Evaluator,
 ): Overtaking | undefined {
   if (placement.only !== undefined) return undefined;
-  const readsUnnamedKeys = spec.group === "scripting" || spec.name === "sort_ro";
+  const readsUnnamedKeys = spec.group === "scripting" || spec.name.startsWith("sort");
   if (readsUnnamedKeys) return new Overtaking(locks, () => true);
   const keys = new Set(keyPositions(spec, args).map((at) => args.string(at)));
   return keys.size > 1 ? new Overtaking(locks, (key) => keys.has(key)) : undefined;
@@ -83,19 +92,21 @@ export function readOverGroups(client: ExecutingClient, command: Command, done: 
 }
 
 export function writeLong(client: ExecutingClient, command: Command, evaluator: Evaluator, done: Done): void {
-  let hasMoved = false;
+  /** Replaces the sequence if the write has not happened. */
+  let refusal: number | undefined;
   evaluator.longWrites.run(
     (session) => {
       // It may have waited behind the long write with which the group gave slots away.
-      hasMoved =
-        !ownsKeys(evaluator, client, command) || client.replyLog?.mayRun(command, evaluator) === false;
-      if (hasMoved) return noSteps();
+      if (!ownsKeys(evaluator, client, command) || client.replyLog?.mayRun(command, evaluator) === false) {
+        refusal = effectsNotProposed;
+        return noSteps();
+      }
       client.session = client.reader = session;
-      return signedSteps(client, command);
+      return signedSteps(client, command, () => (refusal = replyTooLarge));
     },
     (sequence) => {
       client.session = client.reader = evaluator.session;
-      done(hasMoved ? effectsNotProposed : sequence);
+      done(refusal ?? sequence);
     },
   );
 }
@@ -132,13 +143,25 @@ export function runLocally(client: ExecutingClient, steps: Steps, done: Done): v
   new StepRunner(scope, steps).advance();
 }
 
-function* signedSteps(client: ExecutingClient, command: Command): Steps {
-  yield* stepsOf(client, command);
+function* signedSteps(client: ExecutingClient, command: Command, replyIsTooLarge: () => void): Steps {
+  if (!(yield* withinReplyLimit(client, stepsOf(client, command)))) {
+    replyIsTooLarge();
+    return client.session.rollback();
+  }
   // A stand-in that was closed meanwhile has lost the reply, so it cannot log a receipt.
   if (client.reachesFar || (client.isClosed && client.replyLog?.hasTicket === true))
     return client.session.rollback();
   if (client.author !== undefined) client.session.sign(client.author);
   client.replyLog?.evaluated(command, client.session);
+}
+
+/** Ends the steps early if their reply grows too long, and then returns false. */
+function* withinReplyLimit({ reply, server }: ExecutingClient, steps: Steps): Steps<boolean> {
+  for (const request of steps) {
+    if (reply.length > server.settings.maxHeldReplyBytes) return false;
+    yield request;
+  }
+  return true;
 }
 
 function stepsOf(client: ExecutingClient, command: Command): Steps {

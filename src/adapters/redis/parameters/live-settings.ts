@@ -30,6 +30,8 @@ export class LiveSettings {
   outputLimitBytes = 16 * MiB;
   /** The most memory that the result of a command such as ZUNION may take, because it is sorted in memory. */
   maxResultBytes = 512 * MiB;
+  /** The longest reply that is not sent in parts. It is held in one buffer, and a buffer has at most 4 GiB. */
+  maxHeldReplyBytes = 2048 * MiB;
   readonly outputBufferLimits: Record<ClientClass, OutputBufferLimit> = {
     normal: { hardBytes: 0, softBytes: 0, softSeconds: 0 },
     replica: { hardBytes: 256 * MiB, softBytes: 64 * MiB, softSeconds: 60 },

@@ -201,7 +201,7 @@ function observationParameters(settings: LiveSettings, listener: ParameterListen
 
 function percentiles(text: string): Judged<readonly number[]> {
   const words = text === "" ? [] : text.split(" ");
-  const values = words.map((word) => (/^[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)$/.test(word) ? Number(word) : NaN));
+  const values = words.map((word) => (/^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)$/.test(word) ? Number(word) : NaN));
   if (values.some(Number.isNaN)) return { problem: "Invalid latency-tracking-info-percentiles parameters" };
   if (values.some((value) => value < 0 || value > 100)) {
     return { problem: "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]" };

@@ -7,6 +7,7 @@ import {
   ERR_DISKS_ARE_SHORT,
   ERR_DISK_IS_SHORT,
   ERR_NOT_PROPOSED,
+  ERR_REPLY_TOO_LARGE,
   ERR_TOO_LARGE,
   ERR_TRANSACTION_TOO_LARGE,
 } from "../dispatch-errors";
@@ -40,6 +41,7 @@ const REASONS: ReadonlyMap<ByteString, FailureReason> = new Map([
   [busyWith("script"), "notRun"],
   [busyWith("function"), "notRun"],
   [ERR_TOO_LARGE, "tooLarge"],
+  [ERR_REPLY_TOO_LARGE, "tooLarge"],
   [ERR_TRANSACTION_TOO_LARGE, "tooLarge"],
 ]);
 

@@ -36,6 +36,8 @@ export interface EvaluatedFunction<Context> {
    * read everything that it needs before it changes anything.
    */
   readonly mayChangeHeld?: (args: Arguments) => boolean;
+  /** Whether a write command changes nothing with these arguments. Then it can be a long read, whose reply is sent in parts. */
+  readonly onlyReads?: (args: Arguments) => boolean;
   /** Is tried first, on any node. Returns true if it has run the command, which then needs no evaluation. */
   readonly withoutLeader?: (context: Context) => boolean;
   /** For commands over all keys. Replaces `run` if the keys belong to several groups, and receives a view of each group. */

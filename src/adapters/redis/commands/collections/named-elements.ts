@@ -59,6 +59,8 @@ export function contentsOf(
   reader: Reader,
   { database, key, header }: StoredValue,
   names: readonly ByteString[],
+  /** The result may end early when its contents have this size. */
+  enoughBytes = Infinity,
 ): (ByteString | null)[] | NotReady {
   if (header.encoding === ValueEncoding.packed) {
     const elements = unpackElements(header.type, header.rest);
@@ -67,10 +69,16 @@ export function contentsOf(
   const prefix = elementsOf(database, key, header);
   const contents: (ByteString | null)[] = [];
   let isReady = true;
+  let bytes = 0;
   for (const name of names) {
     const content = contentBehind(reader, prefix, name);
-    if (content === notReady) isReady = false;
-    else contents.push(content);
+    if (content === notReady) {
+      isReady = false;
+      continue;
+    }
+    contents.push(content);
+    bytes += content?.length ?? 0;
+    if (bytes >= enoughBytes) break;
   }
   return isReady ? contents : notReady;
 }

@@ -7,6 +7,7 @@ import type { CommandContext, CommandSpec } from "../../table/context";
 import { contentOf } from "../collections/named-elements";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
 import { randomCountOf } from "../collections/random-count";
+import { Pace } from "../pace";
 import { countedHash } from "./hash-access";
 
 /** Redis refuses more pairs than this, because a reply could not count them. */
@@ -44,11 +45,12 @@ function* hrandfield(context: CommandContext): Steps {
   };
   if (count >= 0) return yield* eachOfRandomElements(reader, hash, fields, connection.random, write);
   const lottery = new ElementLottery(reader, hash, connection.random);
+  const pace = new Pace();
   for (let i = 1; i <= fields; i++) {
     const field = yield* lottery.draw();
     const value = withValues ? yield* loaded(() => contentOf(reader, hash, field)) : "";
     write(field, value ?? "");
-    if (i % FIELDS_A_TURN === 0) yield "pause";
+    if (pace.isSpentByItem(field.length + (value?.length ?? 0))) yield "pause";
   }
 }
 

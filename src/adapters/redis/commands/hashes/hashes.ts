@@ -2,7 +2,7 @@
 //
 // Their cost depends on the number of given fields, not on the size of the hash. Deleting the last field deletes the key.
 import type { ByteString } from "../../../../base/index";
-import { ELEMENT_MAX_BYTES, counted, notReady } from "../../../../kv/index";
+import { ELEMENT_MAX_BYTES, counted, loaded, notReady } from "../../../../kv/index";
 import type { FieldEditor, LiveHash, NotReady, Steps } from "../../../../kv/index";
 import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import { ERR_TOO_LARGE, wrongArity } from "../../dispatch-errors";
@@ -13,7 +13,8 @@ import { refusesNames } from "../collections/long-names";
 import { contentOf, contentsOf } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
-import { eachPart } from "../many-arguments";
+import { ARGUMENTS_A_PART, MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
+import { STEP_BYTES } from "../pace";
 import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 
 /** Puts the pairs of field and value in the arguments. Then calls `done` with the number of new fields. */
@@ -94,16 +95,40 @@ function hmget(context: CommandContext): void | NotReady | Steps {
   });
   if (hash === notReady) return notReady;
   if (hash === undefined) return;
-  return eachPart(context, 2, (from, to): void | NotReady => {
-    const fields = Array.from({ length: to - from }, (_, i) => args.string(from + i));
-    const values = contentsOf(hash.reader, hash, fields);
-    if (values === notReady) return notReady;
-    if (from === 2) reply.array(args.count - 2);
-    for (const value of values) {
-      if (value === null) reply.null();
-      else reply.bulk(value);
-    }
-  });
+  if (args.count - 2 > MAX_ARGUMENTS_AT_ONCE) return valuesInParts(context, hash);
+  const values = someValues(context, hash, 2, args.count);
+  if (values === notReady) return notReady;
+  if (values.length < args.count - 2) return valuesInParts(context, hash);
+  reply.array(values.length);
+  replyValues(context, values);
+}
+
+function* valuesInParts(context: CommandContext, hash: LiveHash): Steps {
+  const { args, reply } = context;
+  yield "long";
+  reply.array(args.count - 2);
+  for (let from = 2; from < args.count;) {
+    const to = Math.min(args.count, from + ARGUMENTS_A_PART);
+    const values: Values = yield* loaded(() => someValues(context, hash, from, to));
+    replyValues(context, values);
+    from += values.length;
+    yield "pause";
+  }
+}
+
+type Values = readonly (ByteString | null)[];
+
+/** The values of the fields in the arguments [from, to). If they are large, only the first ones. */
+function someValues({ args }: CommandContext, hash: LiveHash, from: number, to: number): Values | NotReady {
+  const fields = Array.from({ length: to - from }, (_, i) => args.string(from + i));
+  return contentsOf(hash.reader, hash, fields, STEP_BYTES);
+}
+
+function replyValues({ reply }: CommandContext, values: Values): void {
+  for (const value of values) {
+    if (value === null) reply.null();
+    else reply.bulk(value);
+  }
 }
 
 function hexists(context: CommandContext): void | NotReady {

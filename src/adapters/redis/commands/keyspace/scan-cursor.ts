@@ -12,15 +12,17 @@ const HASHES = 0x1_0000_0000;
 export const CURSOR_END = SLOT_COUNT * HASHES;
 
 const UINT64_MAX = 2n ** 64n - 1n;
-const DIGITS = /^[+-]?[0-9]+$/;
+/** `BigInt` takes seconds for millions of digits. */
+const DIGITS = /^([+-]?)0*([0-9]{1,20})$/;
 
 /** Parses a cursor as C's strtoul does. Returns at most `end`, or undefined for an invalid cursor. */
 export function cursorOf(argument: ByteString, end: number): number | undefined {
   const zero = argument.indexOf("\0");
   const text = zero < 0 ? argument : argument.slice(0, zero);
   if (text === "0" || text === "") return 0;
-  if (!DIGITS.test(text)) return undefined;
-  let value = BigInt(text);
+  const [, sign, digits] = DIGITS.exec(text) ?? [];
+  if (digits === undefined) return undefined;
+  let value = BigInt(`${sign}${digits}`);
   if (value > UINT64_MAX || value < -UINT64_MAX) return undefined;
   if (value < 0n) value += UINT64_MAX + 1n;
   return value >= BigInt(end) ? end : Number(value);

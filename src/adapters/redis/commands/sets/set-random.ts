@@ -14,6 +14,7 @@ import { randomCountOf } from "../collections/random-count";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, lookUpCollection } from "../lookup";
+import { Pace } from "../pace";
 
 /** SPOP takes up to this many members from a prepared pool. */
 const MEMBERS_FROM_POOL = 100;
@@ -39,9 +40,11 @@ function* srandmember(context: CommandContext): Steps {
     );
   }
   const lottery = new ElementLottery(reader, set, connection.random);
+  const pace = new Pace();
   for (let i = 1; i <= members; i++) {
-    reply.bulk(yield* lottery.draw());
-    if (i % ELEMENTS_A_TURN === 0) yield "pause";
+    const member = yield* lottery.draw();
+    reply.bulk(member);
+    if (pace.isSpentByItem(member.length)) yield "pause";
   }
 }
 

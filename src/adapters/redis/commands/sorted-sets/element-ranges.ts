@@ -9,7 +9,7 @@
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
-import { floatOf } from "../../../../resp/index";
+import { floatOf, isDecimal } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_NOT_INTEGER, ERR_RANGE_MEMBER, ERR_RANGE_SCORE } from "../../errors";
 import { integerWithin } from "../integer-arguments";
@@ -69,7 +69,6 @@ function ranksBetween(lower: ByteString, upper: ByteString): ElementRange {
 }
 
 const LEADING_SPACE = /^[ \t-\r]+/;
-const DECIMAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 
 /** Like Redis, accepts what C's strtod accepts, up to the first zero byte. That includes no text at all, which is 0. */
 function scoreBound(text: ByteString): { score: number; isExclusive: boolean } | undefined {
@@ -79,7 +78,7 @@ function scoreBound(text: ByteString): { score: number; isExclusive: boolean } |
   if (number === "") return { score: 0, isExclusive };
   const trimmed = number.replace(LEADING_SPACE, "");
   // A number beyond the doubles is infinite or 0 here.
-  const score = DECIMAL.test(trimmed) ? Number(trimmed) : floatOf(trimmed);
+  const score = isDecimal(trimmed) ? Number(trimmed) : floatOf(trimmed);
   return score === undefined ? undefined : { score, isExclusive };
 }
 

@@ -8,6 +8,7 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
+import { Pace } from "../pace";
 import { replyCount, replyElements } from "./ranges";
 import { memberOf } from "./scores";
 import { ELEMENTS_A_TURN, readSortedSet } from "./sorted-set-view";
@@ -57,6 +58,7 @@ type Visitor = (elements: readonly ByteString[]) => void;
 /** Draws elements that may repeat. */
 function* drawn(set: SortedSetView, count: number, random: SeededRandom, visit: Visitor): Steps {
   for (let left = count; left > 0; left -= ELEMENTS_A_TURN) {
+    if (left < count) yield "pause";
     const length = Math.min(left, ELEMENTS_A_TURN);
     yield* eachAt(
       set,
@@ -78,20 +80,28 @@ function differentRanks(length: number, count: number, random: SeededRandom): nu
 
 /** Visits the elements with these ranks. */
 function* eachAt(set: SortedSetView, ranks: readonly number[], visit: Visitor): Steps {
-  for (let from = 0; from < ranks.length; from += ELEMENTS_A_TURN) {
+  for (let from = 0; from < ranks.length;) {
     if (from > 0) yield "pause";
     const some = ranks.slice(from, from + ELEMENTS_A_TURN);
-    visit(yield* loaded(() => elementsAt(set, some)));
+    const elements: ByteString[] = yield* loaded(() => elementsAt(set, some));
+    visit(elements);
+    from += elements.length;
   }
 }
 
+/** If the elements are large, only the first ones. */
 function elementsAt(set: SortedSetView, ranks: readonly number[]): ByteString[] | NotReady {
   const elements: ByteString[] = [];
+  const pace = new Pace();
   let isReady = true;
   for (const rank of ranks) {
     const found = set.slice(rank, rank + 1);
-    if (found === notReady) isReady = false;
-    else elements.push(found[0]!);
+    if (found === notReady) {
+      isReady = false;
+      continue;
+    }
+    elements.push(found[0]!);
+    if (pace.isSpent(found[0]!.length)) break;
   }
   return isReady ? elements : notReady;
 }

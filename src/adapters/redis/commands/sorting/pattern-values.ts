@@ -81,6 +81,10 @@ function valueOf(
   return header.encoding === ValueEncoding.inline ? header.rest : { database, key, header };
 }
 
+export function lengthOf(value: PatternValue): number {
+  return value === null ? 0 : typeof value === "string" ? value.length : value.header.length;
+}
+
 /** The whole text of a value; null if there is none. */
 export function* textOfValue({ reader }: CommandContext, value: PatternValue): Steps<ByteString | null> {
   if (value === null || typeof value === "string") return value;

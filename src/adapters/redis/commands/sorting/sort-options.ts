@@ -27,11 +27,11 @@ export interface DeniedLookups {
   readonly get: string;
 }
 
-/** Returns the error to reply with if the options are wrong. */
+/** Returns the error to reply with if the options are wrong. `denied` is called only for options that look up other keys. */
 export function sortOptionsOf(
   args: Arguments,
   mayStore: boolean,
-  denied: DeniedLookups | undefined,
+  denied: () => DeniedLookups | undefined,
 ): SortOptions | string {
   const options: SortOptions = {
     isDescending: false,
@@ -58,9 +58,11 @@ export function sortOptionsOf(
     else if (left >= 1 && args.isWord(i, "BY")) {
       options.by = new KeyPattern(pattern(++i));
       if (!options.by.hasAsterisk) options.keepsOrder = true;
-      else if (denied !== undefined) return denied.by;
+      const error = options.by.hasAsterisk ? denied()?.by : undefined;
+      if (error !== undefined) return error;
     } else if (left >= 1 && args.isWord(i, "GET")) {
-      if (denied !== undefined) return denied.get;
+      const error = denied()?.get;
+      if (error !== undefined) return error;
       options.get.push(new KeyPattern(pattern(++i)));
     } else return ERR_SYNTAX;
   }

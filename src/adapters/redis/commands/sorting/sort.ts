@@ -19,10 +19,11 @@ import type { StoredValue } from "../collections/collection-type";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { storeList } from "../lists/list-builder";
 import { countLookup } from "../lookup";
-import { MemberPace } from "../sorted-sets/result-order";
+import { eachTextInSteps } from "../many-arguments";
+import { Pace } from "../pace";
 import { ResultSize } from "../sorted-sets/result-size";
 import { replyWithString } from "../strings/string-chunks";
-import { columnsOf, textOfValue } from "./pattern-values";
+import { columnsOf, lengthOf, textOfValue } from "./pattern-values";
 import { sortKeys, sortOptionsOf } from "./sort-options";
 import type { DeniedLookups, SortOptions } from "./sort-options";
 import { inOrder } from "./sort-order";
@@ -36,8 +37,12 @@ const WITHOUT_RIGHTS = { by: ERR_SORT_BY_DENIED, get: ERR_SORT_GET_DENIED } as c
 
 /** BY and GET can name any key. So they need the right to read all of them, and all of them in the same group. */
 function deniedLookups({ connection, server }: CommandContext, name: string): DeniedLookups | undefined {
-  const isFar = connection.placement.only === undefined;
-  if (server.settings.clusterMode || (isFar && !reachFar(connection))) return IN_CLUSTER_MODE;
+  if (server.settings.clusterMode) return IN_CLUSTER_MODE;
+  if (connection.placement.only === undefined) {
+    // If a transaction can run the command again, this error is taken back.
+    reachFar(connection);
+    return IN_CLUSTER_MODE;
+  }
   return mayReadAllKeys(connection.user, name) ? undefined : WITHOUT_RIGHTS;
 }
 
@@ -45,7 +50,7 @@ function sorting(mayStore: boolean): (context: CommandContext) => Steps {
   const name = mayStore ? "sort" : "sort_ro";
   return function* (context) {
     const { args, connection, reader, reply } = context;
-    const options = sortOptionsOf(args, mayStore, deniedLookups(context, name));
+    const options = sortOptionsOf(args, mayStore, () => deniedLookups(context, name));
     if (typeof options === "string") return reply.error(options);
     const database = reader.database(connection.database);
     const key = args.string(1);
@@ -99,13 +104,13 @@ function* sortedElements(
 
 function* show(context: CommandContext, elements: readonly ByteString[], { get }: SortOptions): Steps {
   const { reader, reply } = context;
-  const pace = new MemberPace();
+  const pace = new Pace();
   reply.array(elements.length * Math.max(get.length, 1));
   for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
     if (from > 0) yield "pause";
     const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
     if (get.length === 0) {
-      for (const element of some) reply.bulk(element);
+      yield* eachTextInSteps(some, pace, (element) => reply.bulk(element));
       continue;
     }
     const columns = yield* columnsOf(context, get, some);
@@ -115,8 +120,8 @@ function* show(context: CommandContext, elements: readonly ByteString[], { get }
         if (value === null) reply.null();
         else if (typeof value === "string") reply.bulk(value);
         else yield* replyWithString(reader, reply, value, 0, value.header.length);
+        if (pace.isSpentByItem(lengthOf(value))) yield "pause";
       }
-      if (pace.isSpent(columns.length)) yield "pause";
     }
   }
 }
@@ -128,14 +133,17 @@ function store(
   target: ByteString,
 ): Steps {
   return storeList(context, target, "sortstore", function* (builder) {
+    const pace = new Pace();
     for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
       const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
-      if (get.length === 0) for (const element of some) builder.add(element);
-      const columns = yield* columnsOf(context, get, some);
+      const columns = get.length === 0 ? [some] : yield* columnsOf(context, get, some);
       for (let i = 0; i < some.length; i++) {
-        for (const values of columns) builder.add((yield* textOfValue(context, values[i]!)) ?? "");
+        for (const values of columns) {
+          const text = (yield* textOfValue(context, values[i]!)) ?? "";
+          builder.add(text);
+          if (pace.isSpentByItem(text.length)) yield "stage";
+        }
       }
-      if (builder.length > ELEMENTS_A_TURN) yield "stage";
     }
   });
 }
@@ -168,7 +176,7 @@ export const SORT_COMMANDS: readonly CommandSpec[] = [
     categories: ["write", "set", "sortedset", "list", "slow", "dangerous"],
     since: "1.0.0",
     group: "generic",
-    function: { kind: "evaluated", run: sorting(true) },
+    function: { kind: "evaluated", run: sorting(true), onlyReads: (args) => sortKeys(args, 0).length === 1 },
   },
   {
     name: "sort_ro",

@@ -73,19 +73,24 @@ function range(isReversed: boolean): CommandFunction {
   };
 }
 
-/** Replies with the entries whose ranks are in [from, to). */
+/** Replies with the entries whose ranks are in [from, to). Returns their size. */
 export function* replyEntries(
   { reply }: CommandContext,
   stream: ListView,
   from: number,
   to: number,
   isReversed = false,
-): Steps {
+): Steps<number> {
   if (to - from > ELEMENTS_A_TURN) yield "long";
   reply.array(to - from);
+  let bytes = 0;
   yield* stream.eachPage(from, to, isReversed, (entries) => {
-    for (const entry of entries) replyEntry(reply, entry);
+    for (const entry of entries) {
+      replyEntry(reply, entry);
+      bytes += entry.length;
+    }
   });
+  return bytes;
 }
 
 const READS = {

@@ -7,6 +7,7 @@ import type { CommandContext, CommandSpec } from "../../table/context";
 import { awaitData, isPassedOver } from "../blocking";
 import { loadHeaders, pauseForHeaders } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
+import { Pace } from "../pace";
 import { replyEntries } from "./ranges";
 import { readKeys, readOptionsOf } from "./read-options";
 import type { ReadOptions } from "./read-options";
@@ -73,10 +74,11 @@ function* xread(context: CommandContext): Steps {
   }
   if (found.length > 0) {
     replyStreams(context, found.length);
+    const pace = new Pace();
     for (const { keyAt, stream, from } of found) {
-      if (isPauseDue(keyAt)) yield "pause";
       replyKey(context, keyAt);
-      yield* replyEntries(context, stream, from, Math.min(stream.length, from + options.count));
+      const bytes = yield* replyEntries(context, stream, from, Math.min(stream.length, from + options.count));
+      if (pace.isSpentByItem(bytes)) yield "pause";
     }
     return;
   }

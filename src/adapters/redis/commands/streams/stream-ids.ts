@@ -128,7 +128,7 @@ export function rangeEndOf(text: ByteString, isStart: boolean): StreamId | typeo
 
 /** Redis accepts a plus sign, spaces before the number, and zeros. */
 function parseU64(text: ByteString): ByteString | undefined {
-  const digits = /^[\t-\r ]*\+?(\d+)$/.exec(text)?.[1];
+  const digits = /^[\t-\r ]*\+?0*(\d{1,20})$/.exec(text)?.[1];
   if (digits === undefined) return undefined;
   if (digits.length <= SAFE_DIGITS) return u64String(Number(digits));
   const value = BigInt(digits);

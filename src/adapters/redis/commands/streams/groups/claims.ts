@@ -15,7 +15,8 @@ import {
 import type { CommandContext, CommandSpec } from "../../../table/context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
-import { eachInSteps, isPauseDue } from "../../many-arguments";
+import { eachInSteps, eachTextInSteps, isPauseDue } from "../../many-arguments";
+import { Pace } from "../../pace";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf, replyEntry } from "../stream-view";
@@ -115,7 +116,9 @@ function* claim(
 
 function* replyClaimed({ reply }: CommandContext, entries: readonly ByteString[], isIdOnly: boolean): Steps {
   reply.array(entries.length);
-  yield* eachInSteps(entries, (entry) => (isIdOnly ? reply.bulk(idText(entry)) : replyEntry(reply, entry)));
+  yield* eachTextInSteps(entries, new Pace(), (entry) =>
+    isIdOnly ? reply.bulk(idText(entry)) : replyEntry(reply, entry),
+  );
 }
 
 /** XCLAIM key group consumer min-idle-time id [id …] [options] */
@@ -133,7 +136,8 @@ function* xclaim(context: CommandContext): Steps {
   let hasChanged = options.lastId > group.lastId;
   if (hasChanged) group.moveTo(options.lastId, group.entriesRead);
   const claimed: ByteString[] = [];
-  for (const [at, id] of options.ids.entries()) {
+  const pace = new Pace();
+  for (const id of options.ids) {
     const entry = yield* loaded(() => entryOf(stream, id));
     const old = yield* loaded(() => pending.of(id));
     if (entry === undefined) {
@@ -146,7 +150,7 @@ function* xclaim(context: CommandContext): Steps {
       claimed.push(entry);
       hasChanged = true;
     }
-    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+    if (pace.isSpentByItem(entry?.length ?? 0)) yield "pause";
   }
   if (hasChanged) group.save();
   yield* replyClaimed(context, claimed, options.isIdOnly);

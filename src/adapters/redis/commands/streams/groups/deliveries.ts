@@ -15,7 +15,8 @@ import type { CommandContext, CommandSpec } from "../../../table/context";
 import { awaitData, isPassedOver } from "../../blocking";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
-import { eachInSteps, isPauseDue } from "../../many-arguments";
+import { eachInSteps, eachTextInSteps, isPauseDue } from "../../many-arguments";
+import { Pace } from "../../pace";
 import { rankBehind } from "../ranges";
 import { readKeys, readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
@@ -88,12 +89,13 @@ function* xreadgroup(context: CommandContext): Steps {
   if (sources === undefined) return;
   const isLong = sources.some(({ stream }) => Math.min(stream.length, options.count) > ELEMENTS_A_TURN);
   if (isLong) yield "long";
+  const pace = new Pace();
   const found: { keyAt: number; entries: ByteString[] }[] = [];
   for (const source of sources) {
     const { keyAt, stream, group, after } = source;
     if (isPauseDue(keyAt)) yield "pause";
     if (after !== NEW_ENTRIES) {
-      found.push({ keyAt, entries: yield* pendingOf(context, source, options) });
+      found.push({ keyAt, entries: yield* pendingOf(context, source, options, pace) });
       continue;
     }
     const from = yield* loaded(() => rankBehind(stream, group.lastId));
@@ -105,7 +107,7 @@ function* xreadgroup(context: CommandContext): Steps {
   for (const { keyAt, entries } of found) {
     replyKey(context, keyAt);
     reply.array(entries.length);
-    yield* eachInSteps(entries, (entry) => replyDelivered(reply, entry));
+    yield* eachTextInSteps(entries, pace, (entry) => replyDelivered(reply, entry));
     if (isPauseDue(keyAt)) yield "pause";
   }
 }
@@ -158,20 +160,21 @@ function* pendingOf(
   context: CommandContext,
   { stream, group, after }: Source,
   options: ReadOptions,
+  pace: Pace,
 ): Steps<ByteString[]> {
   const { nowMs } = context.session;
   const { pending } = group;
   const consumer = yield* loaded(() => seeConsumer(context, group, options.consumer));
   const ids = yield* pendingIds(group, consumer.number, after, options.count);
   const entries: ByteString[] = [];
-  for (const [at, id] of ids.entries()) {
+  for (const id of ids) {
     const entry = yield* loaded(() => entryOf(stream, id));
     entries.push(entry ?? id);
     if (entry !== undefined) {
       const old = yield* loaded(() => pending.of(id));
       yield* loaded(() => pending.put({ ...old!, atMs: nowMs, count: old!.count + 1 }, old));
     }
-    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+    if (pace.isSpentByItem(entry?.length ?? 0)) yield "pause";
   }
   if (ids.length > 0) group.serve(options.consumer);
   return entries;
