@@ -183,6 +183,7 @@ test("every error text of the sources is asserted", () => {
       "cluster/failover",
       "cluster/sentinel",
       "connection/rare-errors",
+      "connection/large-replies",
     ],
     ...["commands/collections/stream-groups", "commands/keys/serialization", "commands/server/scripts"],
     ...[

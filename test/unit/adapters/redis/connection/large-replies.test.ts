@@ -8,6 +8,8 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 const VALUE = "v".repeat(512 * KIB);
 const TIMES = 40;
+const TOO_LARGE =
+  "ERR The reply of a write, a script or a transaction waits in memory, and this one exceeds the limit of 2 GiB. Nothing was changed. Read large values with commands of their own";
 
 const repeated = (...words: string[]): string[] => Array.from({ length: TIMES }, () => words).flat();
 
@@ -111,7 +113,7 @@ test("a transaction whose reply exceeds the limit is refused, and changes nothin
       .pipeline(["MULTI"], ["INCR", "n"], ...new Array<string[]>(gets).fill(["GET", "large"]), ["EXEC"])
       .at(-1);
   expect(transaction(2)).toHaveLength(3);
-  expect(String(transaction(4)).slice(0, 200)).toMatch(/^ERR The reply of a write.* Nothing was changed/);
+  expect(String(transaction(4)).slice(0, 200)).toBe(TOO_LARGE);
   expect(client.pipeline(["GET", "n"], ["INCR", "n"])).toEqual(["1", 2]);
 });
 
@@ -121,7 +123,7 @@ test("a script that only reads is refused if the reply to one of its calls excee
   client.call("SADD", "set", VALUE);
   slowDown(node);
   const script = "return #redis.call('SRANDMEMBER', KEYS[1], ARGV[1])";
-  expect(client.call("EVAL_RO", script, 1, "set", -TIMES)).toMatch(/^ERR The reply of a write, a script/);
+  expect(client.call("EVAL_RO", script, 1, "set", -TIMES)).toBe(TOO_LARGE);
   expect(client.call("EVAL_RO", script, 1, "set", -5)).toBe(5);
 });
 
