@@ -10,8 +10,8 @@ import { runProgram, say } from "../command-line";
 import type { GivenOptions, ProgramHelp } from "../command-line";
 import { GeneratorProcess, WORKLOAD_NAMES, workloads } from "../load/index";
 import type { LoadSpec } from "../load/index";
-import { diskDirectory } from "../measure/index";
-import { ServerProcess, serverKinds } from "../servers/index";
+import { PageCacheDropper, diskDirectory } from "../measure/index";
+import { ServerProcess, serverKinds, withSmallCaches } from "../servers/index";
 import { flameGraph } from "./flame-graph";
 import { costTable, costsOf } from "./parts";
 import { NAMES_OPTION, checkPerf, recorded, removeNames } from "./perf";
@@ -36,6 +36,10 @@ const help = {
     pipeline: { placeholder: "N", meaning: "requests in flight per connection", fallback: "1" },
     "value-bytes": { placeholder: "N", meaning: "size of values in bytes", fallback: "64" },
     keys: { placeholder: "N", meaning: "number of keys, written before the load", fallback: "100000" },
+    "cache-bytes": {
+      placeholder: "N",
+      meaning: "with perf: limits all caches together, and keeps the tables out of the page cache",
+    },
     seconds: { placeholder: "N", meaning: "recorded seconds of load", fallback: "10" },
     "warm-up-seconds": { placeholder: "N", meaning: "seconds of load before, not recorded", fallback: "2" },
     "call-graph": {
@@ -55,6 +59,7 @@ interface Profile {
   readonly warmUpSeconds: number;
   readonly callGraph: "fp" | "dwarf";
   readonly spec: LoadSpec;
+  readonly readsFromDisk: boolean;
   /** The output directory of this profile. */
   readonly out: string;
   /** The Node.js program that runs the server. */
@@ -78,6 +83,10 @@ async function flame(options: Options): Promise<number> {
   const seconds = options.number("seconds", 0.2, 3600);
   const warmUpSeconds = options.number("warm-up-seconds", 0, 600);
   const callGraph = options.choice("call-graph", ["fp", "dwarf"]);
+  const readsFromDisk = options.has("cache-bytes");
+  if (readsFromDisk && tool !== "perf") throw new BasaltError("USAGE", "--cache-bytes needs --tool perf.");
+  let { basalt } = serverKinds(ROOT);
+  if (readsFromDisk) basalt = withSmallCaches(basalt, options.integer("cache-bytes", 2 ** 21, 2 ** 36))!;
   const given = options.text("dir");
   const data = diskDirectory(given === undefined ? [tmpdir(), join(ROOT, "data-bench")] : [given]);
   const out = outputDirectory(options, tool, `${load.workload}-p${load.pipeline}-c${load.clients}`);
@@ -85,7 +94,6 @@ async function flame(options: Options): Promise<number> {
   const children = new Children();
   children.stopOnSignals();
   try {
-    const { basalt } = serverKinds(ROOT);
     const server = await children.started(ServerProcess.start(basalt, data.path, children.environment));
     const spec: LoadSpec = { ...load, distribution: "uniform", port: server.port };
     say(`writing ${keys} keys`);
@@ -96,7 +104,17 @@ async function flame(options: Options): Promise<number> {
     await server.kill();
     const serve = basalt.args(server.port, server.dataDir);
     const { program } = basalt;
-    const profile: Profile = { seconds, warmUpSeconds, callGraph, spec, out, program, serve, children };
+    const profile: Profile = {
+      seconds,
+      warmUpSeconds,
+      callGraph,
+      spec,
+      readsFromDisk,
+      out,
+      program,
+      serve,
+      children,
+    };
     await (tool === "0x" ? with0x(profile) : withPerf(profile));
   } finally {
     await children.stop();
@@ -135,6 +153,7 @@ async function withPerf(profile: Profile): Promise<void> {
   );
   const pid = await server.pid();
   if (pid === undefined) throw new BasaltError("PROFILE_FAILED", "The server under perf has exited.");
+  const dropper = profile.readsFromDisk ? await PageCacheDropper.start(pid) : undefined;
   try {
     const recording = { pids: [pid], callGraph, file: join(out, "perf.data"), root: ROOT };
     const { stacks, result } = await underLoad(children, spec, warmUpSeconds, (load) =>
@@ -147,6 +166,7 @@ async function withPerf(profile: Profile): Promise<void> {
     say(costTable(new Map([[spec.workload, costsOf(stacks, result)]])));
     say(`flame graph: ${join(out, "flame.svg")}; the folded stacks are in the same directory`);
   } finally {
+    await dropper?.stop();
     await children.ended(server);
     removeNames(pid);
   }

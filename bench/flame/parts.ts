@@ -15,13 +15,15 @@ const BY_STACK = [
   ["kernel: sends", /tcp_sendmsg_\[k\]/],
   ["kernel: files", /;(ext4_\w+|filemap_\w+|generic_fadvise)_\[k\]/],
   ["kernel: receives, wake-ups, other", /_\[k\]$/],
+  // Lua has no frame pointers, so its stacks do not reach the JavaScript code that has called it.
+  ["commands, Lua", /liblua|basalt::(ScriptState|RedisTable)/],
 ] as const;
 
 /** The first pattern that matches the path of a source file names its part. */
 const BY_FILE = [
   ["commands, Lua", /^adapters\/redis\/(commands|scripting)\//],
   ["transactions", /^(transactions|adapters\/redis\/connection\/spanning)\//],
-  ["forwarding, lanes", /^(peers|dispatch|adapters\/redis\/forwarding)\//],
+  ["forwarding, lanes", /^(peers|proto|dispatch|node\/cluster|adapters\/redis\/forwarding)\//],
   ["Redis protocol", /^(resp|adapters\/redis)\//],
   ["rows, batches", /^(kv|storage)\//],
   ["Raft", /^raft\//],
@@ -31,7 +33,7 @@ const REST = "Node, other";
 /** `base` only serves the other rooms. */
 const SOURCE_FILE = /src\/(?!base\/)(\S+\.js)/g;
 
-export const PARTS = [...[...BY_FILE, ...BY_STACK].map(([part]) => part), REST] as const;
+export const PARTS = [...new Set([...BY_FILE, ...BY_STACK].map(([part]) => part)), REST] as const;
 export type Part = (typeof PARTS)[number];
 
 export function partOf(stack: string): Part {

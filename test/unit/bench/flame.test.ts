@@ -76,6 +76,7 @@ test.each([
   [`${COMMAND};do_syscall_64_[k];tcp_sendmsg_[k];ip_output_[k]`, "kernel: sends"],
   ["node;do_syscall_64_[k];ep_poll_[k]", "kernel: receives, wake-ups, other"],
   ["basalt-log;do_syscall_64_[k];ext4_sync_file_[k]", "log thread"],
+  ["node;[liblua5.1.so.0.0.0]", "commands, Lua"],
   ["node;uv_run", "Node, other"],
 ])("the stack %s belongs to the part %s", (stack, part) => {
   expect(partOf(stack)).toBe(part);
