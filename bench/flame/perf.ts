@@ -23,7 +23,7 @@ export interface Recording {
   readonly root: string;
 }
 
-/** Throws an error that says what to do if perf is missing or not allowed. */
+/** Throws an error with a remedy if perf is missing or not allowed. */
 export function checkPerf(): void {
   const { status, stderr, error } = spawnSync("perf", ["record", "-o", "/dev/null", "--", "true"], {
     encoding: "utf8",

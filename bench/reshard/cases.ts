@@ -147,7 +147,7 @@ async function snapshot(place: Place, { bytes }: Sizes, nodes: 1 | 3): Promise<r
   return [{ title, value: seconds / joinSeconds, unit: "×", floor: 3, aim: 1.5, detail }];
 }
 
-/** The block cache keeps the indexes of replaced tables until it is full. A large one would hide what the move itself needs. */
+/** The block cache keeps the indexes of replaced tables until it is full. A large one would hide the memory of the move itself. */
 async function growth(usual: Place, { bytes, growthNodes }: Sizes): Promise<readonly Row[]> {
   const place = { ...usual, flags: ["--cache-bytes", String(GROWTH_CACHE_MIB * MIB)] };
   const small = await inSession(place, 1, bytes / 2, moveAll, growthNodes);

@@ -1,4 +1,4 @@
-// A script that runs the commands in its arguments, and what it means. Each argument is a step: a condition and a command, with commas
+// A script that runs the commands in its arguments, and its model. Each argument is a step: a condition and a command, with commas
 // between the words.
 //
 //   ALWAYS,HGET,h0,m1   THEN,SADD,e0,m1   ELSE,LPOP,l0
