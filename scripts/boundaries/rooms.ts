@@ -33,7 +33,17 @@ const TABLE: readonly Line[] = [
   { rooms: [room("base", "deterministic"), room("console", "free", "preact", "preact/hooks", "uplot")] },
   {
     rooms: [
-      room("config", "free", "node:buffer", "node:crypto", "node:fs", "node:net", "node:os", "smol-toml"),
+      room(
+        "config",
+        "free",
+        "node:buffer",
+        "node:crypto",
+        "node:fs",
+        "node:net",
+        "node:os",
+        "node:path",
+        "smol-toml",
+      ),
       room(
         "observability",
         "free",
@@ -100,7 +110,7 @@ const TABLE: readonly Line[] = [
       ),
     ],
   },
-  { rooms: [room("cli", "free", "node:*")] },
+  { rooms: [room("cli", "free", "node:*", "csv-parse", "@streamparser/json")] },
 ];
 
 export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>
