@@ -43,10 +43,14 @@ export const Level = {
   busySigns: 4,
   /** The GETs of many clients in one question to their leader. */
   quickReads: 4,
+  /** A time that is far ahead is set back, by a new era of the hybrid clocks. */
+  eras: 5,
+  /** A third node relays between two that cannot reach each other. Signs of life are frequent, so a silent link is given up soon. */
+  relays: 5,
 } as const;
 
 /** The highest level that this release can run. */
-export const HIGHEST_LEVEL = 4;
+export const HIGHEST_LEVEL = 5;
 
 export interface ClusterLevel {
   /** The level that the cluster has reached, as far as this node knows. It never falls. */
