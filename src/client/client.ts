@@ -1,6 +1,7 @@
 // The client: the router's calls, and the manager's below `manager`. It opens no connection before its first call, and needs no closing.
 import { Api, base64Of, queryString, segment } from "./api";
 import type { CallOptions } from "./api";
+import { defaultFetch } from "./default-fetch";
 import { Endpoints } from "./endpoints";
 import { BasaltError } from "./errors";
 import type { Fetch } from "./exchange";
@@ -42,7 +43,7 @@ export class Client {
   readonly #manager: Manager | undefined;
 
   constructor(options: ClientOptions) {
-    const { routers, managers, fetch = (url, init) => globalThis.fetch(url, init) } = options;
+    const { routers, managers, fetch = defaultFetch } = options;
     if (routers === undefined && managers === undefined)
       throw new TypeError("Give routers, managers or both.");
     const timeoutMs = checkedMs("timeoutMs", options.timeoutMs ?? TIMEOUT_MS, 1);
