@@ -18,7 +18,9 @@ const LOGIN_MS = 60_000;
 const MAX_OUTPUT_BYTES = 64 * 1024;
 /** The replies of this turn have not left yet, so a few bytes say nothing about the client. */
 const TURN_OUTPUT_BYTES = 1024;
-/** Strangers that hold memory: a part of a command, or unread replies. A login needs neither. */
+/** A login may arrive in parts. So many bytes of it do not count. */
+const LOGIN_BYTES = 1024;
+/** Strangers that hold memory: a longer part of a command, or unread replies. A login needs neither. */
 const MAX_HOLDING = 128;
 
 export class Strangers {
@@ -39,7 +41,8 @@ export class Strangers {
     if (!client.mustAuthenticate || client.isClosed) return this.forget(client);
     const outputBytes = client.replies.pendingBytes + client.socket.bufferedBytes;
     if (outputBytes > MAX_OUTPUT_BYTES) this.drop(client);
-    else if (outputBytes <= TURN_OUTPUT_BYTES && client.parser.pendingBytes === 0) this.holding.leave(client);
+    else if (outputBytes <= TURN_OUTPUT_BYTES && client.parser.pendingBytes <= LOGIN_BYTES)
+      this.holding.leave(client);
     else this.holding.enter(client, hostOf(client), MAX_HOLDING);
   }
 

@@ -1,9 +1,12 @@
-// Ends connections whose user was deleted, or has lost a channel that the client is subscribed to.
-import { allowsChannel } from "../access/permission";
-import type { User, UsersListener } from "../../../access/index";
+// Ends connections whose user was deleted. Rights are checked for each command, but some clients get data without sending one: subscribers,
+// monitors, and those that wait for data. Their connections also end when the user is disabled, or loses the right to that data.
+import { allowsChannel, denialOf } from "../access/permission";
+import type { User, UserRules, UsersListener } from "../../../access/index";
 import type { ClientContext, ServerContext } from "../table/context";
 
-type Server = Pick<ServerContext, "access" | "clients" | "subscriptions">;
+type Server = Pick<ServerContext, "access" | "clients" | "subscriptions" | "table">;
+
+const SUBSCRIBING = { channel: "subscribe", pattern: "psubscribe", shard: "ssubscribe" } as const;
 
 export class UserConnections implements UsersListener {
   constructor(private readonly server: Server) {}
@@ -16,11 +19,21 @@ export class UserConnections implements UsersListener {
     }
   }
 
-  changed(user: User): void {
-    if (user.allowsAll || this.server.subscriptions.isEmpty) return;
+  changed(user: User, before: UserRules): void {
+    const wasDisabled = before.isEnabled && !user.rules.isEnabled;
+    if (user.allowsAll && !wasDisabled) return;
     for (const client of this.clientsOf(user)) {
-      if (client.isSubscribed && !this.mayStaySubscribed(client)) client.finishAndClose();
+      const isListening = client.isSubscribed || client.isMonitor || waitsForData(client);
+      if (isListening && (wasDisabled || !this.mayListen(client))) client.finishAndClose();
     }
+  }
+
+  private mayListen(client: ClientContext): boolean {
+    const { user, args } = client;
+    if (client.isMonitor && !mayRun(user, "monitor")) return false;
+    if (client.isSubscribed && !this.mayStaySubscribed(client)) return false;
+    const awaiting = waitsForData(client) ? this.server.table.resolve(args) : undefined;
+    return awaiting === undefined || denialOf(user, awaiting, args) === undefined;
   }
 
   private *clientsOf(user: User): Iterable<ClientContext> {
@@ -33,7 +46,21 @@ export class UserConnections implements UsersListener {
     return (["channel", "pattern", "shard"] as const).every((kind) =>
       subscriptions
         .namesOf(kind, client)
-        .every((name) => selectors.some((selector) => allowsChannel(selector, name, kind === "pattern"))),
+        .every((name) =>
+          selectors.some(
+            (selector) =>
+              selector.commands.allows(SUBSCRIBING[kind], name) &&
+              allowsChannel(selector, name, kind === "pattern"),
+          ),
+        ),
     );
   }
+}
+
+function waitsForData({ unblock, isStandIn }: ClientContext): boolean {
+  return unblock !== undefined && !isStandIn;
+}
+
+function mayRun({ rules }: User, command: string): boolean {
+  return rules.selectors.some((selector) => selector.commands.allows(command, undefined));
 }

@@ -71,6 +71,26 @@ test("a client that may not use its channels any more is disconnected", () => {
   expect(clients.map(({ socket }) => socket.ended)).toEqual([false, true, false]);
 });
 
+test.each([
+  [["SUBSCRIBE", "news"], "-subscribe"],
+  [["PSUBSCRIBE", "news*"], "-@pubsub"],
+  [["MONITOR"], "-monitor"],
+  [["BLPOP", "jobs", "0"], "resetkeys"],
+  [["XREAD", "BLOCK", "0", "STREAMS", "events", "$"], "-@read"],
+])("%j ends when its user is disabled or deleted, and with the rule %s", (words, rule) => {
+  const endsAfter = (...change: string[]): boolean => {
+    const node = new RedisNode();
+    const [client, administrator] = [node.connect(), node.connect()];
+    administrator.call("ACL", "SETUSER", "ada", ...ALL);
+    client.call("AUTH", "ada", "");
+    client.send(words);
+    administrator.call("ACL", ...change);
+    return client.socket.ended;
+  };
+  expect(["-set", rule, "off"].map((each) => endsAfter("SETUSER", "ada", each))).toEqual([false, true, true]);
+  expect(endsAfter("DELUSER", "ada")).toBe(true);
+});
+
 test("CLIENT LIST shows users, and CLIENT KILL selects them", () => {
   const node = new RedisNode();
   const [client, administrator] = [node.connect(), node.connect()];

@@ -52,8 +52,15 @@ test("only some strangers may hold a part of a command, but many may connect and
   const node = new ConnectionNode({ limits, maxClients: 1000 });
   const [idle, holding] = [0, 1].map(() => Array.from({ length: 300 }, () => node.client()));
   for (const client of idle!) client.send("PING");
-  for (const client of holding!) client.sendBytes(Buffer.from("*9\r\n$16000\r\nabc"));
+  for (const client of holding!) client.sendBytes(Buffer.from(`*9\r\n$16000\r\n${"a".repeat(2000)}`));
   expect([open(idle!), open(holding!)]).toEqual([300, 128]);
+});
+
+test("300 logins may arrive in parts at once", () => {
+  const node = new ConnectionNode({ limits, maxClients: 1000 });
+  const clients = Array.from({ length: 300 }, () => node.client());
+  for (const client of clients) client.sendBytes(Buffer.from("*2\r\n$4\r\nAUTH\r\n"));
+  expect(open(clients)).toBe(300);
 });
 
 test("refused clients do not pile up", () => {
