@@ -21,7 +21,7 @@ export { DEFAULT_USER, User } from "./user";
 export { Users } from "./users";
 export type { UsersListener } from "./users";
 export { ApiLogin, namesThisMachine } from "./api-login";
-export { callerAddress } from "./forwarded";
+export { callerAddress, forwardedFor } from "./forwarded";
 export type { ApiAccess, DeniedCall, LoginFailure, LoginHeaders } from "./api-login";
 export { denialOfKey, denialOfRange } from "./api-rights";
 export {

@@ -47,6 +47,15 @@ export class WaitingRoom<T> {
     }
   }
 
+  /** Removes the connection that would be dropped last: the newest one of the host that has the fewest. */
+  takeBest(): T | undefined {
+    let fewest: Set<T> | undefined;
+    for (const ofHost of this.byHost.values()) if (ofHost.size < (fewest?.size ?? Infinity)) fewest = ofHost;
+    const newest = fewest && [...fewest].at(-1);
+    if (newest !== undefined) this.leave(newest);
+    return newest;
+  }
+
   [Symbol.iterator](): IterableIterator<T> {
     return this.hosts.keys();
   }

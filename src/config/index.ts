@@ -29,7 +29,6 @@ export {
   serverOptions,
 } from "./server-options";
 export type { LogLevel } from "./server-options";
-export { membersKind } from "./option-kinds";
 export type { PortSetting } from "./option-kinds";
 export { mirrorUrlOf } from "./mirror-url";
 export type { MirrorUrl } from "./mirror-url";

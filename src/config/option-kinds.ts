@@ -50,6 +50,21 @@ export const httpUrlKind: OptionKind<string> = {
   show: (value) => value,
 };
 
+/** The origins of web pages, divided by commas. They are kept as browsers send them. */
+export const originsKind: OptionKind<readonly string[]> = {
+  placeholder: "ORIGIN,…",
+  takesNumber: false,
+  parse(text) {
+    const given = text === "" ? [] : text.split(",").map((each) => each.trim());
+    return given.every((each) => /^https?:\/\/[^/?#@*]+\/?$/i.test(each) && URL.canParse(each))
+      ? { value: given.map((each) => new URL(each).origin) }
+      : {
+          expected: "origins without a path or a wildcard, such as https://app.example,http://localhost:3000",
+        };
+  },
+  show: (origins) => origins.join(),
+};
+
 /** Any text of at least one character. */
 export function textKind(placeholder: string): OptionKind<string> {
   return {

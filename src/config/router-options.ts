@@ -48,6 +48,7 @@ export const routerOptions = {
     ...given<PortSetting | undefined>(portKind, undefined, "port for Prometheus metrics, /health and /ready"),
     shownDefault: `${DEFAULT_METRICS_PORT}, if it is free`,
   },
+  metricsTls: serverOptions.metricsTls,
   zone: { ...serverOptions.zone, meaning: "eventual reads prefer replicas in this zone" },
   poolSize: given(integerKind(1, 10_000), 64, "most connections to a node for each shard"),
   maxClients: given(integerKind(1, 1_000_000), 10_000, "most connections of clients"),

@@ -8,6 +8,7 @@ import {
   httpUrlKind,
   integerKind,
   membersKind,
+  originsKind,
   passwordKind,
   portKind,
   secondsKind,
@@ -84,6 +85,13 @@ export const serverOptions = {
   }),
   kvPort: optionalPort("grpc", DEFAULT_KV_PORT, "port for gRPC clients of ordered keys"),
   dynamodbPort: optionalPort("dynamodb", DEFAULT_DYNAMODB_PORT, "port for DynamoDB clients"),
+  dynamodbOrigins: option<readonly string[]>({
+    kind: originsKind,
+    default: { value: [] },
+    shownDefault: "none",
+    meaning: "web pages that may call the DynamoDB port (CORS)",
+    owner: "dynamodb",
+  }),
   apiTls: option<"yes" | "no" | undefined>({
     kind: wordKind("yes", "no"),
     default: { value: undefined },
@@ -210,6 +218,12 @@ export const serverOptions = {
   routerPort: optionalPort("http", DEFAULT_ROUTER_PORT, "port for the router's HTTP API"),
   managerPort: optionalPort("http", DEFAULT_MANAGER_PORT, "port for the manager's HTTP API and the console"),
   routerMetricsPort: servedPort("observability", 9090, "port for Prometheus metrics, /health and /ready"),
+  metricsTls: option<"optional" | "required">({
+    kind: wordKind("optional", "required"),
+    default: { value: "optional" },
+    meaning: "TLS on that port; if required, plain HTTP gets only /health and /ready",
+    owner: "observability",
+  }),
   managerMetricsPort: optionalPort(
     "http",
     DEFAULT_MANAGER_METRICS_PORT,

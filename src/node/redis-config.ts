@@ -5,8 +5,8 @@
 // - The table `[redis]` of the configuration file sets Redis parameters at start.
 // - CONFIG REWRITE writes changed parameters back to that file.
 import { BasaltError, errorText } from "../base/index";
-import { membersKind, optionName, rewriteConfigFile, serverOptions } from "../config/index";
-import type { LogLevel, ServerConfig } from "../config/index";
+import { optionName, rewriteConfigFile, serverOptions } from "../config/index";
+import type { LogLevel, OptionTable, ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
 import {
   immutableParameter,
@@ -91,7 +91,8 @@ export function parametersOf(config: ServerConfig, logger: Logger): readonly Par
       .filter((key) => !WITH_PARAMETER.has(key))
       .map((key) => {
         const value = config[key as keyof typeof serverOptions];
-        return shown(optionName(key), typeof value === "object" ? membersKind.show(value) : value);
+        const { kind } = (serverOptions as OptionTable)[key]!;
+        return shown(optionName(key), typeof value === "object" ? kind.show(value) : value);
       }),
   ];
 }

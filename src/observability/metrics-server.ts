@@ -3,9 +3,12 @@
 //
 // Answers are small and come from memory. Slow clients are cut off by time limits, and the number of connections is
 // limited, so monitoring cannot harm the database.
+//
+// With certificates, the port speaks both TLS and plain HTTP, because many probes know only the latter.
 import { createServer } from "node:http";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import type { AddressInfo, Socket } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { createServer as createListener } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
 import { BasaltError, WaitingRoom, errorText } from "../base/index";
 import type { Metrics } from "./metrics";
 
@@ -25,6 +28,14 @@ export interface MetricsServerOptions {
   readonly probes: Probes;
   /** Further pages by path, as JSON. */
   readonly pages: Readonly<Record<string, () => object>>;
+  readonly tls?: MetricsTls | undefined;
+}
+
+interface MetricsTls {
+  /** Calls `ready` after the handshake, or `plain` if the client speaks no TLS. */
+  readonly handshakes: { begin(socket: Socket, ready: (secure: Socket) => void, plain: () => void): void };
+  /** Plain HTTP gets only the probes. */
+  readonly isRequired: boolean;
 }
 
 export interface MetricsServer {
@@ -50,9 +61,21 @@ export async function startMetricsServer(options: MetricsServerOptions): Promise
   server.timeout = REQUEST_TIMEOUT_MS;
   // Idle connections must not keep a health check out, or the node would be replaced.
   const connections = new WaitingRoom<Socket>((socket) => socket.destroy());
-  server.on("connection", (socket: Socket) => {
-    socket.once("close", () => connections.leave(socket));
+  const listener = createListener({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true }, (socket) => {
+    const timer = setTimeout(() => socket.destroy(), REQUEST_TIMEOUT_MS).unref();
+    socket.on("error", () => socket.destroy());
+    socket.once("close", () => {
+      clearTimeout(timer);
+      connections.leave(socket);
+    });
     connections.enter(socket, socket.remoteAddress ?? "", MAX_CONNECTIONS);
+    const serve = (stream: Socket): void => {
+      clearTimeout(timer);
+      server.emit("connection", stream);
+      stream.resume();
+    };
+    if (options.tls === undefined) serve(socket);
+    else options.tls.handshakes.begin(socket, serve, () => serve(socket));
   });
   const unanswered = new WeakMap<Socket, number>();
   server.on("request", (request, response) => {
@@ -66,19 +89,22 @@ export async function startMetricsServer(options: MetricsServerOptions): Promise
       else send(response, 500, "text/plain", `${errorText(error)}\n`);
     });
   });
-  await listen(server, options.host, options.port);
+  await listen(listener, options.host, options.port);
+  // Node enforces its time limits only from this event on.
+  server.emit("listening");
   return {
-    port: (server.address() as AddressInfo).port,
+    port: (listener.address() as AddressInfo).port,
     close: () =>
       new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
+        server.close();
+        listener.close(() => resolve());
+        connections.shrinkTo(0);
       }),
   };
 }
 
 async function answer(
-  { metrics, probes, pages }: MetricsServerOptions,
+  { metrics, probes, pages, tls }: MetricsServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -88,6 +114,8 @@ async function answer(
     return send(response, 405, "text/plain", "only GET and HEAD are allowed\n");
   }
   const [path = "/"] = (request.url ?? "/").split("?", 1);
+  if (tls?.isRequired === true && !("encrypted" in request.socket) && path !== "/health" && path !== "/ready")
+    return send(response, 403, "text/plain", "this page needs TLS; use https://\n");
   switch (path) {
     case "/metrics":
       return send(response, 200, metrics.contentType, await metrics.text());

@@ -12,12 +12,13 @@ import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
 import type { DiskReading, Node, NodeDisk } from "../node/index";
-import { startMetricsServer } from "../observability/index";
+import { startMetricsServer, MetricsServerOptions } from "../observability/index";
 import type { Logger, MetricsServer } from "../observability/index";
 import { OutputBlockPool } from "../resp/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
+import { metricsTlsOf } from "./api-ports/tls-handshakes";
 import { apiConnectionsWithin, clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadAskToJoin, loadNetwork } from "./grpc-network";
@@ -106,7 +107,11 @@ export async function startServer(
     await node.start();
     warnOfUnusedAccess(config, redis, logger);
     if (config.routerMetricsPort !== "off") {
-      metricsServer = await listenForMetrics(node, apis, mirror, config.host, config.routerMetricsPort);
+      metricsServer = await listenForMetrics(node, apis, mirror, {
+        host: config.host,
+        port: config.routerMetricsPort,
+        tls: metricsTlsOf(certificates, config.metricsTls),
+      });
       ports["routerMetrics"] = metricsServer.port;
     }
     if (config.redisPort !== "off") ports["redis"] = (await redis.listen(config.host, config.redisPort)).port;
@@ -231,8 +236,7 @@ function listenForMetrics(
   node: Node,
   apis: ApiPorts,
   mirror: CatalogMirror | undefined,
-  host: string,
-  port: number,
+  listener: Pick<MetricsServerOptions, "host" | "port" | "tls">,
 ): Promise<MetricsServer> {
   const { shards, redis, cluster } = node;
   const { raft: group, evaluator, sweeper } = shards.first;
@@ -242,8 +246,7 @@ function listenForMetrics(
   addMirrorMetrics(metrics, mirror);
   addApiMetrics(metrics, apis, node.ordered);
   return startMetricsServer({
-    host,
-    port,
+    ...listener,
     metrics,
     probes: { whyUnhealthy: () => node.storageFailure?.message, whyNotReady: () => node.whyNotReady() },
     pages: { "/routes": () => routesPage(shards.catalog.routes.catalog) },

@@ -13,6 +13,11 @@ export interface ApiClientOptions extends CertificatePaths {
   readonly password: string;
 }
 
+interface Answer {
+  readonly status: number | undefined;
+  readonly reply: unknown;
+}
+
 const TIMEOUT_MS = 30_000;
 
 export class ApiClient {
@@ -36,12 +41,18 @@ export class ApiClient {
     this.authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
   }
 
-  /** Throws BasaltError UNREACHABLE. */
-  async post(
-    path: string,
-    headers: Readonly<Record<string, string>>,
-    body: object,
-  ): Promise<{ readonly status: number | undefined; readonly reply: unknown }> {
+  /** Turns to TLS if the port asks for it. Throws BasaltError UNREACHABLE. */
+  async post(path: string, headers: Readonly<Record<string, string>>, body: object): Promise<Answer> {
+    const answer = await this.send(path, headers, body);
+    const { error } = (answer.reply ?? {}) as { readonly error?: { readonly code?: string } };
+    if (error?.code !== "TLS_REQUIRED") return answer;
+    const { port, protocol } = this.url;
+    this.url.protocol = "https:";
+    if (protocol === "http:") this.url.port = port || "80";
+    return this.send(path, headers, body);
+  }
+
+  private async send(path: string, headers: Readonly<Record<string, string>>, body: object): Promise<Answer> {
     const { url, authorization, certificates } = this;
     const request = url.protocol === "https:" ? httpsRequest : httpRequest;
     const signal = AbortSignal.timeout(TIMEOUT_MS);
@@ -52,8 +63,20 @@ export class ApiClient {
       });
       return { status: response.statusCode, reply: JSON.parse(await text(response)) };
     } catch (error) {
-      const sentence = `No ${this.port} port has answered at ${url.origin}: ${errorText(error)}. Check --endpoint.`;
+      const sentence = `No ${this.port} port has answered at ${url.origin}: ${errorText(error).trim()}. ${adviceFor(error, url)}`;
       throw new BasaltError("UNREACHABLE", sentence, { cause: error });
     }
   }
+}
+
+function adviceFor(error: unknown, { protocol }: URL): string {
+  const { code = "" } = error as NodeJS.ErrnoException;
+  if (protocol === "http:")
+    return code === "ECONNRESET" ? "If it uses TLS, begin --endpoint with https://." : "Check --endpoint.";
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
+    return "Give --endpoint a name or address that its certificate has.";
+  if (code === "ECONNRESET" || /^ERR_SSL_.*ALERT/.test(code))
+    return "If it needs a client certificate, give --tls-cert and --tls-key.";
+  if (/CERT|^UNABLE_TO_VERIFY/.test(code)) return "Give the authority of its certificate as --tls-ca.";
+  return code === "EPROTO" ? "If it uses no TLS, begin --endpoint with http://." : "Check --endpoint.";
 }

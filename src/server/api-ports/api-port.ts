@@ -7,8 +7,10 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import type { ApiLogin } from "../../access/index";
 import { listenFailure } from "../../adapters/redis/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
-import { WaitingRoom, errorText } from "../../base/index";
+import { errorText } from "../../base/index";
 import type { Logger } from "../../observability/index";
+import { Strangers } from "./strangers";
+import type { StrangerLimits } from "./strangers";
 import { TlsHandshakes } from "./tls-handshakes";
 
 export interface ApiProtocol<Login = ApiLogin> {
@@ -18,14 +20,9 @@ export interface ApiProtocol<Login = ApiLogin> {
   close(): Promise<void>;
 }
 
-export interface ConnectionLimits {
+export interface ConnectionLimits extends StrangerLimits {
   readonly connections: number;
-  readonly strangers: number;
-  /** Includes the handshake of TLS. */
-  readonly strangerMs: number;
 }
-
-export const STRANGER_LIMITS = { strangers: 64, strangerMs: 10_000 } as const;
 
 export interface ApiPortOptions<Login> {
   /** The login calls `known` when a request of its connection has succeeded in logging in. */
@@ -42,18 +39,25 @@ export interface ApiPortOptions<Login> {
 /** A machine that disappears without a word must not keep its place for ever. */
 const KEEP_ALIVE_MS = 60_000;
 
+/** The answer to plain HTTP. The router's clients read `error`, and DynamoDB's read `message`. */
+const TLS_REQUIRED = ((message: string): string => {
+  const body = JSON.stringify({ error: { code: "TLS_REQUIRED", message }, message });
+  return `HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+})("This port needs TLS. Use an address with https://.");
+
 export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
   private readonly server: Server;
   private readonly sockets = new Set<Socket>();
-  private readonly strangers = new WaitingRoom<Socket>((socket) => {
-    this.sockets.delete(socket);
-    socket.destroy();
-  });
+  private readonly strangers: Strangers;
   private readonly tls: TlsHandshakes | undefined;
   private protocol: Promise<ApiProtocol<Login>> | undefined;
 
   constructor(private readonly options: ApiPortOptions<Login>) {
-    const { certificates, alpn } = options;
+    const { certificates, alpn, limits } = options;
+    this.strangers = new Strangers(limits, (socket) => {
+      this.sockets.delete(socket);
+      socket.destroy();
+    });
     this.tls = certificates && new TlsHandshakes(certificates, alpn);
     const settings = {
       noDelay: true,
@@ -75,7 +79,7 @@ export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
       server.once("error", (error: NodeJS.ErrnoException) => {
         reject(listenFailure(host, port, error.code, errorText(error), error));
       });
-      server.listen({ host, port }, () => {
+      server.listen({ host, port, backlog: options.limits.queuedStrangers }, () => {
         server.removeAllListeners("error");
         server.on("error", (error) =>
           options.logger.warn({ err: error }, "a connection could not be accepted"),
@@ -87,7 +91,7 @@ export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
 
   async close(): Promise<void> {
     this.server.close();
-    this.strangers.shrinkTo(0);
+    this.strangers.close();
     await (await this.protocol)?.close();
     for (const socket of this.sockets) socket.destroy();
   }
@@ -95,35 +99,36 @@ export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
   private accept(socket: Socket): void {
     const { newLogin, limits } = this.options;
     const { remoteAddress } = socket;
-    // Strangers give way to a new connection.
-    if (this.sockets.size >= limits.connections) this.strangers.shrinkTo(this.strangers.size - 1);
+    if (this.sockets.size >= limits.connections) this.strangers.makeRoom();
     if (remoteAddress === undefined || this.sockets.size >= limits.connections) return void socket.destroy();
-    const timer = setTimeout(() => socket.destroy(), limits.strangerMs).unref();
-    const known = (): void => {
-      clearTimeout(timer);
-      this.strangers.leave(socket);
-    };
     this.sockets.add(socket);
     // A broken connection is closed, and concerns only its client.
     socket.on("error", () => socket.destroy());
     socket.once("close", () => {
-      known();
+      this.strangers.leave(socket);
       this.sockets.delete(socket);
     });
-    const login = newLogin(remoteAddress, known);
-    if (!login.isKnown || this.tls !== undefined)
-      this.strangers.enter(socket, remoteAddress, limits.strangers);
+    const login = newLogin(remoteAddress, () => this.strangers.leave(socket));
+    if (login.isKnown && this.tls === undefined) void this.serve(socket, login);
+    else this.strangers.enter(socket, remoteAddress, () => this.serve(socket, login));
+  }
+
+  private async serve(socket: Socket, login: Login): Promise<void> {
+    const protocol = await (this.protocol ??= this.options.load());
     const ready = (stream: Socket): void => {
-      if (login.isKnown) known();
-      void (this.protocol ??= this.options.load()).then((protocol) => {
-        if (!this.server.listening) stream.destroy();
-        if (stream.destroyed) return;
-        protocol.serve(stream, login);
-        // The socket was accepted paused. Node's HTTP/2 takes it over, but does not start to read.
-        stream.read(0);
-      });
+      if (!this.server.listening) stream.destroy();
+      if (stream.destroyed) return;
+      if (login.isKnown) this.strangers.leave(socket);
+      protocol.serve(stream, login);
+      // The socket was accepted paused. Node's HTTP/2 takes it over, but does not start to read.
+      stream.read(0);
     };
     if (this.tls === undefined) ready(socket);
-    else if (!socket.destroyed) this.tls.begin(socket, ready);
+    else if (!socket.destroyed) this.tls.begin(socket, ready, () => this.refusePlain(socket));
+  }
+
+  private refusePlain(socket: Socket): void {
+    if (this.options.alpn.includes("http/1.1")) socket.end(TLS_REQUIRED).resume();
+    else socket.destroy();
   }
 }

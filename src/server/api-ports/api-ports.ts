@@ -19,8 +19,9 @@ import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
 import { managerMetrics } from "../metrics/manager-metrics";
 import type { NodeRouter } from "../router/node-router";
-import { ApiPort, STRANGER_LIMITS } from "./api-port";
+import { ApiPort } from "./api-port";
 import type { ApiProtocol } from "./api-port";
+import { STRANGER_LIMITS } from "./strangers";
 
 interface Api {
   /** In the log, and in metrics. */
@@ -73,7 +74,13 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
       alpn: ["http/1.1"],
       async load(statistics) {
         const { DynamoDbServer } = await import("../../adapters/dynamodb/index.js");
-        return new DynamoDbServer({ store: node.tables.scope, statistics, logger });
+        return new DynamoDbServer({
+          store: node.tables.scope,
+          whyNotReady: () => whyUnhealthy() ?? node.whyNotReady(),
+          origins: config.dynamodbOrigins,
+          statistics,
+          logger,
+        });
       },
     },
     {

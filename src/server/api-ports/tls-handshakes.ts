@@ -3,6 +3,11 @@ import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket } from "node:tls";
 import type { TlsCertificates } from "../../adapters/redis/index";
+import { BasaltError } from "../../base/index";
+import type { MetricsServerOptions } from "../../observability/index";
+
+/** The first byte of every client of TLS. */
+const HANDSHAKE_RECORD = 0x16;
 
 export class TlsHandshakes {
   /** It never listens. */
@@ -29,7 +34,19 @@ export class TlsHandshakes {
     certificates.whenRenewed?.(() => this.server.setSecureContext(context()));
   }
 
-  begin(socket: Socket, ready: (secure: TLSSocket) => void): void {
+  /** Takes a paused socket. If its client speaks no TLS, `plain` is called, and all its bytes are still to be read. */
+  begin(socket: Socket, ready: (secure: TLSSocket) => void, plain: () => void): void {
+    socket.once("readable", () => {
+      const bytes = socket.read() as Buffer | null;
+      if (bytes === null) return void socket.destroy();
+      socket.unshift(bytes);
+      if (bytes[0] === HANDSHAKE_RECORD) this.shakeHands(socket, ready);
+      // The socket can flow again only from the next tick on.
+      else process.nextTick(plain);
+    });
+  }
+
+  private shakeHands(socket: Socket, ready: (secure: TLSSocket) => void): void {
     const name = nameOf(socket);
     this.waiting.set(name, ready);
     socket.once("close", () => {
@@ -53,4 +70,19 @@ export class TlsHandshakes {
 
 function nameOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
+}
+
+/** For the metrics port. It has TLS whenever the process has certificates for its clients. Throws BasaltError BAD_OPTION. */
+export function metricsTlsOf(
+  certificates: TlsCertificates | undefined,
+  setting: "optional" | "required",
+): MetricsServerOptions["tls"] {
+  const isRequired = setting === "required";
+  if (certificates !== undefined)
+    return { handshakes: new TlsHandshakes(certificates, ["http/1.1"]), isRequired };
+  if (!isRequired) return undefined;
+  throw new BasaltError(
+    "BAD_OPTION",
+    "--metrics-tls required needs TLS on a port for clients, whose certificate it uses.",
+  );
 }

@@ -101,7 +101,7 @@ function tableRunner(
     const caller = callerFor(
       user,
       { denied: (call) => access.denied(call, address), hasUser: () => false },
-      "",
+      {},
     );
     // A call that ends within its start has written nothing, because a write waits for its commit.
     let mayHaveWritten = (): boolean => false;

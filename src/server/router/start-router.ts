@@ -6,8 +6,10 @@ import { BasaltError, errorText } from "../../base/index";
 import { DEFAULT_METRICS_PORT, mirrorUrlOf, readAuthority, readOwnCertificate } from "../../config/index";
 import type { RouterConfig } from "../../config/index";
 import { startMetricsServer } from "../../observability/index";
-import type { Logger, MetricsServer } from "../../observability/index";
-import { ApiPort, STRANGER_LIMITS } from "../api-ports/api-port";
+import type { Logger, MetricsServer, MetricsServerOptions } from "../../observability/index";
+import { ApiPort } from "../api-ports/api-port";
+import { STRANGER_LIMITS } from "../api-ports/strangers";
+import { metricsTlsOf } from "../api-ports/tls-handshakes";
 import { renewed } from "../certificate-renewal";
 import { clientsWithin, openFilesLimit } from "../descriptor-limit";
 import { routerMetrics } from "../metrics/router-metrics";
@@ -63,7 +65,13 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
   try {
     await proxy.routes.start();
     const router = await port.listen(config.host, config.routerPort);
-    metrics = await listenForMetrics(config, proxy, port, logger);
+    metrics = await listenForMetrics(
+      config,
+      proxy,
+      port,
+      metricsTlsOf(certificates, config.metricsTls),
+      logger,
+    );
     return { ports: { router, ...(metrics && { routerMetrics: metrics.port }) }, stop };
   } catch (error) {
     await stop();
@@ -84,6 +92,7 @@ async function listenForMetrics(
   { host, routerMetricsPort: given }: RouterConfig,
   proxy: RouterProxy,
   port: { readonly connections: number },
+  tls: MetricsServerOptions["tls"],
   logger: Logger,
 ): Promise<MetricsServer | undefined> {
   if (given === "off") return undefined;
@@ -96,6 +105,7 @@ async function listenForMetrics(
       metrics,
       probes,
       pages: {},
+      tls,
     });
   } catch (error) {
     if (given !== undefined || !(error instanceof BasaltError)) throw error;

@@ -7,6 +7,7 @@ import { Agent } from "node:https";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
 import { tableRequest } from "../../unit/adapters/dynamodb/table-cluster";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
@@ -116,5 +117,62 @@ test("a default that is taken costs a warning", async () => {
     expect(output).toMatch(/The dynamodb port stays closed.*8000.*--dynamodb-port/);
   } finally {
     occupant.close();
+  }
+});
+
+test("replies have their checksum, and ARNs the region of the signature", async () => {
+  const port = server.ports["dynamodb"]!;
+  for (const action of ["ListTables", "DescribeTable", "None"]) {
+    const headers = { "X-Amz-Target": `DynamoDB_20120810.${action}` };
+    const reply = await fetch(`http://127.0.0.1:${port}/`, {
+      method: "POST",
+      headers,
+      body: '{"TableName":"things"}',
+    });
+    const trailer = gzipSync(await reply.arrayBuffer()).subarray(-8);
+    expect(reply.headers.get("x-amz-crc32")).toBe(String(trailer.readUInt32LE()));
+  }
+  const client = dynamoDbAt(port, { region: "eu-west-1" });
+  const StreamSpecification = { StreamEnabled: true, StreamViewType: "KEYS_ONLY" } as const;
+  const TableName = "arn:aws:dynamodb:local:000000000000:table/things";
+  expect((await client.updateTable({ TableName, StreamSpecification })).TableDescription).toMatchObject({
+    TableArn: "arn:aws:dynamodb:eu-west-1:000000000000:table/things",
+    LatestStreamArn: expect.stringMatching(/^arn:aws:dynamodb:eu-west-1:/) as unknown,
+  });
+  client.destroy();
+});
+
+test("a health check needs no login, and only the named web pages may call", async () => {
+  const [named, other] = ["https://app.example", "https://other.example"];
+  const flags = [
+    "--dynamodb-port",
+    "0",
+    "--dynamodb-origins",
+    "http://localhost:3000,https://App.example:443/",
+  ];
+  for (const password of ["", "main"]) {
+    const url = `http://127.0.0.1:${(await start([...flags, "--requirepass", password])).ports["dynamodb"]}/`;
+    expect((await fetch(url)).status).toBe(200);
+    const ask = async (method: string, origin: string): Promise<unknown[]> => {
+      const asked = {
+        origin,
+        "access-control-request-headers": "x-amz-target",
+        "x-amz-target": "DynamoDB_20120810.ListTables",
+      };
+      const { status, headers } = await fetch(url, {
+        method,
+        headers: asked,
+        body: method === "POST" ? "{}" : null,
+      });
+      return [
+        status,
+        headers.get("access-control-allow-origin"),
+        headers.get("access-control-allow-headers"),
+      ];
+    };
+    expect(await ask("OPTIONS", named)).toEqual([204, named, "x-amz-target"]);
+    expect(await ask("POST", named)).toEqual([password === "" ? 200 : 400, named, null]);
+    expect(await ask("OPTIONS", other)).toEqual([403, null, null]);
+    expect(await ask("POST", other)).toEqual([400, null, null]);
   }
 });

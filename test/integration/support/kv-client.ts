@@ -34,6 +34,7 @@ export interface KvClientOptions {
   readonly tls?: ChannelCredentials;
   readonly timeoutMs?: number;
   readonly traceparent?: string;
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 export class KvClient {
@@ -52,6 +53,7 @@ export class KvClient {
       ...(tls && { "grpc.ssl_target_name_override": "localhost" }),
     });
     if (options.traceparent !== undefined) this.metadata.set("traceparent", options.traceparent);
+    for (const [name, value] of Object.entries(options.metadata ?? {})) this.metadata.set(name, value);
     if (login !== undefined)
       this.metadata.set("authorization", `Basic ${Buffer.from(login).toString("base64")}`);
   }

@@ -22,6 +22,8 @@ export type Access = "read" | "write" | "manage" | "administer";
 export interface Caller {
   /** The host and port by which the client has reached this node. */
   readonly endpoint: string;
+  /** From the signature of the request. */
+  readonly region?: string | undefined;
   /** Absent where there are no users. */
   readonly hasUser?: (name: string) => boolean;
   readonly audit?: (event: Omit<AuditEvent, "user" | "via">) => void;
@@ -61,6 +63,11 @@ export class Call extends Task {
     readonly caller: Caller,
   ) {
     super(scope);
+  }
+
+  /** For ARNs and stream records. */
+  get region(): string {
+    return this.caller.region ?? "local";
   }
 
   authorize(access: Access, table?: string): void {

@@ -5,12 +5,12 @@
 //   `authorization: Basic`                 a user with its password, as on the other ports. That is how the first key is made
 import type { IncomingMessage } from "node:http";
 import { denialOfKey } from "../../../access/index";
-import type { ApiLogin, User } from "../../../access/index";
+import type { ApiLogin, LoginHeaders, User } from "../../../access/index";
 import type { Caller } from "../actions/call";
 import { DynamoError, utf8Bytes } from "../store/index";
 import type { Flow, Task } from "../store/index";
 import type { KnownKeys } from "./known-keys";
-import { invalidSignature, signatureOf } from "./signatures";
+import { invalidSignature, regionOf, signatureOf } from "./signatures";
 import type { Signature } from "./signatures";
 
 /** A signature covers the body, so its caller is known only when that has arrived. The flow throws a DynamoError to refuse it. */
@@ -20,23 +20,28 @@ function accessDenied(message: string): DynamoError {
   return new DynamoError("AccessDeniedException", message);
 }
 
-/** Judges the headers, before the body is read. */
+/** Judges the headers, before the body is read. `isNamedOrigin`: the operator trusts the web page that calls. */
 export function callerOf(
   request: IncomingMessage,
   login: ApiLogin,
   keys: KnownKeys,
   nowMs: number,
+  isNamedOrigin: boolean,
 ): Caller | SignedCaller | DynamoError {
-  const { host, origin, authorization = "" } = request.headers;
-  const hasPassword = /^basic /i.test(authorization);
+  const { headers } = request;
+  const hasPassword = /^basic /i.test(headers.authorization ?? "");
   if (hasPassword || !login.needsCredentials) {
-    const user = login.identify({ host, origin, authorization: hasPassword ? authorization : undefined });
-    return "failure" in user ? accessDenied(user.message) : callerFor(user, login, host ?? "");
+    const user = login.identify({
+      ...headers,
+      origin: isNamedOrigin ? undefined : headers.origin,
+      authorization: hasPassword ? headers.authorization : undefined,
+    });
+    return "failure" in user ? accessDenied(user.message) : callerFor(user, login, headers);
   }
   const signature = signatureOf(request, nowMs);
   if (signature instanceof DynamoError) return signature;
   return function* (task, body) {
-    return callerFor(yield* signerOf(task, signature, body, keys, login), login, host ?? "");
+    return callerFor(yield* signerOf(task, signature, body, keys, login), login, headers);
   };
 }
 
@@ -68,12 +73,13 @@ function* signerOf(
 export function callerFor(
   user: User,
   login: Pick<ApiLogin, "hasUser" | "denied"> & Partial<Pick<ApiLogin, "audit">>,
-  endpoint: string,
+  headers: LoginHeaders,
 ): Caller {
   return {
-    endpoint,
+    endpoint: headers.host ?? "",
+    region: regionOf(headers.authorization),
     hasUser: (name) => login.hasUser(utf8Bytes(name)),
-    audit: (event) => void login.audit?.(user, { ...event, via: "dynamodb" }),
+    audit: (event) => void login.audit?.(user, { ...event, via: "dynamodb" }, headers),
     authorize(action, access, table) {
       if (user.allowsAll) return;
       const command = access === "administer" ? "acl|setuser" : access === "read" ? "get" : "set";

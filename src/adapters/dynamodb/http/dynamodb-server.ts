@@ -15,6 +15,7 @@ import { callerOf } from "./callers";
 import { Exchange } from "./exchange";
 import type { ExchangeLimits, ExchangeScope } from "./exchange";
 import { KnownKeys } from "./known-keys";
+import { allowOrigin, answerHealthCheck, answerPreflight, isHealthCheck } from "./open-requests";
 import { ReplyBudget } from "./reply-budget";
 
 export const EXCHANGE_LIMITS: ExchangeLimits = {
@@ -36,6 +37,10 @@ export interface DynamoDbServerOptions {
   readonly store: TaskScope;
   readonly statistics: CallStatistics;
   readonly logger: Logger;
+  /** For `GET /`. */
+  readonly whyNotReady: () => string | undefined;
+  /** Web pages of these origins may call. */
+  readonly origins: readonly string[];
   readonly limits?: ExchangeLimits;
 }
 
@@ -56,7 +61,8 @@ export class DynamoDbServer {
     this.requested(request, response),
   );
 
-  constructor({ store, statistics, logger, limits = EXCHANGE_LIMITS }: DynamoDbServerOptions) {
+  constructor(private readonly options: DynamoDbServerOptions) {
+    const { store, statistics, logger, limits = EXCHANGE_LIMITS } = options;
     const { clock } = store;
     const api = new DynamoDbApi(store, (err, action) =>
       logger.error({ err, action }, "a DynamoDB request has failed"),
@@ -107,10 +113,15 @@ export class DynamoDbServer {
 
   private requested(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.connections.get(request.socket)!;
+    const { origin } = request.headers;
+    const isNamedOrigin = origin !== undefined && this.options.origins.includes(origin);
+    if (isNamedOrigin) allowOrigin(response, origin);
+    if (request.method === "OPTIONS" || isHealthCheck(request))
+      return this.serveOpenly(connection, request, response, isNamedOrigin);
     const target = String(request.headers["x-amz-target"] ?? "");
     const action = request.method === "POST" ? ACTIONS.get(target) : undefined;
     const { login } = connection;
-    const caller = callerOf(request, login, this.keys, this.scope.clock.wallMs());
+    const caller = callerOf(request, login, this.keys, this.scope.clock.wallMs(), isNamedOrigin);
     const exchange = new Exchange(this.scope, request, response, action, !login.isKnown);
     if (caller instanceof DynamoError) {
       if (++connection.failedLogins >= MAX_FAILED_LOGINS) request.socket.destroy();
@@ -126,9 +137,28 @@ export class DynamoDbServer {
       new DynamoError("UnknownOperationException", target === "" ? message : `Unknown action: ${target}`),
     );
   }
+
+  private serveOpenly(
+    connection: Connection,
+    request: IncomingMessage,
+    response: ServerResponse,
+    isNamedOrigin: boolean,
+  ): void {
+    if (!connection.login.isKnown) {
+      if (!admitsStranger(connection, response)) return void request.socket.destroy();
+      // The port closes a stranger's connection after a few seconds, which could cross its next request.
+      response.shouldKeepAlive = false;
+    }
+    if (request.method === "OPTIONS") answerPreflight(request, response, isNamedOrigin);
+    else
+      answerHealthCheck(
+        response,
+        this.scope.isStopping ? "The node is stopping." : this.options.whyNotReady(),
+      );
+  }
 }
 
-/** Counts a signed request of a connection that has not logged in. Returns false if it has sent too many. */
+/** Counts a request of a connection that has not logged in. Returns false if it has sent too many. */
 function admitsStranger(connection: Connection, response: ServerResponse): boolean {
   response.once("close", () => connection.strangerRequests--);
   return (

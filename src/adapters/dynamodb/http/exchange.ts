@@ -16,6 +16,7 @@ import type { Json } from "../requests/shapes";
 import { DynamoError, Task, outcomeUnknown, unavailable } from "../store/index";
 import type { TaskScope } from "../store/index";
 import type { SignedCaller } from "./callers";
+import { checksumOf } from "./checksum";
 import type { ReplyBudget } from "./reply-budget";
 
 export interface ExchangeLimits {
@@ -220,6 +221,8 @@ export class Exchange {
       length,
       "x-amzn-RequestId",
       id,
+      "x-amz-crc32",
+      String(checksumOf(body)),
     ];
     if (scope.isStopping) headers.push("Connection", "close");
     const write = (): void => void response.writeHead(status, headers).end(body, "latin1");

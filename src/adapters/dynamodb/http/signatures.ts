@@ -26,6 +26,7 @@ export interface Signature {
 const ALGORITHM = "AWS4-HMAC-SHA256";
 const CREDENTIAL =
   /[ ,]Credential=([^/, ]{1,128})\/((\d{8})\/[^/, ]{0,64}\/([^/, ]{1,64})\/aws4_request)(?:[ ,]|$)/;
+const REGION = /\/([\w-]{1,64})\/dynamodb\/aws4_request/;
 const SIGNED_HEADERS = /[ ,]SignedHeaders=([a-z0-9;_.-]+)(?:[ ,]|$)/;
 const SIGNATURE = /[ ,]Signature=([0-9a-f]{64})(?:[ ,]|$)/;
 const TIME = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
@@ -39,6 +40,11 @@ function incomplete(message: string): DynamoError {
 
 export function invalidSignature(message: string): DynamoError {
   return new DynamoError("InvalidSignatureException", message);
+}
+
+/** The region for which the client has signed, whether or not the signature is checked. */
+export function regionOf(authorization: string | undefined): string | undefined {
+  return authorization === undefined ? undefined : REGION.exec(authorization)?.[1];
 }
 
 /** Checks all that needs neither the body nor the secret. */

@@ -1,4 +1,4 @@
-// The names of tables and indexes, and their ARNs. Basalt has neither regions nor accounts, so it accepts any in an ARN.
+// The names of tables and indexes, and their ARNs. Basalt has neither regions nor accounts. It shows the caller's region, and accepts any.
 import { checked, required, text, violated, violation } from "./shapes";
 import type { Json } from "./shapes";
 
@@ -6,8 +6,8 @@ export const resourceName = text({ min: 3, max: 255, pattern: "[a-zA-Z0-9_.-]+" 
 const presentName = required(resourceName);
 const TABLE_ARN = /^arn:[\w-]+:dynamodb:[^:]*:[^:]*:table\/([a-zA-Z0-9_.-]{3,255})$/;
 
-export function tableArn(name: string): string {
-  return `arn:aws:dynamodb:local:000000000000:table/${name}`;
+export function tableArn(region: string, name: string): string {
+  return `arn:aws:dynamodb:${region}:000000000000:table/${name}`;
 }
 
 export function tableOfArn(arn: string): string | undefined {

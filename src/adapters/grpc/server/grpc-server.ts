@@ -11,8 +11,9 @@ import { BusySet, assert } from "../../../base/index";
 import type { Clock, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Method, StatusName } from "./method";
-import { ServerCall, respondWithStatus } from "./server-call";
-import type { CallLimits, CallScope } from "./server-call";
+import { ResetBudget } from "./reset-budget";
+import { ServerCall, respondWithStatus, statusOfLogin } from "./server-call";
+import type { CallConnection, CallLimits, CallScope } from "./server-call";
 
 const MiB = 1024 * 1024;
 
@@ -24,6 +25,8 @@ const MAX_HEADER_BYTES = 16 * 1024;
 const WINDOW_BYTES = 4 * MiB;
 /** A connection is closed after this many calls in a row that have not logged in. */
 const MAX_FAILED_LOGINS = 256;
+/** A quiet stream ends within this time after its login has ended. */
+const CHECK_MS = 1000;
 /** How long open calls may take when the server stops. */
 const STOP_MS = 2000;
 const STOP_POLL_MS = 10;
@@ -44,9 +47,8 @@ export interface GrpcServerOptions {
   readonly tracer?: Tracer | undefined;
 }
 
-interface Connection {
+interface Connection extends CallConnection {
   readonly session: ServerHttp2Session;
-  readonly login: ApiLogin;
   hasWideWindows: boolean;
   failedLogins: number;
 }
@@ -55,7 +57,7 @@ export class GrpcServer {
   private readonly methods: ReadonlyMap<string, Method>;
   private readonly scope: CallScope;
   private readonly sessions = new Set<ServerHttp2Session>();
-  private readonly stallChecks: NodeJS.Timeout;
+  private readonly checks: NodeJS.Timeout;
   private readonly http2 = createServer({
     settings: { maxConcurrentStreams: STREAMS_PER_CONNECTION, maxHeaderListSize: MAX_HEADER_BYTES },
     // In MB. Node's own limit would reset streams without a status, so `heldBytes` is reached first.
@@ -68,11 +70,11 @@ export class GrpcServer {
   ) {
     this.methods = new Map(methods.map((method) => [method.path, method]));
     this.scope = { limits, clock, statistics, tracer, calls: new BusySet(), heldBytes: 0 };
-    const checkStalls = (): void => {
+    const check = (): void => {
       const nowMs = clock.monotonicMs();
-      for (const call of this.scope.calls) call.checkStall(nowMs);
+      for (const call of this.scope.calls) if (call.checkLogin()) call.checkStall(nowMs);
     };
-    this.stallChecks = setInterval(checkStalls, limits.stallMs / 4).unref();
+    this.checks = setInterval(check, Math.min(CHECK_MS, limits.stallMs / 4)).unref();
   }
 
   serve(socket: Socket, login: ApiLogin): void {
@@ -83,7 +85,8 @@ export class GrpcServer {
     this.http2.emit("connection", socket);
     const session = began;
     assert(session !== undefined, "a connection gets its session at once");
-    const connection: Connection = { session, login, hasWideWindows: false, failedLogins: 0 };
+    const resets = new ResetBudget(this.scope.clock, session);
+    const connection: Connection = { session, login, resets, hasWideWindows: false, failedLogins: 0 };
     this.sessions.add(session);
     session.on("close", () => this.sessions.delete(session));
     session.on("stream", (stream, headers) => this.called(connection, stream, headers));
@@ -92,7 +95,7 @@ export class GrpcServer {
   /** Tells clients to go elsewhere, and lets their open calls finish. */
   async close(): Promise<void> {
     const { calls, clock } = this.scope;
-    clearInterval(this.stallChecks);
+    clearInterval(this.checks);
     for (const session of this.sessions) session.close();
     for (const call of calls) if (call.isStreaming) call.fail("UNAVAILABLE", "The node is stopping.");
     const untilMs = clock.monotonicMs() + STOP_MS;
@@ -108,14 +111,10 @@ export class GrpcServer {
     const { scope } = this;
     const { login, session } = connection;
     const method = this.methods.get(headers[":path"] ?? "");
-    const user = login.identify({
-      host: headers[":authority"] ?? headers.host,
-      origin: headers.origin,
-      authorization: headers.authorization,
-    });
+    headers.host = headers[":authority"] ?? headers.host;
+    const user = login.identify(headers);
     if ("failure" in user) {
-      const status = user.failure === "forbidden" ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
-      this.refuse(stream, method, status, user.message);
+      this.refuse(stream, method, statusOfLogin(user), user.message);
       if (++connection.failedLogins >= MAX_FAILED_LOGINS) session.destroy();
       return;
     }
@@ -142,7 +141,7 @@ export class GrpcServer {
       session.settings({ initialWindowSize: WINDOW_BYTES });
       session.setLocalWindowSize(WINDOW_BYTES);
     }
-    new ServerCall(scope, stream, method, login, user, timeoutMs, headers["traceparent"]);
+    new ServerCall(scope, stream, method, connection, user, timeoutMs, headers);
   }
 
   /** Nobody reads the stream, so Node resets it after the status. */

@@ -1,13 +1,14 @@
 // One gRPC call on a stream of Node's `http2`: its requests, its answers, its deadline and its memory.
 import { constants } from "node:http2";
-import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { status as Status } from "@grpc/grpc-js";
-import type { ApiLogin, DeniedCall, User } from "../../../access/index";
+import type { ApiLogin, DeniedCall, LoginFailure, User } from "../../../access/index";
 import { putU32, spanOfRequest, within } from "../../../base/index";
 import type { BusySet, Clock, Span, Tracer } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { Call, Method, StatusName } from "./method";
 import { PREFIX_BYTES, RequestReader } from "./request-reader";
+import type { ResetBudget } from "./reset-budget";
 
 export interface CallLimits {
   /** Of all connections together. */
@@ -27,6 +28,12 @@ export interface CallScope {
   /** The calls whose streams are open. */
   readonly calls: BusySet<ServerCall>;
   heldBytes: number;
+}
+
+/** The state that the calls of a connection share. */
+export interface CallConnection {
+  readonly login: ApiLogin;
+  readonly resets: ResetBudget;
 }
 
 /** A call without a deadline waits this long for a leader. With a later deadline, it waits for the longer time at most. */
@@ -56,6 +63,10 @@ export function respondWithStatus(stream: ServerHttp2Stream, status: StatusName,
   );
 }
 
+export function statusOfLogin({ failure }: LoginFailure): StatusName {
+  return failure === "forbidden" ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
+}
+
 function trailersOf(status: StatusName, message: string): OutgoingHttpHeaders {
   const escaped = message.replace(/[^ -$&-~]/g, (char) => encodeURIComponent(char < "\x80" ? char : "?"));
   return { "grpc-status": Status[status], "grpc-message": escaped };
@@ -79,10 +90,10 @@ export class ServerCall implements Call {
     private readonly scope: CallScope,
     private readonly stream: ServerHttp2Stream,
     private readonly method: Method,
-    private readonly login: ApiLogin,
+    private readonly connection: CallConnection,
     readonly user: User,
     private readonly timeoutMs: number | undefined,
-    private readonly traceparent: unknown,
+    private readonly headers: IncomingHttpHeaders,
   ) {
     this.beganMs = this.waitsSinceMs = scope.clock.monotonicMs();
     this.reader = new RequestReader(this, method.maxRequestBytes, (request) => this.received(request));
@@ -121,7 +132,7 @@ export class ServerCall implements Call {
   }
 
   send(message: Uint8Array): boolean {
-    if (this.phase === "ended" || this.isGone) return false;
+    if (this.phase === "ended" || this.isGone || !this.checkLogin()) return false;
     const { stream } = this;
     if (!stream.headersSent) stream.respond(HEADERS, WITH_TRAILERS);
     if (stream.write(framed(message))) return true;
@@ -144,14 +155,14 @@ export class ServerCall implements Call {
 
   isDenied(denial: DeniedCall | undefined): boolean {
     if (denial === undefined) return false;
-    this.login.denied(denial);
+    this.connection.login.denied(denial);
     const what = denial.reason === "key" ? "these keys" : `this call, which counts as ${denial.object}`;
     this.fail("PERMISSION_DENIED", `The user ${denial.user} has no permission for ${what}.`);
     return true;
   }
 
   audit(event: Parameters<Call["audit"]>[0]): void {
-    void this.login.audit(this.user, { ...event, via: "grpc" });
+    void this.connection.login.audit(this.user, { ...event, via: "grpc" }, this.headers);
   }
 
   mayKeep(bytes: number): boolean {
@@ -166,6 +177,14 @@ export class ServerCall implements Call {
   owns(work: { cancel(): void }): void {
     if (this.phase === "ended") work.cancel();
     else this.work = work;
+  }
+
+  /** A stream can outlast its login. Ends it, and returns false, if a new call with the same headers would be refused. */
+  checkLogin(): boolean {
+    if (!this.isStreaming || this.phase === "ended") return true;
+    const user = this.connection.login.identify(this.headers);
+    if ("failure" in user) this.fail(statusOfLogin(user), user.message);
+    return !("failure" in user);
   }
 
   /** Ends the call if its client has neither sent nor read for too long. Call it regularly. */
@@ -206,7 +225,8 @@ export class ServerCall implements Call {
     this.phase = "serving";
     this.request = undefined;
     const { tracer } = this.scope;
-    this.span = tracer && spanOfRequest(tracer, this.method.path.slice(1), this.traceparent, SPAN_FACTS);
+    this.span =
+      tracer && spanOfRequest(tracer, this.method.path.slice(1), this.headers["traceparent"], SPAN_FACTS);
     if (this.span === undefined) this.method.serve(this, request);
     else within(tracer!, this.span, () => this.method.serve(this, request));
   }
@@ -232,6 +252,9 @@ export class ServerCall implements Call {
     this.span?.end(status === "OK" ? undefined : status);
     this.reader.clear();
     this.request = this.work = undefined;
+    const { resets } = this.connection;
+    if (status === "CANCELLED" || status === "DEADLINE_EXCEEDED") resets.spend(1);
+    else if (this.timeoutMs !== undefined) resets.answered(this.waitsSinceMs, this.beganMs + this.timeoutMs);
     statistics.record(this.method.path, status, this.waitsSinceMs - this.beganMs);
   }
 

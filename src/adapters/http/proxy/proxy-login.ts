@@ -5,7 +5,7 @@
 //
 // No body is read for a stranger. So the first request with new credentials waits until a node has accepted them.
 import type { IncomingHttpHeaders } from "node:http";
-import { namesThisMachine } from "../../../access/index";
+import { forwardedFor, namesThisMachine } from "../../../access/index";
 import type { LoginFailure, LoginHeaders } from "../../../access/index";
 import { HttpError } from "../server/index";
 import type { HttpLogin } from "../server/index";
@@ -77,12 +77,12 @@ export function headerOf(headers: NodeAnswer["headers"], name: string): string |
 }
 
 export function proxiedUserOf(given: IncomingHttpHeaders, remoteAddress: string): ProxiedUser | LoginFailure {
-  const forwarded = given["x-forwarded-for"];
+  const forwarded = forwardedFor(given);
   if (String(forwarded).split(",").length >= MAX_HOPS) return LOOP;
   const headers = {
     authorization: given.authorization,
     origin: namesThisMachine(given) ? undefined : "null",
-    "x-forwarded-for": forwarded === undefined ? remoteAddress : `${String(forwarded)}, ${remoteAddress}`,
+    "x-forwarded-for": forwarded === undefined ? remoteAddress : `${forwarded}, ${remoteAddress}`,
   };
   return { headers };
 }
@@ -118,6 +118,6 @@ function isSameCaller(one: LoginHeaders, other: LoginHeaders): boolean {
     one.authorization === other.authorization &&
     one.host === other.host &&
     one.origin === other.origin &&
-    one["x-forwarded-for"] === other["x-forwarded-for"]
+    forwardedFor(one) === forwardedFor(other)
   );
 }

@@ -37,6 +37,8 @@ function start(limits = LIMITS): void {
     store: { ...scope, clock },
     statistics: new CallStatistics(),
     logger,
+    whyNotReady: () => undefined,
+    origins: [],
     limits,
   });
 }

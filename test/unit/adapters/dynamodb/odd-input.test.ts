@@ -5,7 +5,7 @@ import type { Stream } from "../../../../src/adapters/dynamodb/store/index";
 import { compareValues } from "../../../../src/adapters/dynamodb/store/values/attribute-values";
 
 test('a table may be named "stream"', () => {
-  const arn = streamArn("stream", { createdMs: 0 } as Stream);
+  const arn = streamArn("local", "stream", { createdMs: 0 } as Stream);
   expect(parseStreamArn(arn)).toEqual({ table: "stream", label: "1970-01-01T00:00:00.000" });
 });
 

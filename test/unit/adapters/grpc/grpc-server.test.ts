@@ -60,7 +60,7 @@ async function start({ stallMs = 60_000, strangerMs = 60_000, connections = 10 }
     newLogin: (address, known) => new ApiLogin({ users, denied: ignore }, address, known),
     certificates: undefined,
     alpn: [],
-    limits: { connections, strangers: 2, strangerMs },
+    limits: { connections, strangers: 2, queuedStrangers: 100, graceMs: 100, strangerMs },
     logger,
     load() {
       loads++;
@@ -221,6 +221,19 @@ test("strangers are few and brief, and a caller that has logged in stays", async
   expect(closed[0]).toBe(0);
   await eventually(() => closed.length === 3);
   expect([await call(known, "Echo"), port.connections]).toEqual(["OK", 1]);
+});
+
+test("idle strangers give way to a client, and a crowd of clients waits for its turn", async () => {
+  await start({ connections: 100 });
+  const idle = [1, 2].map(() =>
+    connectSocket(number, "127.0.0.1")
+      .on("error", () => undefined)
+      .resume(),
+  );
+  await eventually(() => port.connections === 2);
+  const sessions = Array.from({ length: 3 }, newSession);
+  expect(await Promise.all(sessions.map((each) => call(each, "Echo")))).toEqual(["OK", "OK", "OK"]);
+  expect(idle.some(({ destroyed }) => destroyed)).toBe(true);
 });
 
 test("a connection that only fails to log in is closed", async () => {

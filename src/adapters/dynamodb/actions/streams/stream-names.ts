@@ -32,8 +32,8 @@ function daysIn(year: number, month: number): number {
   return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0) ? 29 : 28;
 }
 
-export function streamArn(table: string, stream: Stream): string {
-  return `${tableArn(table)}/stream/${labelOf(stream)}`;
+export function streamArn(region: string, table: string, stream: Stream): string {
+  return `${tableArn(region, table)}/stream/${labelOf(stream)}`;
 }
 
 /** Throws a DynamoError. */

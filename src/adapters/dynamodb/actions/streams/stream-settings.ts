@@ -39,12 +39,12 @@ export function withStream(
   return { ...table, streams: [...streams, { id: NEW_ID, view, createdMs }] };
 }
 
-export function describeStreams(table: Table): Json {
+export function describeStreams(region: string, table: Table): Json {
   const latest = table.streams?.at(-1);
   const open = openStreamOf(table);
   return {
     StreamSpecification: open && { StreamEnabled: true, StreamViewType: open.view },
     LatestStreamLabel: latest && labelOf(latest),
-    LatestStreamArn: latest && streamArn(table.name, latest),
+    LatestStreamArn: latest && streamArn(region, table.name, latest),
   };
 }

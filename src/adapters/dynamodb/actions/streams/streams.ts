@@ -100,7 +100,11 @@ export function* listStreams(call: Call, body: Json): Flow<Json> {
   const add = ({ name, streams = [] }: Table): void => {
     for (const stream of streams) {
       if (name > start.table || (name === start.table && labelOf(stream) > start.label))
-        found.push({ StreamArn: streamArn(name, stream), TableName: name, StreamLabel: labelOf(stream) });
+        found.push({
+          StreamArn: streamArn(call.region, name, stream),
+          TableName: name,
+          StreamLabel: labelOf(stream),
+        });
     }
   };
   if (only !== undefined) add(yield* call.currentTable(checkedTableName(only), "read"));
@@ -145,7 +149,7 @@ export function* describeStream(call: Call, body: Json): Flow<Json> {
   }
   return {
     StreamDescription: {
-      StreamArn: streamArn(table.name, stream),
+      StreamArn: streamArn(call.region, table.name, stream),
       StreamLabel: labelOf(stream),
       StreamStatus: hasEnded ? "DISABLED" : "ENABLED",
       StreamViewType: stream.view,
@@ -221,19 +225,19 @@ export function* getRecords(call: Call, body: Json): Flow<Json> {
   // A consumer of a quiet shard has missed nothing, however old its last record is.
   const from = next !== null && isIdle && next < horizonOf(call) ? horizonOf(call) : next;
   return {
-    Records: records.map(([position, value]) => shownRecord(found.stream, position, value)),
+    Records: records.map(([position, value]) => shownRecord(call.region, found.stream, position, value)),
     NextShardIterator: from === null ? undefined : encodeIterator({ ...iterator, from, issuedMs: nowMs }),
   };
 }
 
-function shownRecord(stream: Stream, position: ByteString, value: ByteString): Json {
+function shownRecord(region: string, stream: Stream, position: ByteString, value: ByteString): Json {
   const { event, size, keys, before, after } = decodeRecord(value);
   return {
     eventID: bytesOf(position).toString("hex"),
     eventName: event === "EXPIRE" ? "REMOVE" : event,
     eventVersion: "1.1",
     eventSource: "aws:dynamodb",
-    awsRegion: "local",
+    awsRegion: region,
     dynamodb: {
       ApproximateCreationDateTime: Math.floor(timeOfPosition(position).ms / 1000),
       Keys: keys,

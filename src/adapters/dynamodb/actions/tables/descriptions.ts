@@ -34,11 +34,11 @@ export function describe(
     const some = indexes.filter((index) => index.kind === kind);
     return some.length === 0
       ? undefined
-      : some.map((index) => describeIndex(table, index, sizes.get(index.id), nowMs));
+      : some.map((index) => describeIndex(call.region, table, index, sizes.get(index.id), nowMs));
   };
   return {
     TableName: name,
-    TableArn: tableArn(name),
+    TableArn: tableArn(call.region, name),
     TableId: uuidOf(table),
     TableStatus: status,
     CreationDateTime: secondsOf(table.createdMs),
@@ -56,7 +56,7 @@ export function describe(
         : { BillingMode: billing, LastUpdateToPayPerRequestDateTime: secondsOf(onDemandSinceMs) },
     LocalSecondaryIndexes: described("local"),
     GlobalSecondaryIndexes: described("global"),
-    ...describeStreams(table),
+    ...describeStreams(call.region, table),
     TableClassSummary: tableClass && { TableClass: tableClass },
     DeletionProtectionEnabled: table.isProtected,
   };
@@ -69,11 +69,17 @@ export function describeKey({ partition, sort }: KeySchema): readonly Json[] {
   ];
 }
 
-function describeIndex(table: Table, index: Index, size: Size | undefined, nowMs: number): Json {
+function describeIndex(
+  region: string,
+  table: Table,
+  index: Index,
+  size: Size | undefined,
+  nowMs: number,
+): Json {
   const { name, projection, included, isBackfilling } = index;
   return {
     IndexName: name,
-    IndexArn: `${tableArn(table.name)}/index/${name}`,
+    IndexArn: `${tableArn(region, table.name)}/index/${name}`,
     KeySchema: describeKey(index.key),
     Projection: {
       ProjectionType: projection,
