@@ -1,4 +1,5 @@
-// Compiles all expressions of a request, or its legacy parameters. One request cannot have both.
+// Compiles all expressions of a request, or its legacy parameters. One request cannot have both, except that `KeyConditions` goes with
+// a filter and a projection of either kind.
 import { json, map, text } from "../requests/shapes";
 import type { Struct } from "../requests/shapes";
 import { invalid } from "../store/index";
@@ -87,9 +88,10 @@ export function compile(
   if (!Object.keys(request).some((field) => ALL_FIELDS.has(field))) return {};
   const isGiven = (field: keyof ExpressionFields): boolean => request[field] !== undefined;
   const [expressions, legacy] = [EXPRESSIONS.filter(isGiven), LEGACY.filter(isGiven)];
-  if (expressions.length > 0 && legacy.length > 0) {
+  const clashing = legacy.filter((field) => field !== "KeyConditions" || isGiven("KeyConditionExpression"));
+  if (expressions.length > 0 && clashing.length > 0) {
     throw invalid(
-      `Can not use both expression and non-expression parameters in the same request: Non-expression parameters: {${legacy.join(", ")}} Expression parameters: {${expressions.join(", ")}}`,
+      `Can not use both expression and non-expression parameters in the same request: Non-expression parameters: {${clashing.join(", ")}} Expression parameters: {${expressions.join(", ")}}`,
     );
   }
   if (isGiven("ExpressionAttributeNames") && expressions.length === 0)
@@ -111,7 +113,9 @@ function parseAll(request: ExpressionFields): Compiled {
   };
   const compiled = {
     update: update === undefined ? undefined : parseUpdate(update, defined),
-    keyCondition: conditionIn("KeyConditionExpression"),
+    keyCondition:
+      conditionIn("KeyConditionExpression") ??
+      (request.KeyConditions && compileConditions(request.KeyConditions)),
     condition: conditionIn("ConditionExpression") ?? conditionIn("FilterExpression"),
     projection: projection === undefined ? undefined : parseProjection(projection, defined),
   };

@@ -154,6 +154,10 @@ class ConditionParser {
 
   private checkTypeName(operand: Operand): void {
     this.parser.checkType("attribute_type", operand, "S");
+    if (operand.kind === "path")
+      this.parser.note(
+        "Incorrect operand type for operator or function; operator or function: attribute_type, operand type: {NS,SS,L,BS,N,M,B,BOOL,NULL,S}",
+      );
     const name = operand.kind === "value" ? operand.value.S : undefined;
     if (name !== undefined && !VALUE_TYPES.includes(name))
       this.parser.note(

@@ -2,7 +2,7 @@
 //
 //   canonical request = method, path, query, the signed headers, their names, SHA-256 of the body
 //   signature         = HMAC(key, algorithm, time, scope, SHA-256 of the canonical request)
-import { createHmac, hash, timingSafeEqual } from "node:crypto";
+import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import { DynamoError } from "../store/index";
 
 export interface RequestHead {
@@ -130,9 +130,10 @@ export function signingKeyOf(secret: string, scope: string): Buffer {
 export function isAuthentic(signature: Signature, signingKey: Buffer, body: Buffer): boolean {
   const { time, scope, canonicalHead, digest } = signature;
   // Node has decoded the headers as Latin-1.
-  const canonical = Buffer.from(`${canonicalHead}\n${hash("sha256", body)}`, "latin1");
-  return timingSafeEqual(
-    hmac(signingKey, [ALGORITHM, time, scope, hash("sha256", canonical)].join("\n")),
-    digest,
-  );
+  const canonical = Buffer.from(`${canonicalHead}\n${sha256Of(body)}`, "latin1");
+  return timingSafeEqual(hmac(signingKey, [ALGORITHM, time, scope, sha256Of(canonical)].join("\n")), digest);
+}
+
+function sha256Of(bytes: Buffer): string {
+  return createHash("sha256").update(bytes).digest("hex");
 }

@@ -1,5 +1,5 @@
 // Runs a SELECT as a Query, as several of them, or as a Scan. As there, `Limit` and the 1 MB count the items that are read.
-import { hash } from "node:crypto";
+import { createHash } from "node:crypto";
 import type { ByteString } from "../../../../base/index";
 import type { Select } from "../../partiql/statement";
 import type { Json } from "../../requests/shapes";
@@ -85,7 +85,7 @@ function planOf({ where, order }: Select, source: Table | Index) {
 
 /** A token is this prefix, followed by the last row that was read. So it fits no other statement. */
 function tokenPrefix(select: Select): ByteString {
-  return TOKEN_FORMAT + hash("sha256", JSON.stringify(select)).slice(0, 16);
+  return TOKEN_FORMAT + createHash("sha256").update(JSON.stringify(select)).digest("hex").slice(0, 16);
 }
 
 function rangesAfter(

@@ -8,6 +8,17 @@ import type { Size } from "../sizes";
 import { describeStreams } from "../streams/stream-settings";
 
 const DAY_MS = 86_400_000;
+/** DynamoDB's figures for a new table. */
+const WARM_ON_DEMAND = { readUnits: 12_000, writeUnits: 4000 } as const;
+/** The reply to DeleteTable lacks these. */
+const GONE_WITH_TABLE = [
+  "CreationDateTime",
+  "AttributeDefinitions",
+  "KeySchema",
+  "LocalSecondaryIndexes",
+  "GlobalSecondaryIndexes",
+  "WarmThroughput",
+];
 
 export function* describeWithSizes(call: Call, table: Table): Flow<Json> {
   const sizes = new Map<number, Size>();
@@ -16,6 +27,11 @@ export function* describeWithSizes(call: Call, table: Table): Flow<Json> {
     sizes.set(source.id, yield* call.scope.sizes.of(call, table, index, sourcePrefix(source)));
   }
   return describe(call, table, "ACTIVE", sizes);
+}
+
+export function describeDeleted(call: Call, table: Table): Json {
+  const fields = Object.entries(describe(call, table, "DELETING"));
+  return Object.fromEntries(fields.filter(([name]) => !GONE_WITH_TABLE.includes(name)));
 }
 
 /** `sizes` are by id. A table or index without one is shown as empty. */
@@ -104,6 +120,7 @@ function describeCapacity(capacity: Capacity, nowMs: number): Json {
     decreasedMs = 0,
     decreases = 0,
   } = capacity;
+  const isOnDemand = capacity.readUnits === 0;
   return {
     ProvisionedThroughput: {
       ReadCapacityUnits: capacity.readUnits,
@@ -112,16 +129,22 @@ function describeCapacity(capacity: Capacity, nowMs: number): Json {
       LastIncreaseDateTime: secondsOf(capacity.increasedMs),
       LastDecreaseDateTime: secondsOf(capacity.decreasedMs),
     },
-    ...((maxReadUnits ?? maxWriteUnits) !== undefined && {
-      OnDemandThroughput: { MaxReadRequestUnits: maxReadUnits, MaxWriteRequestUnits: maxWriteUnits },
-    }),
-    ...((warmReadUnits ?? warmWriteUnits) !== undefined && {
-      WarmThroughput: {
-        ReadUnitsPerSecond: warmReadUnits,
-        WriteUnitsPerSecond: warmWriteUnits,
-        Status: "ACTIVE",
-      },
-    }),
+    ...(isOnDemand &&
+      (maxReadUnits ?? maxWriteUnits) !== undefined && {
+        OnDemandThroughput: { MaxReadRequestUnits: maxReadUnits, MaxWriteRequestUnits: maxWriteUnits },
+      }),
+    // Terraform waits until this is active.
+    WarmThroughput: {
+      ReadUnitsPerSecond: Math.max(
+        capacity.readUnits,
+        warmReadUnits ?? (isOnDemand ? WARM_ON_DEMAND.readUnits : 0),
+      ),
+      WriteUnitsPerSecond: Math.max(
+        capacity.writeUnits,
+        warmWriteUnits ?? (isOnDemand ? WARM_ON_DEMAND.writeUnits : 0),
+      ),
+      Status: "ACTIVE",
+    },
   };
 }
 

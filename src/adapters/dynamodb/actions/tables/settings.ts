@@ -116,6 +116,9 @@ export const NO_CAPACITY: Capacity = { readUnits: 0, writeUnits: 0 };
 /** Applies the capacities that a request gives. */
 export function withCapacity(capacity: Capacity, request: Partial<Struct<typeof CAPACITY>>): Capacity {
   const { ProvisionedThroughput: provisioned, OnDemandThroughput: onDemand, WarmThroughput: warm } = request;
+  const zero = Object.entries(onDemand ?? {}).find(([, maximum]) => maximum === 0)?.[0];
+  if (zero !== undefined)
+    throw invalidParameter(`Requested ${zero} for OnDemandThroughput is outside of valid range`);
   return {
     ...capacity,
     readUnits: provisioned?.ReadCapacityUnits ?? capacity.readUnits,
@@ -139,6 +142,8 @@ export function indexOf(
     throw invalidParameter(
       `ProjectionType is ${projection}, but NonKeyAttributes is ${included ? "" : "not "}specified`,
     );
+  if (new Set(included).size < (included?.length ?? 0))
+    throw invalid("Cannot have two attributes with the same name");
   const capacity = withCapacity(NO_CAPACITY, request);
   return {
     name: request.IndexName,
@@ -167,7 +172,9 @@ export function checkTable({ indexes, billing, capacity }: Table): void {
     throw invalidParameter(
       "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST",
     );
+  checkMaximums(capacity, isProvisioned, "");
   for (const index of indexes) {
+    checkMaximums(index.capacity, isProvisioned, ` for index : ${index.name}`);
     if (index.kind === "local" || isProvisioned === index.capacity.readUnits > 0) continue;
     throw invalidParameter(
       isProvisioned
@@ -175,4 +182,15 @@ export function checkTable({ indexes, billing, capacity }: Table): void {
         : `ProvisionedThroughput should not be specified for index: ${index.name} when BillingMode is PAY_PER_REQUEST`,
     );
   }
+}
+
+function checkMaximums(
+  { maxReadUnits = 0, maxWriteUnits = 0 }: Capacity,
+  isProvisioned: boolean,
+  owner: string,
+): void {
+  if (!isProvisioned || Math.max(maxReadUnits, maxWriteUnits) <= 0) return;
+  throw invalidParameter(
+    `Max${maxReadUnits > 0 ? "Read" : "Write"}RequestUnits for OnDemandThroughput${owner} cannot be specified when the table BillingMode is PROVISIONED`,
+  );
 }

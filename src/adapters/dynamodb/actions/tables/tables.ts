@@ -6,7 +6,7 @@ import { invalid } from "../../store/index";
 import type { Flow } from "../../store/index";
 import { tableNotFound } from "../call";
 import type { Call } from "../call";
-import { describe, describeWithSizes } from "./descriptions";
+import { describeDeleted, describeWithSizes } from "./descriptions";
 import { MAX_UNITS } from "./settings";
 
 const MAX_NAMES = 100;
@@ -37,7 +37,7 @@ export function* deleteTable(call: Call, body: Json): Flow<Json> {
       );
     return null;
   });
-  return { TableDescription: describe(call, before!, "DELETING") };
+  return { TableDescription: describeDeleted(call, before!) };
 }
 
 export function describeLimits(): Json {

@@ -7,6 +7,7 @@ import type { Flow, Table } from "../../store/index";
 import type { Call } from "../call";
 
 const MAX_TAGS = 50;
+const TAG_TEXT = /^[\p{L}\p{Z}\p{N}_.:/=+@-]*$/u;
 const tagKey = text({ min: 1, max: 128 });
 export const TAGS = list(struct({ Key: required(tagKey), Value: required(text({ max: 256 })) }));
 const RESOURCE = { ResourceArn: required(text({ min: 1, max: 1283 })) };
@@ -20,7 +21,24 @@ function tableOf({ ResourceArn: arn }: ValueOf<typeof LIST>): string {
   return name;
 }
 
+/** The table that the request's `ResourceArn` names. */
+export function tableOfResource(body: Json): string {
+  return tableOf(checked(LIST, body));
+}
+
+function checkTags(tags: ValueOf<typeof TAGS>): void {
+  const keys = new Set<string>();
+  for (const { Key, Value } of tags) {
+    if (!TAG_TEXT.test(Key)) throw invalid(`The Tag Key provided is invalid, Key: ${Key}`);
+    if (!TAG_TEXT.test(Value)) throw invalid(`The Tag Value provided is invalid, Value: ${Value}`);
+    if (Key.startsWith("aws:")) throw invalid(`Tag Key cannot be prefixed with aws:, Key: ${Key}`);
+    if (keys.has(Key)) throw invalid(`Duplicate Tag Keys provided as input: Duplicate Tag Key found ${Key}`);
+    if (keys.add(Key).size > MAX_TAGS) return;
+  }
+}
+
 export function withTags(table: Table, added: ValueOf<typeof TAGS>): Table {
+  checkTags(added);
   const tags = new Map(table.tags);
   for (const { Key, Value } of added) tags.set(Key, Value);
   if (tags.size > MAX_TAGS) throw invalidParameter(`A table can have ${MAX_TAGS} tags`);
@@ -45,6 +63,6 @@ export function* untagResource(call: Call, body: Json): Flow<Json> {
 
 /** All tags fit into one page. */
 export function* listTagsOfResource(call: Call, body: Json): Flow<Json> {
-  const { tags } = yield* call.currentTable(tableOf(checked(LIST, body)), "read");
+  const { tags } = yield* call.currentTable(tableOfResource(body), "read");
   return { Tags: tags.map(([Key, Value]) => ({ Key, Value })) };
 }

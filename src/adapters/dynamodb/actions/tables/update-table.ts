@@ -56,8 +56,13 @@ export function* updateTable(call: Call, body: Json): Flow<Json> {
 function updated(before: Table, request: Request, nowMs: number): Table {
   const { BillingMode: billing = before.billing, GlobalSecondaryIndexUpdates: updates = [] } = request;
   const becomesOnDemand = billing === "PAY_PER_REQUEST" && before.billing === "PROVISIONED";
-  const start = (capacity: Capacity): Capacity =>
-    becomesOnDemand ? { ...capacity, readUnits: 0, writeUnits: 0 } : capacity;
+  const staysOnDemand = billing === "PAY_PER_REQUEST" && !becomesOnDemand;
+  // Each billing mode has figures of its own, which end with it.
+  const start = (capacity: Capacity): Capacity => ({
+    ...capacity,
+    ...(becomesOnDemand && { readUnits: 0, writeUnits: 0 }),
+    ...(!staysOnDemand && { maxReadUnits: undefined, maxWriteUnits: undefined }),
+  });
   checkUnitsChange(before, request);
   let table: Table = {
     ...before,

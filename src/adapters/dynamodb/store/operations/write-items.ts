@@ -143,9 +143,9 @@ function edited(edit: Edit, table: Table, before: Image | null): Image | null {
     return edit.image ?? Image.of(edit.item);
   }
   const { key, update } = edit;
-  const item = updated(before?.item ?? key, update);
   const onlyRemoves = update.length > 0 && update.every(({ kind }) => kind === "REMOVE" || kind === "DELETE");
   if (before === null && onlyRemoves) return null;
+  const item = updated(before?.item ?? key, update);
   const after = Image.of(item);
   if (after.isTooLarge) throw invalid(UPDATE_TOO_LARGE);
   checkIndexKeys(table, item, before?.item);
