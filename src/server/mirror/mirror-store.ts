@@ -8,7 +8,7 @@ export interface MirrorEntry {
 
 /** Every call ends within seconds. Several nodes may write at the same time. */
 export interface MirrorStore {
-  /** Adds a version of the catalog, and deletes the versions that are `KEPT_VERSIONS` older. */
+  /** Adds a version of the catalog, and deletes the versions that are `KEPT_VERSIONS` older, or more of them if they are large. */
   addVersion(entry: MirrorEntry): Promise<void>;
   /** Replaces the routes, unless the stored ones are a later version of the same cluster. */
   setRoutes(entry: MirrorEntry): Promise<void>;

@@ -1,5 +1,8 @@
 // --catalog-mirror with real servers. A test is skipped if its server is not installed.
 import { readFileSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { mirrorUrlOf } from "../../../src/config/index";
+import { EtcdStore } from "../../../src/server/mirror/etcd-store";
 import { eventually } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
 import { RouterClient } from "../../integration/router/router-client";
@@ -65,3 +68,44 @@ for (const Server of [EtcdServer, PostgresServer]) {
     },
   );
 }
+
+(EtcdServer.isInstalled ? test : test.skip)(
+  "etcd gets a large catalog in parts, also from two nodes at once",
+  async () => {
+    const server = new EtcdServer();
+    await server.start();
+    const stores = [1, 2].map(() => new EtcdStore(mirrorUrlOf(server.url)!));
+    const entryOf = (version: number, letters: number) => {
+      const json = JSON.stringify({ cluster_id: "c", version, keys: "€".repeat(letters) });
+      return { cluster: "c", version, json };
+    };
+    try {
+      const [earlier, later] = [entryOf(7, 1_500_000), entryOf(8, 1_500_000)];
+      await Promise.all(stores.map((store) => store.addVersion(earlier)));
+      await Promise.all([stores[0]!.setRoutes(later), stores[1]!.setRoutes(earlier)]);
+      expect((await stores[1]!.routes()) === later.json).toBe(true);
+      const contents = await server.contents();
+      const prefix = `/test/parts/catalog/c/000000000007/${createHash("sha256").update(earlier.json).digest("hex")}/`;
+      expect(contents["/test/catalog/c/000000000007"]).toBe(
+        `{"cluster_id":"c","version":7,"parts":{"format":1,"prefix":"${prefix}","count":5}}`,
+      );
+      expect(Object.keys(contents)).toHaveLength(2 * (1 + 5));
+
+      // This is the largest value that stays whole. Fewer than 200 versions of its size are kept.
+      const whole = entryOf(207, 522_900);
+      await stores[0]!.addVersion(whole);
+      await stores[0]!.setRoutes(whole);
+      const after = Object.entries(await server.contents()).map(([key, value]) => [
+        key,
+        value === whole.json,
+      ]);
+      expect(after).toEqual([
+        ["/test/catalog/c/000000000207", true],
+        ["/test/routes", true],
+      ]);
+    } finally {
+      for (const store of stores) await store.close();
+      await server.remove();
+    }
+  },
+);

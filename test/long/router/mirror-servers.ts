@@ -65,6 +65,16 @@ export class EtcdServer extends MirrorServer {
     });
   }
 
+  /** All keys below the prefix, with their values. */
+  contents(): Promise<Record<string, string>> {
+    return this.using(async (etcd) => {
+      const contents: Record<string, string> = {};
+      for (const key of await etcd.getAll().prefix("/test/").keys())
+        contents[key] = (await etcd.get(key).string())!;
+      return contents;
+    });
+  }
+
   protected async spawn(): Promise<ChildProcess> {
     const [clients, peers] = [this.port, (this.peerPort ||= await freePort())].map(
       (port) => `http://127.0.0.1:${port}`,
