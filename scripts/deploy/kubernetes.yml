@@ -10,6 +10,8 @@ spec:
   selector: { app.kubernetes.io/name: basalt }
   ports:
     - { name: redis, port: 6379, targetPort: redis }
+    - { name: dynamodb, port: 8000, targetPort: dynamodb }
+    - { name: ordered-keys, port: 50051, targetPort: ordered-keys, appProtocol: kubernetes.io/h2c }
     - { name: router, port: 8080, targetPort: router }
     - { name: manager, port: 8081, targetPort: manager }
 ---
@@ -94,6 +96,8 @@ spec:
             - { name: redis, containerPort: 6379 }
             - { name: grpc, containerPort: 7379 }
             - { name: metrics, containerPort: 9090 }
+            - { name: dynamodb, containerPort: 8000 }
+            - { name: ordered-keys, containerPort: 50051 }
             - { name: router, containerPort: 8080 }
             - { name: manager, containerPort: 8081 }
             - { name: manager-metrics, containerPort: 9091 }
