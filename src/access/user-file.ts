@@ -1,4 +1,5 @@
 // The file of users that ACL LOAD reads and ACL SAVE writes, in Redis's format: a line for each user, as ACL LIST shows it.
+// A line that begins with # is a comment.
 import type { ByteString } from "../base/index";
 import { RULE_UNKNOWN } from "./rule-errors";
 import { hasSpaces } from "./selector";
@@ -37,12 +38,25 @@ export function readUsers(
     .split("\n")
     .flatMap((line, at) => {
       const words = line.split(" ").filter((word) => trimmed(word) !== "");
-      return words.length === 0
-        ? []
-        : errorsOfLine(users, words, defaults, { file: file.path, number: at + 1 });
+      if (words.length === 0 || trimmed(words[0]!).startsWith("#")) return [];
+      const place = { file: file.path, number: at + 1 };
+      const errors = errorsOfLine(users, words, defaults, place);
+      return errors.length === 0 ? [] : [...errors, ...causeIn(line)];
     });
   if (errors.length === 0) return users;
   return `${errors.join("")}WARNING: ACL errors detected, no change to the previously active ACL rules was performed`;
+}
+
+/** Usual mistakes that Redis's errors do not name. The lines are bytes of UTF-8. */
+const MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [/\s#(\s|$)/, "A comment needs a line of its own. "],
+  [/^\s*(;|\/\/)/, "Comments begin with #. "],
+  [/\xc2\xa0/, "The line has a non-breaking space. "],
+  [/\S\t+\S/, "Separate the words with spaces, not with tabs. "],
+];
+
+function causeIn(line: ByteString): string[] {
+  return MISTAKES.filter(([form]) => form.test(line)).map(([, sentence]) => sentence);
 }
 
 interface Place {
@@ -58,7 +72,7 @@ function errorsOfLine(
   { file, number }: Place,
 ): readonly string[] {
   const place = `${file}:${number}`;
-  if (keyword !== "user" || name === undefined) {
+  if (trimmed(keyword!) !== "user" || name === undefined) {
     return [`${place} should start with user keyword followed by the username. `];
   }
   if (hasSpaces(trimmed(name))) return [`'${place}: username '${name}' contains invalid characters. `];

@@ -62,12 +62,7 @@ export async function runClusterCommand<Target>(
   try {
     const switches = new Set(words.filter((word) => Object.hasOwn(command.switches ?? {}, word)));
     const { given, flags } = separateArguments(words.filter((word) => !switches.has(word)));
-    const options: ValuesOf<Options> | "help" = loadOptions(
-      command.options,
-      flags,
-      line.environment,
-      command.name,
-    );
+    const options: ValuesOf<Options> | "help" = loadOptions(command.options, flags, line, command.name);
     const [name, ...rest] = given;
     if (options === "help" || name === undefined) {
       line.print(helpOf(command));

@@ -1,7 +1,7 @@
 // The subcommands of `basalt`, their help, and the errors for unknown or unsupported ones. Does not touch the
 // real process: it prints through the `CommandLine` object and returns exit codes, so tests can run it directly.
 import { BasaltError } from "../base/index";
-import { loadServerConfig, nearest, serverOptionsHelp } from "../config/index";
+import { loadServerConfig, nearest, serverOptionsHelp, withoutLogins } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { runLocalCluster } from "./local-cluster";
 import { runRouter } from "./router";
@@ -88,7 +88,17 @@ export interface CommandLine extends RouterCommandLine {
 }
 
 /** Runs one command line, without the program's name, and returns the exit code. */
-export async function runCommandLine(words: readonly string[], line: CommandLine): Promise<number> {
+export function runCommandLine(words: readonly string[], line: CommandLine): Promise<number> {
+  // An address with a password may stand in the wrong place, and then any message may repeat it.
+  const variables = Object.entries(line.environment).flatMap(([name, value = ""]) =>
+    name.startsWith("BASALT_") ? [value] : [],
+  );
+  const complain = (sentence: string): void =>
+    line.complain(withoutLogins(sentence, [...words, ...variables]));
+  return runSubcommand(words, { ...line, complain });
+}
+
+async function runSubcommand(words: readonly string[], line: CommandLine): Promise<number> {
   const [name, ...rest] = words;
   switch (name) {
     case undefined:
@@ -97,7 +107,7 @@ export async function runCommandLine(words: readonly string[], line: CommandLine
     case "help":
     case "--help":
     case "-h":
-      if (HAVE_HELP.includes(rest[0] ?? "")) return runCommandLine([rest[0]!, "--help"], line);
+      if (HAVE_HELP.includes(rest[0] ?? "")) return runSubcommand([rest[0]!, "--help"], line);
       line.print(rest[0] === "serve" ? serveHelp() : overview());
       return ExitCode.stopped;
     case "version":

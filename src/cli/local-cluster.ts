@@ -49,6 +49,7 @@ interface LocalNode extends ApiPorts {
   readonly logFile: string;
   readonly memory: number;
   readonly shards: number;
+  readonly replicas: number | undefined;
   readonly clusterMode: "yes" | "no";
 }
 
@@ -65,7 +66,7 @@ export async function runLocalCluster(
 ): Promise<number> {
   let options: Options | "help";
   try {
-    options = readOptions(flags, line.environment);
+    options = readOptions(flags, line);
   } catch (error) {
     if (!(error instanceof BasaltError)) throw error;
     line.complain(error.message);
@@ -83,8 +84,8 @@ export async function runLocalCluster(
   return new LocalCluster(nodes, line).run();
 }
 
-function readOptions(flags: readonly string[], environment: NodeJS.ProcessEnv) {
-  return loadOptions(localClusterOptions, flags, environment, "cluster");
+function readOptions(flags: readonly string[], line: LocalClusterCommandLine) {
+  return loadOptions(localClusterOptions, flags, line, "cluster");
 }
 
 function help(): string {
@@ -115,6 +116,7 @@ function nodesOf(options: Options): LocalNode[] {
     logFile: join(dataDir, `n${at + 1}.log`),
     memory,
     shards,
+    replicas: options.replicas,
     clusterMode,
   }));
 }
@@ -237,6 +239,7 @@ class LocalCluster {
       ...ports,
       ...API_PORTS.flatMap(({ key }) => [`--${optionName(key)}`, node[key]]),
       ...(shards > 1 ? ["--shards", shards] : []),
+      ...(node.replicas === undefined ? [] : ["--replicas", node.replicas]),
       ...(clusterMode === "yes" ? ["--cluster-mode", clusterMode] : []),
       "--memory",
       memory,

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
+import { withoutLogins } from "../config/index";
 import { createLogger, flushLogger } from "../observability/index";
 import { runCommandLine } from "./command-line";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
@@ -70,7 +71,9 @@ for (const stream of [process.stdout, process.stderr]) stream.on("error", () => 
 main().then(
   (code) => process.exit(code),
   (error: unknown) => {
-    processPort.complain(`Basalt stopped because of an unexpected error: ${String(error)}`);
+    processPort.complain(
+      `Basalt stopped because of an unexpected error: ${withoutLogins(String(error), process.argv)}`,
+    );
     process.exit(ExitCode.failed);
   },
 );

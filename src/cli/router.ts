@@ -15,7 +15,7 @@ export interface RouterCommandLine {
 export async function runRouter(flags: readonly string[], line: RouterCommandLine): Promise<number> {
   let config: RouterConfig | "help";
   try {
-    config = loadOptions(routerOptions, flags, line.environment, "router");
+    config = loadOptions(routerOptions, flags, line, "router");
   } catch (error) {
     if (!(error instanceof BasaltError)) throw error;
     line.complain(error.message);

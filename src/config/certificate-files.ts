@@ -4,6 +4,7 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { BasaltError, errorText } from "../base/index";
+import { utf8Of } from "./file-text";
 
 /** The certificate that a server or client shows to the other side, and its key. In PEM. */
 export interface OwnCertificate {
@@ -72,7 +73,7 @@ export function readAuthority(file: NamedFile): Buffer {
 
 function read({ option, path }: NamedFile): Buffer {
   try {
-    return readFileSync(path);
+    return utf8Of(readFileSync(path));
   } catch (error) {
     throw refused(`The file of ${option} cannot be read: ${errorText(error)}.`, error);
   }

@@ -9,6 +9,7 @@
 // value over several lines.
 import { promises as files } from "node:fs";
 import { parse, stringify } from "smol-toml";
+import { replaceFile } from "./durable-files";
 import { decodeText } from "./file-text";
 import { REDIS_TABLE } from "./sources";
 
@@ -22,21 +23,7 @@ export interface FileChange {
 /** Rejects with a system error, or with an Error that says why the file cannot hold the change. */
 export async function rewriteConfigFile(path: string, changes: readonly FileChange[]): Promise<void> {
   const before = decodeText(await files.readFile(path)).text;
-  const after = rewrittenText(before, changes);
-  const temporary = `${path}.rewrite-${process.pid}`;
-  try {
-    const file = await files.open(temporary, "w", 0o600);
-    try {
-      await file.writeFile(after);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await files.rename(temporary, path);
-  } catch (error) {
-    await files.rm(temporary, { force: true });
-    throw error;
-  }
+  replaceFile(path, rewrittenText(before, changes));
 }
 
 /** Returns the file's text with the changes made. Throws if a line-based edit would lose or alter anything else. */

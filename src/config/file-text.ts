@@ -20,12 +20,24 @@ export function decodeText(bytes: Buffer): FileText {
   return { text: tidied(lines.map(guessed).join("\n")), guessedLine };
 }
 
+/** Recognizes UTF-16 by the first bytes of a file: a byte order mark, or an ASCII character. */
+export function wideEncodingOf(start: Buffer): "utf-16le" | "utf-16be" | undefined {
+  if (start.length < 2) return undefined;
+  const mark = start.readUInt16BE();
+  if (mark === 0xfffe || start[1] === 0) return "utf-16le";
+  return mark === 0xfeff || start[0] === 0 ? "utf-16be" : undefined;
+}
+
+/** The text of a file in UTF-8, without a byte order mark. A file in an unknown encoding keeps its bytes: they may be a password. */
+export function utf8Of(bytes: Buffer): Buffer {
+  const { text, guessedLine } = decodeText(bytes);
+  return guessedLine === undefined ? Buffer.from(text) : bytes;
+}
+
 function utf16In(bytes: Buffer): string | undefined {
-  if (bytes.length < 2 || bytes.length % 2 !== 0) return undefined;
-  const mark = bytes.readUInt16BE();
-  if (mark === 0xfffe || bytes[1] === 0) return bytes.toString("utf16le");
-  if (mark === 0xfeff || bytes[0] === 0) return Buffer.from(bytes).swap16().toString("utf16le");
-  return undefined;
+  const encoding = bytes.length % 2 === 0 ? wideEncodingOf(bytes) : undefined;
+  if (encoding === undefined) return undefined;
+  return (encoding === "utf-16le" ? bytes : Buffer.from(bytes).swap16()).toString("utf16le");
 }
 
 function guessed(line: string): string {

@@ -16,7 +16,7 @@ export {
   exportOptions,
   importOptions,
 } from "./transfer-options";
-export { withoutSecrets } from "./secrets";
+export { withoutLogins, withoutSecrets } from "./secrets";
 export { nearest } from "./nearest-name";
 export { environmentName, optionName } from "./option-table";
 export type { Option, OptionOwner, OptionTable, ValuesOf } from "./option-table";
@@ -34,5 +34,6 @@ export { mirrorUrlOf } from "./mirror-url";
 export type { MirrorUrl } from "./mirror-url";
 export { DEFAULT_METRICS_PORT, routerOptions } from "./router-options";
 export type { RouterConfig } from "./router-options";
-export { decodeText } from "./file-text";
+export { decodeText, utf8Of, wideEncodingOf } from "./file-text";
+export { publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";

@@ -9,6 +9,7 @@ import {
   DEFAULT_MANAGER_METRICS_PORT,
   DEFAULT_MANAGER_PORT,
   DEFAULT_ROUTER_PORT,
+  serverOptions,
 } from "./server-options";
 
 /** The ports of the last node must exist, too. */
@@ -48,6 +49,7 @@ export const localClusterOptions = {
     meaning: "shards over which a new cluster spreads its keys",
     owner: "raft",
   }),
+  replicas: serverOptions.replicas,
   clusterMode: option<"yes" | "no">({
     kind: wordKind("yes", "no"),
     default: { value: "no" },

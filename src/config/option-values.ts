@@ -34,15 +34,15 @@ export function resolveOptions(table: OptionTable, given: readonly GivenValue[])
 export function loadOptions<Table extends OptionTable>(
   table: Table,
   flags: readonly string[],
-  environment: NodeJS.ProcessEnv,
+  line: { readonly environment: NodeJS.ProcessEnv; complain(sentence: string): void },
   command: string,
 ): ValuesOf<Table> | "help" {
   const given = readFlags(table, flags, command);
   if (given.wantsHelp) return "help";
   if (given.file !== undefined)
     throw badOption(`\`${command}\` reads no configuration file: remove --config.`);
-  const values = [readEnvironment(table, environment), given.values].flatMap((source) =>
-    withSecretFiles(table, source),
+  const values = [readEnvironment(table, line.environment), given.values].flatMap((source) =>
+    withSecretFiles(table, source, (doubt) => line.complain(`Warning: ${doubt}.`)),
   );
   // `resolveOptions` has a value of the right type for each key.
   return resolveOptions(table, values) as ValuesOf<Table>;

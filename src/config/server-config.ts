@@ -39,7 +39,10 @@ export function loadServerConfig(sources: ConfigSources): ServerConfig | "help" 
   const path = flags.file ?? (environment["BASALT_CONFIG"] || undefined);
   const file = path === undefined ? undefined : readFile(serverOptions, path);
   const bySource = [file?.values ?? [], readEnvironment(serverOptions, environment), flags.values];
-  const given = bySource.flatMap((source) => withSecretFiles(serverOptions, source));
+  const doubts: string[] = [];
+  const given = bySource.flatMap((source) =>
+    withSecretFiles(serverOptions, source, (doubt) => doubts.push(doubt)),
+  );
   const places = new Map(given.map(({ key, place }) => [key, place]));
   const values = resolveOptions(serverOptions, given) as ServerConfig;
   const { warning, ...addresses } = advertised(values, () =>
@@ -47,6 +50,7 @@ export function loadServerConfig(sources: ConfigSources): ServerConfig | "help" 
   );
   const warnings = [
     ...(file?.warnings ?? []),
+    ...doubts,
     ...unknownVariables(environment),
     ...bySource.flatMap((source) => unusedSecretFiles(serverOptions, source)),
     ...(warning === undefined ? [] : [warning]),

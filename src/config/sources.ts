@@ -37,6 +37,11 @@ export function readFlags(table: OptionTable, flags: readonly string[], command:
     const flag = flags[at] ?? "";
     if (flag === "--help" || flag === "-h") return { values: [], file: undefined, wantsHelp: true };
     if (!flag.startsWith("--") || flag === "--") {
+      const last = [...values.values()].at(-1);
+      if (last !== undefined && table[last.key]!.kind.isSecret === true)
+        throw badOption(
+          `Unexpected argument after the value of ${last.place}: if that value has spaces, put it in quotes.`,
+        );
       throw badOption(`Unexpected argument \`${flag}\`: options begin with --. See ${command} --help.`);
     }
     const equals = flag.indexOf("=");

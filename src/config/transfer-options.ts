@@ -125,7 +125,7 @@ export const importOptions = {
   key: option<string | undefined>({
     kind: textKind("KEY"),
     default: { value: undefined },
-    meaning: "with --table: creates a missing table with this key, such as id:S,day:N",
+    meaning: "with --table: the table's key, such as id:S,day:N; a missing table is created with it",
     owner: "redis",
   }),
   ...dynamoDbLogin,

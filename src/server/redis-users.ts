@@ -1,8 +1,9 @@
 // Where the users of Redis clients come from at start: the file of --aclfile, or the table [users] of the configuration file.
 // They count until the database has users of its own.
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import * as path from "node:path";
 import { BasaltError, errorText } from "../base/index";
+import { replaceFile, utf8Of } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
 import type { RedisServer } from "../adapters/redis/index";
@@ -38,13 +39,11 @@ export function configuredUsers(
 function userFileAt(file: string, logger: Logger): UserFile {
   return {
     path: file,
-    read: () => readFileSync(file, "latin1"),
+    read: () => utf8Of(readFileSync(file)).toString("latin1"),
     write: (text) => {
-      const complete = `${file}.new`;
       try {
         // Passwords are hashed, but short ones can be guessed.
-        writeFileSync(complete, text, { encoding: "latin1", mode: 0o600, flush: true });
-        renameSync(complete, file);
+        replaceFile(file, Buffer.from(text, "latin1"));
       } catch (error) {
         logger.warn({ file, error: errorText(error) }, "the file of users could not be written");
         throw error;

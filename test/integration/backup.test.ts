@@ -149,10 +149,12 @@ test("the backup of the vectors is restored into an empty cluster only, and a ba
   expect(await redis.send("GET", "foo")).toBe("bar");
 
   expect(await run(runBackup, folder)).toMatch(/^1 .* is not empty/);
-  const again = join(directory.path, "again");
+  const again = join(directory.path, "new volume");
+  mkdirSync(join(again, "lost+found"), { recursive: true });
   expect(await run(runBackup, again)).toMatch(/^0 Wrote the data of/);
   for (const name of ["shard-1.rows", "shared.rows"])
     expect(readFileSync(join(again, name), "hex")).toBe(VECTORS.files[name]);
+  expect(await run(runRestore, again, "--check")).toMatch(/^0 .* is complete and intact/);
 });
 
 test("the row of a restore is as in its vector", () => {

@@ -24,7 +24,7 @@ export async function runApiCommand<Options extends OptionTable, Client>(
 ): Promise<number> {
   try {
     const { given, flags } = separateArguments(words);
-    const options = loadOptions(command.options, flags, line.environment, command.name);
+    const options = loadOptions(command.options, flags, line, command.name);
     const [name, ...rest] = given;
     if (options === "help" || name === undefined) {
       line.print(helpOf(command));

@@ -87,7 +87,7 @@ async function runWithFolder(
   let client: AdminClient | undefined;
   try {
     const { given, flags } = separateArguments(words);
-    const options = loadOptions(clusterOptions, flags, line.environment, name);
+    const options = loadOptions(clusterOptions, flags, line, name);
     if (options === "help") {
       line.print(
         `${HELP[name]}\nA node that runs alone needs --grpc-port for this.\n\nOptions:\n${optionsHelp(clusterOptions)}\n`,

@@ -1,9 +1,10 @@
 // The folder of a backup: its manifest, and its files of rows. ../../cluster/backups/README.md has the formats.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { open, readFile, rename, stat } from "node:fs/promises";
+import { open, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
+import { replaceFile, syncFolder } from "../../config/index";
 import { FRAME_HEAD_BYTES, frameHeadOf } from "../../cluster/index";
 import type { Chunk } from "../../cluster/index";
 import type { KeyBorders } from "../../routing/index";
@@ -34,24 +35,12 @@ function digestOf(backup: unknown): string {
 }
 
 /** The manifest makes the backup complete. So it appears in one step, and only when all files are on the disk. */
-export async function writeManifest(folder: string, backup: Manifest): Promise<void> {
-  const partial = join(folder, `${MANIFEST}.partial`);
-  const file = await open(partial, "wx");
-  try {
-    await file.writeFile(`${JSON.stringify({ format: FORMAT, sha256: digestOf(backup), backup })}\n`);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await syncFolder(folder);
-  await rename(partial, join(folder, MANIFEST));
-  await syncFolder(folder);
-  await syncFolder(join(folder, ".."));
-}
-
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, "r");
-  await handle.sync().finally(() => handle.close());
+export function writeManifest(folder: string, backup: Manifest): void {
+  syncFolder(folder);
+  replaceFile(
+    join(folder, MANIFEST),
+    `${JSON.stringify({ format: FORMAT, sha256: digestOf(backup), backup })}\n`,
+  );
 }
 
 /** Reads the manifest, and all files that it names. Throws BasaltError BAD_BACKUP unless the backup is complete and intact. */

@@ -1,11 +1,13 @@
 // `basalt backup`: lets the cluster pin all shards, and reads them from their nodes into a folder.
 import { createHash, randomUUID } from "node:crypto";
 import { mkdir, open, readdir, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { BasaltError } from "../../base/index";
 import { SHARED_FILE } from "../../cluster/index";
+import { syncFolder } from "../../config/index";
 import type { AdminClient, BackupMethods } from "../../peers/index";
 import type { KeyBorders } from "../../routing/index";
+import { LOST_AND_FOUND } from "../folder-files";
 import { writeManifest } from "./backup-files";
 import type { Manifest, RowFile } from "./backup-files";
 
@@ -26,8 +28,8 @@ const END_TIMEOUT_MS = 2000;
 /** After a failure, the folder is empty again. */
 export async function takeBackup(job: BackupJob): Promise<Manifest> {
   const { client, address, folder } = job;
-  await mkdir(folder, { recursive: true });
-  if ((await readdir(folder)).length > 0)
+  await makeFolder(resolve(folder));
+  if ((await readdir(folder)).some((name) => name !== LOST_AND_FOUND))
     throw new BasaltError("BAD_OPTION", `${folder} is not empty. Each backup needs a folder of its own.`);
   const id = randomUUID();
   const begun = await client.call(address, "beginBackup", { id }, TIMEOUT_MS);
@@ -41,8 +43,14 @@ export async function takeBackup(job: BackupJob): Promise<Manifest> {
     };
   });
   const manifest = { id, level, clockMs, clockCounter, shared: files.get(SHARED_FILE)!, shards };
-  await writeManifest(folder, manifest);
+  writeManifest(folder, manifest);
   return manifest;
+}
+
+/** The name of each new folder is part of its parent. */
+async function makeFolder(folder: string): Promise<void> {
+  const outermost = (await mkdir(folder, { recursive: true })) ?? folder;
+  for (let each = folder; each !== dirname(outermost); each = dirname(each)) syncFolder(dirname(each));
 }
 
 /** Reads from all nodes at once, and from each one file after the other. */

@@ -1,7 +1,15 @@
 // `basalt config from-redis`: writes the TOML file that matches a redis.conf, and says what it has left out.
 import { writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
-import { conversionOptions, loadOptions, optionsHelp, tomlText } from "../../config/index";
+import {
+  conversionOptions,
+  loadOptions,
+  optionsHelp,
+  syncFile,
+  syncFolder,
+  tomlText,
+} from "../../config/index";
 import { separateArguments } from "../arguments";
 import type { ClusterCommandLine } from "../cluster-command";
 import { ExitCode } from "../serve";
@@ -24,7 +32,7 @@ The exit code is 1 if no file was written.
 export function runConfig(words: readonly string[], line: ClusterCommandLine): number {
   try {
     const { given, flags } = separateArguments(words);
-    const options = loadOptions(conversionOptions, flags, line.environment, "config");
+    const options = loadOptions(conversionOptions, flags, line, "config");
     if (options === "help" || given.length === 0) {
       line.print(HELP);
       return options === "help" ? ExitCode.stopped : ExitCode.cannotStart;
@@ -80,6 +88,8 @@ function commented(text: string): string {
 function write(file: string, text: string): void {
   try {
     writeFileSync(file, text, { flag: "wx", mode: 0o600 });
+    syncFile(file);
+    syncFolder(dirname(file));
   } catch (cause) {
     const exists = (cause as NodeJS.ErrnoException).code === "EEXIST";
     const problem = exists

@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { BasaltError, Glob, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { decodeText } from "../../config/index";
+import { utf8Of } from "../../config/index";
 import { Arguments, splitInline } from "../../resp/index";
 
 export interface Setting {
@@ -34,10 +34,7 @@ export function readRedisConf(file: string, depth = 0): Setting[] {
 }
 
 function linesOf(file: string): ByteString[] {
-  const bytes = orFail(file, () => readFileSync(file));
-  const { text, guessedLine } = decodeText(bytes);
-  // Redis takes the bytes as they are, so a password in another encoding must not be guessed.
-  return (guessedLine === undefined ? Buffer.from(text) : bytes)
+  return utf8Of(orFail(file, () => readFileSync(file)))
     .toString("latin1")
     .split(/\r?\n/)
     .map((line) => line.replace(/^[ \t]+|[ \t\r]+$/g, ""));

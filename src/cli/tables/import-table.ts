@@ -1,23 +1,25 @@
-// `basalt import PATH --table NAME`: loads an export of DynamoDB. The files are read twice, so nothing is changed if one is damaged.
+// `basalt import PATH --table NAME`: loads items into a table. The files are read twice, so nothing is changed if one is damaged.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
 import { Refusal } from "../apis/dynamodb-client";
 import type { DynamoDbClient } from "../apis/dynamodb-client";
 import { ProgressLine, count, duration } from "../transfer/progress-line";
 import type { Output } from "../transfer/progress-line";
+import { checkExport } from "./export-check";
 import { exportAt, itemsOf } from "./export-files";
 import type { Export, ExportLine } from "./export-files";
+import { descriptionOfKey, keyOfDescription, keyText, parseKey } from "./table-key";
+import type { KeyDescription, TableKey } from "./table-key";
 
 export interface TableTarget {
   readonly client: DynamoDbClient;
   readonly table: string;
-  /** Such as "id:S,day:N". With it, a missing table is created. */
+  /** Such as "id:S,day:N". A missing table is created with it, and one that exists must have it. */
   readonly key: string | undefined;
   readonly connections: number;
 }
 
 const BATCH = { items: 25, bytes: 4 * 1024 * 1024 } as const;
-const KEY = /^[^,]+:[SNB](?:,[^,]+:[SNB])?$/;
 /** Putting an item twice does no harm, so even a write with an unknown outcome is sent again. */
 const PASSING = [
   "ServiceUnavailable",
@@ -31,23 +33,26 @@ const MAX_TRIES = 50;
 
 /** Returns whether all items were stored. Throws BasaltError. */
 export async function importTable(path: string, target: TableTarget, output: Output): Promise<boolean> {
-  if (target.key !== undefined && !KEY.test(target.key))
-    throw new BasaltError(
-      "BAD_OPTION",
-      "Invalid --key: expected one or two attributes with their types, such as id:S or id:S,day:N.",
-    );
+  const given = target.key === undefined ? undefined : parseKey(target.key);
   const found = exportAt(path);
-  const exists = await hasTable(target);
+  // If nobody answers the first call, the endpoint is probably wrong.
+  const existing = await keyOfTable(target, isPassingRefusal);
+  const key = existing ?? given;
+  if (key === undefined) {
+    const advice =
+      "An export does not name its key. Create the table first, or give --key, such as --key id:S,day:N.";
+    throw new BasaltError("BAD_OPTION", `The table ${target.table} does not exist. ${advice}`);
+  }
   const progress = new ProgressLine(output);
-  const total = await checkedCount(found, progress);
-  if (!exists) await createTable(target);
+  const total = await checkExport(found, key, progress);
+  if (existing === undefined) await createTable(target, key);
   progress.restart();
   let [stored, refused] = [0, 0];
   const refuse = ({ place }: ExportLine, why: string): void => {
     refused++;
     progress.say(`${place}: ${why}`);
   };
-  const batches = batchesOf(found);
+  const batches = batchesOf(found, key);
   const load = async (): Promise<void> => {
     for await (const batch of batches) {
       const added = await store(target, batch, refuse);
@@ -64,61 +69,42 @@ export async function importTable(path: string, target: TableTarget, output: Out
     `Imported ${count(stored)} of ${count(total)} items into ${target.table} in ${duration(progress.seconds)}.${others}`,
   );
   if (failure !== undefined) throw failure.reason;
+  if (stored + refused !== total)
+    throw new BasaltError("BAD_OPTION", `${path} has changed during the import.`);
   return refused === 0;
 }
 
-async function checkedCount(found: Export, progress: ProgressLine): Promise<number> {
-  let [items, bytes] = [0, 0];
-  const lines = itemsOf(found, (more) => (bytes += more));
-  while ((await lines.next()).done !== true) {
-    items++;
-    progress.show(bytes / found.bytes, () => `checked ${count(items)} items`);
-  }
-  if ((found.items ?? items) === items) return items;
+/** undefined if the table does not exist. Throws BasaltError BAD_OPTION if --key names another key. */
+async function keyOfTable(target: TableTarget, mayPass = isPassing): Promise<TableKey | undefined> {
+  const request = { TableName: target.table };
+  const reply = await call<{ Table: KeyDescription }>(target, "DescribeTable", request, mayPass).catch(
+    (error: unknown) => {
+      if (!(error instanceof Refusal) || error.type !== "ResourceNotFoundException") throw error;
+    },
+  );
+  if (reply === undefined) return undefined;
+  const key = keyOfDescription(reply.Table);
+  if (target.key === undefined || target.key === keyText(key)) return key;
   throw new BasaltError(
     "BAD_OPTION",
-    `The manifest counts ${count(found.items!)} items, but the files have ${count(items)}. Nothing was changed.`,
+    `The table ${target.table} has the key ${keyText(key)}, and not ${target.key}. Leave out --key, or name another table. Nothing was changed.`,
   );
 }
 
-async function hasTable(target: TableTarget): Promise<boolean> {
-  try {
-    // If nobody answers the first call, the endpoint is probably wrong.
-    await call(target, "DescribeTimeToLive", { TableName: target.table }, isPassingRefusal);
-    return true;
-  } catch (error) {
-    if (!(error instanceof Refusal) || error.type !== "ResourceNotFoundException") throw error;
-    if (target.key !== undefined) return false;
-    const advice =
-      "An export does not name its key. Create the table first, or give --key, such as --key id:S,day:N.";
-    throw new BasaltError("BAD_OPTION", `The table ${target.table} does not exist. ${advice}`);
-  }
-}
-
-async function createTable(target: TableTarget): Promise<void> {
-  const { table, key = "" } = target;
-  const attributes = key
-    .split(",")
-    .map((part) => ({ AttributeName: part.slice(0, -2), AttributeType: part.at(-1) }));
-  await call(target, "CreateTable", {
-    TableName: table,
-    BillingMode: "PAY_PER_REQUEST",
-    AttributeDefinitions: attributes,
-    KeySchema: attributes.map(({ AttributeName }, at) => ({
-      AttributeName,
-      KeyType: at === 0 ? "HASH" : "RANGE",
-    })),
-  }).catch((error: unknown) => {
-    // An earlier try has created it, or another import.
+async function createTable(target: TableTarget, key: TableKey): Promise<void> {
+  const request = { TableName: target.table, BillingMode: "PAY_PER_REQUEST", ...descriptionOfKey(key) };
+  await call(target, "CreateTable", request).catch(async (error: unknown) => {
     if (!(error instanceof Refusal) || error.type !== "ResourceInUseException") throw error;
+    // An earlier try has created it, or another import, whose key may differ.
+    await keyOfTable(target);
   });
 }
 
-async function* batchesOf(found: Export): AsyncGenerator<readonly ExportLine[]> {
+async function* batchesOf(found: Export, key: TableKey): AsyncGenerator<readonly ExportLine[]> {
   let batch: ExportLine[] = [];
   let bytes = 0;
-  for await (const line of itemsOf(found, () => undefined)) {
-    bytes += line.bytes;
+  for await (const line of itemsOf(found, key)) {
+    bytes += Buffer.byteLength(JSON.stringify(line.item));
     if (batch.push(line) < BATCH.items && bytes < BATCH.bytes) continue;
     yield batch;
     [batch, bytes] = [[], 0];

@@ -1,10 +1,11 @@
 // `basalt export dump.rdb`: asks Basalt for all data as a dump file, which redis-server can load. The data are those of one
 // moment. The file gets its name when it is complete and synced, so a failed export leaves an earlier file as it was.
 import { createWriteStream } from "node:fs";
-import { rename, rm, stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
+import { publishFile } from "../../config/index";
 import { ProgressLine, duration, size } from "./progress-line";
 import type { Output } from "./progress-line";
 import { RedisConnection } from "./redis-connection";
@@ -40,7 +41,7 @@ export async function exportFile(
     if ((await connection.call("REPLCONF", "one-moment", 1)) !== "OK") progress.say(NOT_OF_ONE_MOMENT);
     if ((await connection.call("REPLCONF", "ordered-keys", 1)) === 1) progress.say(WITHOUT_ORDERED_KEYS);
     const bytes = await new Transfer(connection, partial, progress).run();
-    await rename(partial, path);
+    publishFile(partial, path);
     const replaced = replaces ? " It has replaced the earlier file of that name." : "";
     progress.say(`${path} has ${size(bytes)}, after ${duration(progress.seconds)}.${replaced}`);
   } catch (error) {
@@ -90,7 +91,7 @@ class Transfer {
   /** Returns the size of the file. */
   async run(): Promise<number> {
     const { connection } = this;
-    const file = createWriteStream(this.path, { flush: true });
+    const file = createWriteStream(this.path);
     await once(file, "open");
     this.progress.postpone();
     await new Promise<void>((resolve, reject) => {

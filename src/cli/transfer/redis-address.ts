@@ -1,6 +1,7 @@
 // The address of a Redis server, in the form that redis-cli and client libraries accept.
 import { readFileSync } from "node:fs";
 import { BasaltError, errorText } from "../../base/index";
+import { utf8Of } from "../../config/index";
 
 export interface RedisAddress {
   readonly host: string;
@@ -33,22 +34,34 @@ export function redisAddress(text: string): RedisAddress {
   } catch {
     throw badAddress(text);
   }
-  if (url.hostname === "" || !/^\/?$/.test(url.pathname) || url.search !== "") throw badAddress(text);
+  if (url.hostname === "" || !/^\/?$/.test(url.pathname) || url.search + url.hash !== "")
+    throw badAddress(text);
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: url.port === "" ? DEFAULT_PORT : Number(url.port),
     isEncrypted: url.protocol === "rediss:",
-    user: decodeURIComponent(url.username),
-    password: decodeURIComponent(url.password),
+    user: decoded(url.username, text),
+    password: decoded(url.password, text),
   };
 }
 
+function decoded(part: string, address: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    throw badAddress(address);
+  }
+}
+
 function badAddress(text: string): BasaltError {
-  // The text may contain a password.
-  const shown = text.replace(/\/\/.*@/, "//…@");
+  // The login may have a password, and so may the parameters.
+  const shown = text.replace(/^(\w+:\/\/)?.*@/s, "$1…@").replace(/\?.*/s, "?…");
+  const advice = /[%/?#].*@/s.test(text.replace(/^\w+:\/\//, ""))
+    ? "In a user or password, write % as %25, / as %2F, ? as %3F and # as %23."
+    : "All databases are copied, so it names none.";
   return new BasaltError(
     "BAD_OPTION",
-    `Invalid address \`${shown}\`: expected host:port or redis://user:password@host:port. All databases are copied, so it names none.`,
+    `Invalid address \`${shown}\`: expected host:port or redis://user:password@host:port. ${advice}`,
   );
 }
 
@@ -69,7 +82,7 @@ export function readCertificates({ tlsCa, tlsCert, tlsKey }: CertificatePaths): 
 function contentOf(path: string | undefined): Buffer | undefined {
   if (path === undefined) return undefined;
   try {
-    return readFileSync(path);
+    return utf8Of(readFileSync(path));
   } catch (error) {
     throw new BasaltError("BAD_OPTION", `The file ${path} cannot be read: ${errorText(error)}.`);
   }

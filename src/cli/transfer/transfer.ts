@@ -3,7 +3,7 @@ import { BasaltError } from "../../base/index";
 import { exportOptions, importOptions, loadOptions, optionsHelp } from "../../config/index";
 import { ExitCode } from "../serve";
 import { DynamoDbClient } from "../apis/dynamodb-client";
-import { importTable } from "../tables/import-table";
+import type * as Tables from "../tables/import-table";
 import { separateArguments } from "../arguments";
 import { follow } from "./changes/follow";
 import { MARKER } from "./changes/marker";
@@ -27,6 +27,8 @@ export interface TransferCommandLine {
   readonly isTerminal?: boolean;
   /** Calls `handler` when the user presses Ctrl-C. Without it, Ctrl-C ends the process. */
   readonly onInterrupt?: (handler: () => void) => void;
+  /** For a caller that has loaded this module already. Otherwise it is loaded for --table, with its parsers. */
+  readonly tables?: Promise<typeof Tables>;
   print(text: string): void;
   complain(sentence: string): void;
 }
@@ -35,7 +37,7 @@ export interface TransferCommandLine {
 export function runImport(words: readonly string[], line: TransferCommandLine): Promise<number> {
   return answering(line, async () => {
     const { given, flags } = separateArguments(words.filter((word) => word !== FOLLOW && word !== CHECK));
-    const options = loadOptions(importOptions, flags, line.environment, "import");
+    const options = loadOptions(importOptions, flags, line, "import");
     if (options === "help") return helped(line, importHelp());
     const [source] = named("import", "dump.rdb", given);
     const mode = modeOf(words);
@@ -50,7 +52,7 @@ function modeOf(words: readonly string[]): Mode {
   throw badOption("--check only compares. Run it as a second command, beside the one with --follow.");
 }
 
-function importDynamoDb(
+async function importDynamoDb(
   source: string,
   mode: Mode,
   options: ImportOptions,
@@ -60,6 +62,7 @@ function importDynamoDb(
   if (mode === "check") throw badOption("--check compares the keys of Redis, and no tables.");
   if (mode === "follow" || isRedisAddress(source))
     throw badOption("--table takes the files of an export, and neither an address nor --follow.");
+  const { importTable } = await (line.tables ?? import("../tables/import-table.js"));
   return importTable(
     source,
     { client: new DynamoDbClient(options), table, key, connections },
@@ -74,7 +77,10 @@ function importRedis(
   line: TransferCommandLine,
 ): Promise<boolean> {
   const { connections, copyBy, masterName, masterUser, masterPassword } = options;
-  if (options.key !== undefined || /\.json(\.gz)?$/.test(given))
+  if (
+    options.key !== undefined ||
+    (!isRedisAddress(given) && /\.(jsonl?|ndjson|[ct]sv)(\.gz)?$/i.test(given))
+  )
     throw badOption("An export of DynamoDB needs the name of its table. Give --table.");
   const [certificates, output] = [readCertificates(options), outputOf(line)];
   const target = {
@@ -106,7 +112,7 @@ function importRedis(
 export function runExport(words: readonly string[], line: TransferCommandLine): Promise<number> {
   return answering(line, async () => {
     const { given, flags } = separateArguments(words);
-    const options = loadOptions(exportOptions, flags, line.environment, "export");
+    const options = loadOptions(exportOptions, flags, line, "export");
     if (options === "help") return helped(line, exportHelp());
     const [path] = named("export", "dump.rdb", given);
     await exportFile(path, redisAddress(options.server), readCertificates(options), outputOf(line));
@@ -179,8 +185,8 @@ With --follow, it copies all data and then every change, until you switch over:
 If the command is interrupted in another way, start it again: it goes on where it has stopped. Until it ends, only it may write
 to Basalt, and keys do not expire by themselves. The key ${MARKER} notes how far it is.
 
-With --table, PATH is an export of DynamoDB: its folder, or one file of DynamoDB JSON, gzipped or not. The items go to the
-DynamoDB port (--endpoint, --user, --password).
+With --table, PATH is the folder of an export of DynamoDB, or one file: JSON lines, a JSON array, the output of
+\`aws dynamodb scan\`, or CSV, gzipped or not. The items go to the DynamoDB port (--endpoint, --user, --password).
 
 Options:
 ${optionsHelp(importOptions)}

@@ -14,7 +14,8 @@ async function ask(server: BasaltProcess, ...commands: readonly string[]): Promi
 test("users of a file count until one is changed, and changed users survive a crash", async () => {
   const directory = temporaryDirectory("users");
   const file = join(directory.path, "users.acl");
-  writeFileSync(file, "user ada on >pw ~* +get\n");
+  // As Notepad saves it.
+  writeFileSync(file, "\uFEFF# Readers\r\n\tuser ada on >pw ~* +get \r\n", "utf16le");
   const options = { directory: join(directory.path, "data"), flags: ["--aclfile", file] };
   const first = await BasaltProcess.start(options);
   expect(await ask(first, "AUTH ada pw", "GET key", "SET key 1")).toEqual([
@@ -29,6 +30,11 @@ test("users of a file count until one is changed, and changed users survive a cr
 
   const second = await BasaltProcess.start(options);
   expect(await ask(second, "AUTH bob x", "SET key 1")).toEqual(['+"OK"', '+"OK"']);
+  writeFileSync(file, "user eve on nopass +@all # for tests\n");
+  expect(await ask(second, "ACL LOAD")).toEqual([
+    expect.stringContaining("A comment needs a line of its own."),
+  ]);
+  writeFileSync(file, "\uFEFFuser eve on nopass +@all\n");
   expect(await ask(second, "ACL USERS", "ACL LOAD", "ACL USERS")).toEqual([
     '*[$"ada" $"bob" $"default"]',
     '+"OK"',

@@ -46,7 +46,9 @@ test("a node gets the options of V8, and its restart is shown with the command t
     "--router-metrics-port",
     await freePort(),
   ];
-  const words = [ENTRY, "cluster", "--nodes", 1, "--data-dir", directory.path, ...ports].map(String);
+  const words = [ENTRY, "cluster", "--nodes", 1, "--replicas", 1, "--data-dir", directory.path, ...ports].map(
+    String,
+  );
   const env = { ...process.env, BASALT_COMMAND: "my/basalt" };
   const cluster = spawn(join(REPOSITORY, "scripts", "node"), words, {
     env,
@@ -62,6 +64,7 @@ test("a node gets the options of V8, and its restart is shown with the command t
       const pid = readFileSync(children, "utf8").trim();
       return pid !== "" && commandOf(pid).includes("\0serve\0") ? pid : undefined;
     });
+    expect(commandOf(node)).toContain("\0--replicas\x001\0");
     expect(commandOf(node)).toContain("--min-semi-space-size");
     process.kill(Number(node), "SIGKILL");
     await closed;

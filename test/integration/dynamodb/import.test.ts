@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { DynamoDB } from "@aws-sdk/client-dynamodb";
+import * as tables from "../../../src/cli/tables/import-table";
 import { runImport } from "../../../src/cli/transfer/transfer";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
@@ -43,7 +44,13 @@ async function load(
     `http://127.0.0.1:${server.ports["dynamodb"]}`,
     ...flags,
   ];
-  const code = await runImport(words, { environment: {}, isTerminal: true, print, complain: print });
+  const code = await runImport(words, {
+    environment: {},
+    isTerminal: true,
+    print,
+    complain: print,
+    tables: Promise.resolve(tables),
+  });
   return { code, text };
 }
 
@@ -99,7 +106,7 @@ test("a damaged export changes nothing", async () => {
   const damaged = {
     "line 41": file("broken.json", `${days(0, 40)}{"Item": `),
     "unexpected end": file("cut.json.gz", gzipSync(days(0, 400)).subarray(0, -20)),
-    "a line must be": file("other.json", '{"Keys": {}}'),
+    "it is no item": file("other.json", '{"Keys": {}}'),
     "counts 3 items": dirname(file("short/manifest-summary.json", '{"itemCount": 3}')),
     DYNAMODB_JSON: dirname(file("ion/manifest-summary.json", '{"outputFormat": "ION"}')),
     "no such file": join(directory.path, "absent"),
@@ -112,4 +119,35 @@ test("a damaged export changes nothing", async () => {
   expect((await load(damaged["line 41"], "never", "--key", "id")).text).toContain("Invalid --key");
   expect((await load(damaged["line 41"], "never", "--follow")).text).toContain("--follow");
   expect((await client.listTables({})).TableNames).not.toContain("never");
+});
+
+test("items that would replace each other are refused before the table is created", async () => {
+  const sales = await load(file("sales.json", days(0, 3000)), "sales", "--key", "id:S");
+  expect([sales.code, sales.text]).toEqual([
+    1,
+    expect.stringMatching(/2,993 of 3,000 items would replace .* line 8, with "é0".*sort key/),
+  ]);
+  const spellings = file(
+    "spellings.json",
+    linesOf([{ day: { N: "1.0" } }, { day: { N: "10e-1" }, a: { S: "b" } }]),
+  );
+  expect((await load(spellings, "sales", "--key", "day:N")).text).toContain("1 of 2 items would replace");
+  const late = file("late.json", days(0, 3000) + linesOf([{ ...itemOf(5), text: { S: "other" } }]));
+  expect((await load(late, "sales", "--key", "id:S,day:N")).text).toMatch(/1 of 3,001 items .* line 3001/);
+  expect((await load(late, "sales", "--key", "id:N")).text).toMatch(
+    /No item has the key id:N.* has id:S, day:N/,
+  );
+  expect((await client.listTables({})).TableNames).not.toContain("sales");
+});
+
+test("the key of a table that exists counts, and --key must agree with it", async () => {
+  const twice = await load(file("twice.json", days(0, 2) + days(0, 2)), "shops", "--key", "id:S");
+  expect([twice.code, twice.text]).toEqual([0, expect.stringContaining("2 items are exact copies")]);
+  const path = file("more.json", days(0, 20));
+  expect(await load(path, "shops", "--key", "id:S,day:N")).toEqual({
+    code: 1,
+    text: expect.stringContaining("The table shops has the key id:S, and not id:S,day:N.") as string,
+  });
+  expect((await load(path, "shops")).text).toContain("13 of 20 items would replace");
+  expect((await client.scan({ TableName: "shops" })).Count).toBe(2);
 });

@@ -11,6 +11,10 @@ import { temporaryDirectory } from "../../integration/support/basalt-process";
 const directory = temporaryDirectory("import-retries");
 const path = join(directory.path, "items.json");
 const ITEMS = 30;
+const Table = {
+  AttributeDefinitions: [{ AttributeName: "id", AttributeType: "N" }],
+  KeySchema: [{ AttributeName: "id", KeyType: "HASH" }],
+};
 
 interface Request {
   readonly Item?: { readonly id: { readonly N: string } };
@@ -30,7 +34,7 @@ async function run(script: Script, key?: string) {
     if (scripted instanceof Error) return Promise.reject(scripted);
     const puts = request.RequestItems?.things.map(({ PutRequest }) => PutRequest) ?? [request];
     if (scripted === undefined) for (const { Item } of puts) if (Item !== undefined) stored.add(Item.id.N);
-    return Promise.resolve(scripted ?? { UnprocessedItems: {} });
+    return Promise.resolve(scripted ?? { Table, UnprocessedItems: {} });
   };
   const target = { client: { call } as DynamoDbClient, table: "things", key, connections: 1 };
   const print = (more: string): void => void (text += more);
@@ -69,7 +73,7 @@ test("a lost connection is retried once the server has answered, and not before"
   const lost = new BasaltError("UNREACHABLE", "no answer");
   const later = await run((action, tries) => (action === "BatchWriteItem" && tries < 3 ? lost : undefined));
   expect(later).toMatchObject({ outcome: true, stored: ITEMS });
-  expect(await run(() => lost)).toMatchObject({ outcome: "no answer", calls: { DescribeTimeToLive: 1 } });
+  expect(await run(() => lost)).toMatchObject({ outcome: "no answer", calls: { DescribeTable: 1 } });
 });
 
 test("a server that stays unavailable ends the import, which says how far it has come", async () => {
@@ -90,8 +94,17 @@ test("a refusal that will not pass is not retried", async () => {
 test("the creation of the table is retried, also if an earlier try has created it", async () => {
   const types = ["ServiceUnavailable", "OutcomeUnknownException", "ResourceInUseException"];
   const result = await run((action, tries) => {
-    if (action === "DescribeTimeToLive") return new Refusal("ResourceNotFoundException", "absent");
+    if (action === "DescribeTable" && tries === 1) return new Refusal("ResourceNotFoundException", "absent");
     return action === "CreateTable" ? new Refusal(types[tries - 1]!, "refused") : undefined;
   }, "id:N");
   expect(result).toMatchObject({ outcome: true, stored: ITEMS, calls: { CreateTable: 3 } });
+});
+
+test("a table that another import has just created with another key gets no items", async () => {
+  const other = { ...Table, AttributeDefinitions: [{ AttributeName: "id", AttributeType: "S" }] };
+  const result = await run((action, tries) => {
+    if (action === "CreateTable") return new Refusal("ResourceInUseException", "exists");
+    return tries === 1 ? new Refusal("ResourceNotFoundException", "absent") : { Table: other };
+  }, "id:N");
+  expect(result).toMatchObject({ outcome: expect.stringContaining("has the key id:S") as string, stored: 0 });
 });

@@ -125,7 +125,14 @@ describe("secrets", () => {
     );
     expect(load(["--requirepass", "flag"], { BASALT_REQUIREPASS_FILE: path }).requirepass).toBe("flag");
     expect(load([], { BASALT_CLUSTER_SECRET_FILE: path }).clusterSecret).toBe("from file");
-    expect(loadOptions(clusterOptions, ["--cluster-secret-file", path], {}, "raft")).toMatchObject({
+    expect(
+      loadOptions(
+        clusterOptions,
+        ["--cluster-secret-file", path],
+        { environment: {}, complain: jest.fn() },
+        "raft",
+      ),
+    ).toMatchObject({
       clusterSecret: "from file",
     });
     const both = load(["--requirepass", "flag", "--requirepass-file", path]);
@@ -142,11 +149,36 @@ describe("secrets", () => {
     );
   });
 
+  test.each([
+    ["secret \n", "secret ", "ends with a space"],
+    [" secret", " secret", "begins with a space"],
+    ["secret # for Basalt\n", "secret # for Basalt", "seems to end with a comment"],
+    ['"secret"\r\n', '"secret"', "stands in quotes"],
+  ])("the line %j counts as it is, with a warning that does not show it", (content, secret, doubt) => {
+    const path = file(content, "secret");
+    const config = load(["--requirepass-file", path]);
+    const warning = `the line in ${path} of --requirepass-file ${doubt}, and all of it counts as the secret`;
+    expect([config.requirepass, ...startWarnings(config)]).toEqual([secret, warning]);
+  });
+
+  test("blank lines do not count, and a comment is named as the cause of a refusal", () => {
+    expect(load(["--requirepass-file", file("\n#secret\r\n \r\n", "secret")]).requirepass).toBe("#secret");
+    expect(() => load(["--requirepass-file", file("# Basalt\nsecret\n", "secret")])).toThrow(
+      "It has 2 lines, and comments count as lines.",
+    );
+  });
+
+  test("the second word of a password without quotes is not repeated", () => {
+    expect(() => load(["--requirepass", "open", "sesame"])).toThrow(
+      /^Unexpected argument after the value of --requirepass: if [^`]*$/,
+    );
+  });
+
   test("are taken out of a command line", () => {
     const words =
-      "--requirepass a --cluster-secret=b --requirepass-file c --server=redis://u:p@ss@host:1 rediss://:p@h";
+      "--requirepass a --cluster-secret=b --requirepass-file c --server=redis://u:p@ss@host:1 rediss://:p@h u:p/%@h:1 a/b:c@d";
     expect(withoutSecrets(serverOptions, words.split(" ")).join(" ")).toBe(
-      "--requirepass * --cluster-secret=* --requirepass-file c --server=redis://*@host:1 rediss://*@h",
+      "--requirepass * --cluster-secret=* --requirepass-file c --server=redis://*@host:1 rediss://*@h *@h:1 a/b:c@d",
     );
   });
 });

@@ -12,6 +12,7 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { BasaltError, bytesOf, errorText } from "../../../base/index";
 import { Arguments, splitInline } from "../../../resp/index";
+import { filesBelow } from "../../folder-files";
 import { FilePieces } from "./file-pieces";
 import { through, unpacked, unreadable } from "./unpacking";
 
@@ -118,7 +119,7 @@ async function filesInArchive(archive: BackupFile, folder: string): Promise<Back
   const input = Readable.from(unpacked(archive.path, archive.name));
   await through("tar", ["-xf", "-", "--no-same-owner", "-C", folder], input, archive.name).next();
   const files: BackupFile[] = [];
-  for (const entry of await readdir(folder, { recursive: true })) {
+  for (const entry of filesBelow(folder)) {
     const path = join(folder, entry);
     if ((await lstat(path)).isFile()) files.push({ path, name: join(archive.name, entry) });
   }

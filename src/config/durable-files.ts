@@ -1,0 +1,42 @@
+// Makes files survive a loss of power. A new or renamed file needs two syncs: one for its bytes, and one for its name, which is part of its folder.
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+
+/** Some file systems cannot sync a folder, and a folder that may only be written cannot be opened. Nothing more can be done there. */
+const CANNOT_SYNC_FOLDER = ["EINVAL", "ENOTSUP", "EACCES"];
+
+export function syncFile(path: string): void {
+  const descriptor = openSync(path, "r");
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+export function syncFolder(folder: string): void {
+  try {
+    syncFile(folder);
+  } catch (error) {
+    if (!CANNOT_SYNC_FOLDER.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  }
+}
+
+/** Gives a complete file its final name. After a crash, that name has the old content or the new one. */
+export function publishFile(complete: string, path: string): void {
+  syncFile(complete);
+  renameSync(complete, path);
+  syncFolder(dirname(path));
+}
+
+/** Only its owner can read the new file. */
+export function replaceFile(path: string, content: string | Buffer): void {
+  const partial = `${path}.${process.pid}.partial`;
+  try {
+    writeFileSync(partial, content, { mode: 0o600 });
+    publishFile(partial, path);
+  } catch (error) {
+    rmSync(partial, { force: true });
+    throw error;
+  }
+}
