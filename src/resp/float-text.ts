@@ -1,5 +1,5 @@
 // Converts doubles from and to text as Redis does. Parsing accepts everything that C's strtod accepts, but no other
-// characters before or after the number. Formatting equals C's "%.17g". Too slow for hot paths; use integers there.
+// characters before or after the number. Too slow for hot paths; use integers there.
 import type { ByteString } from "../base/index";
 
 // A run of digits must have only one way to match. With `\d+\.?\d*`, 20,000 digits and a letter take two seconds.
@@ -7,6 +7,12 @@ const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const HEXADECIMAL = /^([+-]?)0x(?:([0-9a-f]+)(?:\.([0-9a-f]*))?|\.([0-9a-f]+))(?:p([+-]?\d+))?$/i;
 const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 const HAS_NONZERO_DIGIT = /^[+-]?[0.]*[1-9]/;
+
+const LARGEST_WITH_ALL_DIGITS = 2 ** 62;
+/** Beyond these, a number is written with an exponent. */
+const MAX_TRAILING_ZEROS = 7;
+const MAX_PLACES = 6;
+const MAX_SMALL_EXPONENT = 3;
 
 /**
  * Returns undefined if Redis would not accept the text as a float. That includes NaN and values
@@ -62,10 +68,29 @@ function hexadecimalFloat(
   return inRange(negative ? -scaled : scaled, true);
 }
 
-/** Formats like C's "%.17g". Infinities are "inf" and "-inf", as in Redis. */
+/**
+ * Formats as Redis 7.4 does: with the fewest digits that name the number, but whole numbers up to 2^62 with all digits. Scripts have the same
+ * rules in native/src/scripts/double-text.cc.
+ *
+ *   no exponent   0.1   0.000001   0.0012345678   1234.5678901     123456789012345690000000
+ *   exponent            1e-7       1.2345e-4      1.23456789012e+4   5e+18
+ */
 export function formatFloat(value: number): ByteString {
   if (Number.isSafeInteger(value)) return Object.is(value, -0) ? "-0" : String(value);
   if (!Number.isFinite(value)) return Number.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
+  if (value < 0) return `-${formatFloat(-value)}`;
+  if (Number.isInteger(value) && value <= LARGEST_WITH_ALL_DIGITS) return value.toFixed(0);
+  const scientific = value.toExponential();
+  const mark = scientific.indexOf("e");
+  const exponent = Number(scientific.slice(mark + 1));
+  const places = Math.max(0, mark - 2) - exponent;
+  if (places > 0) return places <= MAX_PLACES || Math.abs(exponent) <= MAX_SMALL_EXPONENT ? String(value) : scientific;
+  return -places > MAX_TRAILING_ZEROS ? scientific : scientific.slice(0, mark).replace(".", "") + "0".repeat(-places);
+}
+
+/** Formats like C's "%.17g", as Redis 7.0 does. */
+export function formatSeventeenDigits(value: number): ByteString {
+  if (Number.isSafeInteger(value) || !Number.isFinite(value)) return formatFloat(value);
   const [mantissa = "", exponentText = "0"] = exponentialOf(value).split("e");
   const exponent = Number(exponentText);
   const negative = mantissa.startsWith("-");

@@ -2,7 +2,7 @@
 export { Arguments } from "./arguments";
 export { CommandParser, ParseStatus } from "./command-parser";
 export { encodeCommand, roomFor, writeArguments } from "./command-encoder";
-export { floatOf, formatFloat, isDecimal } from "./float-text";
+export { floatOf, formatFloat, formatSeventeenDigits, isDecimal } from "./float-text";
 export { splitInline } from "./inline-request";
 export { bigIntegerOf, safeIntegerOf } from "./integer-text";
 export { DEFAULT_LIMITS } from "./limits";

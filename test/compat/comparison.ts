@@ -2,7 +2,7 @@
 // the order or the moment decides, a rule in the table below says how to compare. Each rule names the accepted
 // difference that allows it.
 import type { ByteString } from "../../src/base/index";
-import type { TypedReply } from "../../src/resp/index";
+import { TypedReply, floatOf, formatFloat, formatSeventeenDigits } from "../../src/resp/index";
 import { IS_CLUSTER } from "../cluster/tested-server";
 import { ABSOLUTE_FROM_SECONDS } from "./command-maker";
 import {
@@ -24,6 +24,8 @@ export interface Rule {
 
 /** Times to live may differ by this much. Two different ones are far further apart, and no command takes this long. */
 const TIME_TOLERANCE_SECONDS = 60;
+
+const WRITES_DOUBLES = /^(B?Z|EVAL|FCALL)/i;
 
 const named =
   (...names: string[]) =>
@@ -128,10 +130,25 @@ export function ruleFor(words: readonly ByteString[]): Rule | undefined {
 
 export function isSame(words: readonly ByteString[], redis: TypedReply, basalt: TypedReply): boolean {
   if (render(redis) === render(basalt)) return true;
+  if (WRITES_DOUBLES.test(words[0] ?? "")) redis = withShortestNumbers(redis, basalt);
+  if (render(redis) === render(basalt)) return true;
   const rule = ruleFor(words);
   if (rule === undefined) return false;
   if (rule.difference !== "client-setinfo" && (isError(redis) || isError(basalt))) return false;
   return rule.same(redis, basalt);
+}
+
+/**
+ * The difference "shortest-numbers": where Redis has 17 digits and Basalt the shortest text of the same double, this takes Basalt's text.
+ * Redis 7.0 writes all doubles so. Only a run against Redis 7.4 checks their form.
+ */
+export function withShortestNumbers(redis: TypedReply, basalt: TypedReply | undefined): TypedReply {
+  if (basalt?.type !== redis.type) return redis;
+  if (Array.isArray(redis.value) && Array.isArray(basalt.value))
+    return new TypedReply(redis.type, itemsOf(redis).map((item, at) => withShortestNumbers(item, itemsOf(basalt)[at])));
+  const value = typeof redis.value === "string" ? floatOf(redis.value) : undefined;
+  const isSameDouble = value !== undefined && redis.value === formatSeventeenDigits(value);
+  return isSameDouble && basalt.value === formatFloat(value) ? basalt : redis;
 }
 
 /** Compares the replies to EXEC: each queued command by its own rule. */

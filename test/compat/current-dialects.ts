@@ -1,7 +1,8 @@
-// Differential runs against Redis 8 and Valkey 9. They compare what commands do to data. These servers word some errors differently from
+// Differential runs against Redis 7.4, Redis 8 and Valkey 9. They compare what commands do to data. These servers word some errors differently from
 // each other and from Redis 7.0, so only the first words of errors must be equal. They also describe themselves differently.
 import type { ByteString } from "../../src/base/index";
 import { RdbType } from "../../src/rdb/index";
+import { formatFloat } from "../../src/resp/index";
 import type { TypedReply } from "../../src/resp/index";
 import type { CommandMaker, RandomCommand } from "./command-maker";
 import { isSame } from "./comparison";
@@ -29,11 +30,16 @@ function command(make: CommandMaker): RandomCommand {
   }
 }
 
-/** The difference "shortest-numbers". Fractions are rounded, because coordinates have a fixed number of digits in Redis 7.0. */
+/** The difference "shortest-numbers". Fractions are rounded, because Basalt writes coordinates with a fixed number of digits. */
 function withPlainNumbers(reply: TypedReply): string {
   return render(reply).replace(/(?<=[",])-?\d[\d.]*(e[+-]?\d+)?/g, (text) =>
     String(Number(Number(text).toFixed(10))),
   );
+}
+
+/** The same difference. Redis does not always find the fewest digits, and then writes 16 or 17. */
+function withFewestDigits(reply: TypedReply): string {
+  return render(reply).replace(/(?<=[",])-?\d[\d.]{15,}(e[+-]?\d+)?/g, (text) => formatFloat(Number(text)));
 }
 
 function isSameToday(words: readonly ByteString[], theirs: TypedReply, mine: TypedReply): boolean {
@@ -41,7 +47,7 @@ function isSameToday(words: readonly ByteString[], theirs: TypedReply, mine: Typ
   const codeOf = (error: TypedReply): string | undefined => render(error).split(" ")[0];
   if (isError(theirs) || isError(mine)) return codeOf(theirs) === codeOf(mine);
   if (DESCRIBING.includes(name)) return theirs.type === mine.type;
-  if (/^(B?Z|GEO|EVAL|FCALL)/.test(name) && withPlainNumbers(theirs) === withPlainNumbers(mine)) return true;
+  if (/^(B?Z|EVAL|FCALL)/.test(name) && withFewestDigits(theirs) === withFewestDigits(mine)) return true;
   const ofKey = TIMES.get(name);
   if (ofKey === undefined || !Array.isArray(theirs.value) || !Array.isArray(mine.value))
     return isSame(words, theirs, mine);
@@ -53,6 +59,19 @@ export const REDIS_8: Dialect = {
   ...REDIS_7_0,
   command,
   malformed: [["GET"], ["HEXPIRE", "h:0", "1"], ["HTTL", "h:0", "FIELDS", "2", "f0"], ["NOSUCH"]],
+  isSame: (words, theirs, mine) =>
+    isSameToday(words, theirs, mine) || (/^(GEO|EVAL|FCALL)/i.test(words[0] ?? "") && withPlainNumbers(theirs) === withPlainNumbers(mine)),
+};
+
+/** The version that Basalt announces. Numbers must have its form. */
+export const REDIS_7_4: Dialect = {
+  ...REDIS_8,
+  command(make) {
+    for (;;) {
+      const drawn = command(make);
+      if (!drawn.words.some((word) => /^(HSETEX|HGETEX|HGETDEL|MSETEX|IFEQ)$/i.test(word))) return drawn;
+    }
+  },
   isSame: isSameToday,
 };
 

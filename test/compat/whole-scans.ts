@@ -46,7 +46,7 @@ export async function scanAll(client: TypedClient, { begin, options }: WholeScan
     // Valkey refuses an unknown type. The others find no key of it.
     if (render(reply).startsWith("-ERR unknown type name")) return [];
     const [next, page] = itemsOf(reply);
-    // Redis writes a score like 1.2e+17 with all digits, but only while the set is small.
+    // The difference "zscan-scores".
     const isScore = (index: number): boolean => begin[0] === "ZSCAN" && index % 2 === 1;
     const items = itemsOf(page!).map((item, i) => (isScore(i) ? String(Number(item.value)) : render(item)));
     for (let i = 0; i < items.length; i += width) found.add(items.slice(i, i + width).join(" = "));

@@ -1,10 +1,10 @@
 #include "scripts/redis-table.h"
 
-#include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <cstring>
 
+#include "scripts/double-text.h"
 #include "scripts/resp-values.h"
 #include "scripts/script-state.h"
 #include "scripts/table-fields.h"
@@ -107,15 +107,10 @@ int RedisTable::ProtectedCall(lua_State* lua) { return CallCommand(lua, false); 
 
 namespace {
 
-/** The largest power of ten that "%.17g" writes with all digits. */
-constexpr double kDigitsEnd = 1e17;
-
-/** Writes a number as "%.17g", the format of Redis. Integers take a tenth of the time. Returns the length. */
+/** Writes an argument of a command, and returns its length. It has no negative zero, but a negative NaN, as in Redis. */
 size_t WriteNumber(double value, char* text, size_t size) {
-  if (std::fabs(value) < kDigitsEnd && value == std::floor(value) && (value != 0 || !std::signbit(value))) {
-    return static_cast<size_t>(std::to_chars(text, text + size, static_cast<int64_t>(value)).ptr - text);
-  }
-  return static_cast<size_t>(std::snprintf(text, size, "%.17g", value));
+  if (std::isnan(value)) return static_cast<size_t>(std::snprintf(text, size, "%g", value));
+  return DoubleText(value == 0 ? 0 : value).copy(text, size);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "base/assertion.h"
+#include "scripts/double-text.h"
 #include "scripts/script-state.h"
 
 namespace basalt {
@@ -219,10 +220,7 @@ class ReplyWriter {
   }
 
   void WriteDouble(double value) {
-    char text[64];
-    if (std::isinf(value)) std::snprintf(text, sizeof(text), "%s", value > 0 ? "inf" : "-inf");
-    else if (std::isnan(value)) std::snprintf(text, sizeof(text), "nan");
-    else std::snprintf(text, sizeof(text), "%.17g", value);
+    const std::string text = DoubleText(value);
     if (client_protocol_ != 3) return AppendBulk(Slice(text), out_);
     out_->push_back(',');
     AppendLine(Slice(text));

@@ -22,6 +22,10 @@ const SOURCES = {
     path: "grpcurl/bin/grpcurl",
     fetch: "micromamba create --yes --prefix ./grpcurl --channel conda-forge grpcurl",
   },
+  "redis-7.4": {
+    path: "redis-7.4/bin/redis-server",
+    fetch: "micromamba create --yes --prefix ./redis-7.4 --channel conda-forge redis-server=7.4",
+  },
   "redis-8": {
     path: "redis-8/bin/redis-server",
     fetch: "micromamba create --yes --prefix ./redis-8 --channel conda-forge redis-server=8.8",
@@ -73,9 +77,19 @@ export function run(cwd: string, words: readonly string[], environment: NodeJS.P
   return stdout;
 }
 
+function isOnPath(name: string): boolean {
+  return spawnSync("sh", ["-c", `command -v '${name}'`]).status === 0;
+}
+
+/** Whether a checker is here already, or the program that fetches it is. */
+export function isObtainable(name: keyof typeof SOURCES): boolean {
+  const { path, fetch } = SOURCES[name];
+  return isOnPath(name) || existsSync(join(TOOLS, path)) || isOnPath(fetch.split(" ")[0]!);
+}
+
 /** The path of a checker. It is fetched unless it is on the PATH. */
 export function checker(name: keyof typeof SOURCES): string {
-  if (spawnSync("sh", ["-c", `command -v ${name}`]).status === 0) return name;
+  if (isOnPath(name)) return name;
   const { path, fetch } = SOURCES[name];
   mkdirSync(TOOLS, { recursive: true });
   if (!existsSync(join(TOOLS, path))) run(TOOLS, ["sh", "-c", fetch]);

@@ -1,8 +1,9 @@
 // Tests how floating-point numbers are read and written. If redis-server is installed, it is asked with ZADD and ZSCORE
 // as the reference.
 import { SeededRandom } from "../../../src/base/index";
-import { encodeCommand, floatOf, formatFloat, ReplyError, ReplyParser } from "../../../src/resp/index";
+import { encodeCommand, floatOf, formatFloat, formatSeventeenDigits, ReplyError, ReplyParser } from "../../../src/resp/index";
 import { LiveRedis } from "./live-redis";
+import { DOUBLE_TEXTS } from "./double-texts";
 
 const READ: [string, number | undefined][] = [
   ["0", 0],
@@ -80,11 +81,15 @@ test.each([
   [Infinity, "inf"],
   [-Infinity, "-inf"],
   [NaN, "nan"],
-])("%p is written as %s", (value, text) => {
-  expect(formatFloat(value)).toBe(text);
+])("with 17 digits, %p is written as %s", (value, text) => {
+  expect(formatSeventeenDigits(value)).toBe(text);
 });
 
-test("a real redis-server reads and writes the same numbers", async () => {
+test.each(DOUBLE_TEXTS)("%s is written as by Redis 7.4", (text) => {
+  expect(formatFloat(Number(text.replace("inf", "Infinity")))).toBe(text);
+});
+
+test("a real redis-server reads the same numbers", async () => {
   const redis = await LiveRedis.start();
   if (redis === undefined) {
     console.log("skipped: redis-server is not installed");
@@ -114,7 +119,7 @@ test("a real redis-server reads and writes the same numbers", async () => {
         expect([text, added]).toEqual([text, new ReplyError("ERR value is not a valid float")]);
       } else {
         // A small sorted set stores a whole score as an integer, which has no negative zero.
-        expect([text, score]).toEqual([text, Object.is(value, -0) ? "0" : formatFloat(value)]);
+        expect([text, floatOf(score as string)]).toEqual([text, Object.is(value, -0) ? 0 : value]);
       }
     }
   } finally {

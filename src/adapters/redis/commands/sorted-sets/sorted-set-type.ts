@@ -1,6 +1,6 @@
 // The facts about sorted sets that commands for all types (RENAME, COPY, OBJECT …) need.
 import { notReady } from "../../../../kv/index";
-import { formatFloat } from "../../../../resp/index";
+import { formatSeventeenDigits } from "../../../../resp/index";
 import { MEMBER_ROWS } from "../../../../storage/index";
 import { treeRows } from "../collections/collection-type";
 import type { CollectionType } from "../collections/collection-type";
@@ -22,7 +22,8 @@ export const SORTED_SET_TYPE: CollectionType = {
   *eachElement(reader, value, visit) {
     const set = viewOf(reader, value);
     yield* set.eachPage(0, set.length, false, (elements) => {
-      for (const element of elements) visit(memberOf(element), formatFloat(scoreOf(element)));
+      // Digests are made of these texts, and must be the same before and after an upgrade.
+      for (const element of elements) visit(memberOf(element), formatSeventeenDigits(scoreOf(element)));
     });
   },
 

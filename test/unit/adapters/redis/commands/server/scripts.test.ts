@@ -7,6 +7,7 @@ import {
 import { RedisCluster } from "../../redis-cluster";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient } from "../../redis-node";
+import { DOUBLE_TEXTS } from "../../../../resp/double-texts";
 
 const ENDLESS = "redis.call('INCR', 'n') while true do end";
 const LIBRARY = `#!lua name=counters
@@ -211,11 +212,20 @@ test("numbers become words of commands in Redis's form", () => {
     "-7",
     "123456789012",
     "99999999999999984",
-    "1e+17",
+    "100000000000000000",
     "-0.5",
-    "0.10000000000000001",
+    "0.1",
     "inf",
   ]);
+});
+
+test.each(DOUBLE_TEXTS)("scripts and scores have the same text for %s", (text) => {
+  const client = new RedisNode().connect();
+  const script = "local n = tonumber(ARGV[1]) return {{double = n}, redis.call('ECHO', n)}";
+  const unsigned = text === "-0" ? "0" : text;
+  expect(client.call("EVAL", script, 0, text)).toEqual([text, unsigned]);
+  client.call("ZADD", "z", unsigned, "a");
+  expect([client.call("ZSCORE", "z", "a"), client.call("ZSCAN", "z", 0)]).toEqual([unsigned, ["0", ["a", unsigned]]]);
 });
 
 describe("a command of a script that takes several turns returns its reply to the script", () => {
