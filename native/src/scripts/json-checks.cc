@@ -32,8 +32,8 @@ class TextMeasure {
   double bytes() const { return bytes_; }
 
   void AddValue(int index, int depth) {
-    state_->CountWork(lua_, 1);
     const int type = lua_type(lua_, index);
+    state_->CountBytes(lua_, type == LUA_TSTRING ? lua_objlen(lua_, index) : 0);
     Add(kBytesPerValue + (type == LUA_TSTRING ? kBytesPerCharacter * static_cast<double>(lua_objlen(lua_, index)) : 0));
     if (type == LUA_TTABLE) AddTable(index, depth + 1);
   }

@@ -2,9 +2,10 @@
 
 #include <cmath>
 #include <cstdint>
-#include <cstring>
 
 #include "scripts/guarded-tables.h"
+#include "scripts/pattern-functions.h"
+#include "scripts/script-state.h"
 #include "scripts/table-fields.h"
 
 namespace basalt {
@@ -12,8 +13,8 @@ namespace {
 
 constexpr size_t kMaxCodeBytes = 64 * 1024 * 1024;
 const char kCodeTooLong[] = "the code is longer than 64 MiB";
-/** Lua's matcher calls itself once for each of these, with less than 200 bytes of stack. */
-constexpr size_t kMaxPatternSteps = 4000;
+/** A shorter table is sorted without counting, which is faster. */
+constexpr size_t kFewSorted = 64;
 /** table.insert moves all elements from the position on, one by one, whether they exist or not. */
 constexpr int kLowestInsertPosition = -1'000'000;
 
@@ -109,20 +110,62 @@ int ToHex(lua_State* lua) {
 
 // ── Loops and recursion without a bound ─────────────────────────────────────────────────────────────────────────────
 
-int Match(lua_State* lua) {
-  if (lua_type(lua, 2) != LUA_TSTRING || lua_objlen(lua, 2) <= kMaxPatternSteps) return CallOriginal(lua);
-  size_t steps = 0;
-  for (const char* at = lua_tostring(lua, 2); *at != '\0'; at++) {
-    if (std::strchr("?*+-()", *at) != nullptr) steps++;
+/** The comparison of table.sort. Upvalue 1 is the script's own function, or nil. */
+int CountedLess(lua_State* lua) {
+  const size_t bytes = lua_type(lua, 1) == LUA_TSTRING ? lua_objlen(lua, 1) : 0;
+  ScriptState::Of(lua)->CountBytes(lua, bytes);
+  if (lua_isnil(lua, lua_upvalueindex(1))) {
+    lua_pushboolean(lua, lua_lessthan(lua, 1, 2));
+    return 1;
   }
-  return steps > kMaxPatternSteps ? luaL_error(lua, "pattern too complex") : CallOriginal(lua);
+  lua_pushvalue(lua, lua_upvalueindex(1));
+  lua_insert(lua, 1);
+  lua_call(lua, 2, 1);
+  return 1;
 }
 
-/** With a fourth argument that is true, string.find takes the pattern as plain text. */
-int Find(lua_State* lua) { return lua_toboolean(lua, 4) ? CallOriginal(lua) : Match(lua); }
+/** A comparison that is written in Lua counts its own instructions. */
+int Sort(lua_State* lua) {
+  const bool is_long = lua_istable(lua, 1) && lua_objlen(lua, 1) > kFewSorted;
+  if (is_long && (lua_isnoneornil(lua, 2) || lua_iscfunction(lua, 2))) {
+    lua_settop(lua, 2);
+    lua_pushcclosure(lua, CountedLess, 1);
+  }
+  return CallUnlessGuard(lua);
+}
+
+/** For a function whose time follows the length of its first argument. */
+int CountedByArgument(lua_State* lua) {
+  if (lua_type(lua, 1) == LUA_TSTRING) ScriptState::Of(lua)->CountBytes(lua, lua_objlen(lua, 1));
+  return CallOriginal(lua);
+}
+
+/** For a function whose time follows the length of its result. */
+int CountedByResult(lua_State* lua) {
+  const int results = CallOriginal(lua);
+  ScriptState::Of(lua)->CountBytes(lua, lua_objlen(lua, -1));
+  return results;
+}
+
+/** For a function that visits the elements of a table, from the position in argument 2 on if `has_position`. */
+void CountElements(lua_State* lua, bool has_position) {
+  if (!lua_istable(lua, 1)) return;
+  const lua_Integer elements = static_cast<lua_Integer>(lua_objlen(lua, 1)) - (has_position ? static_cast<int>(lua_tointeger(lua, 2)) : 0);
+  if (elements > 0) ScriptState::Of(lua)->CountBytes(lua, static_cast<size_t>(elements) * sizeof(double));
+}
+
+int Concat(lua_State* lua) {
+  CountElements(lua, false);
+  return CountedByResult(lua);
+}
+
+int Remove(lua_State* lua) {
+  if (!lua_isnoneornil(lua, 2)) CountElements(lua, true);
+  return CallUnlessGuard(lua);
+}
 
 int Repeat(lua_State* lua) {
-  if (lua_type(lua, 1) != LUA_TSTRING || lua_objlen(lua, 1) > 0) return CallOriginal(lua);
+  if (lua_type(lua, 1) != LUA_TSTRING || lua_objlen(lua, 1) > 0) return CountedByResult(lua);
   luaL_checkinteger(lua, 2);
   lua_settop(lua, 1);
   return 1;
@@ -130,7 +173,9 @@ int Repeat(lua_State* lua) {
 
 int Insert(lua_State* lua) {
   const bool is_far = lua_gettop(lua) == 3 && static_cast<int>(lua_tointeger(lua, 2)) < kLowestInsertPosition;
-  return is_far ? luaL_argerror(lua, 2, "position out of bounds") : CallUnlessGuard(lua);
+  if (is_far) return luaL_argerror(lua, 2, "position out of bounds");
+  if (lua_gettop(lua) == 3) CountElements(lua, true);
+  return CallUnlessGuard(lua);
 }
 
 }  // namespace
@@ -155,6 +200,7 @@ void InstallLibraryChecks(lua_State* lua) {
   lua_pushcclosure(lua, Load, 1);
   lua_setfield(lua, -2, "load");
   SetFunction(lua, "unpack", CheckedUnpack);
+  WrapFunction(lua, "tonumber", CountedByArgument);
 
   lua_getfield(lua, -1, "bit");
   lua_getfield(lua, -1, "tohex");
@@ -164,13 +210,16 @@ void InstallLibraryChecks(lua_State* lua) {
   lua_pop(lua, 1);
 
   lua_getfield(lua, -1, "string");
-  for (const char* name : {"match", "gmatch", "gfind", "gsub"}) WrapFunction(lua, name, Match);
-  WrapFunction(lua, "find", Find);
+  InstallPatternFunctions(lua);
+  for (const char* name : {"format", "lower", "reverse", "sub", "upper"}) WrapFunction(lua, name, CountedByResult);
   WrapFunction(lua, "rep", Repeat);
   lua_pop(lua, 1);
 
   lua_getfield(lua, -1, "table");
+  WrapFunction(lua, "concat", Concat);
   WrapFunction(lua, "insert", Insert);
+  WrapFunction(lua, "remove", Remove);
+  WrapFunction(lua, "sort", Sort);
   lua_pop(lua, 1);
 }
 

@@ -9,7 +9,8 @@
 // | load, loadstring | counters of the lexer overflow at 1 GiB (CVE-2025-46819) | code has at most 64 MiB |
 // | unpack | the number of results overflows (CVE-2025-46817) | it is counted in 64 bits |
 // | bit.tohex | the width -2^31 cannot be negated (CVE-2024-31449) | it becomes -8, which means the same |
-// | string.find, match, gmatch, gsub | a long pattern overflows the C stack | at most 4,000 repetitions and captures |
+// | string.find, match, gmatch, gsub | a pattern overflows the C stack, or backtracks for years | pattern-functions.h replaces them |
+// | table.sort, and functions over long strings and tables | they count as one instruction | their work is counted, so the script pauses |
 // | string.rep, table.insert | a loop of 2^31 steps that does nothing | it is left out, or refused |
 //
 // json-checks.h does the same for cjson.encode.

@@ -113,7 +113,7 @@ void ScriptEnvironment::Install(lua_State* lua, const std::string& version) {
   WrapFunction(lua, "pairs", PairsBehindGuard);
 
   lua_getfield(lua, -1, "table");
-  for (const char* name : {"remove", "setn", "sort"}) WrapFunction(lua, name, CallUnlessGuard);
+  WrapFunction(lua, "setn", CallUnlessGuard);
   lua_pop(lua, 1);
   lua_getfield(lua, -1, "math");
   SetFunction(lua, "random", Random);
@@ -248,7 +248,11 @@ int ScriptEnvironment::ResumeCoroutine(lua_State* lua) {
   return lua_gettop(lua);
 }
 
-void ScriptEnvironment::Pause(lua_State* lua, lua_Debug*) { ScriptState::Of(lua)->Wait(lua, ScriptState::kPause); }
+void ScriptEnvironment::Pause(lua_State* lua, lua_Debug*) {
+  ScriptState* const state = ScriptState::Of(lua);
+  state->CountInstructions(lua);
+  state->Wait(lua, ScriptState::kPause);
+}
 
 // ── math.random ─────────────────────────────────────────────────────────────────────────────────────────────────────
 

@@ -13,6 +13,7 @@
 namespace basalt {
 namespace {
 
+constexpr size_t kNewBytesAtOnce = 8 * 1024 * 1024;
 /** Where the registry keeps compiled scripts by name, and the functions of each library. */
 const char kScripts[] = "basalt.scripts";
 const char kLibraries[] = "basalt.libraries";
@@ -72,6 +73,11 @@ void* ScriptState::Allocate(void* state, void* block, size_t old_bytes, size_t n
   }
   if (self.is_limited_ && new_bytes > old_bytes && self.used_bytes_ + new_bytes - old_bytes > self.max_bytes_) {
     return nullptr;
+  }
+  // One instruction can join two huge strings. So a script that allocates much pauses before its next one.
+  if (self.is_limited_ && self.is_running_ && new_bytes > old_bytes && (self.new_bytes_ += new_bytes) > kNewBytesAtOnce) {
+    lua_sethook(self.lua_, ScriptEnvironment::Pause, LUA_MASKCOUNT, 1);
+    self.new_bytes_ = 0;
   }
   void* const moved = std::realloc(block, new_bytes);
   if (moved != nullptr) self.used_bytes_ += new_bytes - old_bytes;
@@ -154,9 +160,14 @@ void ScriptState::RunOnStack(void* state) {
 
 // ── On the script's stack ───────────────────────────────────────────────────────────────────────────────────────────
 
-void ScriptState::RunTask() {
+void ScriptState::CountInstructions(lua_State* lua) {
   const int instructions = task_ == Task::kLibrary ? kLoadingInstructionsAtOnce : kInstructionsAtOnce;
-  lua_sethook(lua_, ScriptEnvironment::Pause, LUA_MASKCOUNT, instructions);
+  lua_sethook(lua, ScriptEnvironment::Pause, LUA_MASKCOUNT, instructions);
+  new_bytes_ = 0;
+}
+
+void ScriptState::RunTask() {
+  CountInstructions(lua_);
   const int status = lua_cpcall(lua_, RunProtected, nullptr);
   is_limited_ = false;
   if (status != 0) {

@@ -85,11 +85,15 @@ class ScriptState {
     Wait(lua, kPause);
   }
 
+  /** The same for a pass over a string. */
+  void CountBytes(lua_State* lua, size_t bytes) { CountWork(lua, 1 + static_cast<int>(bytes / kBytesPerUnit)); }
+
  private:
   friend class RedisTable;
   friend class ScriptEnvironment;
 
   static constexpr int kWorkAtOnce = 20'000;
+  static constexpr size_t kBytesPerUnit = 64;
 
   enum class Task { kScript, kLibrary, kFunction };
 
@@ -98,6 +102,8 @@ class ScriptState {
   static int CompileProtected(lua_State* lua);
   /** Runs the task and writes its reply to `output_`. */
   void RunTask();
+  /** Makes `lua` pause after its usual number of instructions. */
+  void CountInstructions(lua_State* lua);
   static int RunProtected(lua_State* lua);
   /** Calls the function of the task. Leaves its result or its error on top, and returns Lua's status. */
   int CallTask();
@@ -134,6 +140,8 @@ class ScriptState {
   int protocol_ = 2;
   int script_protocol_ = 2;
   size_t used_bytes_ = 0;
+  /** The bytes that were allocated since the instructions were last counted from zero. */
+  size_t new_bytes_ = 0;
   const size_t max_bytes_;
   /** The state of math.random, now and when the script began. Redis begins with the same number. */
   uint64_t random_ = 0x1234ABCD330E;

@@ -149,6 +149,14 @@ test.each([
     "local function f(n) for i = 1, n and n > 0 and 1000 or 0 do coroutine.wrap(f)(n - 1) end end f(9)",
   ],
   ["cmsgpack", "local t = {} for i = 1, 15 do t = {t, t, t, t, t, t, t, t} end cmsgpack.pack(t)"],
+  ["a pattern that backtracks", "return ('a'):rep(200):find(('a*'):rep(20) .. 'b')"],
+  [
+    "the same in gsub, within pcall",
+    "while true do pcall(string.gsub, ('a'):rep(200), ('.-'):rep(20) .. 'b', '') end",
+  ],
+  ["a sort", "local s, t = ('a'):rep(2^22), {} for i = 1, 9000 do t[i] = s end table.sort(t)"],
+  ["a few calls over a long string", "local s = ('a'):rep(2^22) for i = 1, 1000 do s:upper() end"],
+  ["a few joins of long strings", "local s = ('a'):rep(2^22) for i = 1, 1000 do local t = s .. i end"],
   ["the writing of its reply", `${doubled("1")} return t`],
 ])("SCRIPT KILL ends a script that is busy in %s", (_, code) => {
   const node = new RedisNode();
