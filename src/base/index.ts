@@ -41,6 +41,9 @@ export { LatencyHistogram } from "./latency-histogram";
 export { HIGHEST_LEVEL, Level, fixedLevel } from "./level";
 export type { ClusterLevel } from "./level";
 export { Glob } from "./glob";
+export { indexOfText } from "./text-search";
+export { JsonLimitError, JsonReader } from "./json-reader";
+export type { JsonLimits } from "./json-reader";
 export {
   MAX_GENERATION,
   MAX_PLACED_NODE,

@@ -32,6 +32,10 @@ export interface ReplyParserOptions {
   readonly buffers?: boolean;
   /** Wrap every value in a TypedReply, including nested ones. */
   readonly typed?: boolean;
+  /** Wrap only simple strings, so that they differ from bulk strings. */
+  readonly typedStatuses?: boolean;
+  /** `next` stops at an aggregate that takes `elements` beyond this. */
+  readonly maxElements?: number;
 }
 
 /** An array, map, set or push whose elements are being read. `left` elements are missing. */
@@ -44,6 +48,10 @@ interface Frame {
 const INTEGER = /^[+-]?\d+$/;
 
 export class ReplyParser {
+  /** The elements that aggregates have announced. The caller may reset it. */
+  elements = 0;
+  private readonly maxElements: number;
+  private readonly typedStatuses: boolean;
   private readonly buffers: boolean;
   private readonly typed: boolean;
   private buffer: Buffer = NO_BYTES;
@@ -58,6 +66,8 @@ export class ReplyParser {
   constructor(options: ReplyParserOptions = {}) {
     this.buffers = options.buffers ?? false;
     this.typed = options.typed ?? false;
+    this.typedStatuses = options.typedStatuses ?? false;
+    this.maxElements = options.maxElements ?? Infinity;
   }
 
   push(chunk: Buffer): void {
@@ -76,7 +86,7 @@ export class ReplyParser {
 
   /** Returns the next complete reply, or undefined if more bytes are needed. */
   next(): Reply | undefined {
-    for (;;) {
+    while (this.elements <= this.maxElements) {
       let value = this.element();
       if (value === undefined) return undefined;
       // Add the value to its aggregate. If that is now complete, it is the next value to add.
@@ -91,6 +101,7 @@ export class ReplyParser {
         value = this.aggregate(frame.type, frame.items);
       }
     }
+    return undefined;
   }
 
   /** Reads one scalar, or the head of an aggregate. If it is incomplete, consumes nothing and returns undefined. */
@@ -133,7 +144,9 @@ export class ReplyParser {
   private scalar(type: number, behind: number, value: Reply): Reply {
     this.position = behind;
     this.searched = behind;
-    return this.typed ? new TypedReply(String.fromCharCode(type), value) : value;
+    return this.typed || (type === PLUS && this.typedStatuses)
+      ? new TypedReply(String.fromCharCode(type), value)
+      : value;
   }
 
   private bulk(type: number, length: number, start: number): Reply | undefined {
@@ -156,6 +169,7 @@ export class ReplyParser {
     this.searched = behind;
     const left = type === PERCENT || type === BAR ? count * 2 : count;
     if (left === 0) return type === BAR ? OPENED : this.aggregate(type, []);
+    this.elements += left;
     this.stack.push({ type, items: [], left });
     return OPENED;
   }

@@ -462,3 +462,8 @@ export function resultTooLarge(maxBytes: number): string {
 export const ERR_TRANSACTION_TOO_LARGE =
   "ERR the commands queued by MULTI exceed 1 GiB. This one was not queued, and EXEC will run none of them";
 export const ERR_CHANNEL_TOO_LONG = `ERR a channel or a pattern is longer than ${MAX_KEY_BYTES} bytes`;
+export const ERR_PATTERN_TOO_COMPLEX =
+  "ERR a pattern has more than 256 characters between two stars, and a ? or a class among them";
+export const ERR_CHANNEL_TOO_COSTLY =
+  "ERR this channel is too long for so many subscribed patterns with several stars";
+export const ERR_RESULTS_TOO_LARGE = "ERR other commands hold too many large results in memory. Try again";

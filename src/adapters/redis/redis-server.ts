@@ -137,6 +137,7 @@ export class RedisServer implements ConnectionServer {
   standInRepliesTotal = 0;
   /** The highest memory use that was measured. */
   peakMemoryBytes = 0;
+  resultBytes = 0;
   /** Count unknown commands, rejected commands and protocol errors. */
   readonly unknownCommands = placeholderCommand("unknown");
   readonly rejectedCommands = placeholderCommand("rejected");

@@ -80,6 +80,16 @@ export class KvClient {
     });
   }
 
+  /** Sends a request that is encoded already. Returns the status and its details. */
+  statusOfBytes(name: string, request: Buffer): Promise<string> {
+    const same = (bytes: Buffer): Buffer => bytes;
+    return new Promise((resolve) => {
+      this.client.makeUnaryRequest(`/${name}`, same, same, request, this.metadata, (error) =>
+        resolve(error === null ? "OK" : `${Status[error.code]} ${error.details}`),
+      );
+    });
+  }
+
   watch(request: object, received: (event: object) => void): { cancel(): void } {
     const name = "Distribution/WatchCatalog";
     const { encode, decode } = formatsOf(name);

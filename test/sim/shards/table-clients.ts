@@ -1,7 +1,8 @@
 // Calls the DynamoDB API on random nodes of a simulated cluster, as an SDK would over HTTP.
 import { ACTIONS, DynamoDbApi } from "../../../src/adapters/dynamodb/index";
 import type { Caller } from "../../../src/adapters/dynamodb/index";
-import { encodeError, encodeReply, parseBody } from "../../../src/adapters/dynamodb/requests/body";
+import { encodeError, encodeReply } from "../../../src/adapters/dynamodb/requests/body";
+import type { Json } from "../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError } from "../../../src/adapters/dynamodb/store/index";
 import { assert, bytesOf } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
@@ -38,7 +39,7 @@ export class TableClients {
       this.later(TIMEOUT_MS, () => resolve({ error: "Timeout" }));
       const arrive = (): void => {
         if (process.failure !== undefined) return;
-        this.apiOf(process).call(named, parseBody(Buffer.from(JSON.stringify(request))), CALLER, (reply) => {
+        this.apiOf(process).call(named, JSON.parse(JSON.stringify(request)) as Json, CALLER, (reply) => {
           const json = bytesOf(
             reply instanceof DynamoError ? encodeError(reply) : encodeReply(reply),
           ).toString();

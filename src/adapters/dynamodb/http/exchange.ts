@@ -5,16 +5,16 @@
 //
 // A signed request is verified when it begins to run, before its JSON is parsed.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { spanOfRequest, within } from "../../../base/index";
+import { JsonReader, spanOfRequest, within } from "../../../base/index";
 import type { BusySet, ByteString, Clock, Span } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
 import type { NamedAction } from "../actions/all-actions";
 import type { Call, Caller } from "../actions/call";
 import type { DynamoDbApi } from "../dynamodb-api";
-import { MAX_REQUEST_BYTES, encodeError, encodeReply, parseBody } from "../requests/body";
+import { MAX_REQUEST_BYTES, encodeError, encodeReply, nextStep, parseBody } from "../requests/body";
 import type { Json } from "../requests/shapes";
 import { DynamoError, Task, outcomeUnknown, unavailable } from "../store/index";
-import type { TaskScope } from "../store/index";
+import type { Flow, TaskScope } from "../store/index";
 import type { SignedCaller } from "./callers";
 import { checksumOf } from "./checksum";
 import type { ReplyBudget } from "./reply-budget";
@@ -75,7 +75,8 @@ export class Exchange {
   private heldBytes = 0;
   private running: Call | undefined;
   private span: Span | undefined;
-  private verification: Task | undefined;
+  /** Verifies the signature, or parses a long body. */
+  private preparation: Task | undefined;
 
   constructor(
     private readonly scope: ExchangeScope,
@@ -144,7 +145,7 @@ export class Exchange {
   /** The server stops. Without a reply, an SDK would send a write again. */
   abort(): void {
     if (this.phase !== "receiving" && this.phase !== "running") return;
-    this.verification?.cancel();
+    this.preparation?.cancel();
     this.running?.cancel();
     this.answer(
       this.running?.mayHaveWritten === true ? outcomeUnknown() : unavailable("The node is stopping."),
@@ -165,25 +166,49 @@ export class Exchange {
     this.phase = "running";
     this.chunks = [];
     if (typeof caller !== "function") return this.run(action, caller, bytes);
-    const task = (this.verification = new Task(this.scope.store));
-    task.start(
-      caller(task, bytes),
+    this.prepare(
+      (task) => caller(task, bytes),
       (verified) => this.run(action, verified, bytes),
-      (error) => {
-        if (!(error instanceof DynamoError)) throw error;
-        this.finish(error);
-      },
     );
   }
 
+  private prepare<Result>(flowOf: (task: Task) => Flow<Result>, done: (result: Result) => void): void {
+    const task = (this.preparation = new Task(this.scope.store));
+    task.start(flowOf(task), done, (error) => {
+      if (!(error instanceof DynamoError)) throw error;
+      this.finish(error);
+    });
+  }
+
   private run(action: NamedAction, caller: Caller, bytes: Buffer): void {
-    let body: Json;
+    let body: Json | JsonReader;
     try {
       body = parseBody(bytes);
     } catch (error) {
       if (!(error instanceof DynamoError)) throw error;
       return this.finish(error);
     }
+    if (!(body instanceof JsonReader)) return this.reserve(action, body, caller);
+    const reader = body;
+    this.prepare(
+      (task) => this.parse(task, reader),
+      (parsed) => this.reserve(action, parsed, caller),
+    );
+  }
+
+  /** Parsed values can take far more memory than their text, so they count as held, too. */
+  private *parse(task: Task, reader: JsonReader): Flow<Json> {
+    const textBytes = this.heldBytes;
+    for (;;) {
+      const body = nextStep(reader);
+      this.hold(textBytes + reader.valueBytes);
+      if (this.scope.heldBytes > this.scope.limits.heldBytes) throw overloaded();
+      if (body !== undefined) return body;
+      yield* task.pause(0);
+    }
+  }
+
+  private reserve(action: NamedAction, body: Json, caller: Caller): void {
     this.scope.budget.reserve(action.name, (release) => this.call(action, body, caller, release));
   }
 

@@ -1,42 +1,52 @@
 // From the bytes of a request to JSON, and from a reply to its bytes.
-import type { ByteString } from "../../../base/index";
+import { JsonLimitError, JsonReader } from "../../../base/index";
+import type { ByteString, JsonLimits } from "../../../base/index";
 import { TOO_DEEP, invalid, malformed, utf8Bytes } from "../store/index";
 import type { DynamoError } from "../store/index";
 import { isJson } from "./shapes";
 import type { Json } from "./shapes";
 
 export const MAX_REQUEST_BYTES = 16 * 1024 * 1024;
-/** Each of an item's 32 levels takes two levels of JSON. */
-const MAX_JSON_DEPTH = 100;
-/** Shorter requests are parsed quickly, however deep they are. */
-const SCANNED_FROM_BYTES = 16 * 1024;
+/**
+ * No valid request exceeds these. Each of an item's 32 levels takes two levels of JSON. An element of a list counts at least one of an
+ * item's 409,600 bytes. In the request it is two values, and takes at least nine bytes.
+ */
+const LIMITS: JsonLimits = { depth: 100, members: 410_000, values: 4_000_000 };
+const BEYOND_LIMIT: Readonly<Record<keyof JsonLimits, string>> = {
+  depth: TOO_DEEP,
+  members: `A list or map of the request has more than ${LIMITS.members} members.`,
+  values: `The request has more than ${LIMITS.values} JSON values.`,
+};
+/** Shorter requests are parsed quickly, however deep or wide they are. */
+const IN_STEPS_FROM_BYTES = 16 * 1024;
 
-/** Throws a DynamoError. */
-export function parseBody(body: Buffer): Json {
-  if (body.length >= SCANNED_FROM_BYTES && isTooDeep(body)) throw invalid(TOO_DEEP);
-  let request: unknown;
+/** Parses a short request. Returns the reader of a long one, for `nextStep`. Throws a DynamoError. */
+export function parseBody(body: Buffer): Json | JsonReader {
+  if (body.length >= IN_STEPS_FROM_BYTES) return new JsonReader(body, LIMITS);
   try {
-    request = JSON.parse(body.toString());
+    return requestOf(JSON.parse(body.toString()));
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    throw malformed(`The request is not valid JSON: ${error.message}`);
+    throw refusalOf(error);
   }
-  if (!isJson(request)) throw malformed("The request must be a JSON object.");
-  return request;
 }
 
-const [QUOTE, BACKSLASH, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\[]{}');
-
-function isTooDeep(body: Buffer): boolean {
-  let depth = 0;
-  for (let at = 0; at < body.length; at++) {
-    const byte = body[at];
-    if (byte === QUOTE) {
-      for (at++; at < body.length && body[at] !== QUOTE; at++) if (body[at] === BACKSLASH) at++;
-    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth--;
-    else if ((byte === OPEN_LIST || byte === OPEN_OBJECT) && ++depth > MAX_JSON_DEPTH) return true;
+/** Returns the request after the last step. Throws a DynamoError. */
+export function nextStep(reader: JsonReader): Json | undefined {
+  try {
+    return reader.step() ? requestOf(reader.value) : undefined;
+  } catch (error) {
+    throw refusalOf(error);
   }
-  return false;
+}
+
+function requestOf(value: unknown): Json {
+  if (!isJson(value)) throw malformed("The request must be a JSON object.");
+  return value;
+}
+
+function refusalOf(error: unknown): unknown {
+  if (error instanceof JsonLimitError) return invalid(BEYOND_LIMIT[error.limit]);
+  return error instanceof SyntaxError ? malformed(`The request is not valid JSON: ${error.message}`) : error;
 }
 
 /** JSON that is encoded already, such as a stored item. It may be a field of a reply, but not lie deeper. */

@@ -81,3 +81,4 @@ export {
 export type { AttributeValue, Item, ScalarType, ValueType } from "./values/attribute-values";
 export { canonicalNumber } from "./values/numbers";
 export { NO_VERSION } from "./operations/routes-version";
+export { Work } from "./values/work";

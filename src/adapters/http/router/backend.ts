@@ -27,7 +27,7 @@ export interface Commands extends Caller {
 }
 
 export interface CommandResults {
-  /** In RESP2. Bulk strings are Buffers. */
+  /** In RESP2. Bulk strings are ByteStrings, and simple strings are TypedReplies. */
   readonly replies: readonly Reply[];
   /** The shard of each command's first key; 0 if it has none. */
   readonly shards: readonly number[];

@@ -37,7 +37,9 @@ export function isBinary(value: unknown): value is Binary {
   return typeof value.base64 === "string" && Object.keys(value).length === 1;
 }
 
-export function jsonOfBytes(bytes: Buffer, encoding: Encoding): string | Binary {
+export function jsonOfBytes(given: ByteString, encoding: Encoding): string | Binary {
+  if (encoding !== "base64" && !NOT_ASCII.test(given)) return given;
+  const bytes = Buffer.from(given, "latin1");
   if (encoding === "base64") return bytes.toString("base64");
   const text = bytes.toString();
   return text.includes("\ufffd") && !isUtf8(bytes) ? { base64: bytes.toString("base64") } : text;

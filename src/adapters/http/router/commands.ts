@@ -5,7 +5,7 @@
 // The query is split as redis-cli splits a line. A param is one word, and is never parsed. A "$1" in quotes is plain text.
 import { bytesOf } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
-import { Arguments, ReplyError, splitInline } from "../../../resp/index";
+import { Arguments, ReplyError, TypedReply, splitInline } from "../../../resp/index";
 import type { Reply } from "../../../resp/index";
 import { badRequest, tooLarge } from "../server/index";
 import type { Words } from "./backend";
@@ -20,6 +20,7 @@ const SIMPLE = /^[ !#-&(-~]*$/;
 const PLACEHOLDER = /^\$\d+$/;
 /** A short query could name one large param thousands of times. */
 const MAX_GROWTH = 8;
+const MAX_WORDS = 1_000_000;
 const SMALL_BYTES = 4096;
 const NONE: ReadonlySet<number> = new Set();
 
@@ -29,6 +30,8 @@ export function isStatement(query: string): boolean {
 
 /** `place` is the path of the query's object in the body, for errors. Throws a 400. */
 export function wordsOf({ query, params = [] }: Query, encoding: Encoding, place = ""): Words {
+  if (query.length > MAX_WORDS && hasTooManySpaces(query))
+    throw tooLarge(`\`${place}query\` has more than ${MAX_WORDS} spaces. Send long texts as params.`);
   const [words, quoted] = SIMPLE.test(query) ? [query.split(" ").filter(Boolean), NONE] : split(query, place);
   if (words.length === 0) throw badRequest(`\`${place}query\` has no command.`);
   const values = params.map((param, at) => wordOfParam(param, encoding, `${place}params.${at}`));
@@ -54,6 +57,12 @@ export function wordsOf({ query, params = [] }: Query, encoding: Encoding, place
   return words;
 }
 
+function hasTooManySpaces(query: string): boolean {
+  let spaces = 0;
+  for (let at = 0; at < query.length; at++) if (query.charCodeAt(at) <= 0x20) spaces++;
+  return spaces > MAX_WORDS;
+}
+
 function split(query: string, place: string): [ByteString[], ReadonlySet<number>] {
   const line = bytesOf(bytesOfText(query, "utf8", `${place}query`));
   const [args, quoted] = [new Arguments(), new Set<number>()];
@@ -75,10 +84,10 @@ export function rowsOf(reply: Reply, encoding: Encoding): readonly unknown[] {
 }
 
 function valueOf(reply: Reply, encoding: Encoding): unknown {
-  if (Buffer.isBuffer(reply)) return jsonOfBytes(reply, encoding);
+  if (typeof reply === "string") return jsonOfBytes(reply, encoding);
   // A status, such as OK, is no data.
-  if (typeof reply === "string") return reply === "OK" ? reply : jsonOfBytes(bytesOf(reply), "utf8");
+  if (reply instanceof TypedReply) return valueOf(reply.value, "utf8");
   if (typeof reply === "bigint") return String(reply);
   if (Array.isArray(reply)) return reply.map((each) => valueOf(each, encoding));
-  return reply instanceof ReplyError ? { error: jsonOfBytes(bytesOf(reply.message), "utf8") } : reply;
+  return reply instanceof ReplyError ? { error: jsonOfBytes(reply.message, "utf8") } : reply;
 }

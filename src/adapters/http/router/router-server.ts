@@ -73,7 +73,7 @@ function orderedRoute(backend: RouterBackend, replies: Replies): Route {
     const first = bytesOfText(call.query.start ?? "", encoding, "start");
     const start = token === undefined ? first : bytesOfBase64(token, "next_token");
     const end = bytesOfText(call.query.end ?? "", encoding, "end");
-    const shown = (bytes: string): unknown => jsonOfBytes(bytesOf(bytes), encoding);
+    const shown = (bytes: string): unknown => jsonOfBytes(bytes, encoding);
     replies.admit();
     backend.scanOrdered(
       { ...callerOf(call), start, end, limit, keysOnly },

@@ -1,7 +1,7 @@
 // Limits what the connections of one port may hold. The port itself limits their number (server/api-ports/).
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { HttpLogin } from "./call";
+import type { Call, HttpLogin } from "./call";
 
 export interface HttpLimits {
   /** The bodies of all open requests. */
@@ -80,11 +80,12 @@ export class Connections<U> {
     return true;
   }
 
-  /** Makes room for a body until its reply has left. Returns false if there is none. */
-  reserve(connection: Connection<U>, response: ServerResponse, bytes: number): boolean {
-    if (bytes <= UNCOUNTED_BYTES || connection.socket.destroyed) return true;
-    if (this.heldBytes + bytes > this.limits.heldBytes) return false;
-    heldBy.set(response, bytes);
+  /** Makes room for a body, or for its parsed values, until its reply has left. Returns false if there is none, or if the client has left. */
+  reserve({ request, response }: Pick<Call, "request" | "response">, bytes: number): boolean {
+    if (bytes <= UNCOUNTED_BYTES) return true;
+    const connection = this.of(request);
+    if (connection === undefined || this.heldBytes + bytes > this.limits.heldBytes) return false;
+    heldBy.set(response, (heldBy.get(response) ?? 0) + bytes);
     this.hold(connection, bytes);
     return true;
   }

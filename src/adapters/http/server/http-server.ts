@@ -22,7 +22,7 @@ import { Connections, HTTP_LIMITS } from "./connections";
 import type { HttpLimits } from "./connections";
 import { HttpError, badRequest, forbidden, notFound, tooLarge } from "./http-error";
 import { tooManyRequests, unauthenticated, unavailable } from "./http-error";
-import { parseBody } from "./json-body";
+import { noRoom, parseBody } from "./json-body";
 import { openApiOf } from "./openapi";
 import { callbackRoute, route } from "./route";
 import type { Route } from "./route";
@@ -160,6 +160,21 @@ export class HttpServer<U extends object = User> {
       if (error instanceof HttpError) this.options.refused?.(route, call, error, failure);
       call.fail(error);
     };
+    const serve = (call: Call<U>, parsed: unknown): void => {
+      try {
+        checkParams?.(call.params);
+        checkQuery?.(call.query);
+        checkBody?.((call.body = parsed));
+      } catch (error) {
+        return refuse(call, error);
+      }
+      try {
+        if (tracer === undefined || right === "public") route.serve(call);
+        else serveTraced(tracer, route, call);
+      } catch (error) {
+        call.fail(error);
+      }
+    };
     this.app.route({
       method,
       url: path.replaceAll(/\{(\w+)\}/g, ":$1"),
@@ -172,22 +187,13 @@ export class HttpServer<U extends object = User> {
       },
       handler: (request) => {
         const call = (request as Request<U>).call!;
-        try {
-          checkParams?.(call.params);
-          checkQuery?.((call.query = request.query));
-          if (checkBody !== undefined) {
-            const parsed = request.body === undefined ? undefined : parseBody(request.body as Buffer);
-            checkBody((call.body = parsed === undefined ? {} : parsed));
-          }
-        } catch (error) {
-          return refuse(call, error);
-        }
-        try {
-          if (tracer === undefined || right === "public") route.serve(call);
-          else serveTraced(tracer, route, call);
-        } catch (error) {
-          call.fail(error);
-        }
+        call.query = request.query;
+        if (checkBody === undefined) return serve(call, undefined);
+        parseBody(request.body as Buffer | undefined, {
+          reserve: (bytes) => this.connections.reserve(call, bytes),
+          parsed: (parsed) => serve(call, parsed),
+          failed: (error) => refuse(call, error),
+        });
       },
       errorHandler: ({ statusCode = 500, message }, request) => {
         const call = (request as Request<U>).call!;
@@ -205,17 +211,16 @@ export class HttpServer<U extends object = User> {
     next: () => void,
     refuse: (call: Call<U>, error: unknown, failure?: LoginFailure) => void,
   ): void {
-    const { request, response, login } = call;
+    const { request, login } = call;
     const proceed = (user: U | LoginFailure | undefined): void => {
       if (user !== undefined && "failure" in user) return refuse(call, errorOfLogin(user), user);
       call.user = user!;
-      const connection = this.connections.of(request);
-      if (connection === undefined) return;
+      if (this.connections.of(request) === undefined) return;
       const { "content-length": length = 0, "transfer-encoding": encoding } = request.headers;
       const bytes = encoding === undefined ? Number(length) : bodyLimit;
       if (bytes > bodyLimit) return refuse(call, bodyTooLarge(bodyLimit));
-      if (this.connections.reserve(connection, response, bytes)) return next();
-      refuse(call, unavailable("This port holds too many large requests. Try again."));
+      if (this.connections.reserve(call, bytes)) return next();
+      refuse(call, noRoom());
     };
     if (this.isStopping) return call.fail(unavailable("This process is stopping."));
     if (right === "public") {

@@ -1,39 +1,52 @@
-// Reads a request's body as JSON, whatever its Content-Type says, so that a plain `curl -d` works.
+// Reads a request's body as JSON, whatever its Content-Type says, so that a plain `curl -d` works. A large body takes several turns.
 import { isUtf8 } from "node:buffer";
-import { errorText } from "../../../base/index";
-import { badRequest } from "./http-error";
+import { JsonLimitError, JsonReader } from "../../../base/index";
+import type { JsonLimits } from "../../../base/index";
+import { badRequest, tooLarge, unavailable } from "./http-error";
 
 /** DynamoDB's 32 levels need two levels of JSON each. */
-export const MAX_DEPTH = 80;
+const LIMITS: JsonLimits = { depth: 80, members: 1_000_000, values: 1_000_000 };
 
-const [QUOTE, BACKSLASH, OPENING_BRACE, CLOSING_BRACE] = [0x22, 0x5c, 0x7b, 0x7d];
-/** A bracket differs from its brace only in this bit. */
-const BRACE_BIT = 0x20;
-
-/** undefined for an empty body. Throws a 400. */
-export function parseBody(bytes: Buffer): unknown {
-  if (bytes.length === 0) return undefined;
-  const text = bytes.toString();
-  if (text.includes("\ufffd") && !isUtf8(bytes)) throw badRequest("The body is not UTF-8.");
-  if (bytes.length > 2 * MAX_DEPTH && isTooDeep(bytes))
-    throw badRequest(`The body is nested more than ${MAX_DEPTH} levels deep.`);
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    // V8 quotes the body, which may hold a password.
-    const [place = ""] = / at position \d+/.exec(errorText(error)) ?? [];
-    throw badRequest(`The body is not valid JSON${place}.`);
-  }
+export interface BodyListener {
+  /** Makes room for more parsed values. Returns false if there is none. */
+  reserve(bytes: number): boolean;
+  /** An empty body counts as `{}`. */
+  parsed(body: unknown): void;
+  failed(error: unknown): void;
 }
 
-function isTooDeep(bytes: Buffer): boolean {
-  let depth = 0;
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at]!;
-    if (byte === QUOTE) {
-      for (at++; at < bytes.length && bytes[at] !== QUOTE; at++) if (bytes[at] === BACKSLASH) at++;
-    } else if ((byte | BRACE_BIT) === CLOSING_BRACE) depth--;
-    else if ((byte | BRACE_BIT) === OPENING_BRACE && ++depth > MAX_DEPTH) return true;
+/** Ends with `parsed` or `failed`, usually within this call. */
+export function parseBody(bytes: Buffer | undefined, listener: BodyListener): void {
+  if (bytes === undefined || bytes.length === 0) listener.parsed({});
+  else if (isUtf8(bytes)) advance(new JsonReader(bytes, LIMITS), listener);
+  else listener.failed(badRequest("The body is not UTF-8."));
+}
+
+function advance(reader: JsonReader, listener: BodyListener): void {
+  const before = reader.valueBytes;
+  let isComplete: boolean;
+  try {
+    isComplete = reader.step();
+  } catch (error) {
+    return listener.failed(refusalOf(error));
   }
-  return false;
+  if (!listener.reserve(reader.valueBytes - before)) listener.failed(noRoom());
+  else if (isComplete) listener.parsed(reader.value);
+  else setImmediate(advance, reader, listener);
+}
+
+export function noRoom(): Error {
+  return unavailable("This port holds too many large requests. Try again.");
+}
+
+function refusalOf(error: unknown): unknown {
+  if (error instanceof JsonLimitError) {
+    return error.limit === "depth"
+      ? badRequest(`The body is nested more than ${LIMITS.depth} levels deep.`)
+      : tooLarge(`The body has more than ${LIMITS.values} JSON values.`);
+  }
+  if (!(error instanceof SyntaxError)) return error;
+  // V8 quotes the body, which may hold a password.
+  const [place = ""] = / at position \d+/.exec(error.message) ?? [];
+  return badRequest(`The body is not valid JSON${place}.`);
 }

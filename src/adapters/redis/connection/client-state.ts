@@ -57,6 +57,7 @@ export class ClientState {
   spansGroups = false;
   /** The present command has reached for keys of other groups. */
   reachesFar = false;
+  outgrowsReply = false;
   /** CLIENT PAUSE holds the present command back. */
   isHeld = false;
   /** The client has closed its side of the connection. */

@@ -156,9 +156,11 @@ function* signedSteps(client: ExecutingClient, command: Command, replyIsTooLarge
 }
 
 /** Ends the steps early if their reply grows too long, and then returns false. */
-function* withinReplyLimit({ reply, server }: ExecutingClient, steps: Steps): Steps<boolean> {
+function* withinReplyLimit(client: ExecutingClient, steps: Steps): Steps<boolean> {
+  const { reply, server } = client;
+  client.outgrowsReply = false;
   for (const request of steps) {
-    if (reply.length > server.settings.maxHeldReplyBytes) return false;
+    if (reply.length > server.settings.maxHeldReplyBytes || (client.outgrowsReply as boolean)) return false;
     yield request;
   }
   return true;

@@ -1,7 +1,7 @@
 // All parameters of a server: finds them by name or pattern, sets several of them together or none, and remembers which
 // were changed, for CONFIG REWRITE. The values themselves are in LiveSettings and in the parameters.
-import { Glob, assert } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
+import { assert } from "../../../base/index";
+import type { ByteString, Glob } from "../../../base/index";
 import type { LiveSettings } from "./live-settings";
 import type { Parameter } from "./parameter";
 
@@ -22,8 +22,6 @@ export interface SetFailure {
 }
 
 type Pair = readonly [name: ByteString, value: ByteString];
-
-const GLOB_CHARS = /[*?[]/;
 
 export class ParameterRegistry {
   readonly settings: LiveSettings;
@@ -53,24 +51,15 @@ export class ParameterRegistry {
     return [...this.byName.keys()];
   }
 
-  /** Finds parameters by patterns, each at most once. A plain name is returned in the spelling of the request. */
-  matching(patterns: readonly ByteString[]): { readonly name: ByteString; readonly value: ByteString }[] {
-    const found = new Map<string, { name: ByteString; value: ByteString }>();
-    for (const pattern of patterns) {
-      if (!GLOB_CHARS.test(pattern)) {
-        const name = pattern.toLowerCase();
-        const parameter = this.byName.get(name);
-        if (parameter !== undefined && !found.has(name)) {
-          found.set(name, { name: pattern, value: parameter.get() });
-        }
-        continue;
-      }
-      const glob = new Glob(pattern, true);
-      for (const [name, parameter] of this.byName) {
-        if (!found.has(name) && glob.matches(name)) found.set(name, { name, value: parameter.get() });
-      }
+  /** The parameters that a name or a pattern stands for. A plain name is returned in the spelling of the request. */
+  matching(pattern: ByteString | Glob): { readonly name: ByteString; readonly parameter: Parameter }[] {
+    if (typeof pattern === "string") {
+      const parameter = this.byName.get(pattern.toLowerCase());
+      return parameter === undefined ? [] : [{ name: pattern, parameter }];
     }
-    return [...found.values()];
+    const found = [];
+    for (const [name, parameter] of this.byName) if (pattern.matches(name)) found.push({ name, parameter });
+    return found;
   }
 
   /** Sets all given parameters or none. Returns the first problem. */

@@ -33,6 +33,9 @@ export class PatternIndex<Subscriber> {
   /** The number of different prefixes of each length. */
   private readonly lengths = new Map<number, number>();
 
+  /** The number of patterns that may read a whole channel. */
+  searching = 0;
+
   /** The number of different patterns. */
   get size(): number {
     return this.entries.size;
@@ -51,6 +54,7 @@ export class PatternIndex<Subscriber> {
     if (entry === undefined) {
       entry = { pattern, glob: new Glob(pattern), subscribers: new Set() };
       this.entries.set(pattern, entry);
+      if (entry.glob.searches) this.searching++;
       const beginning = literalBeginning(pattern);
       let same = this.byBeginning.get(beginning);
       if (same === undefined) {
@@ -66,6 +70,7 @@ export class PatternIndex<Subscriber> {
     const entry = this.entries.get(pattern);
     if (entry?.subscribers.delete(subscriber) !== true || entry.subscribers.size > 0) return;
     this.entries.delete(pattern);
+    if (entry.glob.searches) this.searching--;
     const beginning = literalBeginning(pattern);
     const same = this.byBeginning.get(beginning);
     if (same === undefined) return;

@@ -26,6 +26,10 @@ export class RemoteSubscriptions {
     private readonly broadcasts: Broadcasts,
   ) {}
 
+  get searchingPatterns(): number {
+    return this.patterns.searching;
+  }
+
   /** Clients subscribed to exactly this channel. */
   subscribersOf(kind: "channel" | "shard", channel: ByteString): number {
     let count = 0;

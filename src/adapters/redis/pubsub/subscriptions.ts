@@ -43,6 +43,10 @@ export class Subscriptions<Subscriber> {
     return this.patterns.size;
   }
 
+  get searchingPatterns(): number {
+    return this.patterns.searching;
+  }
+
   namesOfKind(kind: SubscriptionKind): IterableIterator<ByteString> {
     return kind === "pattern" ? this.patterns.patterns : this.byName(kind).keys();
   }

@@ -26,7 +26,7 @@ export interface RequestFailure {
   readonly at?: number | undefined;
 }
 
-/** Bulk strings are Buffers, and simple strings are ByteStrings. A transaction has one reply for each command. */
+/** Bulk strings are ByteStrings, and simple strings are TypedReplies. A transaction has one reply for each command. */
 export type RequestOutcome = { readonly kind: "done"; readonly replies: readonly Reply[] } | RequestFailure;
 
 export function failure(reason: FailureReason, error: ByteString, at?: number): RequestFailure {

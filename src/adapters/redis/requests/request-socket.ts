@@ -41,6 +41,10 @@ export interface RequestScope {
 }
 
 export const MAX_REPLY_BYTES = 16 * 1024 * 1024;
+/** A parsed element takes more memory and time than its few bytes. */
+const MAX_REPLY_ELEMENTS = 1_000_000;
+const ELEMENT_BYTES = 32;
+const PARSING = { typedStatuses: true, maxElements: MAX_REPLY_ELEMENTS } as const;
 /** Beyond this, only small replies are accepted. */
 const MAX_HELD_BYTES = 256 * 1024 * 1024;
 /** A connection that has seen more is not used again, because its parsers would keep their buffers. */
@@ -56,11 +60,13 @@ export class RequestSocket implements ClientSocket {
   readonly fileDescriptor = -1;
   readonly bufferedBytes = 0;
   readonly connection: Connection;
-  private readonly parser = new ReplyParser({ buffers: true });
+  private readonly parser = new ReplyParser(PARSING);
   private request: CommandRequest | undefined;
   private done: ((outcome: RequestOutcome) => void) | undefined;
   private replies: Reply[] = [];
   private replyBytes = 0;
+  /** This reply's part of the scope's bytes. */
+  private heldBytes = 0;
   private isLarge = false;
   private cancelTimer: (() => void) | undefined;
   /** The stand-ins that read from replicas stay in READONLY mode, so they have a client id of their own. */
@@ -133,7 +139,7 @@ export class RequestSocket implements ClientSocket {
       { command: Buffer.concat([READONLY!, buffer]), count: 2 },
       (bytes) => {
         if (this.request !== request) return;
-        const parser = new ReplyParser({ buffers: true });
+        const parser = new ReplyParser(PARSING);
         if (bytes !== undefined && bytes.length <= MAX_REPLY_BYTES) parser.push(bytes);
         const [, reply] = [parser.next(), parser.next()];
         if (reply === undefined || reply instanceof ReplyError) this.send(buffer);
@@ -148,7 +154,7 @@ export class RequestSocket implements ClientSocket {
     scope.pool.release(block);
     if (request === undefined || bytes === undefined) return;
     this.replyBytes += bytes.length;
-    scope.heldBytes += bytes.length;
+    this.hold(this.replyBytes + ELEMENT_BYTES * this.parser.elements);
     this.isLarge ||= this.replyBytes > SMALL_BYTES;
     if (
       this.replyBytes > MAX_REPLY_BYTES ||
@@ -162,12 +168,21 @@ export class RequestSocket implements ClientSocket {
       if (this.replies.push(reply) === request.commands.length + 2)
         return this.finish(outcomeOfTransaction(this.replies.splice(0)));
     }
+    if (this.parser.elements > MAX_REPLY_ELEMENTS) this.dropReply(request);
+  }
+
+  private hold(bytes: number): void {
+    this.scope.heldBytes += bytes - this.heldBytes;
+    this.heldBytes = bytes;
   }
 
   /** A reply leaves its connection only after the commit, so a write has taken effect. */
   private dropReply(request: CommandRequest): void {
-    const isTooLarge = this.replyBytes > MAX_REPLY_BYTES;
-    const why = isTooLarge ? "The reply exceeds 16 MiB." : "The node holds too many large replies.";
+    const isTooWide = this.parser.elements > MAX_REPLY_ELEMENTS;
+    const isTooLarge = isTooWide || this.replyBytes > MAX_REPLY_BYTES;
+    const why = isTooLarge
+      ? `The reply exceeds ${isTooWide ? "a million elements" : "16 MiB"}.`
+      : "The node holds too many large replies.";
     this.finish(
       isRead(request)
         ? failure(isTooLarge ? "tooLarge" : "overloaded", `${why} Read it in parts, or use the Redis port.`)
@@ -194,8 +209,8 @@ export class RequestSocket implements ClientSocket {
   private finish(outcome: RequestOutcome, isComplete = true): void {
     const { done, scope } = this;
     this.cancelTimer?.();
-    scope.heldBytes -= this.replyBytes;
-    this.replyBytes = 0;
+    this.hold(0);
+    this.replyBytes = this.parser.elements = 0;
     this.request = this.done = this.cancelTimer = undefined;
     // This may be within a call of the connection, so `done` must not get the same socket for another request.
     done!(outcome);

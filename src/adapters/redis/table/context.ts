@@ -127,6 +127,8 @@ export interface ServerContext {
   readonly checkpoints: Checkpoints;
   readonly diskSpace: DiskSpace;
   readonly keySampler: KeySampler;
+  /** The memory of all results that commands are sorting. */
+  resultBytes: number;
   readonly randomPools: RandomPools;
   /** Seeds the random choices of commands. Commands use `random` of their client. */
   readonly random: SeededRandom;
@@ -253,6 +255,8 @@ export interface ClientContext extends CommandContext, LongReadClient {
   runsAgain: boolean;
   /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */
   reachesFar: boolean;
+  /** The reply of the present command will exceed its limit. A long write is taken back at its next pause. */
+  outgrowsReply: boolean;
   /** Set during a long read. Called when the client leaves, so that a long count of rows ends early. */
   callOff: (() => void) | undefined;
   /** A command waits for an event, or for the end of CLIENT PAUSE. */

@@ -145,6 +145,38 @@ describe("expressions", () => {
     expect(cluster.finish(call)).toEqual({ Count: 25, ScannedCount: 25 });
   });
 
+  test("comparisons of large attributes have a limit, and a filter pauses between such items", () => {
+    const name = "compared";
+    cluster.ok("CreateTable", tableRequest(name, "pk:S sk:N"));
+    const set = { SS: times(20_000, String) };
+    cluster.putAll(
+      name,
+      times(4, (at) => ({ ...Key, sk: N(at), a: set, b: set })),
+    );
+    const equal = (count: number): string => times(count, () => "a = b").join(" AND ");
+    const scan = (count: number) => ({ TableName: name, FilterExpression: equal(count), Select: "COUNT" });
+    const call = cluster.begin("Query", {
+      ...scan(3),
+      KeyConditionExpression: "pk = :p",
+      ExpressionAttributeValues: { ":p": Key.pk },
+    });
+    cluster.redis.settle();
+    expect(call.reply).toBeUndefined();
+    expect(cluster.finish(call)).toEqual({ Count: 4, ScannedCount: 4 });
+    expect(cluster.call("Scan", scan(150)).error).toMatch(/^ValidationException.*compares too much/);
+    const removal = (at: number, count: number) => ({
+      TableName: name,
+      Key: { ...Key, sk: N(at) },
+      ConditionExpression: equal(count),
+    });
+    expect(cluster.call("DeleteItem", removal(0, 150)).error).toMatch(
+      /^ValidationException.*compares too much/,
+    );
+    const TransactItems = times(2, (at) => ({ Delete: removal(at, 30) }));
+    expect(cluster.call("TransactWriteItems", { TransactItems }).error).toMatch(/\[None, ValidationError\]/);
+    cluster.ok("DeleteItem", removal(0, 30));
+  });
+
   test("half a surrogate pair is no key, because it has no UTF-8 of its own", () => {
     expect(cluster.call("PutItem", { TableName, Item: { pk: S("\ud800") } }).error).toMatch(
       /not valid Unicode/,

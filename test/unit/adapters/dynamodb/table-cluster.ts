@@ -2,7 +2,8 @@
 // pass through their JSON. This file is shared by tests and holds no test.
 import { ACTIONS, DynamoDbApi } from "../../../../src/adapters/dynamodb/index";
 import type { Caller } from "../../../../src/adapters/dynamodb/index";
-import { encodeError, encodeReply, parseBody } from "../../../../src/adapters/dynamodb/requests/body";
+import { encodeError, encodeReply } from "../../../../src/adapters/dynamodb/requests/body";
+import type { Json } from "../../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError, TableStore, itemRow } from "../../../../src/adapters/dynamodb/store/index";
 import type { Item, Table } from "../../../../src/adapters/dynamodb/store/index";
 import { decodeTable, definitionRow } from "../../../../src/adapters/dynamodb/store/rows/table-rows";
@@ -77,7 +78,7 @@ export class TableCluster extends OperationCluster {
     const named = [...ACTIONS.values()].find(({ name }) => name === action)!;
     const running = this.apis
       .get(node)!
-      .call(named, parseBody(Buffer.from(JSON.stringify(request))), CALLER, (reply) => {
+      .call(named, JSON.parse(JSON.stringify(request)) as Json, CALLER, (reply) => {
         assert(call.reply === undefined, "a call has one reply");
         const isError = reply instanceof DynamoError;
         call.reply = replyOf(

@@ -52,10 +52,41 @@ test("case can be ignored, except after a backslash in a class", () => {
   expect(new Glob("[\\A]", true).matches("a")).toBe(false);
 });
 
-test("many stars do not make a match slow", () => {
-  const text = "a".repeat(20_000);
-  expect(new Glob("a*".repeat(2_000) + "b").matches(text)).toBe(false);
-  expect(new Glob("*" + "a?".repeat(500) + "*b*").matches(text)).toBe(false);
+test.each([
+  ["many stars", `${"a*".repeat(2000)}b`],
+  ["a long tail", `*${"a".repeat(4000)}b`],
+  ["a long part", `*${"a".repeat(2000)}b${"a".repeat(2000)}*`],
+  ["a part with wildcards", `*${"a?".repeat(120)}b*`],
+  ["a long class", `*[${"b".repeat(4000)}]*`],
+])("a pattern with %s reads each byte of a text only a few times", (_, pattern) => {
+  const [glob, text] = [new Glob(pattern), "a".repeat(20_000)];
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with its `this`
+  const { charCodeAt } = String.prototype;
+  let reads = 0;
+  String.prototype.charCodeAt = function (at) {
+    reads++;
+    return charCodeAt.call(this, at);
+  };
+  const isMatch = glob.matches(text);
+  String.prototype.charCodeAt = charCodeAt;
+  expect([isMatch, reads < 5 * text.length]).toEqual([false, true]);
+});
+
+test("long parts with many near misses match as regular expressions do", () => {
+  const random = new SeededRandom(1);
+  const run = (most: number, rare: readonly string[]): string =>
+    Array.from({ length: 1 + random.below(most) }, () =>
+      random.below(60) === 0 ? random.pick(rare) : "a",
+    ).join("");
+  const results = new Set<boolean>();
+  for (let round = 0; round < 1000; round++) {
+    const rare = round % 2 === 0 ? ["b"] : ["b", "?", "[^a]", "[a-b]"];
+    const [pattern, text] = [`*${run(300, rare)}*${run(5, rare)}`, run(2000, ["b"])];
+    const expected = new RegExp(`^${pattern.replaceAll("?", ".").replaceAll("*", ".*")}$`).test(text);
+    expect([pattern, text, new Glob(pattern).matches(text)]).toEqual([pattern, text, expected]);
+    results.add(expected);
+  }
+  expect(results.size).toBe(2);
 });
 
 test("random patterns match the same keys as redis-server's KEYS", async () => {

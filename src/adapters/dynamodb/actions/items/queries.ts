@@ -7,6 +7,7 @@ import { resourceName, tableNameOf } from "../../requests/names";
 import { checked, flag, integer, json, oneOf, struct, violated, violation } from "../../requests/shapes";
 import type { Json, Struct } from "../../requests/shapes";
 import {
+  Work,
   attributesOf,
   holds,
   invalid,
@@ -28,6 +29,8 @@ import { ConsumedCapacity, RETURN_CAPACITY, readUnits } from "./reports";
 export const MAX_PAGE_BYTES = 1024 * 1024;
 /** The length of a filter as JSON, times the items that it tests. */
 const FILTER_BYTES_PER_TURN = 1024 * 1024;
+/** A few milliseconds of comparisons. */
+const FILTER_UNITS_PER_TURN = 4_000_000;
 const MAX_SEGMENTS = 1_000_000;
 
 const READ = {
@@ -199,7 +202,7 @@ function* answer(
   };
 }
 
-/** A long filter over many items would stop the node for seconds. So it pauses in between. */
+/** A long filter over many or large items would stop the node for seconds. So it pauses in between. */
 export function* filtered(
   call: Call,
   images: readonly Image[],
@@ -207,9 +210,15 @@ export function* filtered(
 ): Flow<readonly Image[]> {
   const itemsPerTurn = Math.ceil(FILTER_BYTES_PER_TURN / JSON.stringify(condition).length);
   const matches: Image[] = [];
+  let units = 0;
   for (const [at, image] of images.entries()) {
-    if (at > 0 && at % itemsPerTurn === 0) yield* call.pause(0);
-    if (holds(condition, image.item)) matches.push(image);
+    if (units >= FILTER_UNITS_PER_TURN || (at > 0 && at % itemsPerTurn === 0)) {
+      units = 0;
+      yield* call.pause(0);
+    }
+    const work = new Work();
+    if (holds(condition, image.item, work)) matches.push(image);
+    units += work.units;
   }
   return matches;
 }

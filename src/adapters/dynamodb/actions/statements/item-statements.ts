@@ -10,6 +10,7 @@ import type {
   Table,
   WriteFailure,
   Written,
+  Work,
 } from "../../store/index";
 import type { Call } from "../call";
 import { readOf } from "../items/single-items";
@@ -28,8 +29,8 @@ export function* plannedRead(call: Call, select: Select): Flow<ItemRead> {
 }
 
 /** undefined if the item does not exist, or fails the other conditions. */
-export function itemOfRead(select: Select, image: Image | undefined): Item | undefined {
-  return image && holds(select.where!, image.item) ? selectedItem(select, image.item) : undefined;
+export function itemOfRead(select: Select, image: Image | undefined, work: Work): Item | undefined {
+  return image && holds(select.where!, image.item, work) ? selectedItem(select, image.item) : undefined;
 }
 
 function wantedOf(table: Table, statement: Write): WantedWrite {

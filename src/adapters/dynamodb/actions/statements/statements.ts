@@ -6,7 +6,16 @@ import { parseStatement } from "../../partiql/statement-parser";
 import { checkedValue } from "../../requests/items";
 import { checked, flag, integer, json, list, required, struct, text } from "../../requests/shapes";
 import type { Json, Struct } from "../../requests/shapes";
-import { DynamoError, Image, STALE, errorOfOutcome, invalid, notFound, valueSize } from "../../store/index";
+import {
+  DynamoError,
+  Image,
+  Work,
+  STALE,
+  errorOfOutcome,
+  invalid,
+  notFound,
+  valueSize,
+} from "../../store/index";
 import type { AttributeValue, Flow, ItemRead, ItemWrite, WritesResult } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
@@ -141,8 +150,9 @@ function* readTogether(call: Call, selects: readonly Select[], capacity: Consume
   const values = unlessStale(yield* call.run(call.operations.readItems, reads));
   const images = values.map((value) => (value === null ? undefined : Image.decode(value)));
   selects.forEach(({ table }, at) => capacity.add(table, readUnits(images[at]?.size ?? 0, true)));
+  const work = new Work();
   return {
-    Responses: selects.map((select, at) => ({ Item: itemOfRead(select, images[at]) })),
+    Responses: selects.map((select, at) => ({ Item: itemOfRead(select, images[at], work) })),
     ConsumedCapacity: capacity.all,
   };
 }
@@ -235,13 +245,14 @@ export function* batchExecuteStatement(call: Call, body: Json): Flow<Json> {
     readItems,
     reads.map(({ plan }) => [plan]),
   );
+  const work = new Work();
   reads.forEach(({ entry }, at) =>
     entry.finish(found[at]!, (output) => {
       const [value = null] = unlessStale(output);
       const select = entry.statement as Select;
       const image = value === null ? undefined : Image.decode(value);
       capacity.add(select.table, readUnits(image?.size ?? 0, entry.given.ConsistentRead));
-      return itemOfRead(select, image);
+      return itemOfRead(select, image, work);
     }),
   );
   const results = yield* call.outcomes(

@@ -11,6 +11,7 @@ import { Image, MAX_JSON_BYTES } from "../rows/item-rows";
 import { checkIndexKeys } from "../rows/key-checks";
 import type { Table, TableName } from "../rows/table";
 import type { Item } from "../values/attribute-values";
+import { Work } from "../values/work";
 import { changeItem, needsOldImage } from "./change-item";
 import type { ItemChange } from "./change-item";
 import { STALE } from "./definitions";
@@ -94,10 +95,11 @@ function* run(definitions: Definitions, rows: Rows, input: Writes): Steps<Writes
   if (use === "repeated") return { kind: use, sizes: images.map((image) => image?.size ?? 0) };
 
   let jsonBytes = 0;
+  const work = new Work();
   const judged = writes.map((write, at): ItemChange | WriteFailure => {
     jsonBytes += values[at]?.length ?? 0;
     if (jsonBytes > MAX_JSON_BYTES) return { code: "ValidationError", message: TRANSACTION_TOO_LARGE };
-    const result = judge(write, tables[at]!, images[at] ?? null);
+    const result = judge(write, tables[at]!, images[at] ?? null, work);
     if ("row" in result && write.edit.kind !== "check") jsonBytes += result.after?.value.length ?? 0;
     return result;
   });
@@ -121,12 +123,12 @@ function needsItem({ edit, condition, returnsOld }: ItemWrite, table: Table): bo
   return edit.kind === "update" || condition !== undefined || returnsOld === true || needsOldImage(table);
 }
 
-function judge(write: ItemWrite, table: Table, before: Image | null): ItemChange | WriteFailure {
-  if (write.condition !== undefined && !holds(write.condition, before?.item ?? {})) {
-    const shown = write.returnsOldOnFailure === true ? before?.value : undefined;
-    return { code: "ConditionalCheckFailed", before: shown };
-  }
+function judge(write: ItemWrite, table: Table, before: Image | null, work: Work): ItemChange | WriteFailure {
   try {
+    if (write.condition !== undefined && !holds(write.condition, before?.item ?? {}, work)) {
+      const shown = write.returnsOldOnFailure === true ? before?.value : undefined;
+      return { code: "ConditionalCheckFailed", before: shown };
+    }
     return { table, row: write.row, before, after: edited(write.edit, table, before) };
   } catch (error) {
     if (!(error instanceof DynamoError)) throw error;

@@ -3,6 +3,8 @@
 // Clients choose the names of attributes, and "__proto__" is as good as any. So read and write them only with `attributeOf` and `setAttribute`.
 import type { ByteString } from "../../../../base/index";
 import { numberSize, sortableNumber } from "./numbers";
+import { Cost } from "./work";
+import type { Work } from "./work";
 
 /** Exactly one field is present. Binaries are base64. */
 export interface AttributeValue {
@@ -66,7 +68,7 @@ export function sortableBytes({ S, N, B }: AttributeValue): ByteString | undefin
 const LONG_VALUE_CHARACTERS = 256;
 const decodedValues = new WeakMap<AttributeValue, ByteString>();
 
-function comparableBytes(value: AttributeValue): ByteString | undefined {
+export function comparableBytes(value: AttributeValue): ByteString | undefined {
   if (((value.S ?? value.B)?.length ?? 0) < LONG_VALUE_CHARACTERS) return sortableBytes(value);
   const bytes = decodedValues.get(value) ?? sortableBytes(value)!;
   decodedValues.set(value, bytes);
@@ -81,26 +83,42 @@ export function compareValues(left: AttributeValue, right: AttributeValue): numb
   return first < second ? -1 : first > second ? 1 : 0;
 }
 
-export function areEqual(left: AttributeValue | undefined, right: AttributeValue | undefined): boolean {
+export function areEqual(
+  left: AttributeValue | undefined,
+  right: AttributeValue | undefined,
+  work?: Work,
+): boolean {
+  work?.add(Cost.value);
   if (left === undefined || right === undefined) return false;
-  const type = typeOf(left);
-  if (right[type] === undefined) return false;
-  if (left.M !== undefined) return areEqualItems(left.M, right.M!);
+  const text = left.S ?? left.N ?? left.B;
+  if (text !== undefined) {
+    const other = left.S !== undefined ? right.S : left.N !== undefined ? right.N : right.B;
+    if (text.length === other?.length) work?.add(costOfComparing(text));
+    return text === other;
+  }
+  if (left.M !== undefined) return right.M !== undefined && areEqualItems(left.M, right.M, work);
   if (left.L !== undefined)
-    return left.L.length === right.L!.length && left.L.every((each, at) => areEqual(each, right.L![at]));
+    return (
+      left.L.length === right.L?.length && left.L.every((each, at) => areEqual(each, right.L![at], work))
+    );
   const members = membersOf(left);
-  if (members === undefined) return left[type] === right[type];
-  if (members.length !== membersOf(right)!.length) return false;
+  if (members === undefined) return left.BOOL === right.BOOL && left.NULL === right.NULL;
+  if (members.length !== membersOf(right)?.length || typeOf(left) !== typeOf(right)) return false;
+  work?.add(sumOf(members, (member) => Cost.member + costOfComparing(member)));
   const others = new Set(membersOf(right));
   return members.every((member) => others.has(member));
 }
 
-export function areEqualItems(left: Item, right: Item): boolean {
-  const names = Object.keys(left);
+export function areEqualItems(left: Item, right: Item, work?: Work): boolean {
+  const [names, { length }] = [Object.keys(left), Object.keys(right)];
+  work?.add(Cost.member * (names.length + length));
   return (
-    names.length === Object.keys(right).length &&
-    names.every((name) => areEqual(left[name], attributeOf(right, name)))
+    names.length === length && names.every((name) => areEqual(left[name], attributeOf(right, name), work))
   );
+}
+
+export function costOfComparing(text: string): number {
+  return Cost.byte * (text.length >> 4);
 }
 
 /** A call of `Buffer.byteLength` costs as much as a look at this many characters. */

@@ -5,19 +5,25 @@
 //
 // The reply to SUBSCRIBE and UNSUBSCRIBE is one message for each name. It leaves when all nodes count the change. In cluster mode, each
 // node counts only its own subscribers, as in Redis Cluster.
-import type { ByteString } from "../../../../base/index";
+import type { ByteString, Glob } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
-import { ERR_CHANNEL_TOO_LONG, wrongSubcommandWords } from "../../errors";
-import { Glob } from "../../../../base/index";
+import { ERR_CHANNEL_TOO_COSTLY, ERR_CHANNEL_TOO_LONG, wrongSubcommandWords } from "../../errors";
 import type { SubscriptionKind } from "../../pubsub/subscriptions";
 import { containerOf, helpOf } from "../introspection/containers";
-import { atOnceIfFew, eachArgument, eachInSteps } from "../many-arguments";
+import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps } from "../many-arguments";
+import { Pace } from "../pace";
+import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 
 /** The prefix of each kind in the names of commands and messages: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE. */
 const PREFIX: Readonly<Record<SubscriptionKind, string>> = { channel: "", pattern: "p", shard: "s" };
+
+/** A message reaches its subscribers in one turn, and each pattern with several stars may search its whole channel. */
+const MAX_SEARCHED_BYTES = 16 * 1024 * 1024;
+/** Matching a byte may cost as much as copying this many. */
+const MATCHING_COST = 16;
 
 function hasTooLongName({ args }: CommandContext): boolean {
   for (let i = 1; i < args.count; i++) if (args.length(i) > MAX_KEY_BYTES) return true;
@@ -48,17 +54,30 @@ function answer(
 
 function subscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
   return (context) => {
-    const { args, connection, reply, server } = context;
-    if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
-    connection.isSubscribed = true;
-    connection.awaitsAllNodes ||= !server.settings.clusterMode;
-    return eachArgument(context, 1, (at) => {
-      const name = args.string(at);
-      // A transaction goes on after its client has left.
-      if (!connection.isClosed) server.subscriptions.add(kind, name, connection);
-      answer(context, kind, "subscribe", name);
-    });
+    if (hasTooLongName(context)) return context.reply.error(ERR_CHANNEL_TOO_LONG);
+    if (kind === "pattern") return atOnceIfFewPatterns(context.args, subscribeToPatterns(context));
+    return eachArgument(context, 1, (at) => subscribe(context, kind, at));
   };
+}
+
+function* subscribeToPatterns(context: CommandContext): Steps {
+  const { args, reply } = context;
+  const error = yield* eachPattern(args, 1, (at) => {
+    const pattern = patternOf(args, at);
+    return typeof pattern === "string" ? pattern : undefined;
+  });
+  if (error !== undefined) return reply.error(error);
+  yield* eachPattern(args, 1, (at) => subscribe(context, "pattern", at));
+}
+
+function subscribe(context: CommandContext, kind: SubscriptionKind, at: number): undefined {
+  const { args, connection, server } = context;
+  const name = args.string(at);
+  connection.isSubscribed = true;
+  connection.awaitsAllNodes ||= !server.settings.clusterMode;
+  // A transaction goes on after its client has left.
+  if (!connection.isClosed) server.subscriptions.add(kind, name, connection);
+  answer(context, kind, "subscribe", name);
 }
 
 function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
@@ -93,6 +112,9 @@ function publishing(kind: "channel" | "shard"): (context: CommandContext) => voi
     if (args.length(1) > MAX_KEY_BYTES) return reply.error(ERR_CHANNEL_TOO_LONG);
     const { publisher } = server;
     if (!publisher.hasReceivers) return reply.integer(0);
+    const searches = server.subscriptions.searchingPatterns + server.remoteSubscriptions.searchingPatterns;
+    if (kind === "channel" && searches * args.length(1) > MAX_SEARCHED_BYTES)
+      return reply.error(ERR_CHANNEL_TOO_COSTLY);
     const channel = args.string(1);
     const payload = args.buffer.subarray(args.start(2), args.end(2));
     reply.integer(
@@ -123,15 +145,31 @@ function allNames(
   return new Set([...subscriptions.namesOfKind(kind), ...remoteSubscriptions.names(kind)]);
 }
 
-function channels(kind: "channel" | "shard"): (context: CommandContext) => void {
+function channels(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
   return ({ args, reply, server }) => {
     if (args.count > 3) return reply.error(wrongSubcommandWords("PUBSUB", args.string(1)));
-    const glob = args.count === 3 ? new Glob(args.string(2)) : undefined;
+    const glob = args.count === 3 ? patternOf(args, 2) : undefined;
+    if (typeof glob === "string") return reply.error(glob);
     const names = [...allNames(server, kind)];
-    const found = glob === undefined ? names : names.filter((name) => glob.matches(name));
-    reply.array(found.length);
-    for (const name of found) reply.bulk(name);
+    // A name of a kilobyte counts as much as a further one.
+    const weight = names.reduce((sum, { length }) => sum + 1 + length / 1024, 0);
+    return atOnceIfFew(weight, replyMatching(reply, names, glob));
   };
+}
+
+function* replyMatching(
+  reply: CommandContext["reply"],
+  names: readonly ByteString[],
+  glob: Glob | undefined,
+): Steps {
+  const pace = new Pace();
+  const found: ByteString[] = [];
+  for (const name of names) {
+    if (glob === undefined || glob.matches(name)) found.push(name);
+    if (pace.isSpentByItem(MATCHING_COST * name.length)) yield "pause";
+  }
+  reply.array(found.length);
+  yield* eachTextInSteps(found, pace, (name) => reply.bulk(name));
 }
 
 function counts(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {

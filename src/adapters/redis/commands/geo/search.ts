@@ -4,11 +4,11 @@ import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments, ReplyWriter } from "../../../../resp/index";
-import { resultTooLarge } from "../../errors";
 import { positionsAt } from "../../table/command-keys";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import { withResultSize } from "../sorted-sets/result-size";
+import type { ResultSize } from "../sorted-sets/result-size";
 import { sorted, sortedElements } from "../sorted-sets/result-order";
-import { ResultSize } from "../sorted-sets/result-size";
 import { memberOf, scoreOf, storedScore } from "../sorted-sets/scores";
 import { storeSortedSet } from "../sorted-sets/sorted-set-builder";
 import { ELEMENTS_A_TURN, readSortedSet } from "../sorted-sets/sorted-set-view";
@@ -37,13 +37,13 @@ function search(form: SearchForm, event: string): CommandFunction {
       if (set === undefined) return;
       const options = yield* loaded(() => searchOf(args, form, set));
       if (typeof options === "string") return reply.error(options);
-      const { maxResultBytes } = server.settings;
-      const size = new ResultSize(maxResultBytes);
-      const found = set === null ? [] : yield* placesInside(set, options.area!, options, size);
-      if (found === undefined) return reply.error(resultTooLarge(maxResultBytes));
-      const places = (yield* inOrder(found, options.order)).slice(0, options.count);
-      if (options.targetAt === undefined) yield* replyPlaces(reply, places, options);
-      else yield* storePlaces(context, args.string(options.targetAt), event, places, options);
+      yield* withResultSize(server, function* (size) {
+        const found = set === null ? [] : yield* placesInside(set, options.area!, options, size);
+        if (found === undefined) return reply.error(size.error);
+        const places = (yield* inOrder(found, options.order)).slice(0, options.count);
+        if (options.targetAt === undefined) yield* replyPlaces(reply, places, options);
+        else yield* storePlaces(context, args.string(options.targetAt), event, places, options);
+      });
     },
   };
 }

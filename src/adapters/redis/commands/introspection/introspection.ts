@@ -4,7 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import type { CommandContext, CommandSpec, KeySpecification } from "../../table/context";
 import { ERR_SYNTAX } from "../../errors";
-import { Glob } from "../../../../base/index";
+import { patternOf } from "../patterns";
 import { eachArgument } from "../many-arguments";
 import { docs } from "./command-docs";
 import { getkeys, getkeysandflags } from "./command-keys";
@@ -120,10 +120,11 @@ function list({ args, reply, server }: CommandContext): void {
   if (args.count === 5 && args.isWord(2, "FILTERBY")) {
     const operand = args.string(4);
     const category = operand.toLowerCase();
-    const pattern = new Glob(operand, true);
+    const pattern = args.isWord(3, "PATTERN") ? patternOf(args, 4, true) : undefined;
+    if (typeof pattern === "string") return reply.error(pattern);
     if (args.isWord(3, "MODULE")) wanted = () => false;
     else if (args.isWord(3, "ACLCAT")) wanted = (spec) => spec.categories.includes(category);
-    else if (args.isWord(3, "PATTERN")) wanted = (_, name) => pattern.matches(name);
+    else if (pattern !== undefined) wanted = (_, name) => pattern.matches(name);
     else return reply.error(ERR_SYNTAX);
   } else if (args.count !== 2) {
     return reply.error(ERR_SYNTAX);

@@ -12,10 +12,10 @@ import {
   ERR_SWAPDB_IN_CLUSTER,
   ERR_SYNTAX,
 } from "../../errors";
-import { Glob } from "../../../../base/index";
 import type { GroupView } from "../../keyspace/group-view";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { int32Of, isDatabase } from "../database-index";
+import { patternOf } from "../patterns";
 import { overAllKeys } from "./all-keys-function";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "./found-items";
 import { HEADER_PAGE, keysOf } from "./header-page";
@@ -25,7 +25,8 @@ import { HEADER_PAGE, keysOf } from "./header-page";
  * they are dropped, counted, and read a second time straight into the reply.
  */
 function* keys({ args, connection, reply }: CommandContext, views: readonly GroupView[]): Steps {
-  const glob = new Glob(args.string(1));
+  const glob = patternOf(args, 1);
+  if (typeof glob === "string") return reply.error(glob);
   const eachMatch = function* (take: (keys: readonly ByteString[]) => void): Steps {
     for (const { reader } of views) {
       const { lower, upper } = databaseRange(Space.header, reader.database(connection.database));

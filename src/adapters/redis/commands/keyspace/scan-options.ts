@@ -1,8 +1,8 @@
 // Parses the options of SCAN and HSCAN: MATCH, COUNT, TYPE for SCAN alone, and NOVALUES for HSCAN alone.
-import type { ByteString } from "../../../../base/index";
+import type { ByteString, Glob } from "../../../../base/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_NOT_INTEGER, ERR_NO_VALUES, ERR_SYNTAX } from "../../errors";
-import { Glob } from "../../../../base/index";
+import { patternOf } from "../patterns";
 
 const DEFAULT_COUNT = 10;
 
@@ -21,7 +21,7 @@ export function scanOptionsOf(
   own?: "TYPE" | "NOVALUES",
 ): ScanOptions | string {
   let count = DEFAULT_COUNT;
-  let glob: Glob | undefined;
+  let patternAt: number | undefined;
   let type: ByteString | undefined;
   let withoutValues = false;
   for (let i = from; i < args.count; i += 2) {
@@ -38,12 +38,13 @@ export function scanOptionsOf(
       if (wanted < 1) return ERR_SYNTAX;
       count = Number(wanted);
     } else if (args.isWord(i, "MATCH")) {
-      glob = new Glob(args.string(i + 1));
+      patternAt = i + 1;
     } else if (own === "TYPE" && args.isWord(i, "TYPE")) {
       type = args.string(i + 1).toLowerCase();
     } else {
       return ERR_SYNTAX;
     }
   }
-  return { count, glob, type, withoutValues };
+  const glob = patternAt === undefined ? undefined : patternOf(args, patternAt);
+  return typeof glob === "string" ? glob : { count, glob, type, withoutValues };
 }

@@ -2,7 +2,8 @@
 import type { Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ERR_FUNCTION_FLUSH, ERR_FUNCTION_KILLED, ERR_NO_LIBRARY } from "../../errors";
-import { Glob } from "../../../../base/index";
+import type { Glob } from "../../../../base/index";
+import { patternOf } from "../patterns";
 import { deleteLibraries, functionsOf, putLibrary } from "../../scripting/function-libraries";
 import type { Library } from "../../scripting/function-libraries";
 import { runScript } from "../../scripting/script-run";
@@ -69,7 +70,9 @@ function* list({ args, reader, reply, server }: CommandContext): Steps {
     if (!withCode && args.isWord(i, "WITHCODE")) withCode = true;
     else if (pattern === undefined && args.isWord(i, "LIBRARYNAME")) {
       if (i + 1 === args.count) return reply.error("ERR library name argument was not given");
-      pattern = new Glob(args.string(++i));
+      const given = patternOf(args, ++i);
+      if (typeof given === "string") return reply.error(given);
+      pattern = given;
     } else return reply.error(`ERR Unknown argument ${args.string(i)}`);
   }
   const all = yield* server.scripts.libraries.all(reader);

@@ -7,16 +7,31 @@ import { ERR_NO_FILE, failedRewrite } from "../../errors";
 import { ADMINISTRATION, CONTAINER, TO_ALL_NODES } from "./administration";
 import { CONFIG_SET } from "./config-set";
 import { containerOf, helpOf } from "../introspection/containers";
+import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 
-/** CONFIG GET pattern [pattern …]. */
-function get({ args, reply, server }: CommandContext): void {
-  const patterns = Array.from({ length: args.count - 2 }, (_, i) => args.string(i + 2));
-  const found = server.parameters.matching(patterns);
-  reply.map(found.length);
-  for (const { name, value } of found) {
+const GLOB_CHARS = /[*?[]/;
+
+/** CONFIG GET pattern [pattern …]. Shows each name at most once. */
+function* getSteps({ args, reply, server }: CommandContext): Steps {
+  const found = new Map<string, { readonly name: string; readonly value: string }>();
+  const error = yield* eachPattern(args, 2, (at) => {
+    const word = args.string(at);
+    const glob = GLOB_CHARS.test(word) ? patternOf(args, at, true) : undefined;
+    if (typeof glob === "string") return glob;
+    for (const { name, parameter } of server.parameters.matching(glob ?? word))
+      if (!found.has(name.toLowerCase())) found.set(name.toLowerCase(), { name, value: parameter.get() });
+    return undefined;
+  });
+  if (error !== undefined) return reply.error(error);
+  reply.map(found.size);
+  for (const { name, value } of found.values()) {
     reply.bulk(name);
     reply.bulk(value);
   }
+}
+
+function get(context: CommandContext): void | Steps {
+  return atOnceIfFewPatterns(context.args, getSteps(context));
 }
 
 function resetstat({ reply, server }: CommandContext): void {

@@ -14,7 +14,6 @@ import {
   ERR_WEIGHT,
   ERR_WRONG_TYPE,
   noInputKeys,
-  resultTooLarge,
 } from "../../errors";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import { countLookup, loadHeaders, pauseForHeaders } from "../lookup";
@@ -23,7 +22,8 @@ import { NO_MEMBERS, sourceOf } from "./member-source";
 import type { MemberSource, ScoredMember } from "./member-source";
 import { replyCount, replyElements } from "./ranges";
 import { MemberPace, sortedElements } from "./result-order";
-import { ResultSize } from "./result-size";
+import { withResultSize } from "./result-size";
+import type { ResultSize } from "./result-size";
 import { scoreBytes, storedScore } from "./scores";
 import { storeSortedSet } from "./sorted-set-builder";
 import { ELEMENTS_A_TURN } from "./sorted-set-view";
@@ -276,16 +276,17 @@ function combination(name: string, operation: Operation, outcome: Outcome): Comm
       if (typeof options === "string") return reply.error(options);
       if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";
       if (outcome === "count") return yield* replyWithCount(context, inputs, options);
-      const { maxResultBytes } = context.server.settings;
-      const result = yield* resultOf(operation, inputs, options, new ResultSize(maxResultBytes));
-      if (result === undefined) return reply.error(resultTooLarge(maxResultBytes));
-      const elements = yield* sortedElements(result, outcome === "store" ? storedScore : scoreBytes);
-      if (outcome === "reply") return yield* replyWith(context, elements, options.withScores);
-      yield* storeSortedSet(context, args.string(1), name, function* (builder) {
-        for (let i = 0; i < elements.length; i++) {
-          builder.add(elements[i]!);
-          if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
-        }
+      yield* withResultSize(context.server, function* (size) {
+        const result = yield* resultOf(operation, inputs, options, size);
+        if (result === undefined) return reply.error(size.error);
+        const elements = yield* sortedElements(result, outcome === "store" ? storedScore : scoreBytes);
+        if (outcome === "reply") return yield* replyWith(context, elements, options.withScores);
+        yield* storeSortedSet(context, args.string(1), name, function* (builder) {
+          for (let i = 0; i < elements.length; i++) {
+            builder.add(elements[i]!);
+            if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+          }
+        });
       });
     },
   };

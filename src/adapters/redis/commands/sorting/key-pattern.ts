@@ -4,6 +4,7 @@
 //   user_*->name     the field "name" of the hash at the key "user_" ‖ element
 //   #                the element itself
 import type { ByteString } from "../../../../base/index";
+import { MAX_KEY_BYTES } from "../../../../storage/index";
 
 export class KeyPattern {
   /** The value is the element itself. */
@@ -28,7 +29,10 @@ export class KeyPattern {
     this.field = hasField ? pattern.slice(arrow + 2) : undefined;
   }
 
-  keyOf(element: ByteString): ByteString {
-    return this.prefix + element + this.suffix;
+  /** Undefined if the pattern names no key, or one that is too long to exist. */
+  keyOf(element: ByteString): ByteString | undefined {
+    const { prefix, suffix } = this;
+    const exists = this.hasAsterisk && prefix.length + element.length + suffix.length <= MAX_KEY_BYTES;
+    return exists ? prefix + element + suffix : undefined;
   }
 }

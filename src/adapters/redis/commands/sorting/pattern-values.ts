@@ -1,12 +1,12 @@
 // Looks up the values that the patterns of SORT name.
 import type { ByteString } from "../../../../base/index";
-import { liveHashOf, loaded, notReady } from "../../../../kv/index";
+import { allReady, liveHashOf, loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
 import type { CommandContext } from "../../table/context";
 import { contentOf } from "../collections/named-elements";
 import { countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
-import { MemberPace } from "../sorted-sets/result-order";
+import { Pace } from "../pace";
 import { eachChunk } from "../strings/string-chunks";
 import type { StoredString } from "../strings/string-chunks";
 import { CHUNK_BYTES } from "../strings/string-values";
@@ -15,63 +15,67 @@ import type { KeyPattern } from "./key-pattern";
 /** A value, null if there is none, or a string that lies in chunks. */
 export type PatternValue = ByteString | null | StoredString;
 
-/** The values for some elements. Asks for all rows first, so that those on disk are loaded together. */
-export function* valuesOf(
+interface Lookup {
+  readonly pattern: KeyPattern;
+  readonly element: ByteString;
+  readonly key: ByteString | undefined;
+  isMissing: boolean;
+}
+
+/** A lookup costs about as much as copying this many bytes. */
+const LOOKUP_BYTES = 1024;
+/** A page of lookups grows while its keys and values are short. A field of a hash can have 16 MiB. */
+const PAGE = { first: 8, most: 256, bytes: 1024 * 1024 } as const;
+
+/** Visits the value of each pattern for the first element, then for the second, and so on. `visit` returns false to end early. */
+export function* eachValue(
   context: CommandContext,
-  pattern: KeyPattern,
+  patterns: readonly KeyPattern[],
   elements: readonly ByteString[],
-): Steps<readonly PatternValue[]> {
-  if (pattern.isElement) return elements;
-  if (!pattern.hasAsterisk) return elements.map(() => null);
-  const missing = new Set<ByteString>();
-  const values = yield* loaded(() => {
-    missing.clear();
-    let isReady = true;
-    const found: PatternValue[] = [];
-    for (const element of elements) {
-      const value = valueOf(context, pattern, element, missing);
-      if (value === notReady) isReady = false;
-      else found.push(value);
+  visit: (values: readonly PatternValue[]) => Steps<boolean | void>,
+): Steps {
+  const pace = new Pace();
+  const count = patterns.length * elements.length;
+  for (let from = 0, size: number = PAGE.first; from < count;) {
+    const lookups: Lookup[] = [];
+    for (; from < count && lookups.length < size; from++) {
+      const [pattern, element] = [
+        patterns[from % patterns.length]!,
+        elements[Math.floor(from / patterns.length)]!,
+      ];
+      lookups.push({ pattern, element, key: pattern.keyOf(element), isMissing: false });
     }
-    return isReady ? found : notReady;
-  });
-  for (const element of elements) {
-    const key = pattern.keyOf(element);
-    countQuietLookup(context, !missing.has(key));
-    if (missing.has(key) && tellsMisses(context)) notifyMiss(context, key);
+    const values = yield* valuesOf(context, lookups);
+    if ((yield* visit(values)) === false) return;
+    const bytes = values.reduce<number>(
+      (sum, value, at) =>
+        sum + (typeof value === "string" ? value.length : 0) + (lookups[at]!.key?.length ?? 0),
+      1,
+    );
+    size = Math.max(1, Math.min(PAGE.most, size * 4, Math.floor((PAGE.bytes * size) / bytes)));
+    if (pace.isSpent(bytes + LOOKUP_BYTES * values.length)) yield "pause";
+  }
+}
+
+/** Asks for all rows first, so that those on disk are loaded together. */
+function* valuesOf(context: CommandContext, lookups: readonly Lookup[]): Steps<readonly PatternValue[]> {
+  const values = yield* loaded(() => allReady(lookups.map((lookup) => valueOf(context, lookup))));
+  for (const { key, isMissing } of lookups) {
+    if (key === undefined) continue;
+    countQuietLookup(context, !isMissing);
+    if (isMissing && tellsMisses(context)) notifyMiss(context, key);
   }
   return values;
 }
 
-/** The values of each pattern. */
-export function* columnsOf(
-  context: CommandContext,
-  patterns: readonly KeyPattern[],
-  elements: readonly ByteString[],
-): Steps<(readonly PatternValue[])[]> {
-  const columns: (readonly PatternValue[])[] = [];
-  const pace = new MemberPace();
-  for (const pattern of patterns) {
-    columns.push(yield* valuesOf(context, pattern, elements));
-    if (pace.isSpent(elements.length)) yield "pause";
-  }
-  return columns;
-}
-
-function valueOf(
-  { connection, reader }: CommandContext,
-  pattern: KeyPattern,
-  element: ByteString,
-  missing: Set<ByteString>,
-): PatternValue | NotReady {
+function valueOf({ connection, reader }: CommandContext, lookup: Lookup): PatternValue | NotReady {
+  const { pattern, element, key } = lookup;
+  if (key === undefined) return pattern.isElement ? element : null;
   const database = reader.database(connection.database);
-  const key = pattern.keyOf(element);
   const header = reader.header(database, key);
   if (header === notReady) return notReady;
-  if (header === null) {
-    missing.add(key);
-    return null;
-  }
+  lookup.isMissing = header === null;
+  if (header === null) return null;
   if (pattern.field !== undefined) {
     if (header.type !== ValueType.hash) return null;
     const hash = liveHashOf(reader, { database, key, header });

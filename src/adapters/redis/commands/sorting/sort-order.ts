@@ -6,10 +6,11 @@ import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { floatOf } from "../../../../resp/index";
 import type { CommandContext } from "../../table/context";
-import { ELEMENTS_A_TURN } from "../collections/named-elements";
+import { Pace } from "../pace";
 import { sorted } from "../sorted-sets/result-order";
 import type { ResultSize } from "../sorted-sets/result-size";
-import { textOfValue, valuesOf } from "./pattern-values";
+import { eachValue, textOfValue } from "./pattern-values";
+import type { PatternValue } from "./pattern-values";
 import type { SortOptions } from "./sort-options";
 
 const LEADING_SPACE = /^[ \t-\r]+/;
@@ -43,21 +44,24 @@ export function* inOrder(
   size: ResultSize,
 ): Steps<readonly ByteString[] | SortFailure> {
   const weighted: Weighted[] = [];
-  let areNumbers = true;
-  for (let from = 0; from < elements.length; from += ELEMENTS_A_TURN) {
-    if (from > 0) yield "pause";
-    const some = elements.slice(from, from + ELEMENTS_A_TURN);
-    const values = by === undefined ? some : yield* valuesOf(context, by, some);
-    for (let i = 0; i < some.length; i++) {
-      const text = yield* textOfValue(context, values[i]!);
-      let weight: number | undefined = 0;
-      if (!isAlphabetic && text !== null) weight = numberOf(text);
-      else if (text !== null && by !== undefined && !size.add(text)) return "too large";
-      if (weight === undefined) areNumbers = false;
-      weighted.push({ element: some[i]!, weight: weight ?? 0, text: isAlphabetic ? text : some[i]! });
+  const pace = new Pace();
+  const failures: SortFailure[] = [];
+  function* weigh(values: readonly PatternValue[]): Steps<boolean> {
+    for (const value of values) {
+      const text = yield* textOfValue(context, value);
+      const weight = isAlphabetic || text === null ? 0 : numberOf(text);
+      if (weight === undefined) failures.push("not a number");
+      else if (isAlphabetic && text !== null && by !== undefined && !size.add(text))
+        failures.push("too large");
+      if (weight === undefined || failures.length > 0) return false;
+      const element = elements[weighted.length]!;
+      weighted.push({ element, weight, text: isAlphabetic ? text : element });
+      if (pace.isSpentByItem(text?.length ?? 0)) yield "pause";
     }
+    return true;
   }
-  if (!areNumbers) return "not a number";
+  yield* by === undefined ? weigh(elements) : eachValue(context, [by], elements, weigh);
+  if (failures[0] !== undefined) return failures[0];
   const sign = isDescending ? -1 : 1;
   const inOrder = yield* sorted(
     weighted,

@@ -12,7 +12,6 @@ import {
   ERR_SORT_GET_IN_CLUSTER,
   ERR_SORT_NUMBERS,
   ERR_WRONG_TYPE,
-  resultTooLarge,
 } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import type { StoredValue } from "../collections/collection-type";
@@ -21,16 +20,15 @@ import { storeList } from "../lists/list-builder";
 import { countLookup } from "../lookup";
 import { eachTextInSteps } from "../many-arguments";
 import { Pace } from "../pace";
-import { ResultSize } from "../sorted-sets/result-size";
+import { withResultSize } from "../sorted-sets/result-size";
+import type { ResultSize } from "../sorted-sets/result-size";
 import { replyWithString } from "../strings/string-chunks";
-import { columnsOf, lengthOf, textOfValue } from "./pattern-values";
+import { eachValue, lengthOf, textOfValue } from "./pattern-values";
+import type { PatternValue } from "./pattern-values";
 import { sortKeys, sortOptionsOf } from "./sort-options";
 import type { DeniedLookups, SortOptions } from "./sort-options";
 import { inOrder } from "./sort-order";
 import { eachElementBetween, isSortable } from "./sort-source";
-
-/** Looks up the values of this many elements at once. */
-const ELEMENTS_AT_ONCE = 100;
 
 const IN_CLUSTER_MODE = { by: ERR_SORT_BY_IN_CLUSTER, get: ERR_SORT_GET_IN_CLUSTER } as const;
 const WITHOUT_RIGHTS = { by: ERR_SORT_BY_DENIED, get: ERR_SORT_GET_DENIED } as const;
@@ -58,11 +56,13 @@ function sorting(mayStore: boolean): (context: CommandContext) => Steps {
     countLookup(context, header !== null);
     if (header !== null && !isSortable(header.type)) return reply.error(ERR_WRONG_TYPE);
     if (header !== null && header.length > ELEMENTS_A_TURN) yield "long";
-    const elements =
-      header === null ? [] : yield* sortedElements(context, { database, key, header }, options);
-    if (elements === undefined) return;
-    if (options.storeAt === undefined) yield* show(context, elements, options);
-    else yield* store(context, elements, options, args.string(options.storeAt));
+    yield* withResultSize(context.server, function* (size) {
+      const elements =
+        header === null ? [] : yield* sortedElements(context, { database, key, header }, options, size);
+      if (elements === undefined) return;
+      if (options.storeAt === undefined) yield* show(context, elements, options);
+      else yield* store(context, elements, options, args.string(options.storeAt));
+    });
   };
 }
 
@@ -71,8 +71,9 @@ function* sortedElements(
   context: CommandContext,
   value: StoredValue,
   options: SortOptions,
+  size: ResultSize,
 ): Steps<readonly ByteString[] | undefined> {
-  const { reader, reply, server } = context;
+  const { reader, reply } = context;
   const { length, type } = value.header;
   const from = Math.min(Math.max(options.offset, 0), length);
   const to = options.count < 0 ? length : Math.min(length, from + options.count);
@@ -81,8 +82,6 @@ function* sortedElements(
   const isForced = options.keepsOrder && type === ValueType.set && needsOrder;
   const keepsOrder = options.keepsOrder && !isForced;
 
-  const { maxResultBytes } = server.settings;
-  const size = new ResultSize(maxResultBytes);
   const elements: ByteString[] = [];
   let isTooLarge = false;
   const [first, end] = keepsOrder ? [from, to] : [0, length];
@@ -98,7 +97,7 @@ function* sortedElements(
   const rules = isForced ? { ...options, isAlphabetic: true, by: undefined } : options;
   const result = isTooLarge ? "too large" : yield* inOrder(context, elements, rules, size);
   if (typeof result !== "string") return result.slice(from, to);
-  reply.error(result === "too large" ? resultTooLarge(maxResultBytes) : ERR_SORT_NUMBERS);
+  reply.error(result === "too large" ? size.error : ERR_SORT_NUMBERS);
   return undefined;
 }
 
@@ -106,24 +105,15 @@ function* show(context: CommandContext, elements: readonly ByteString[], { get }
   const { reader, reply } = context;
   const pace = new Pace();
   reply.array(elements.length * Math.max(get.length, 1));
-  for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
-    if (from > 0) yield "pause";
-    const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
-    if (get.length === 0) {
-      yield* eachTextInSteps(some, pace, (element) => reply.bulk(element));
-      continue;
+  if (get.length === 0) return yield* eachTextInSteps(elements, pace, (element) => reply.bulk(element));
+  yield* eachValue(context, get, elements, function* (values) {
+    for (const value of values) {
+      if (value === null) reply.null();
+      else if (typeof value === "string") reply.bulk(value);
+      else yield* replyWithString(reader, reply, value, 0, value.header.length);
+      if (pace.isSpentByItem(lengthOf(value))) yield "pause";
     }
-    const columns = yield* columnsOf(context, get, some);
-    for (let i = 0; i < some.length; i++) {
-      for (const values of columns) {
-        const value = values[i]!;
-        if (value === null) reply.null();
-        else if (typeof value === "string") reply.bulk(value);
-        else yield* replyWithString(reader, reply, value, 0, value.header.length);
-        if (pace.isSpentByItem(lengthOf(value))) yield "pause";
-      }
-    }
-  }
+  });
 }
 
 function store(
@@ -134,17 +124,14 @@ function store(
 ): Steps {
   return storeList(context, target, "sortstore", function* (builder) {
     const pace = new Pace();
-    for (let from = 0; from < elements.length; from += ELEMENTS_AT_ONCE) {
-      const some = elements.slice(from, from + ELEMENTS_AT_ONCE);
-      const columns = get.length === 0 ? [some] : yield* columnsOf(context, get, some);
-      for (let i = 0; i < some.length; i++) {
-        for (const values of columns) {
-          const text = (yield* textOfValue(context, values[i]!)) ?? "";
-          builder.add(text);
-          if (pace.isSpentByItem(text.length)) yield "stage";
-        }
+    function* add(values: readonly PatternValue[]): Steps {
+      for (const value of values) {
+        const text = (yield* textOfValue(context, value)) ?? "";
+        builder.add(text);
+        if (pace.isSpentByItem(text.length)) yield "stage";
       }
     }
+    yield* get.length === 0 ? add(elements) : eachValue(context, get, elements, add);
   });
 }
 

@@ -117,6 +117,19 @@ test("a transaction whose reply exceeds the limit is refused, and changes nothin
   expect(client.pipeline(["GET", "n"], ["INCR", "n"])).toEqual(["1", 2]);
 });
 
+test("a claim whose reply cannot fit is refused before that is written", () => {
+  const node = new RedisNode({ limits: { maxHeldReplyBytes: 8 * MIB } });
+  const client = node.connect();
+  populate(client);
+  const { writer } = [...node.server.clients.values()][0]!.replies;
+  const write = jest.spyOn(writer, "bulkPart");
+  slowDown(node);
+  const claim = ["XCLAIM", "stream", "group", "other", "0", ...repeated("1-1")];
+  expect([client.call(...claim), write.mock.calls.length]).toEqual([TOO_LARGE, 0]);
+  expect(client.call("XPENDING", "stream", "group")).toEqual([1, "1-1", "1-1", [["one", "1"]]]);
+  expect(client.call(...claim, "JUSTID")).toEqual(repeated("1-1"));
+});
+
 test("a script that only reads is refused if the reply to one of its calls exceeds the limit", () => {
   const node = new RedisNode({ limits: { maxHeldReplyBytes: 8 * MIB } });
   const client = node.connect();

@@ -143,6 +143,59 @@ test("a result that takes too much memory is refused", () => {
   expect(client.pipeline(["EXISTS", "target"], ["ZINTERCARD", 2, "z", "z"])).toEqual([0, 19]);
 });
 
+test("large results share a limit, small ones pass, and each gives its memory back", () => {
+  const node = new RedisNode({ limits: { maxResultBytes: 2 ** 20 } });
+  const client = node.connect();
+  client.pipeline(["ZADD", "large", 1, "x".repeat(60_000)], ["ZADD", "small", 1, "x"]);
+  const sorts = (key: string): unknown[] => client.pipeline(["ZUNION", 1, key], ["SORT", key, "ALPHA"]);
+  expect([sorts("large").flat(), node.server.resultBytes]).toEqual([
+    new Array(2).fill("x".repeat(60_000)),
+    0,
+  ]);
+  node.server.resultBytes = 2 ** 21;
+  expect(sorts("large")).toEqual(
+    new Array(2).fill("ERR other commands hold too many large results in memory. Try again"),
+  );
+  expect([sorts("small"), node.server.resultBytes]).toEqual([[["x"], ["x"]], 2 ** 21]);
+});
+
+test.each([
+  ["KEYS"],
+  ["SCAN", "0", "MATCH"],
+  ["HSCAN", "hash", "0", "MATCH"],
+  ["SSCAN", "set", "0", "MATCH"],
+  ["ZSCAN", "sorted", "0", "MATCH"],
+  ["PSUBSCRIBE", "first"],
+  ["PUBSUB", "CHANNELS"],
+  ["CONFIG", "GET", "port"],
+  ["COMMAND", "LIST", "FILTERBY", "PATTERN"],
+  ["FUNCTION", "LIST", "LIBRARYNAME"],
+])("%s refuses a pattern beyond the limits", (...words) => {
+  const client = new RedisNode().connect();
+  client.pipeline(["HSET", "hash", "a", 1], ["SADD", "set", "a"], ["ZADD", "sorted", 1, "a"]);
+  expect(client.call(...words, `*${"?".repeat(257)}*`)).toBe(
+    "ERR a pattern has more than 256 characters between two stars, and a ? or a class among them",
+  );
+  expect(client.call(...words, "*".repeat(65_537))).toBe(
+    "ERR a channel or a pattern is longer than 65536 bytes",
+  );
+  expect(client.call(...words, `${"?".repeat(999)}*${"?".repeat(256)}*${"a".repeat(999)}*`)).toBeInstanceOf(
+    Array,
+  );
+});
+
+test("a message is refused if thousands of patterns would search its long channel", () => {
+  const node = new RedisNode();
+  node
+    .connect()
+    .send(["PSUBSCRIBE", ...Array.from({ length: 1000 }, (_, at) => [`*<${at}>*`, `${at}:*`]).flat()]);
+  const client = node.connect();
+  expect(client.call("PUBLISH", "<7>".padEnd(16_000), "")).toBe(1);
+  expect(client.call("PUBLISH", "<7>".padEnd(17_000), "")).toBe(
+    "ERR this channel is too long for so many subscribed patterns with several stars",
+  );
+});
+
 describe("PFSELFTEST fails", () => {
   const answer = (): unknown => new RedisNode().connect().call("PFSELFTEST");
 

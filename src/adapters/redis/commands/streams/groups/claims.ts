@@ -15,14 +15,15 @@ import {
 import type { CommandContext, CommandSpec } from "../../../table/context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
-import { eachInSteps, eachTextInSteps, isPauseDue } from "../../many-arguments";
+import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { Pace } from "../../pace";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
-import { StreamView, entryOf, replyEntry } from "../stream-view";
+import { StreamView, entryOf } from "../stream-view";
 import { openGroup, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
 import type { Delivery } from "./pending-entries";
+import { ShownEntries } from "./shown-entries";
 
 const DEFAULT_COUNT = 100;
 /** XAUTOCLAIM looks at up to this many entries for each one that it may return. */
@@ -114,13 +115,6 @@ function* claim(
   group.serve(name);
 }
 
-function* replyClaimed({ reply }: CommandContext, entries: readonly ByteString[], isIdOnly: boolean): Steps {
-  reply.array(entries.length);
-  yield* eachTextInSteps(entries, new Pace(), (entry) =>
-    isIdOnly ? reply.bulk(idText(entry)) : replyEntry(reply, entry),
-  );
-}
-
 /** XCLAIM key group consumer min-idle-time id [id …] [options] */
 function* xclaim(context: CommandContext): Steps {
   const { args, reply, session } = context;
@@ -136,6 +130,7 @@ function* xclaim(context: CommandContext): Steps {
   let hasChanged = options.lastId > group.lastId;
   if (hasChanged) group.moveTo(options.lastId, group.entriesRead);
   const claimed: ByteString[] = [];
+  const shown = new ShownEntries(context, options.isIdOnly);
   const pace = new Pace();
   for (const id of options.ids) {
     const entry = yield* loaded(() => entryOf(stream, id));
@@ -147,13 +142,13 @@ function* xclaim(context: CommandContext): Steps {
       }
     } else if (old === undefined ? options.isForced : idleMs <= 0 || session.nowMs - old.atMs >= idleMs) {
       yield* claim(context, group, id, old, options);
-      claimed.push(entry);
+      claimed.push(shown.keep(entry));
       hasChanged = true;
     }
     if (pace.isSpentByItem(entry?.length ?? 0)) yield "pause";
   }
   if (hasChanged) group.save();
-  yield* replyClaimed(context, claimed, options.isIdOnly);
+  yield* shown.reply(stream, claimed);
 }
 
 interface AutoclaimOptions {
@@ -197,6 +192,8 @@ function* xautoclaim(context: CommandContext): Steps {
   const terms: Terms = { atMs: session.nowMs, count: undefined, isIdOnly };
   if (Math.min(pending.length, count) > ELEMENTS_A_TURN) yield "long";
   const [claimed, deleted]: [ByteString[], StreamId[]] = [[], []];
+  const shown = new ShownEntries(context, isIdOnly);
+  const pace = new Pace();
   let at = yield* loaded(() => pending.rankOf(options.start));
   for (let attempts = count * ATTEMPTS_AN_ENTRY; attempts > 0 && at < pending.length; attempts--) {
     if (claimed.length + deleted.length === count) break;
@@ -209,16 +206,16 @@ function* xautoclaim(context: CommandContext): Steps {
       continue;
     }
     at++;
-    if (at % ELEMENTS_A_TURN === 0) yield "pause";
+    if (pace.isSpentByItem(entry.length)) yield "pause";
     if (idleMs > 0 && session.nowMs - atMs < idleMs) continue;
     yield* claim(context, group, id, old, terms);
-    claimed.push(entry);
+    claimed.push(shown.keep(entry));
   }
   const [next] = at < pending.length ? yield* loaded(() => pending.slice(at, at + 1)) : [];
   if (claimed.length + deleted.length > 0) group.save();
   reply.array(3);
   reply.bulk(idText(next?.id ?? LOWEST_ID));
-  yield* replyClaimed(context, claimed, isIdOnly);
+  yield* shown.reply(stream, claimed);
   reply.array(deleted.length);
   yield* eachInSteps(deleted, (id) => reply.bulk(idText(id)));
 }

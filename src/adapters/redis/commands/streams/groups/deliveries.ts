@@ -2,7 +2,6 @@
 import type { ByteString } from "../../../../../base/index";
 import { loaded, notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
-import type { ReplyWriter } from "../../../../../resp/index";
 import { ValueType } from "../../../../../storage/index";
 import {
   ERR_AWAITED_GROUP_GONE,
@@ -15,19 +14,20 @@ import type { CommandContext, CommandSpec } from "../../../table/context";
 import { awaitData, isPassedOver } from "../../blocking";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
-import { eachInSteps, eachTextInSteps, isPauseDue } from "../../many-arguments";
+import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { Pace } from "../../pace";
 import { rankBehind } from "../ranges";
 import { readKeys, readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
 import { replyKey, replyStreams } from "../reads";
-import { HIGHEST_ID, ID_BYTES, LOWEST_ID, idAfter, idOf, idText } from "../stream-ids";
+import { HIGHEST_ID, LOWEST_ID, idAfter, idOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
-import { StreamView, entryOf, idOfEntry, replyEntry } from "../stream-view";
+import { StreamView, entryOf, idOfEntry } from "../stream-view";
 import { openGroup, seeConsumer, storedStream } from "./group-editor";
 import type { GroupEditor } from "./group-editor";
 import { entriesReadAt } from "./progress";
 import type { StreamExtent } from "./progress";
+import { ShownEntries } from "./shown-entries";
 
 /** The id ">" stands for entries that were not delivered yet. In Redis, the highest id means the same. */
 const NEW_ENTRIES = HIGHEST_ID;
@@ -90,24 +90,25 @@ function* xreadgroup(context: CommandContext): Steps {
   const isLong = sources.some(({ stream }) => Math.min(stream.length, options.count) > ELEMENTS_A_TURN);
   if (isLong) yield "long";
   const pace = new Pace();
-  const found: { keyAt: number; entries: ByteString[] }[] = [];
+  const shown = new ShownEntries(context);
+  const found: { keyAt: number; stream: StreamView; entries: ByteString[] }[] = [];
   for (const source of sources) {
     const { keyAt, stream, group, after } = source;
     if (isPauseDue(keyAt)) yield "pause";
     if (after !== NEW_ENTRIES) {
-      found.push({ keyAt, entries: yield* pendingOf(context, source, options, pace) });
+      found.push({ keyAt, stream, entries: yield* pendingOf(context, source, options, shown, pace) });
       continue;
     }
     const from = yield* loaded(() => rankBehind(stream, group.lastId));
-    if (from < stream.length) found.push({ keyAt, entries: yield* deliver(context, source, options, from) });
+    if (from < stream.length)
+      found.push({ keyAt, stream, entries: yield* deliver(context, source, options, shown, from) });
   }
   if (found.length === 0) return awaitEntries(context, options);
   yield* eachInSteps([...new Set(sources.map((source) => source.group))], (group) => group.save());
   replyStreams(context, found.length);
-  for (const { keyAt, entries } of found) {
+  for (const { keyAt, stream, entries } of found) {
     replyKey(context, keyAt);
-    reply.array(entries.length);
-    yield* eachTextInSteps(entries, pace, (entry) => replyDelivered(reply, entry));
+    yield* shown.reply(stream, entries);
     if (isPauseDue(keyAt)) yield "pause";
   }
 }
@@ -119,19 +120,12 @@ function awaitEntries(context: CommandContext, { keysAt, streams, timeoutMs, gro
   if (timeoutMs === undefined || !awaitData(context, wait)) reply.nullArray();
 }
 
-/** An entry that was deleted since its delivery has only its id. */
-function replyDelivered(reply: ReplyWriter, entry: ByteString): void {
-  if (entry.length > ID_BYTES) return replyEntry(reply, entry);
-  reply.array(2);
-  reply.bulk(idText(entry));
-  reply.nullArray();
-}
-
 /** Delivers the entries from rank `from` on, which no consumer of the group has got yet. */
 function* deliver(
   context: CommandContext,
   { stream, group }: Source,
   options: ReadOptions,
+  shown: ShownEntries,
   from: number,
 ): Steps<ByteString[]> {
   const { nowMs } = context.session;
@@ -140,7 +134,7 @@ function* deliver(
   const extent = yield* loaded(() => extentOf(stream));
   const delivered: ByteString[] = [];
   yield* stream.eachPage(from, Math.min(stream.length, from + options.count), false, (entries) => {
-    for (const entry of entries) delivered.push(entry);
+    for (const entry of entries) delivered.push(shown.keep(entry));
   });
   for (const [at, entry] of delivered.entries()) {
     const id = idOfEntry(entry);
@@ -160,6 +154,7 @@ function* pendingOf(
   context: CommandContext,
   { stream, group, after }: Source,
   options: ReadOptions,
+  shown: ShownEntries,
   pace: Pace,
 ): Steps<ByteString[]> {
   const { nowMs } = context.session;
@@ -169,7 +164,7 @@ function* pendingOf(
   const entries: ByteString[] = [];
   for (const id of ids) {
     const entry = yield* loaded(() => entryOf(stream, id));
-    entries.push(entry ?? id);
+    entries.push(shown.keep(entry ?? id));
     if (entry !== undefined) {
       const old = yield* loaded(() => pending.of(id));
       yield* loaded(() => pending.put({ ...old!, atMs: nowMs, count: old!.count + 1 }, old));
