@@ -45,7 +45,7 @@ export const Level = {
   quickReads: 4,
   /** A time that is far ahead is set back, by a new era of the hybrid clocks. */
   eras: 5,
-  /** A third node relays between two that cannot reach each other. Signs of life are frequent, so a silent link is given up soon. */
+  /** A third node relays between two that cannot reach each other. Signs of life are frequent, so a silent link is given up soon. It is enough that these nodes know it. */
   relays: 5,
 } as const;
 

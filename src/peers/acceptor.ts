@@ -1,17 +1,15 @@
-// The gRPC server of a node. It accepts streams from other nodes, checks their hellos and connects them to the lanes.
+// The gRPC server of a node. It limits strangers, and passes the streams and trunks of other nodes to `admission.ts`.
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { Server } from "@grpc/grpc-js";
 import { BasaltError, errorText } from "../base/index";
-import type { LaneName } from "../proto/index";
 import { SECRET_HEADER, isSameSecret } from "./admin/cluster-secret";
 import type { PortService } from "./admin/unary-service";
+import type { Admission, Caller } from "./admission";
 import { busyHandler } from "./busy/busy-call";
-import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
 import type { Identity } from "./handshake";
 import { introductionHandler } from "./introductions";
 import type { Introduced } from "./introductions";
-import type { Lane } from "./lane";
 import type { OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
 import { CONNECTION_OPTIONS, CONNECT_PATH, PEER_SERVICE } from "./peer-service";
@@ -19,7 +17,6 @@ import { acceptCall, interceptPort, widenWindows } from "./lane-calls";
 import { Strangers, callerOf } from "./strangers";
 import type { StrangerLimits } from "./strangers";
 import { serverCredentials } from "./tls";
-import { Trunk } from "./trunk";
 import type { TlsFiles } from "../config/index";
 
 export interface AcceptorOptions {
@@ -27,9 +24,7 @@ export interface AcceptorOptions {
   readonly introduced: Introduced;
   /** A sign has come from a busy node. */
   readonly busy: (node: number) => void;
-  /** The lane to a node, and its log. The node may be new. */
-  readonly laneTo: (node: number, name: LaneName) => { readonly lane: Lane; readonly log: LinkLog };
-  /** For refused streams. Their node ids prove nothing. */
+  readonly admission: Admission;
   readonly strangerLog: LinkLog;
   readonly strangerLimits: StrangerLimits;
   /** Further services on the same port. */
@@ -40,7 +35,6 @@ export interface AcceptorOptions {
 export class Acceptor {
   private readonly server = new Server(CONNECTION_OPTIONS);
   private readonly strangers: Strangers;
-  private isClosed = false;
 
   constructor(private readonly options: AcceptorOptions) {
     const { identity, introduced } = options;
@@ -64,7 +58,7 @@ export class Acceptor {
         if (error === null) {
           interceptPort(this.server, {
             connected: (socket) => this.strangers.connected(socket),
-            trunkBegan: (socket) => this.acceptTrunk(socket),
+            wireBegan: (socket, firstByte) => this.acceptWire(socket, firstByte),
             sessionBegan: (session) => this.strangers.sessionBegan(session),
             called: (stream, headers, leaveToGrpc) => this.route(stream, headers, leaveToGrpc),
           });
@@ -78,7 +72,6 @@ export class Acceptor {
 
   /** Ends all streams and resolves when the port is free. */
   close(): Promise<void> {
-    this.isClosed = true;
     this.strangers.close();
     return new Promise((resolve) => {
       this.server.tryShutdown(() => resolve());
@@ -90,7 +83,9 @@ export class Acceptor {
     const address = callerOf(stream.session?.socket);
     if (headers[":path"] === CONNECT_PATH) {
       const open: OpenCall = (listener, ended) => acceptCall(stream, listener, ended);
-      return this.strangers.called(stream, headers, () => this.accept(open, address));
+      return this.strangers.called(stream, headers, () =>
+        this.options.admission.acceptCall(open, this.callerAt(address)),
+      );
     }
     const { secret } = this.options.identity;
     if (secret === "" || isSameSecret(String(headers[SECRET_HEADER] ?? ""), secret))
@@ -98,34 +93,13 @@ export class Acceptor {
     this.strangers.called(stream, headers, leaveToGrpc);
   }
 
-  private acceptTrunk(socket: Socket): void {
-    const address = callerOf(socket);
-    const trunk = new Trunk(socket, (channel) =>
-      this.accept((listener, ended) => trunk.open(channel, listener, ended), address),
-    );
-    this.strangers.trunkBegan(socket);
+  private acceptWire(socket: Socket, firstByte: number): void {
+    this.options.admission.acceptWire(socket, firstByte, this.callerAt(callerOf(socket)));
+    this.strangers.wireBegan(socket);
     socket.resume();
   }
 
-  private accept(open: OpenCall, address: string): void {
-    const { identity, laneTo, strangerLog } = this.options;
-    const limit = setTimeout(() => call.end("There was no hello in time."), HANDSHAKE_TIMEOUT_MS).unref();
-    let log = strangerLog;
-    const received = (first: Buffer): void => {
-      clearTimeout(limit);
-      const greeting = greetingOf(first, identity);
-      if (typeof greeting === "string") return call.end(greeting);
-      this.strangers.admit(address);
-      const { from, lane: name } = greeting;
-      const to = laneTo(from, name);
-      log = to.log;
-      call.write(helloTo(from, name, identity));
-      to.lane.connect(call);
-      log.connected();
-    };
-    const call = open({ received }, (reason) => {
-      clearTimeout(limit);
-      if (!this.isClosed) log.failed(address, reason);
-    });
+  private callerAt(address: string): Caller {
+    return { address, admit: () => this.strangers.admit(address) };
   }
 }

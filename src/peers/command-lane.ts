@@ -15,6 +15,7 @@ import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream, PeerFrame } from "./lane-stream";
 import { Unanswered } from "./unanswered";
+import type { Timers } from "./wires";
 
 const MIB = 1024 * 1024;
 /** Longest command, with its transaction. Replies have the same limit (redis/forwarding/stand-in.ts). */
@@ -33,6 +34,7 @@ const EVENT_BYTES = 200;
 type Done = (outcome: ForwardAnswer) => void;
 
 export interface CommandLaneOptions {
+  readonly timers: Timers;
   readonly forwarded: (request: ForwardedRequest, done: Done) => void;
   readonly released: (client: ClientName) => void;
   readonly heard: (message: Buffer) => void;
@@ -47,7 +49,7 @@ export class CommandLane extends Lane {
   private waitingReplyBytes = 0;
   private waitingBroadcastBytes = 0;
   private lastId = 0;
-  private readonly departures = new Departures(() => this.stream?.pump());
+  private readonly departures: Departures;
 
   constructor(
     node: number,
@@ -55,6 +57,7 @@ export class CommandLane extends Lane {
     private readonly options: CommandLaneOptions,
   ) {
     super("commands", node, statistics);
+    this.departures = new Departures(options.timers, () => this.stream?.pump());
   }
 
   get queueLength(): number {
@@ -66,7 +69,7 @@ export class CommandLane extends Lane {
     const limit = this.options.maxUnansweredBytes ?? MAX_UNANSWERED_BYTES;
     if (!this.isConnected || bytes > MAX_REQUEST_BYTES || this.unansweredBytes + bytes > limit) {
       this.statistics.dropped++;
-      setImmediate(done, { kind: "notSent" });
+      this.options.timers.afterTurn(() => done({ kind: "notSent" }));
       return;
     }
     const id = ++this.lastId;
@@ -171,7 +174,7 @@ export class CommandLane extends Lane {
     this.waitingBroadcastBytes = 0;
     this.unansweredBytes = 0;
     for (const request of this.unanswered.values()) {
-      setImmediate(() => request.end({ kind: request.hasLeft ? "unknown" : "notSent" }));
+      this.options.timers.afterTurn(() => request.end({ kind: request.hasLeft ? "unknown" : "notSent" }));
     }
     this.unanswered.clear();
   }

@@ -2,6 +2,7 @@
 //
 // If many requests are not answered, the next ones wait for the answers to the last frame, but no longer than a moment. So they share a frame,
 // too, which saves both nodes CPU time (perf-reports/replication.md). A client that is alone never waits.
+import type { Timers } from "./wires";
 
 /** With more unanswered requests than this, further ones wait. */
 const FEW_UNANSWERED = 8;
@@ -12,28 +13,31 @@ export class Departures {
   /** The last request that has left; 0 if it is answered. */
   private awaitedId = 0;
   /** Set while requests wait for the answers to the last frame. */
-  private gathering: NodeJS.Timeout | undefined;
+  private cancelGathering: (() => void) | undefined;
 
   /** `leave` sends everything that waits. */
-  constructor(private readonly leave: () => void) {}
+  constructor(
+    private readonly timers: Timers,
+    private readonly leave: () => void,
+  ) {}
 
   /** Whether the waiting events must not leave yet. */
   get isGathering(): boolean {
-    return this.gathering !== undefined;
+    return this.cancelGathering !== undefined;
   }
 
   /** A request was queued. */
   requested(unanswered: number): void {
     if (this.isScheduled) return;
     if (this.awaitedId === 0 || unanswered <= FEW_UNANSWERED) return this.soon();
-    this.gathering ??= setTimeout(() => this.now(), GATHERING_MS);
+    this.cancelGathering ??= this.timers.after(GATHERING_MS, () => this.now());
   }
 
   /** Everything that waits leaves at the end of the present callback. */
   soon(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    process.nextTick(() => {
+    this.timers.afterCallback(() => {
       this.isScheduled = false;
       this.now();
     });
@@ -65,7 +69,7 @@ export class Departures {
   }
 
   private stopGathering(): void {
-    clearTimeout(this.gathering);
-    this.gathering = undefined;
+    this.cancelGathering?.();
+    this.cancelGathering = undefined;
   }
 }

@@ -5,6 +5,7 @@ import type { Greeting, Identity } from "./handshake";
 import type { Lane } from "./lane";
 import type { LaneCall, OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
+import type { Timers } from "./wires";
 
 const FIRST_DELAY_MS = 25;
 /** Below an election timeout, so that a node that returns is soon part of the cluster again. */
@@ -14,16 +15,19 @@ export interface DiallerOptions {
   readonly lane: Lane;
   readonly identity: Identity;
   readonly log: LinkLog;
+  readonly timers: Timers;
   readonly opener: (lane: Lane, address: string) => OpenCall;
   /** If it says no, the dialler waits for `resume`. */
   readonly mayDial?: () => boolean;
+  /** For the lane that finds the way. `tryAnother` hears of each failed attempt, and says whether the next one begins at once. */
+  readonly ways?: { isDetour(): boolean; tryAnother(): boolean };
   /** The lane is connected. */
   readonly greeted?: (greeting: Greeting) => void;
 }
 
 export class Dialler {
   private delayMs = FIRST_DELAY_MS;
-  private timer: NodeJS.Timeout | undefined;
+  private cancelDial: (() => void) | undefined;
   private call: LaneCall | undefined;
   private isStopped = false;
 
@@ -43,7 +47,7 @@ export class Dialler {
   /** Dials at once, unless there is a call. */
   resume(): void {
     if (this.call !== undefined || this.isStopped) return;
-    clearTimeout(this.timer);
+    this.cancelDial?.();
     this.delayMs = FIRST_DELAY_MS;
     this.dial();
   }
@@ -51,7 +55,7 @@ export class Dialler {
   /** Opens no further calls. */
   stop(): void {
     this.isStopped = true;
-    clearTimeout(this.timer);
+    this.cancelDial?.();
   }
 
   hangUp(reason: string): void {
@@ -59,33 +63,40 @@ export class Dialler {
   }
 
   private dial(): void {
-    const { lane, identity, log, opener, mayDial, greeted } = this.options;
+    const { lane, identity, log, timers, opener, mayDial, greeted, ways } = this.options;
     if (mayDial?.() === false) return;
     // Another node has told the address.
-    if (!URL.canParse(`http://${this.address}`)) return this.failed("This is not a valid address.");
-    const limit = setTimeout(() => call.end("It did not answer in time."), HANDSHAKE_TIMEOUT_MS).unref();
+    if (!URL.canParse(`http://${this.address}`)) {
+      log.failed(this.address, "This is not a valid address.");
+      return this.dialLater();
+    }
+    const cancelLimit = timers.after(HANDSHAKE_TIMEOUT_MS, () => call.end("It did not answer in time."));
+    let wasConnected = false;
     const received = (first: Buffer): void => {
-      clearTimeout(limit);
+      cancelLimit();
       const greeting = greetingOf(first, identity);
       if (typeof greeting === "string") return call.end(greeting);
       this.delayMs = FIRST_DELAY_MS;
-      lane.connect(call);
+      wasConnected = true;
+      lane.connect(call, greeting.highestLevel);
       log.connected();
       greeted?.(greeting);
     };
     const call = opener(lane, this.address)({ received }, (reason) => {
-      clearTimeout(limit);
+      cancelLimit();
       this.call = undefined;
-      if (!this.isStopped) this.failed(reason);
+      if (this.isStopped) return;
+      // A detour that fails says nothing about the node.
+      if (wasConnected || ways?.isDetour() !== true) log.failed(this.address, reason);
+      if (!wasConnected && ways?.tryAnother() === true) this.cancelDial = timers.afterTurn(() => this.dial());
+      else this.dialLater();
     });
     this.call = call;
     call.write(helloTo(lane.node, lane.name, identity));
   }
 
-  private failed(reason: string): void {
-    this.options.log.failed(this.address, reason);
-    this.timer = setTimeout(() => this.dial(), this.delayMs);
-    this.timer.unref();
+  private dialLater(): void {
+    this.cancelDial = this.options.timers.after(this.delayMs, () => this.dial());
     this.delayMs = Math.min(2 * this.delayMs, LONGEST_DELAY_MS);
   }
 }

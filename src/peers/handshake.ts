@@ -76,7 +76,8 @@ export function whyStranger(
   return undefined;
 }
 
-function helloIn(frame: Buffer): Hello | undefined {
+/** undefined if the frame is no hello. */
+export function helloIn(frame: Buffer): Hello | undefined {
   try {
     return decodeFrame(frame, () => new Message(MessageType.hup, 0)).hello;
   } catch {

@@ -13,6 +13,8 @@ export interface LaneCall {
   write(message: Buffer, written?: () => void): void;
   /** Sends at once what would leave with the other messages of this turn. */
   hurry?(): void;
+  /** Counts the arrivals of bytes on the connection. So a long message is a sign of life before it is complete. */
+  chunksTotal(): number;
   /** Ends the call at once. `reason` is for the other side and may not reach it. */
   end(reason: string): void;
 }

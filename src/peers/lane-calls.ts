@@ -22,6 +22,7 @@ import type { TlsFiles } from "../config/index";
 import type { MessageListener } from "./lane-call";
 import { MessageStream } from "./message-stream";
 import { CONNECT_PATH, PING_EVERY_MS, RECEIVE_WINDOW_BYTES } from "./peer-service";
+import { RELAY_PREFACE } from "./relay";
 import { connectionOptions } from "./tls";
 import { TRUNK_PREFACE } from "./trunk";
 
@@ -106,8 +107,8 @@ export function widenWindows(session: ServerHttp2Session): void {
 export interface PortListener {
   /** A TCP connection was accepted. */
   connected(socket: Socket): void;
-  /** It begins like a trunk, and is paused. gRPC never sees it. */
-  trunkBegan(socket: Socket): void;
+  /** It begins like a trunk or a relay, and is paused. gRPC never sees it. */
+  wireBegan(socket: Socket, firstByte: number): void;
   sessionBegan(session: ServerHttp2Session): void;
   /** `leaveToGrpc` serves any call but that of a lane. */
   called(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, leaveToGrpc: () => void): void;
@@ -132,7 +133,7 @@ export function interceptPort(server: Server, listener: PortListener): void {
   }
 }
 
-/** Lets HTTP/2 see a connection only when its first byte shows that it is no trunk. */
+/** Lets HTTP/2 see a connection only when its first byte shows that it is neither a trunk nor a relay. */
 function divertTrunks(server: EventEmitter, listener: PortListener): void {
   const event = server instanceof TlsServer ? "secureConnection" : "connection";
   const others = server.listeners(event);
@@ -142,7 +143,8 @@ function divertTrunks(server: EventEmitter, listener: PortListener): void {
     socket.on("error", giveUp).once("end", giveUp);
     socket.once("data", (first: Buffer) => {
       socket.off("end", giveUp).pause().unshift(first);
-      if (first[0] === TRUNK_PREFACE[0]) listener.trunkBegan(socket);
+      if (first[0] === TRUNK_PREFACE[0] || first[0] === RELAY_PREFACE[0])
+        listener.wireBegan(socket, first[0]!);
       else for (const other of others) Reflect.apply(other, server, [socket]);
     });
   });

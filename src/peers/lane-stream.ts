@@ -14,6 +14,8 @@ const PART_BYTES = 4 * 1024 * 1024;
 /** Longest received frame. A reply may have 128 MiB, and a few short events share its frame. */
 const MAX_FRAME_BYTES = 160 * 1024 * 1024;
 
+const SIGN_OF_LIFE = Buffer.alloc(0);
+
 export type PeerFrame = Frame<Message>;
 
 /** The lane, as its stream sees it. */
@@ -32,6 +34,9 @@ export class LaneStream {
   private received: Buffer[] = [];
   private receivedBytes = 0;
   private hasEnded = false;
+  /** Since the last `check`. */
+  private hasWritten = false;
+  private checkedChunks = 0;
 
   constructor(
     private readonly call: LaneCall,
@@ -46,11 +51,20 @@ export class LaneStream {
       const message = this.nextMessage();
       if (message === undefined) return;
       this.unwrittenBytes += message.length;
+      this.hasWritten = true;
       this.call.write(message, () => {
         this.unwrittenBytes -= message.length;
         this.pump();
       });
     }
+  }
+
+  /** Sends an empty frame if no other has left since the last call. Returns whether anything has arrived since then. */
+  check(): boolean {
+    if (!this.hasWritten && this.unwrittenBytes === 0) this.call.write(SIGN_OF_LIFE);
+    this.hasWritten = false;
+    const before = this.checkedChunks;
+    return (this.checkedChunks = this.call.chunksTotal()) !== before;
   }
 
   /** The frames that were sent do not wait for the end of the turn. */
@@ -73,6 +87,7 @@ export class LaneStream {
   }
 
   private take(bytes: Buffer): void {
+    if (bytes.length === 0) return;
     let frame: PeerFrame | undefined;
     try {
       frame = this.joined(decodeFrame(bytes, emptyMessage));

@@ -17,6 +17,10 @@ export class LaneStatistics {
 
 export abstract class Lane implements StreamUser {
   protected stream: LaneStream | undefined;
+  /** The highest level that the other node's release can run, by its last hello. */
+  highestLevel = 0;
+  /** The checks in a row that have found no sign of life. */
+  silentChecks = 0;
 
   constructor(
     readonly name: LaneName,
@@ -32,10 +36,17 @@ export abstract class Lane implements StreamUser {
   abstract get queueLength(): number;
 
   /** Uses a new stream. An earlier one is ended: the other node would not have opened a second one if it still had it. */
-  connect(call: LaneCall): void {
+  connect(call: LaneCall, highestLevel: number): void {
     this.disconnect("The node has connected again.");
     this.statistics.connections++;
     this.stream = new LaneStream(call, this);
+    this.highestLevel = highestLevel;
+    this.silentChecks = 0;
+  }
+
+  /** Gives a sign of life, and looks for one. */
+  check(): void {
+    this.silentChecks = this.stream?.check() === true ? 0 : this.silentChecks + 1;
   }
 
   disconnect(reason: string): void {

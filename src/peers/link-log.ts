@@ -34,6 +34,15 @@ export class LinkLog {
     else logger.warn({ node, address, reason }, "node is not connected; trying again");
   }
 
+  relayed(through: number): void {
+    const advice = "Repair the network between both nodes.";
+    this.logger.warn({ node: this.node, through, advice }, "node is reached only through another one");
+  }
+
+  direct(): void {
+    this.logger.info({ node: this.node }, "node is reached directly again");
+  }
+
   /** A lane is connected. */
   connected(): void {
     if (!this.isConnected()) return;

@@ -17,6 +17,7 @@ export class MessageStream implements LaneCall {
   private chunkBytes = 0;
   /** The chunks are examined again when they have this length. */
   private neededBytes = 0;
+  private arrivals = 0;
   private hasEnded = false;
 
   constructor(
@@ -48,6 +49,10 @@ export class MessageStream implements LaneCall {
     }
   }
 
+  chunksTotal(): number {
+    return this.arrivals;
+  }
+
   end(reason: string): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
@@ -58,6 +63,7 @@ export class MessageStream implements LaneCall {
 
   private take(chunk: Buffer): void {
     if (this.hasEnded) return;
+    this.arrivals++;
     if (this.chunks.length === 0) return this.deliver(chunk);
     this.chunks.push(chunk);
     this.chunkBytes += chunk.length;

@@ -1,22 +1,22 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, each with a queue of its own.
-import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { Level } from "../base/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";
 import type { LaneName } from "../proto/index";
 import type { PeerBatch, PeerTransport } from "../raft/host/index";
-import { Acceptor } from "./acceptor";
-import { signRoutes } from "./busy/busy-call";
-import { Watchdog } from "./busy/watchdog";
-import { introduce } from "./introductions";
+import { Admission } from "./admission";
 import type { Introduction, IntroductionPurpose } from "./introductions";
 import type { Identity } from "./handshake";
 import { LaneStatistics } from "./lane";
 import { LinkLog } from "./link-log";
 import type { LinkStatistics, NodeLinksOptions } from "./node-links-options";
-import { Peer } from "./peer";
-import { STRANGER_LIMITS } from "./strangers";
+import { CHECK_EVERY_MS, Peer } from "./peer";
+import { openGrpcPort } from "./peer-port";
+import type { OpenPort, PeerPort } from "./peer-port";
+import type { Relay } from "./route";
+import { socketWires } from "./socket-wires";
+import type { Wires } from "./wires";
 
 export class NodeLinks implements PeerTransport, ForwardingTransport {
   /** Counters of each lane, for all nodes together. */
@@ -28,15 +28,19 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   };
   private readonly peers = new Map<number, Peer>();
   private readonly identity: Identity;
-  private readonly acceptor: Acceptor;
-  private readonly watchdog: Watchdog;
+  private readonly admission: Admission;
+  private readonly peerPort: PeerPort;
+  private cancelCheck: (() => void) | undefined;
   private listeningPort = 0;
   private isClosed = false;
 
-  constructor(private readonly options: NodeLinksOptions) {
-    // This room logs or throws every failure. Without this line, gRPC would also write it to standard error.
-    setLogVerbosity(logVerbosity.NONE);
-    const { nodeId, secret = "", incarnation, logger, clock, introduced, services = [], tls } = options;
+  /** The simulators pass `wires` and `openPort`. */
+  constructor(
+    private readonly options: NodeLinksOptions,
+    private readonly wires: Wires = socketWires(options.tls),
+    openPort: OpenPort = openGrpcPort,
+  ) {
+    const { nodeId, secret = "", incarnation, logger, clock } = options;
     this.identity = {
       nodeId,
       get clusterId() {
@@ -59,30 +63,32 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
       levels: options.levels,
       greeted: options.greeted,
     };
-    this.acceptor = new Acceptor({
-      identity: this.identity,
-      introduced,
-      busy: (node) => {
-        // Waiting helps only a node that can be heard afterwards.
-        if (this.peers.get(node)?.urgent.isConnected === true) options.busy(node);
-      },
+    const { identity } = this;
+    const strangerLog = new LinkLog(undefined, logger, clock, () => false);
+    const admission = (this.admission = new Admission({
+      ...{ identity, wires, strangerLog },
       laneTo: (node, name) => {
         const peer = this.peer(node);
         return { lane: peer.lane(name), log: peer.log };
       },
-      strangerLog: new LinkLog(undefined, logger, clock, () => false),
-      strangerLimits: { ...STRANGER_LIMITS, ...options.limits?.strangers },
-      services,
-      tls,
-    });
-    const routes = () => signRoutes(this.addressesForSigns(), this.identity, tls);
-    this.watchdog = new Watchdog({ routes, logger });
+      addressOf: (node) => this.directAddressOf(this.peers.get(node)),
+    }));
+    const busy = (node: number): void => {
+      const peer = this.peers.get(node);
+      // Waiting helps only a node that can be heard afterwards.
+      if (peer?.urgent.isConnected !== true) return;
+      peer.excuse();
+      options.busy(node);
+    };
+    const addressesForSigns = (): string[] => this.addressesForSigns();
+    this.peerPort = openPort(options, { identity, admission, strangerLog, busy, addressesForSigns });
   }
 
   /** Opens the port. Resolves when other nodes can connect. Connections to them are opened in the background. */
   async listen(): Promise<void> {
     const { host, port, addresses } = this.options;
-    this.listeningPort = await this.acceptor.listen(host, port);
+    this.listeningPort = await this.peerPort.listen(host, port);
+    this.checkLater();
     for (const [node, address] of addresses) this.setAddress(node, address);
   }
 
@@ -96,8 +102,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     purpose: IntroductionPurpose,
     introduction: Introduction,
   ): Promise<Introduction> {
-    const { secret } = this.identity;
-    return introduce(address, purpose, introduction, { secret, tls: this.options.tls });
+    return this.peerPort.introduce(address, purpose, introduction);
   }
 
   /** Items that wait for the network in the lanes of this name, for all nodes together. */
@@ -158,24 +163,51 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     return [...this.peers].filter(([, peer]) => peer.commands.isConnected).map(([node]) => node);
   }
 
+  /** The nodes to which this one has opened its lanes through a third. */
+  get relayedNodes(): readonly number[] {
+    return [...this.peers].filter(([, peer]) => peer.isRelayed).map(([node]) => node);
+  }
+
   /** Ends all connections and frees the port. Unanswered requests get their outcome. */
   async close(): Promise<void> {
     this.isClosed = true;
     for (const peer of this.peers.values()) peer.close("The node is stopping.");
-    await Promise.all([this.acceptor.close(), this.watchdog.stop()]);
+    this.cancelCheck?.();
+    this.admission.close();
+    await this.peerPort.close();
+  }
+
+  private checkLater(): void {
+    if (this.isClosed) return;
+    this.cancelCheck = this.wires.after(CHECK_EVERY_MS, () => {
+      this.checkLater();
+      for (const peer of this.peers.values()) peer.check();
+    });
+  }
+
+  /** undefined unless the node is connected, and without a relay as far as this node knows. */
+  private directAddressOf(peer: Peer | undefined): string | undefined {
+    const isDirect = peer?.urgent.isConnected === true && !peer.isRelayed;
+    return isDirect && URL.canParse(`http://${peer.address ?? ""}`) ? peer.address : undefined;
   }
 
   private addressesForSigns(): string[] {
     if (this.options.levels().clusterLevel < Level.busySigns) return [];
-    return [...this.peers.values()].flatMap(({ urgent, address = "" }) =>
-      urgent.isConnected && URL.canParse(`http://${address}`) ? [address] : [],
-    );
+    return [...this.peers.values()].flatMap((peer) => this.directAddressOf(peer) ?? []);
+  }
+
+  private relaysTo(target: number): Relay[] {
+    return [...this.peers].flatMap(([node, peer]) => {
+      const address = node !== target && peer.knowsRelays ? this.directAddressOf(peer) : undefined;
+      return address === undefined ? [] : [{ node, address }];
+    });
   }
 
   private peer(node: number): Peer {
     let peer = this.peers.get(node);
     if (peer === undefined) {
-      peer = new Peer(node, this.identity, this.options, this.statistics);
+      const reach = { identity: this.identity, wires: this.wires, relays: () => this.relaysTo(node) };
+      peer = new Peer(node, reach, this.options, this.statistics);
       this.peers.set(node, peer);
     }
     return peer;

@@ -1,73 +1,101 @@
-// Opens the lanes to one node. The urgent lane goes first, because its hello tells whether the node knows trunks.
-import { connect } from "node:net";
-import type { Socket } from "node:net";
-import { connect as connectTls } from "node:tls";
+// Opens the lanes to one node. The urgent lane goes first: it finds the way, and its hello tells whether the node knows trunks.
 import { Level } from "../base/index";
-import type { TlsFiles } from "../config/index";
 import { Dialler } from "./dialler";
-import type { Greeting, Identity } from "./handshake";
+import type { Greeting } from "./handshake";
 import type { Lane } from "./lane";
 import type { OpenCall } from "./lane-call";
-import { openCall } from "./lane-calls";
 import type { LinkLog } from "./link-log";
-import { connectionOptions } from "./tls";
+import { Route } from "./route";
+import type { RouteOptions } from "./route";
 import { CHANNELS, Trunk } from "./trunk";
 
-export interface PeerDiallingOptions {
+export interface PeerDiallingOptions extends RouteOptions {
   readonly urgent: Lane;
   readonly others: readonly Lane[];
-  readonly identity: Identity;
   readonly log: LinkLog;
-  readonly tls: TlsFiles | undefined;
 }
 
 export class PeerDialling {
   private readonly urgent: Dialler;
   private readonly others: readonly Dialler[];
+  private readonly route: Route;
   private trunk: Trunk | undefined;
   private knowsTrunks = false;
 
   constructor(
     private readonly options: PeerDiallingOptions,
-    address: string,
+    private address: string,
   ) {
-    const { urgent, others, identity, log } = options;
-    const common = { identity, log, opener: (lane: Lane, to: string) => this.opener(lane, to) };
+    const { urgent, others, identity, log, wires } = options;
+    const route = (this.route = new Route(options));
+    const common = {
+      identity,
+      log,
+      timers: wires,
+      opener: (lane: Lane, to: string) => this.opener(lane, to),
+    };
     const mayDial = (): boolean => urgent.isConnected;
     const greeted = (greeting: Greeting): void => this.greeted(greeting);
     this.others = others.map((lane) => new Dialler({ ...common, lane, mayDial }, address));
-    this.urgent = new Dialler({ ...common, lane: urgent, greeted }, address);
+    const ways = { isDetour: () => route.relay !== undefined, tryAnother: () => route.failed() };
+    this.urgent = new Dialler({ ...common, lane: urgent, greeted, ways }, address);
+  }
+
+  get isRelayed(): boolean {
+    return this.route.relay !== undefined && this.options.urgent.isConnected;
   }
 
   /** The next connections use this address. */
   setAddress(address: string): void {
+    this.address = address;
     for (const dialler of [this.urgent, ...this.others]) dialler.setAddress(address);
   }
 
+  /** Call this four times a second while the urgent lane is connected. */
+  check(): void {
+    if (!this.route.check(this.address)) return;
+    this.options.log.direct();
+    this.reconnect("The direct link works again.");
+  }
+
+  /** The present way swallows packets. */
+  giveUp(reason: string): void {
+    this.route.failed();
+    this.reconnect(reason);
+  }
+
   stop(reason: string): void {
+    this.route.endProbe();
     for (const dialler of [this.urgent, ...this.others]) dialler.stop();
     for (const dialler of [this.urgent, ...this.others]) dialler.hangUp(reason);
   }
 
+  private reconnect(reason: string): void {
+    for (const dialler of [this.urgent, ...this.others]) dialler.hangUp(reason);
+    this.urgent.resume();
+  }
+
   private greeted({ highestLevel }: Greeting): void {
+    const { relay } = this.route;
+    if (relay !== undefined) this.options.log.relayed(relay.node);
     this.knowsTrunks = highestLevel >= Level.trunks;
     if (this.trunk?.hasEnded === true) this.trunk = undefined;
     for (const dialler of this.others) dialler.resume();
   }
 
   private opener({ name }: Lane, address: string): OpenCall {
-    const { tls } = this.options;
+    const { route } = this;
+    const { wires } = this.options;
+    const isDirect = route.relay === undefined;
     // A proxy between the nodes may pass only gRPC.
-    if (name === "urgent" || !this.knowsTrunks || this.trunk?.isRefused === true)
-      return (listener, ended) => openCall(address, tls, listener, ended);
-    if (this.trunk?.hasEnded !== false) this.trunk = new Trunk(socketTo(address, tls));
+    if (isDirect && (name === "urgent" || !this.knowsTrunks || this.trunk?.isRefused === true))
+      return (listener, ended) => wires.call(address, listener, ended);
+    // The hello names the lane, so any channel will do.
+    if (name === "urgent")
+      return (listener, ended) =>
+        new Trunk(route.connect(address), wires).open(CHANNELS.bulk, listener, ended);
+    if (this.trunk?.hasEnded !== false) this.trunk = new Trunk(route.connect(address), wires);
     const { trunk } = this;
     return (listener, ended) => trunk.open(CHANNELS[name], listener, ended);
   }
-}
-
-function socketTo(address: string, tls: TlsFiles | undefined): Socket {
-  const { hostname, port } = new URL(`tcp://${address}`);
-  const target = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) };
-  return tls === undefined ? connect(target) : connectTls({ ...target, ...connectionOptions(tls) });
 }

@@ -1,13 +1,20 @@
-// Another node of the cluster, with its lanes.
+// Another node of the cluster, with its lanes. It notices when they fall silent.
+import { Level } from "../base/index";
 import type { LaneName } from "../proto/index";
 import { CommandLane } from "./command-lane";
-import type { Identity } from "./handshake";
 import type { Lane } from "./lane";
 import { LinkLog } from "./link-log";
 import type { LinkStatistics, NodeLinksOptions } from "./node-links-options";
 import { PeerDialling } from "./peer-dialling";
 import { RaftLane } from "./raft-lane";
+import type { RouteOptions } from "./route";
 import { TransactionLane } from "./transaction-lane";
+
+/** `check` is called this often. Checks are counted, not time, so a pause of this node does not count as silence of the other. */
+export const CHECK_EVERY_MS = 250;
+const SILENT_CHECKS = 5;
+/** For lanes that fail to connect although the urgent one has. It is longer than a handshake may take. */
+const UNCONNECTED_CHECKS = 16;
 
 export class Peer {
   readonly urgent: RaftLane;
@@ -22,7 +29,7 @@ export class Peer {
 
   constructor(
     private readonly node: number,
-    private readonly identity: Identity,
+    private readonly reach: Omit<RouteOptions, "node">,
     private readonly options: NodeLinksOptions,
     statistics: LinkStatistics,
   ) {
@@ -33,17 +40,33 @@ export class Peer {
     const { forwarded, released, heard } = options;
     const maxUnansweredBytes = limits?.unansweredBytes;
     this.commands = new CommandLane(node, statistics.commands, {
+      timers: reach.wires,
       forwarded,
       released,
       heard,
       maxUnansweredBytes,
     });
-    this.transactions = new TransactionLane(node, statistics.transactions, options.transactionRequested);
+    this.transactions = new TransactionLane(
+      node,
+      statistics.transactions,
+      options.transactionRequested,
+      reach.wires,
+    );
     this.log = new LinkLog(node, logger, clock, () => this.isConnected);
   }
 
   get isConnected(): boolean {
     return this.lanes.every((lane) => lane.isConnected);
+  }
+
+  /** Only the node that opens the streams knows this. */
+  get isRelayed(): boolean {
+    return this.dialling?.isRelayed === true;
+  }
+
+  /** Whether its release relays, and sends frequent signs of life. */
+  get knowsRelays(): boolean {
+    return this.urgent.isConnected && this.urgent.highestLevel >= Level.relays;
   }
 
   private get lanes(): readonly Lane[] {
@@ -57,11 +80,33 @@ export class Peer {
   /** Opens the streams from this side, if that is this side's task. The node with the higher id opens them. */
   setAddress(address: string): void {
     this.address = address;
-    if (this.identity.nodeId < this.node) return;
+    if (this.options.nodeId < this.node) return;
     if (this.dialling !== undefined) return this.dialling.setAddress(address);
-    const { urgent, identity, log, options } = this;
+    const { node, urgent, log } = this;
     const others = this.lanes.filter((lane) => lane !== urgent);
-    this.dialling = new PeerDialling({ urgent, others, identity, log, tls: options.tls }, address);
+    this.dialling = new PeerDialling({ ...this.reach, node, urgent, others, log }, address);
+  }
+
+  /** Gives up connections that swallow packets. `commands` stands for the trunk. */
+  check(): void {
+    const { urgent, commands, dialling } = this;
+    if (!urgent.isConnected) return this.excuse();
+    dialling?.check();
+    if (!this.knowsRelays) return;
+    urgent.check();
+    commands.check();
+    const limit = commands.isConnected ? SILENT_CHECKS : UNCONNECTED_CHECKS;
+    if (urgent.silentChecks < SILENT_CHECKS && commands.silentChecks < limit) return;
+    // Without the signs of busy nodes, a long command would look the same.
+    if (this.options.levels().clusterLevel < Level.busySigns) return;
+    const reason = "Nothing has arrived for more than a second.";
+    dialling?.giveUp(reason);
+    for (const lane of this.lanes) lane.disconnect(reason);
+  }
+
+  /** The node's silence has another cause than the network. */
+  excuse(): void {
+    this.urgent.silentChecks = this.commands.silentChecks = 0;
   }
 
   /** Ends the connections. `reason` is for the other node. */
@@ -75,7 +120,7 @@ export class Peer {
   private reportLost(): void {
     if (this.isReporting || this.isClosed) return;
     this.isReporting = true;
-    setImmediate(() => {
+    this.reach.wires.afterTurn(() => {
       this.isReporting = false;
       this.options.unreachable(this.node);
     });

@@ -103,7 +103,7 @@ export class Strangers {
     this.limitBytes(stranger, stream);
   }
 
-  trunkBegan(socket: Socket): void {
+  wireBegan(socket: Socket): void {
     const stranger = this.byAddress.get(callerOf(socket));
     if (stranger === undefined) return;
     stranger.openCalls++;

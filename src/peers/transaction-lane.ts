@@ -11,6 +11,7 @@ import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream, PeerFrame } from "./lane-stream";
 import { Unanswered } from "./unanswered";
+import type { Timers } from "./wires";
 
 /** A frame takes waiting events until their rows and effects have this length. */
 const FRAME_BYTES = 1024 * 1024;
@@ -26,14 +27,16 @@ export class TransactionLane extends Lane {
   private readonly queue = new RingQueue<SentTransactionEvent>();
   private readonly unanswered = new BusyMap<number, Unanswered<TransactionOutcome>>();
   private lastId = 0;
-  private readonly departures = new Departures(() => this.stream?.pump());
+  private readonly departures: Departures;
 
   constructor(
     node: number,
     statistics: LaneStatistics,
     private readonly serve: ServeTransaction,
+    private readonly timers: Timers,
   ) {
     super("transactions", node, statistics);
+    this.departures = new Departures(timers, () => this.stream?.pump());
   }
 
   get queueLength(): number {
@@ -43,7 +46,7 @@ export class TransactionLane extends Lane {
   request(group: number, request: TransactionRequest, done: (outcome: TransactionOutcome) => void): void {
     if (!this.isConnected) {
       this.statistics.dropped++;
-      setImmediate(done, { kind: "notSent" });
+      this.timers.afterTurn(() => done({ kind: "notSent" }));
       return;
     }
     const id = ++this.lastId;
@@ -101,7 +104,7 @@ export class TransactionLane extends Lane {
     const unanswered = [...this.unanswered.values()];
     this.unanswered.clear();
     for (const request of unanswered) {
-      setImmediate(() => request.end({ kind: request.hasLeft ? "unanswered" : "notSent" }));
+      this.timers.afterTurn(() => request.end({ kind: request.hasLeft ? "unanswered" : "notSent" }));
     }
   }
 }

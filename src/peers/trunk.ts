@@ -1,9 +1,9 @@
 // A trunk is one connection for the busy lanes of two nodes. All their messages of a turn leave in one write, without HTTP/2.
 // README.md has the format, and perf-reports/replication.md the gain.
-import type { Socket } from "node:net";
 import { RingQueue, getU32, putU32 } from "../base/index";
 import type { LaneCall, MessageListener } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
+import type { Timers, Wire } from "./wires";
 
 /** Both sides begin with it. The last byte is the format. HTTP/2 begins with another letter. */
 export const TRUNK_PREFACE = Buffer.from("BASALT\0\x01", "latin1");
@@ -38,11 +38,11 @@ export class Trunk {
   hasEnded = false;
   private wasConnected = false;
   /** The other side has sent its preface. */
-  private isUnderstood = false;
+  isUnderstood = false;
   private readonly channels = Array.from({ length: LAST_CHANNEL + 1 }, () => new Channel());
   /** A write is planned, or under way. */
   private isSending = false;
-  private planned: NodeJS.Immediate | undefined;
+  private cancelPlanned: (() => void) | undefined;
   private afterWrite: (() => void)[] = [];
   /** The beginning of the preface or of a header, whose rest has not arrived. */
   private held = NO_BYTES;
@@ -50,18 +50,22 @@ export class Trunk {
   private kind = 0;
   private missingBytes = 0;
   private missedSigns = 0;
-  private readonly signs = setInterval(() => this.giveSign(), SIGN_EVERY_MS).unref();
+  private chunksTotal = 0;
+  private cancelSign: () => void;
 
   constructor(
-    private readonly socket: Socket,
+    private readonly socket: Wire,
+    private readonly timers: Timers,
     /** The other side has begun to use a channel. This must `open` it. */
     private readonly called?: (channel: number) => void,
   ) {
+    this.cancelSign = this.signLater();
     socket.setNoDelay(true);
-    socket.once("connect", () => (this.wasConnected = true));
+    socket.on("connect", () => (this.wasConnected = true));
     socket.on("data", (chunk: Buffer) => this.take(chunk));
     socket.on("error", (error) => this.end(`The connection has failed: ${error.message}.`));
-    for (const event of ["end", "close"]) socket.on(event, () => this.end("The connection has ended."));
+    for (const event of ["end", "close"] as const)
+      socket.on(event, () => this.end("The connection has ended."));
     socket.write(TRUNK_PREFACE);
   }
 
@@ -76,21 +80,22 @@ export class Trunk {
       listener,
       write: (message, written) => this.write(channel, message, written),
       hurry: () => this.hurry(),
+      chunksTotal: () => this.chunksTotal,
       end: (reason) => this.end(reason),
     };
     this.channels[channel]!.user = { call, ended };
     return call;
   }
 
-  private end(reason: string): void {
+  end(reason: string): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    clearInterval(this.signs);
+    this.cancelSign();
     const { socket } = this;
     if (socket.connecting || !socket.writable) socket.destroy();
     else {
       socket.end(joined([CONTROL], [Buffer.from(reason)]));
-      setTimeout(() => socket.destroy(), LINGER_MS).unref();
+      this.timers.after(LINGER_MS, () => socket.destroy());
     }
     for (const { user } of this.channels.splice(0)) {
       user?.ended(reason);
@@ -98,9 +103,12 @@ export class Trunk {
     }
   }
 
-  private giveSign(): void {
-    if (this.missedSigns++ === MAX_MISSED_SIGNS) this.end("It does not answer pings.");
-    else this.write(CONTROL, NO_BYTES, undefined);
+  private signLater(): () => void {
+    return this.timers.after(SIGN_EVERY_MS, () => {
+      if (this.missedSigns++ === MAX_MISSED_SIGNS) return this.end("It does not answer pings.");
+      this.cancelSign = this.signLater();
+      this.write(CONTROL, NO_BYTES, undefined);
+    });
   }
 
   // ── Sending ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -110,17 +118,17 @@ export class Trunk {
     this.channels[channel]!.unsent.push({ rest: message, written });
     if (this.isSending) return;
     this.isSending = true;
-    this.planned = setImmediate(this.send);
+    this.cancelPlanned = this.timers.afterTurn(this.send);
   }
 
   private hurry(): void {
-    if (this.planned === undefined) return;
-    clearImmediate(this.planned);
+    if (this.cancelPlanned === undefined) return;
+    this.cancelPlanned();
     this.send();
   }
 
   private readonly send = (): void => {
-    this.planned = undefined;
+    this.cancelPlanned = undefined;
     if (this.hasEnded) return;
     const kinds: number[] = [];
     const pieces: Buffer[] = [];
@@ -151,13 +159,14 @@ export class Trunk {
     this.afterWrite = [];
     for (const written of afterWrite) written();
     this.isSending = this.channels.some(({ unsent }) => unsent.length > 0);
-    if (this.isSending) this.planned = setImmediate(this.send);
+    if (this.isSending) this.cancelPlanned = this.timers.afterTurn(this.send);
   };
 
   // ── Receiving ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
   private take(chunk: Buffer): void {
     this.missedSigns = 0;
+    this.chunksTotal++;
     const bytes = this.held.length === 0 ? chunk : Buffer.concat([this.held, chunk]);
     let at = 0;
     if (!this.isUnderstood) {

@@ -13,6 +13,7 @@ const LONE_LINKS: Links = {
   },
   port: 0,
   connectedNodes: [],
+  relayedNodes: [],
   listen: () => Promise.resolve(),
   close: () => Promise.resolve(),
   introduce: unreachable,

@@ -1,5 +1,6 @@
 // Forwarded commands between two nodes over real sockets: each request ends in exactly one outcome, which is never too
 // good.
+import { SYSTEM_TIMERS } from "../../../src/peers/socket-wires";
 import { PassThrough } from "node:stream";
 import { MessageStream } from "../../../src/peers/message-stream";
 import { CommandLane } from "../../../src/peers/command-lane";
@@ -51,9 +52,14 @@ test("each outcome of a stand-in is passed on, and answers may come in another o
 
 test("while many requests wait for an answer, further ones share a frame, which leaves when the last frame is answered, or soon", async () => {
   const never = (): void => undefined;
-  const lane = new CommandLane(1, new LaneStatistics(), { forwarded: never, released: never, heard: never });
+  const lane = new CommandLane(1, new LaneStatistics(), {
+    timers: SYSTEM_TIMERS,
+    forwarded: never,
+    released: never,
+    heard: never,
+  });
   const stream = new FrameRecorder(new PassThrough(), { received: never }, never);
-  lane.connect(stream);
+  lane.connect(stream, 4);
   const send = async (): Promise<void> => {
     lane.request(requestOf("GET k"), never);
     await new Promise<void>((resolve) => process.nextTick(resolve));

@@ -1,4 +1,5 @@
 // The format of a trunk, what it refuses, and when nodes use gRPC instead. The other tests of this folder run over trunks.
+import { SYSTEM_TIMERS } from "../../../src/peers/socket-wires";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
@@ -18,7 +19,7 @@ function trunkInMemory() {
   const heard: string[] = [];
   const write = (bytes: Buffer, _: string, done: () => void) => void (writes.push(bytes), done());
   const socket = Object.assign(new Duplex({ read: () => undefined, write }), { setNoDelay: () => undefined });
-  const trunk = new Trunk(socket as unknown as Socket);
+  const trunk = new Trunk(socket as unknown as Socket, SYSTEM_TIMERS);
   const calls = [1, 2].map((channel) =>
     trunk.open(channel, { received: (bytes) => heard.push(`${channel} ${String(bytes)}`) }, (reason) =>
       heard.push(`${channel} ends: ${reason}`),

@@ -1,0 +1,31 @@
+// Node's timers and sockets, behind the interfaces of `wires.ts`.
+import { connect } from "node:net";
+import { connect as connectTls } from "node:tls";
+import type { TlsFiles } from "../config/index";
+import { openCall } from "./lane-calls";
+import { connectionOptions } from "./tls";
+import type { Timers, Wires } from "./wires";
+
+export const SYSTEM_TIMERS: Timers = {
+  after(delayMs, task) {
+    const timer = setTimeout(task, delayMs).unref();
+    return () => clearTimeout(timer);
+  },
+  afterTurn(task) {
+    const immediate = setImmediate(task);
+    return () => clearImmediate(immediate);
+  },
+  afterCallback: (task) => process.nextTick(task),
+};
+
+export function socketWires(tls: TlsFiles | undefined): Wires {
+  return {
+    ...SYSTEM_TIMERS,
+    connect(address) {
+      const { hostname, port } = new URL(`tcp://${address}`);
+      const target = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) };
+      return tls === undefined ? connect(target) : connectTls({ ...target, ...connectionOptions(tls) });
+    },
+    call: (address, listener, ended) => openCall(address, tls, listener, ended),
+  };
+}

@@ -1,0 +1,34 @@
+// The timers and connections that lanes, trunks and relays use. `socket-wires.ts` has the real ones, and the simulators have their own.
+import type { LaneCall, MessageListener } from "./lane-call";
+
+/** None of these keeps the process alive for long. The first two return a function that cancels the task. */
+export interface Timers {
+  after(delayMs: number, task: () => void): () => void;
+  /** Runs `task` when the input of this turn has been handled. */
+  afterTurn(task: () => void): () => void;
+  /** Runs `task` at the end of the present callback. */
+  afterCallback(task: () => void): void;
+}
+
+/** The part of a TCP or TLS socket that this room uses. */
+export interface Wire {
+  readonly connecting: boolean;
+  readonly writable: boolean;
+  setNoDelay(isOn: boolean): unknown;
+  on(event: "data", listener: (chunk: Buffer) => void): unknown;
+  on(event: "error", listener: (error: Error) => void): unknown;
+  on(event: "connect" | "end" | "close", listener: () => void): unknown;
+  /** `written` is called when the network has taken the bytes. */
+  write(bytes: Buffer, written?: (error?: Error | null) => void): unknown;
+  end(bytes: Buffer): unknown;
+  destroy(): unknown;
+  pause(): unknown;
+  resume(): unknown;
+}
+
+export interface Wires extends Timers {
+  /** Opens a connection to "host:port". Bytes may be written at once. */
+  connect(address: string): Wire;
+  /** Opens a call on a connection of its own. */
+  call(address: string, listener: MessageListener, ended: (reason: string) => void): LaneCall;
+}
