@@ -38,6 +38,8 @@ export { BusyMap, BusySet } from "./busy-map";
 export { RingQueue } from "./ring-queue";
 export { WaitingRoom } from "./waiting-room";
 export { LatencyHistogram } from "./latency-histogram";
+export { ERA_MS, LAST_ERA, ONE_ERA, eraOf, timeInEra } from "./eras";
+export type { Eras } from "./eras";
 export { HIGHEST_LEVEL, Level, fixedLevel } from "./level";
 export type { ClusterLevel } from "./level";
 export { Glob } from "./glob";

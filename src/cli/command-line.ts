@@ -47,6 +47,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
   },
   { name: "access-keys", arguments: "COMMAND", meaning: "manage the keys of the DynamoDB API's clients" },
   { name: "tokens", arguments: "COMMAND", meaning: "replace the key that signs the tokens of the HTTP APIs" },
+  { name: "time", arguments: "reset", meaning: "let keys expire again after most clocks were far ahead" },
   { name: "backup", arguments: "DIR", meaning: "write one moment of a running cluster to a folder" },
   { name: "restore", arguments: "DIR", meaning: "load such a folder into an empty cluster of any size" },
   { name: "import", arguments: "FILE", meaning: "load a dump file, a live Redis or an export of DynamoDB" },
@@ -68,6 +69,7 @@ const HAVE_HELP: readonly string[] = [
   "upgrade",
   "access-keys",
   "tokens",
+  "time",
   "backup",
   "restore",
   "import",
@@ -142,6 +144,8 @@ async function runSubcommand(words: readonly string[], line: CommandLine): Promi
       return (await import("./scaling/upgrade.js")).runUpgrade(rest, line);
     case "access-keys":
       return (await import("./apis/access-keys.js")).runAccessKeys(rest, line);
+    case "time":
+      return (await import("./apis/time.js")).runTime(rest, line);
     case "tokens":
       return (await import("./apis/tokens.js")).runTokens(rest, line);
     case "backup":

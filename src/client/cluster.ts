@@ -71,6 +71,12 @@ export interface ShardHealth {
 export interface ClusterHealth {
   readonly status: Health;
   readonly summary: string;
+  /** Nodes of earlier releases leave this out. */
+  readonly problems?: readonly {
+    readonly status: Health;
+    readonly text: string;
+    readonly next_step: string;
+  }[];
   /** The node that has answered. */
   readonly node: string;
   readonly nodes_up: number;

@@ -57,6 +57,13 @@ export class ClusterLog {
     this.logOutage(groups, nowMs);
   }
 
+  /** The members that were logged as unreachable, and still are. */
+  get unreachableNodes(): readonly number[] {
+    return [...this.absent]
+      .filter(([node, { isLogged }]) => isLogged && !this.reaches(node))
+      .map(([node]) => node);
+  }
+
   private reaches(node: number): boolean {
     return node === this.options.self || this.options.isConnected(node);
   }

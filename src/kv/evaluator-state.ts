@@ -44,7 +44,7 @@ export class EvaluatorState {
   }
 
   get longWriteMs(): number | undefined {
-    return this.owner.busy ? this.owner.longWrites.session.nowMs : undefined;
+    return this.owner.busy ? this.owner.longWrites.session.stampMs : undefined;
   }
 
   get term(): number {

@@ -10,7 +10,7 @@
 // - A batch is proposed only in the term in which it was evaluated.
 // - When leadership is lost, the overlay is dropped. Every reply that was not released is in doubt (batches/doubt.ts).
 // - Too many bytes that are not applied cause congestion: adapters then stop reading commands.
-import { assert } from "../base/index";
+import { assert, timeInEra } from "../base/index";
 import type { ByteString, Clock, Scheduler } from "../base/index";
 import type { GroupHandle, GroupListener } from "../raft/host/index";
 import { MetaField, metaKey, notInMemory } from "../storage/index";
@@ -285,9 +285,9 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
       const { open } = this.overlay;
       // A view that shows this batch judges expiry at its time or later. So no later evaluation may judge at an earlier
       // time.
-      open.judgedMs = Math.max(open.judgedMs, session.nowMs);
+      open.judgedMs = Math.max(open.judgedMs, session.stampMs);
       open.isAwaited = true;
-      this.hlc.observe(session.nowMs, 0);
+      this.hlc.observe(session.stampMs, 0);
       this.batches.written();
       if (!this.available) return effectsNotProposed;
     }
@@ -371,9 +371,9 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     return this.finish();
   }
 
-  /** The clock value of the newest committed batch. No later leader judges expiry at an earlier time. */
+  /** The time of the newest committed batch. No later leader judges expiry at an earlier time. */
   get committedClockMs(): number {
-    return this.batches.committedClockMs;
+    return timeInEra(this.batches.committedClockMs);
   }
 
   /** Whether a committed batch has a clock at or above `time`. Then every later write of this group gets a later time, under any leader. */

@@ -43,7 +43,7 @@ export { KeyLock } from "./locks/key-locks";
 export { KeyLocks } from "./locks/key-locks";
 export type { LockRequest, LockedKey } from "./locks/key-locks";
 export { scanName } from "./rows/scan";
-export { FIRST_MOMENT, isLater, laterIfAny, laterMoment } from "./moments";
+export { FIRST_MOMENT, isLater, laterIfAny, laterMoment, nextMoment } from "./moments";
 export { OWNERSHIP_ROW, decodeOwnership, encodeOwnership, parseWithKeySets } from "./ownership/ownership-row";
 export type { Incoming, Outgoing, OwnershipRow } from "./ownership/ownership-row";
 export type { CommittedEntry } from "./key-events/key-changes";

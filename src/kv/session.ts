@@ -94,6 +94,8 @@ export interface SessionScope extends ReadScope {
 
 export class Session extends SessionReads<SessionScope> {
   private readonly hlc: HybridClock;
+  /** The group may enter the next era during a long write. */
+  private eraMs = 0;
   private batch: Batch;
   private markLength = 0;
   private markCount = 0;
@@ -120,6 +122,7 @@ export class Session extends SessionReads<SessionScope> {
   /** `nowMs` must not be before that of the last evaluation. With `mayHold`, the held value of the open batch stays held. */
   begin(committed: boolean, tier: ReadTier, nowMs: number, mayHold = false): void {
     this.beginReading(committed, tier, nowMs);
+    this.eraMs = this.hlc.eraMs;
     this.mayHold = mayHold;
     this.left = undefined;
     // The committed view writes nothing, so it has nothing to take back.
@@ -130,6 +133,11 @@ export class Session extends SessionReads<SessionScope> {
     this.hasTooLargeValue = false;
     this.expiredKeys = 0;
     if (this.announcements.length > 0) this.announcements.length = 0;
+  }
+
+  /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
+  get stampMs(): number {
+    return this.eraMs + this.nowMs;
   }
 
   private mark(): void {
@@ -470,7 +478,7 @@ export class Session extends SessionReads<SessionScope> {
    */
   fixTime(): void {
     assert(!this.committed, "only a latest view can fix the time");
-    this.hlc.observe(this.nowMs, 0);
+    this.hlc.observe(this.stampMs, 0);
     this.batch.required = true;
     this.wrote();
   }

@@ -10,7 +10,7 @@ import { TableStore } from "../adapters/dynamodb/store/index";
 import { OrderedStore } from "../adapters/grpc/ordered/index";
 import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../adapters/redis/index";
 import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
-import { MOVE_SERVICE, snapshotLog } from "../cluster/index";
+import { MOVE_SERVICE, snapshotLog, timeLog } from "../cluster/index";
 import { NodeHost } from "../raft/host/index";
 import { LeaderWaits, NodeReceipts, Operations, Receiver, plainRequest } from "../dispatch/index";
 import { assert } from "../base/index";
@@ -45,9 +45,12 @@ interface Dispatch {
 const SCRIPT_LOG_LEVELS = ["debug", "debug", "info", "warn"] as const;
 
 /** The node does nothing until `start`. Throws a BasaltError if the options cannot work. The storage then stays open. */
-export function assembleNode(options: NodeOptions): Node {
+export function assembleNode(machine: NodeOptions): Node {
   const above: Above = {};
-  const shards = newShards(newHost(options, above), options, above);
+  const host = newHost(machine, above);
+  // Only the host reads the machine's wall clock, which may jump.
+  const options = { ...machine, clock: host.time };
+  const shards = newShards(host, options, above);
   try {
     const settings = settingsOf(options.config);
     const monitor = newDiskMonitor(settings, options, above);
@@ -63,7 +66,7 @@ export function assembleNode(options: NodeOptions): Node {
     const operations = newOperations(shards, redis, dispatch.receiver, options);
     const ordered = newOrdered(shards, operations, options);
     const tables = newTables(shards, operations, options);
-    const access = newAccess(redis, operations, options);
+    const access = newAccess(redis, operations, shards.times, options);
     const parts = { shards, monitor, cluster, loneControl, redis, operations, ordered, tables, access };
     return (above.node = new Node(parts, options));
   } catch (error) {
@@ -83,6 +86,7 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
     transport: { send: (batch) => above.cluster?.send(batch) },
     beforeWaiting: () => above.redis?.flushSockets(),
     snapshotEvent: snapshotLog(logger),
+    timeEvent: timeLog(logger),
     diskRoom: {
       takesEntries: (group) => above.cluster?.space.takesEntries(group) ?? true,
       takesSnapshot: (node) => above.cluster?.space.takesSnapshot(node) ?? true,
@@ -156,7 +160,7 @@ function newDispatch(
 }
 
 function newCluster(
-  { host, groups, placement, foundedCount, catalog, offers, moves, reports, transactions }: NodeShards,
+  { host, groups, placement, foundedCount, catalog, offers, moves, reports, times, transactions }: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
   { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning, tracer }: NodeOptions,
   above: Above,
@@ -176,6 +180,8 @@ function newCluster(
     moves,
     moveBytes: tuning?.moves?.moveBytes,
     reports,
+    times,
+    troubles: () => above.node!.troubles,
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
     calls: () => multiKeyCallsOf(above.redis!),
     newLock: () => new AllKeysLock(above.redis!.coordinator!),
@@ -268,12 +274,12 @@ function newOrdered(
 }
 
 function newTables(
-  { groups, catalog }: NodeShards,
+  { groups, catalog, times: eras }: NodeShards,
   runner: Operations,
   { config, clock, scheduler, disk: { storage, level } }: NodeOptions,
 ): TableStore {
   return new TableStore({
-    ...{ runner, storage, level, clock, scheduler },
+    ...{ runner, storage, level, clock, scheduler, eras },
     catalog: () => catalog.routes.catalog,
     ledGroups: () => ledGroupsOf(groups),
     rowsPerSecond: config.sweepRate,

@@ -1,4 +1,5 @@
 // The tokens and the audit log of a node. Their rows lie in group 1, and operations reach them.
+import type { Eras } from "../base/index";
 import { AuditLog, Tokens, addSigningKey, readSigningKeys } from "../access/index";
 import type { RedisServer } from "../adapters/redis/index";
 import type { Operations } from "../dispatch/index";
@@ -9,7 +10,12 @@ export interface NodeAccess {
   readonly audit: AuditLog;
 }
 
-export function newAccess(redis: RedisServer, runner: Operations, options: NodeOptions): NodeAccess {
+export function newAccess(
+  redis: RedisServer,
+  runner: Operations,
+  eras: Eras,
+  options: NodeOptions,
+): NodeAccess {
   const { config, clock, scheduler, logger } = options;
   const { storage, level } = options.disk;
   const { evaluator: first, access } = redis;
@@ -26,6 +32,7 @@ export function newAccess(redis: RedisServer, runner: Operations, options: NodeO
   const audit = new AuditLog({
     ...shared,
     node: config.nodeId,
+    eras,
     leadsFirstGroup: () => first.available,
     retentionMs: config.auditRetention * 1000,
     scheduler,

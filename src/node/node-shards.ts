@@ -5,6 +5,7 @@ import { Level } from "../base/index";
 import {
   ClusterReports,
   GroupSites,
+  GroupTimes,
   JoinPoint,
   NodeMoves,
   RoutePlacement,
@@ -47,6 +48,7 @@ export class NodeShards {
   readonly moves: NodeMoves;
   /** What all nodes have reported, with the leader of each group. */
   readonly reports: ClusterReports;
+  readonly times: GroupTimes;
   /** The number of groups with which the cluster has begun. */
   readonly foundedCount: number;
   private readonly sites: GroupSites;
@@ -64,6 +66,12 @@ export class NodeShards {
     const { storage, start } = options.disk;
     const shared = { storage, clock, scheduler };
     this.reports = new ClusterReports(clock);
+    this.times = new GroupTimes({
+      ...shared,
+      logger,
+      level: options.disk.level,
+      groups: () => this.groups.all,
+    });
     const transactions = (this.transactions = new TransactionGroups({
       ...shared,
       node: config.nodeId,
@@ -85,6 +93,7 @@ export class NodeShards {
       deleted: () => this.follow(),
       leading: (group, term) => {
         if (group === this.first && !group.raft.isAlone) logger.info({ term }, "this node leads");
+        this.times.catchUp(group.evaluator);
         this.placement.leads(group);
         this.moves.leads(group.group, group.evaluator);
         elected();
@@ -166,6 +175,7 @@ export class NodeShards {
   startUpkeep(): void {
     this.groups.startSweepers();
     this.offers.start();
+    this.times.start();
     this.joinPoint?.start();
   }
 
@@ -173,6 +183,7 @@ export class NodeShards {
   halt(): void {
     this.isStopped = true;
     this.joinPoint?.stop();
+    this.times.stop();
   }
 
   /** From now on, no part uses the storage. */

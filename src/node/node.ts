@@ -10,13 +10,15 @@ import {
   foundShards,
   refuseIncompleteCheckpoint,
 } from "../cluster/index";
-import type { RedisPorts, TrafficSample } from "../cluster/index";
+import type { RedisPorts, TrafficSample, Trouble } from "../cluster/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
+import { CrashCount } from "./crash-count";
 import type { DiskSpaceMonitor } from "./disk-space-monitor";
 import type { NodeAccess } from "./node-access";
 import type { NodeOptions } from "./node-options";
 import type { NodeShards } from "./node-shards";
+import { troublesOf } from "./node-troubles";
 import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readiness";
 import { loadRedisTable, tellOfStoredSettings } from "./redis-config";
 
@@ -51,6 +53,7 @@ export class Node {
   storageFailure: Error | undefined;
   /** Resolves `failed`. */
   fail: (error: Error) => void = () => undefined;
+  private readonly crashes: CrashCount;
   private readonly loneControl: () => Cluster;
   private lone: Cluster | undefined;
   private ports: RedisPorts = { plain: undefined, tls: undefined };
@@ -72,6 +75,7 @@ export class Node {
     this.tables = tables;
     this.access = access;
     this.loneControl = loneControl;
+    this.crashes = new CrashCount(options.disk.storage, options.scheduler);
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
   }
@@ -80,6 +84,7 @@ export class Node {
   async start(): Promise<void> {
     const { shards, monitor, redis } = this;
     const { config, logger } = this.options;
+    this.crashes.start();
     if (this.isAlone) {
       const failure = await Promise.race([this.replay(), this.failed]);
       if (failure !== undefined) throw failure;
@@ -162,6 +167,11 @@ export class Node {
     );
   }
 
+  /** For the report of this node. Only its control plane asks. */
+  get troubles(): readonly Trouble[] {
+    return troublesOf(this.shards, (this.cluster ?? this.lone)!, this.crashes);
+  }
+
   /** Why clients should use another node; undefined if this one is ready. */
   whyNotReady(): string | undefined {
     const { first, placement, catalog } = this.shards;
@@ -175,6 +185,7 @@ export class Node {
     this.storageFailure = error;
     this.isStopping = true;
     (this.cluster ?? this.lone)?.halt();
+    this.crashes.halt();
     this.access.audit.stop();
     this.ordered.stop();
     this.tables.stop();
@@ -201,6 +212,7 @@ export class Node {
     await (cluster ?? this.lone)?.stop();
     // The end of this turn may still request rows. Storage must stay open until then; closing it drops the requests.
     await new Promise<void>((resolve) => scheduler.atTurnEnd("send", resolve));
+    this.crashes.clear();
     await disk.storage.close();
     if (this.storageFailure !== undefined) throw this.storageFailure;
   }

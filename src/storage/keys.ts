@@ -67,6 +67,7 @@ export const MetaField = {
   balancer: 0x30,
   failovers: 0x31,
   restore: 0x32,
+  eras: 0x33,
   shardFacts: 0x40,
   readOnlyGroups: 0x41,
 } as const;

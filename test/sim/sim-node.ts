@@ -117,9 +117,9 @@ export class SimProcess {
       redis: SIMULATED_PROCESS,
       tuning: {
         host: { compaction: { keepEntries: limits.keepEntries }, maxLogBytes: limits.maxLogBytes },
-        evaluator: () => ({
+        evaluator: (nodeTime) => ({
           ...evaluatorLimits(limits),
-          clock: new WorkingClock(clock, time, random.fork(), limits.slowSteps),
+          clock: new WorkingClock(nodeTime, time, random.fork(), limits.slowSteps),
         }),
         opened: (group) => this.watch(group, random.fork()),
         commands: (all) => [...all, STAGED_HASH].map((spec) => this.notes.observed(spec)),

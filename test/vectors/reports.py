@@ -23,14 +23,17 @@ def group(id, term, size, rows, leaderless, *replicas):
     return varints(id, term, size, rows, leaderless, len(replicas)) + b"".join(each[0] for each in replicas), value
 
 
-def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0):
-    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0), disk, free, busy, cores, multi, uptime, len(groups))
+def report(node, zone, short, stopping, disk, free, busy, cores, multi, uptime, *groups, router=0, troubles=()):
+    message = bytes([0x18, 1, len(zone)]) + zone.encode() + varints(node, short + 2 * stopping + 4 * (router > 0) + 8 * bool(troubles), disk, free, busy, cores, multi, uptime, len(groups))
     value = {"node": node, "zone": zone, "isShort": short, "isStopping": stopping, "diskBytes": disk, "freeBytes": free}
     value |= {"busyPercent": busy, "spareCores": cores, "multiKeyPercent": multi, "uptimeSeconds": uptime, "groups": [each[1] for each in groups]}
     message += b"".join(each[0] for each in groups)
     if router:
         message += varint(router)
         value["routerPort"] = router
+    if troubles:
+        message += varint(len(troubles)) + b"".join(varints(*each) for each in troubles)
+        value["troubles"] = [{"kind": kind, "value": number} for kind, number in troubles]
     return {"message": message.hex(), "report": value}
 
 
@@ -40,4 +43,5 @@ print(json.dumps([
            group(1, 7, 0, 0, 0, replica(300, True, True, 0)),
            group(4000, 2**33, 17 * 2**30, 250000, 730, replica(300, True, True, 0), replica(2, True, False, 61000), replica(9, False, True, 1000))),
     report(2, "b", False, False, 0, 0, 0, 0, 0, 5, router=8080),
+    report(3, "", False, False, 0, 0, 0, 0, 0, 5, router=8080, troubles=[(1, 31536000), (4, 1)]),
 ], indent=2))

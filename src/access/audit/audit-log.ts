@@ -2,8 +2,8 @@
 //
 // A change is sent at once. Refusals and logins come from anybody, so they are collected for a second, equal ones share an entry, and beyond a
 // budget they are only counted.
-import { Level } from "../../base/index";
-import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
+import { Level, ONE_ERA } from "../../base/index";
+import type { Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
 import { outcomeOf } from "../../dispatch/index";
 import type { Operation, OperationRunner } from "../../dispatch/index";
 import type { Logger } from "../../observability/index";
@@ -37,6 +37,7 @@ export interface AuditLogOptions {
   readonly level: Pick<ClusterLevel, "current">;
   readonly leadsFirstGroup: () => boolean;
   readonly retentionMs: number;
+  readonly eras?: Eras;
   readonly limits?: Readonly<Record<Lane, number>>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -70,7 +71,9 @@ export class AuditLog {
   private isStopped = false;
 
   constructor(private readonly options: AuditLogOptions) {
-    options.runner.register((this.append = appendOperation(options.limits ?? LANE_LIMITS)));
+    options.runner.register(
+      (this.append = appendOperation(options.limits ?? LANE_LIMITS, options.eras ?? ONE_ERA)),
+    );
     options.runner.register(readAuditPage);
   }
 

@@ -1,6 +1,6 @@
 // The audit log as rows of group 1. It has several lanes, each with a limit of its own. So a flood in one cannot push out the entries of another.
 import { bytesOf, prefixEnd } from "../../base/index";
-import type { ByteString } from "../../base/index";
+import type { ByteString, Eras } from "../../base/index";
 import { jsonCodec } from "../../dispatch/index";
 import type { Operation, Rows } from "../../dispatch/index";
 import { loaded } from "../../kv/index";
@@ -74,7 +74,10 @@ export interface Appended {
 }
 
 /** Also deletes a page of entries that are too old or too many. Its output says whether more are to be deleted. */
-export function appendOperation(limits: Readonly<Record<Lane, number>>): Operation<Appended, boolean> {
+export function appendOperation(
+  limits: Readonly<Record<Lane, number>>,
+  eras: Eras,
+): Operation<Appended, boolean> {
   return {
     name: "access.appendAudit",
     // The log is bounded, and a shortage of space must not hide changes.
@@ -87,7 +90,7 @@ export function appendOperation(limits: Readonly<Record<Lane, number>>): Operati
       let hasMore = false;
       for (const lane of LANES) {
         const room = limits[lane] - entries.filter(([each]) => each === lane).length;
-        if (yield* trim(rows, head, lane, room, idAt(rows.nowMs - retentionMs))) hasMore = true;
+        if (yield* trim(rows, head, lane, room, idAt(eras.stampAt(rows.nowMs - retentionMs)))) hasMore = true;
       }
       for (const [lane, entry] of entries) {
         const { versionMs, versionCounter } = rows.newVersion();

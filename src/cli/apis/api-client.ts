@@ -41,6 +41,14 @@ export class ApiClient {
     this.authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
   }
 
+  /** Returns a field of the manager's reply. Throws BasaltError REFUSED or UNREACHABLE. */
+  async askManager(path: string, body: object, field: string): Promise<unknown> {
+    const { status, reply } = await this.post(path, {}, body);
+    const { [field]: value, error } = reply as Record<string, unknown> & { error?: { message?: string } };
+    if (status === 200 && value !== undefined) return value;
+    throw new BasaltError("REFUSED", error?.message ?? `${this.url.origin} is no manager. Check --endpoint.`);
+  }
+
   /** Turns to TLS if the port asks for it. Throws BasaltError UNREACHABLE. */
   async post(path: string, headers: Readonly<Record<string, string>>, body: object): Promise<Answer> {
     const answer = await this.send(path, headers, body);

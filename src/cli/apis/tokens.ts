@@ -1,5 +1,4 @@
 // `basalt tokens`: replaces the key that signs the tokens of the HTTP APIs.
-import { BasaltError } from "../../base/index";
 import { tokenOptions } from "../../config/index";
 import { ApiClient } from "./api-client";
 import type { Action, ClusterCommandLine } from "../cluster-command";
@@ -11,14 +10,8 @@ function rotation(revoke: boolean, meaning: string, effect: string): Action<ApiC
     arguments: [],
     meaning,
     async run(client, _given, print) {
-      const { status, reply } = await client.post("/api/v1/auth/rotate-keys", {}, { revoke });
-      const { key_id, error } = reply as { key_id?: string; error?: { message?: string } };
-      if (status !== 200 || key_id === undefined)
-        throw new BasaltError(
-          "REFUSED",
-          error?.message ?? `${client.url.origin} is no manager. Check --endpoint.`,
-        );
-      print(`Key ${key_id} signs all new tokens. ${effect}\n`);
+      const id = String(await client.askManager("/api/v1/auth/rotate-keys", { revoke }, "key_id"));
+      print(`Key ${id} signs all new tokens. ${effect}\n`);
       return true;
     },
   };

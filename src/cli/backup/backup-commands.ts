@@ -1,5 +1,5 @@
 // `basalt backup` and `basalt restore`: their arguments, help and output.
-import { BasaltError } from "../../base/index";
+import { BasaltError, timeInEra } from "../../base/index";
 import { clusterOptions, loadOptions, optionsHelp, readTlsFiles } from "../../config/index";
 import { AdminClient } from "../../peers/index";
 import { separateArguments } from "../arguments";
@@ -65,7 +65,7 @@ export function runRestore(words: readonly string[], line: Line): Promise<number
 }
 
 function describe(manifest: Manifest): string {
-  return `the data of ${timeText(manifest.clockMs)} (${size(bytesOf(manifest))}, ${shardsText(manifest.shards.length)})`;
+  return `the data of ${timeText(timeInEra(manifest.clockMs))} (${size(bytesOf(manifest))}, ${shardsText(manifest.shards.length)})`;
 }
 
 function shardsText(count: number): string {

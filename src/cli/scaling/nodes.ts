@@ -24,11 +24,16 @@ const ACTIONS: Readonly<Record<string, Action<BalancerClient>>> = {
   },
   health: {
     arguments: [],
-    meaning: "show each shard's health and nodes, and the latest failovers",
+    meaning: "show problems and their next steps, each shard's health, and the latest failovers",
     async run(client, _given, print) {
       const health = await client.ask("getHealth", {});
       print(client.shown(health, healthText));
-      return health.shards.every((shard) => shard.health !== "unhealthy");
+      // A node of an earlier release lists no problems.
+      const states = [
+        ...health.shards.map((shard) => shard.health),
+        ...health.problems.map(({ state }) => state),
+      ];
+      return !states.includes("unhealthy");
     },
   },
   drain: {
@@ -121,7 +126,7 @@ function stateText({ state, silentMs, drain, isShort }: NodeMessage): string {
   return parts.filter((part) => part !== "").join(", ");
 }
 
-function healthText({ shards, failovers }: HealthList): string {
+function healthText({ shards, failovers, problems }: HealthList): string {
   const counts = (["healthy", "degraded", "unhealthy"] as const).map(
     (state) => `${count(shards.filter(({ health }) => health === state).length)} ${state}`,
   );
@@ -142,7 +147,10 @@ function healthText({ shards, failovers }: HealthList): string {
     rows.length === 0
       ? ""
       : `\n${tableText([["shard", "leader", "nodes", "size", "rows/s", "health"], ...rows])}`;
-  return `Shards: ${counts.join(", ")}.\n${table}\n${failoversText(failovers)}`;
+  const steps = problems.map(
+    ({ state, text, nextStep }) => `${state.toUpperCase()}: ${text}.\n  ${nextStep}\n\n`,
+  );
+  return `${steps.join("")}Shards: ${counts.join(", ")}.\n${table}\n${failoversText(failovers)}`;
 }
 
 function failoversText(failovers: HealthList["failovers"]): string {
@@ -163,7 +171,7 @@ export function runNodes(words: readonly string[], line: ClusterCommandLine): Pr
       actions: ACTIONS,
       introduction:
         "Shows the nodes of a running cluster, and empties a node before it is removed. Any node will do.",
-      failures: ", or if `health` found an unhealthy shard",
+      failures: ", or if `health` found that clients can be refused",
       target: (client, { address }, switches) => new BalancerClient(client, address, switches),
     },
     words,

@@ -1,5 +1,6 @@
 // The backups and restores of one node: it answers `basalt backup` and `basalt restore`, and other nodes' requests to its leaders.
-import { BasaltError, Level } from "../../base/index";
+import type { Moment } from "../../kv/index";
+import { BasaltError, ERA_MS, LAST_ERA, Level, eraOf } from "../../base/index";
 import type { ByteString, ClusterLevel } from "../../base/index";
 import { isLater } from "../../kv/index";
 import type { Answer, BackupMethods, BackupService, ChunkMessage } from "../../peers/index";
@@ -206,7 +207,23 @@ export class Backups implements BackupService {
     )
       return refused("INVALID_ARGUMENT", "A time of the backup is out of range.");
     const texts = facts.map((each) => Buffer.from(each).toString("latin1"));
-    return this.steps.finish({ move, attempt }, { ms: clockMs, counter: clockCounter }, texts, tables);
+    const clock = this.restoredClock({ ms: clockMs, counter: clockCounter });
+    return "refusal" in clock ? clock : this.steps.finish({ move, attempt }, clock, texts, tables);
+  }
+
+  /** A time that is far ahead would stop expiry here, too. So the restored data begins the next era. */
+  private restoredClock(given: Moment): Moment | Refused {
+    const { evaluator, level } = this.options;
+    const isAhead = evaluator.hlc.wouldLeap(given.ms);
+    const era = eraOf(given.ms) + (isAhead ? 1 : 0);
+    if (era > LAST_ERA || (era > 0 && !level.use(Level.eras)))
+      return refused(
+        "FAILED_PRECONDITION",
+        "The time of the backup is far ahead of this cluster's. Check the clocks, and run: basalt upgrade finish",
+      );
+    // All other groups follow the era of group 1.
+    if (evaluator.available) evaluator.hlc.observe(era * ERA_MS, 0);
+    return isAhead ? { ms: era * ERA_MS, counter: 0 } : given;
   }
 
   /** Leaders trust the chunks of other nodes. So those from outside are checked here. */

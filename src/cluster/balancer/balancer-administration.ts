@@ -12,6 +12,7 @@ import type {
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { FailoverHistory } from "../health/failover-history";
+import { problemsOf } from "../health/problems";
 import type { Balancer } from "./balancer";
 import { isEmptied } from "./balancer-log";
 import type { BalancerSettings, Settings } from "./balancer-settings";
@@ -47,12 +48,19 @@ export class BalancerAdministration implements BalancerCalls {
   getHealth(): Answer<HealthList> {
     if (this.isTooOld) return TOO_OLD;
     const { survey, history } = this.options;
-    const shards = survey
-      .picture()
-      .shards.map(({ shard, health, whyNotHealthy, leader, replicas, bytes, rowsPerSecond }) => {
-        return { shard, health, reason: whyNotHealthy, leader, replicas, bytes, rowsPerSecond };
-      });
-    return { value: { shards, failovers: history.list() } };
+    const picture = survey.picture();
+    const shards = picture.shards.map(({ shard, shownHealth, leader, replicas, bytes, rowsPerSecond }) => {
+      return {
+        shard,
+        health: shownHealth.state,
+        reason: shownHealth.reason,
+        leader,
+        replicas,
+        bytes,
+        rowsPerSecond,
+      };
+    });
+    return { value: { shards, failovers: history.list(), problems: problemsOf(picture) } };
   }
 
   async drainNode({

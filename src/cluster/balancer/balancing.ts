@@ -18,7 +18,7 @@ import { BalancerSettings } from "./balancer-settings";
 import { Handovers } from "./handovers";
 import { RecentSteps } from "./recent-steps";
 import { Survey } from "./survey";
-import type { Surveyed } from "./survey";
+import type { SurveyOptions, Surveyed } from "./survey";
 
 /** For simulators. */
 export interface BalancerTuning {
@@ -34,6 +34,7 @@ export interface BalancingOptions {
   readonly replicas: readonly Replica[];
   readonly reports: ClusterReports;
   readonly level: ClusterLevel;
+  readonly readOnly: SurveyOptions["readOnly"];
   readonly storage: Pick<Storage, "get" | "readMetadata">;
   /** Whether another node is connected, has disk space, and stays. */
   readonly mayLead: (node: number) => boolean;

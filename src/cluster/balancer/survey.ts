@@ -1,9 +1,13 @@
 // Draws the planner's picture from the catalog, the reports, and what the balancer has done lately. Every node can do so.
 import type { Clock } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
+import { shownHealthOf } from "../health/problems";
+import type { JudgedNode, JudgedShard, Refusal } from "../health/problems";
 import { MAX_LAG_MS, healthOf } from "../health/shard-health";
+import type { ShardHealth } from "../health/shard-health";
+import { TroubleKind } from "../health/troubles";
 import { SILENT_MS } from "../reports/cluster-reports";
-import type { ClusterReports } from "../reports/cluster-reports";
+import type { ClusterReports, ReportedGroup } from "../reports/cluster-reports";
 import type { BalancedCluster, Member, Roster, ShardLayout } from "./balanced-cluster";
 import type { BalancerSettings, Settings } from "./balancer-settings";
 import type { NodePicture, Picture, ShardPicture } from "./planner/picture";
@@ -14,19 +18,21 @@ export interface SurveyOptions {
   readonly reports: ClusterReports;
   readonly settings: Pick<BalancerSettings, "read">;
   readonly recent: RecentSteps;
+  readonly readOnly: { has(shard: number): boolean };
   readonly replaceAfterMs: number;
   readonly splitBytes: number;
   readonly clock: Clock;
 }
 
-export interface SurveyedNode extends NodePicture, Member {
+export interface SurveyedNode extends NodePicture, Member, Pick<JudgedNode, "troubles"> {
   /** 0 while it is up. */
   readonly silentMs: number;
   readonly latestBusyPercent: number;
 }
 
-export interface SurveyedShard extends ShardPicture {
-  readonly whyNotHealthy: string;
+export interface SurveyedShard extends ShardPicture, Pick<JudgedShard, "refusal"> {
+  /** For operators. `health` concerns only the copies, which the balancer can mend. */
+  readonly shownHealth: ShardHealth;
   /** The nodes that have a replica at the moment. */
   readonly members: readonly number[];
 }
@@ -123,6 +129,7 @@ export class Survey {
       isDraining: member.isLeaving || isDrained,
       isUnsteady: report === undefined || report.isStopping || report.uptimeSeconds < STEADY_SECONDS,
       isShort: report?.isShort ?? false,
+      troubles: report?.troubles ?? [],
       diskBytes: report?.diskBytes ?? 0,
       freeBytes: report?.freeBytes ?? 0,
       busyPercent: watched?.busyPercent ?? 0,
@@ -141,6 +148,7 @@ export class Survey {
       (id) => reported !== undefined && !voters.some(({ node }) => node === id),
     );
     const health = healthOf(reported, shard === FIRST_GROUP ? replicas.length : (copies ?? replicas.length));
+    const refusal = reported && this.refusalOf(reported, layout);
     return {
       shard,
       replicas,
@@ -148,7 +156,8 @@ export class Survey {
       isChanging: layout.isChanging || arriving.length > 0 || voters.length > replicas.length,
       leader: recent.comingLeader(shard, reported?.term ?? 0) ?? reported?.leader ?? 0,
       health: health.state,
-      whyNotHealthy: health.reason,
+      refusal,
+      shownHealth: shownHealthOf(health, refusal),
       members: reported?.replicas.map(({ node }) => node) ?? replicas,
       current: voters
         .filter(({ isAnswering, lagMs }) => isAnswering && lagMs <= MAX_LAG_MS)
@@ -165,5 +174,21 @@ export class Survey {
       isLeaderResting: recent.isLeaderResting(shard, reported?.term ?? 0),
       areKeysResting: layout.isInJob || recent.isRestingSince(layout.jobEndedMs),
     };
+  }
+
+  private refusalOf(
+    { group, leader, replicas }: ReportedGroup,
+    { slots, hasKeys }: ShardLayout,
+  ): Refusal | undefined {
+    const { reports, readOnly } = this.options;
+    const troubles = reports.nodes.get(leader)?.troubles ?? [];
+    if (troubles.some(({ kind, value }) => kind === TroubleKind.timeAhead && value === group))
+      return "timeAhead";
+    if (readOnly.has(group)) return "readOnly";
+    const isShort = (node: number): boolean => reports.nodes.get(node)?.isShort === true;
+    const voters = replicas.filter(({ isVoter }) => isVoter);
+    if (!voters.some(({ node }) => isShort(node)) || (slots === 0 && !hasKeys)) return undefined;
+    const roomy = voters.filter(({ node, isAnswering }) => isAnswering && !isShort(node));
+    return 2 * roomy.length <= voters.length ? "noSpace" : undefined;
   }
 }

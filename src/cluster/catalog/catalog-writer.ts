@@ -2,7 +2,7 @@
 // changed since.
 import type { Evaluator } from "../../kv/index";
 import { effectsNotProposed, effectsTooLarge, notReady } from "../../kv/index";
-import { assert } from "../../base/index";
+import { assert, timeInEra } from "../../base/index";
 import { FIRST_CATALOG } from "../../routing/index";
 import type { Catalog, CatalogChange, RouteEngine, Timestamp } from "../../routing/index";
 import { HEAD_KEY, changeKey, encodeChange, rowsOfCatalog, rowsOfChange, versionOf } from "./catalog-rows";
@@ -75,7 +75,7 @@ export class CatalogWriter {
     if (typeof change === "string") return refuse(change);
 
     const rows = rowsOfChange(change);
-    const facts = this.keepsFacts() ? factsOfChange(engine.catalog, change, versionMs) : [];
+    const facts = this.keepsFacts() ? factsOfChange(engine.catalog, change, timeInEra(versionMs)) : [];
     // The first catalog is not stored until it changes.
     for (const [key, value] of [...(head === null ? rowsOfCatalog(FIRST_CATALOG) : []), ...rows, ...facts]) {
       if (value === undefined) session.delete(key);

@@ -12,6 +12,7 @@ import type { JobRequest } from "../jobs/job";
 import type { JobAdministration, ManagedJob } from "../jobs/job-administration";
 import { Tenure } from "../moves/tenure";
 import type { Replica } from "../shards/shard-groups";
+import type { GroupTimes } from "../time/group-times";
 import type { KeyCount, KeyCounts } from "./key-counts";
 import { LEADER_CHANGED, ShardChanges } from "./shard-changes";
 import type { NewShard, ShardChangesOptions } from "./shard-changes";
@@ -31,6 +32,7 @@ export interface ControlHandlersOptions extends ShardChangesOptions {
   readonly resharding: JobAdministration;
   readonly access: () => UserKeeper;
   readonly traffic: () => readonly TrafficSample[];
+  readonly times: Pick<GroupTimes, "reset">;
   readonly level: ClusterLevel;
 }
 
@@ -71,6 +73,7 @@ export function controlHandlers(options: ControlHandlersOptions, keyCounts: KeyC
     drainNode: (request: { node: number; undo: boolean }) => changed(balancer.drainNode(request)),
     setBalancer: (isOn: boolean) => changed(balancer.setBalancer({ isOn })),
     setRepairs: (areOn: boolean) => changed(balancer.setRepairs(areOn)),
+    resetTime: (_: null) => changed(options.times.reset()),
     changeUser: (change: UserChange) => changed(storeUser(options, change)),
     listJobs: (_: null): readonly ManagedJob[] => jobs.list().map((each) => resharding.describe(each)),
     getBalancer: (_: null) => balancer.getBalancer(),

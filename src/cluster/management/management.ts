@@ -66,6 +66,7 @@ const NO_ANSWER = refused("UNKNOWN", "The leader has not answered. The request m
 const CHANGE_MS = 30_000;
 const READ_MS = 1000;
 const CATCH_UP_MS = 2000;
+const RESET_MS = 10_000;
 
 export class Management {
   readonly calls: ControlCalls<Handlers>;
@@ -127,6 +128,27 @@ export class Management {
     const { answer, index } = reached.output;
     if (!("refusal" in answer)) await spread(index);
     return answer;
+  }
+
+  /** Returns the shards whose time was far ahead. If there are none, nothing changes. */
+  async resetTime(): Promise<Managed<readonly number[]>> {
+    const { balancing, level, scheduler } = this.options;
+    const ahead = (): number[] =>
+      (balancing.picture()?.shards ?? [])
+        .filter(({ refusal }) => refusal === "timeAhead")
+        .map(({ shard }) => shard);
+    const state = await this.state();
+    if (state === "noLeader" || "refusal" in state) return state;
+    // Leaders report once a second.
+    if (!(await eventually(scheduler, CATCH_UP_MS, () => ahead().length > 0))) return { value: [] };
+    if (!level.use(Level.eras)) return BELOW_LEVEL;
+    const shards = ahead();
+    const answer = await this.change("resetTime", null);
+    if (answer === "noLeader" || "refusal" in answer) return answer;
+    const isOver = await eventually(scheduler, RESET_MS, () => ahead().length === 0);
+    return isOver
+      ? { value: shards }
+      : refused("UNKNOWN", "Some shards have not followed the reset yet. Look at the cluster's health.");
   }
 
   /** Answers when this node has heard from the new leader. */

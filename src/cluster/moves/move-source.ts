@@ -115,6 +115,9 @@ class Driver {
 
   async run(): Promise<void> {
     const { tenure, logger, group, statistics } = this.scope;
+    // The target would have to take this time, and would lose its keys that expire.
+    if (tenure.evaluator.hlc.isFarAhead)
+      await this.abort(`the time of shard ${group} is far ahead. See: basalt help time`);
     for (let mismatches = 0; this.isSending;) {
       if ((await tenure.settle(this.copy())) === false) {
         statistics.mismatchesTotal++;

@@ -1,5 +1,6 @@
 // The message in which a node reports on itself and on the groups that it leads. README.md in this folder has the layout.
 import { ByteReader, putVarint, varintLength } from "../../base/index";
+import type { Trouble } from "../health/troubles";
 
 const KIND = 0x18;
 const FORMAT = 1;
@@ -8,6 +9,7 @@ enum NodeFlag {
   isShort = 1,
   isStopping = 2,
   hasRouter = 4,
+  hasTroubles = 8,
 }
 
 enum ReplicaFlag {
@@ -58,12 +60,16 @@ export interface NodeReport {
   readonly groups: readonly LedGroup[];
   /** Absent or 0 if it is closed. */
   readonly routerPort?: number;
+  /** Absent or empty if there are none. */
+  readonly troubles?: readonly Trouble[];
 }
 
 export function encodeReport(report: NodeReport): Buffer {
   const { node, diskBytes, freeBytes, busyPercent, spareCores, multiKeyPercent, uptimeSeconds, groups } =
     report;
+  const { troubles = [] } = report;
   const flags =
+    (troubles.length > 0 ? NodeFlag.hasTroubles : 0) |
     (report.isShort ? NodeFlag.isShort : 0) |
     (report.isStopping ? NodeFlag.isStopping : 0) |
     (report.routerPort ? NodeFlag.hasRouter : 0);
@@ -90,6 +96,8 @@ export function encodeReport(report: NodeReport): Buffer {
     }
   }
   if (report.routerPort) numbers.push(report.routerPort);
+  if (troubles.length > 0)
+    numbers.push(troubles.length, ...troubles.flatMap(({ kind, value }) => [kind, value]));
   const message = Buffer.alloc(numbers.reduce((sum, number) => sum + varintLength(number), 3 + zone.length));
   message.set([KIND, FORMAT, zone.length, ...zone]);
   numbers.reduce((at, number) => putVarint(message, at, number), 3 + zone.length);
@@ -120,6 +128,7 @@ export function decodeReport(message: Buffer): NodeReport | undefined {
     uptimeSeconds: reader.varint(),
     groups: listOf(reader, readGroup),
     ...((flags & NodeFlag.hasRouter) !== 0 && { routerPort: reader.varint() }),
+    ...((flags & NodeFlag.hasTroubles) !== 0 && { troubles: listOf(reader, readTrouble) }),
   };
   return reader.failed ? undefined : report;
 }
@@ -144,6 +153,10 @@ function readReplica(reader: ByteReader): ReplicaReport {
     isAnswering: (flags & ReplicaFlag.isAnswering) !== 0,
     lagMs: reader.varint(),
   };
+}
+
+function readTrouble(reader: ByteReader): Trouble {
+  return { kind: reader.varint(), value: reader.varint() };
 }
 
 function listOf<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {

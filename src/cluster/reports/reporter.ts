@@ -1,6 +1,7 @@
 // Broadcasts this node's report every second, and right after it has won an election.
 import { Level } from "../../base/index";
 import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
+import type { Trouble } from "../health/troubles";
 import type { ClusterReports } from "./cluster-reports";
 import { GroupMeter } from "./group-meter";
 import type { MeterOptions, MeteredGroup } from "./group-meter";
@@ -25,6 +26,7 @@ export interface ReporterOptions extends MeterOptions {
   readonly processor: Processor;
   /** Counts of Redis commands, which only grow until a client resets them. */
   readonly calls: () => { readonly all: number; readonly multiKey: number };
+  readonly troubles: () => readonly Trouble[];
   readonly reports: ClusterReports;
   readonly level: Pick<ClusterLevel, "current">;
   /** Sends a message to the other nodes. */
@@ -139,6 +141,7 @@ export class Reporter {
       uptimeSeconds: Math.floor((clock.monotonicMs() - this.startedMs) / 1000),
       groups: [...this.meters.values()].map((meter) => meter.report()),
       routerPort: this.routerPort,
+      troubles: this.options.troubles(),
     };
     reports.add(report);
     tell(encodeReport(report));

@@ -42,7 +42,8 @@ export interface ShardGroupsOptions {
   /** Whether clients are paused. */
   readonly isHeld: () => boolean;
   /** Other limits and another clock for an evaluator. Called for each group. */
-  readonly evaluatorOptions?: (() => Partial<EvaluatorLimits & { readonly clock: Clock }>) | undefined;
+  readonly evaluatorOptions?:
+    ((clock: Clock) => Partial<EvaluatorLimits & { readonly clock: Clock }>) | undefined;
   /** Hears of each group, before any client can use it. */
   readonly opened: (group: OpenGroup) => void;
   /** This node has given up its replica of a group that still exists. */
@@ -210,7 +211,7 @@ export class ShardGroups {
     const raft = host.openGroup(id, voters, isRestoring, generation);
     const { open, options } = this;
     const shared = { storage, clock, scheduler, memory, statistics, lingerMs: LINGER_MS };
-    const evaluator = new Evaluator(raft, { ...shared, ...options.evaluatorOptions?.() });
+    const evaluator = new Evaluator(raft, { ...shared, ...options.evaluatorOptions?.(clock) });
     const leading = new Promise<void>((resolve) => {
       evaluator.onLeading = (term) => {
         options.leading(replica, term);

@@ -137,7 +137,8 @@ export class LocalRun<In, Out> implements Run {
       this.end({ kind: "spansGroups" });
     } else if (rows.unclosed !== undefined) {
       evaluator.abandon();
-      if (evaluator.busy) evaluator.whenIdle(this.start);
+      if (evaluator.hlc.wouldLeap(rows.unclosed.ms)) this.refuse("noLeader");
+      else if (evaluator.busy) evaluator.whenIdle(this.start);
       else this.afterCommit(evaluator.closeTime(rows.unclosed), this.start);
     } else if (value === notReady || session.awaitedLock !== undefined) {
       if (session.awaitedLock === undefined) this.loads++;

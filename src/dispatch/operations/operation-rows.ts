@@ -27,7 +27,7 @@ import {
 } from "../../storage/index";
 import type { Rows } from "./operation";
 
-/** A client may read at a time that is this far ahead of the leader's wall clock. */
+/** A client may read at a time that is this far ahead of the leader's time. */
 const MAX_AHEAD_MS = 1000;
 
 /** Where an operation is evaluated. */
@@ -62,6 +62,10 @@ export class OperationRows implements Rows {
 
   get nowMs(): number {
     return this.session.nowMs;
+  }
+
+  get stampMs(): number {
+    return this.session.stampMs;
   }
 
   get clock(): Moment {
@@ -134,7 +138,8 @@ export class OperationRows implements Rows {
   }
 
   isFuture(time: Moment): boolean {
-    return isLater(time, this.clock) && time.ms > this.place.evaluator.clock.wallMs() + MAX_AHEAD_MS;
+    const { clock, hlc } = this.place.evaluator;
+    return isLater(time, this.clock) && time.ms > hlc.eraMs + clock.wallMs() + MAX_AHEAD_MS;
   }
 
   *closeTime(time: Moment): Steps {

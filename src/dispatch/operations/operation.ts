@@ -10,7 +10,7 @@ export type Target = { readonly row: ByteString } | { readonly group: number } |
  * An operation sees plain rows (storage/plain-rows.ts). Locks and owners are checked on every access. It also sees its group's copy of the
  * rows that describe tables. To change those, it needs the target "allGroups".
  */
-export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "newVersion"> {
+export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "stampMs" | "newVersion"> {
   /** A page of this group's rows, without those that it is receiving or has released. Only for an operation of one group. */
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
   /** Whether a `scan` of this range would wait for a transaction. */
@@ -30,7 +30,7 @@ export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" |
   readonly ownedKeys: KeySet | undefined;
   /** The group's clock. It is not below the time of any write that the group has acknowledged. */
   readonly clock: Moment;
-  /** Whether a client's time is above the group's clock, and more than a second ahead of the wall clock. */
+  /** Whether a client's time is above the group's clock, and more than a second ahead of the node's time. */
   isFuture(time: Moment): boolean;
   /**
    * Makes sure that the group never gives a write this time or an earlier one. After it, a `read` waits only for transactions that may

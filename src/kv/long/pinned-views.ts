@@ -1,5 +1,6 @@
 // Gives pinned views of a group's data: those of the leader, which show everything that was evaluated before, and those of
 // any node, which show what it has applied.
+import { timeInEra } from "../../base/index";
 import type { Awaiting } from "../batches/awaiting";
 import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
@@ -21,10 +22,10 @@ export interface ViewScope {
   readonly appliedIndex: number;
   readonly available: boolean;
   readonly isCurrent: boolean;
-  /** The time at which the long write under way judges expiry. Undefined if there is none. */
+  /** The time at which the long write under way judges expiry, with its era. Undefined if there is none. */
   readonly longWriteMs: number | undefined;
   confirm(resume: (confirmed: boolean) => void): void;
-  /** The latest time at which the batches up to a log index judged expiry. */
+  /** The latest time at which the batches up to a log index judged expiry, with its era. */
   judgedMsUpTo(index: number): number;
 }
 
@@ -62,8 +63,8 @@ export class PinnedViews {
     // the view omits as expired has expired for all later commands, too, and the time can still be logged when the read
     // ends. A long write under way judges at the time when it began, so the view uses that time. If the view shows
     // batches that judged later, it judges at their time. kv/README.md has an example.
-    const nowMs = longWriteMs ?? hlc.nowMs();
-    hlc.observe(nowMs, 0);
+    const stampMs = longWriteMs ?? hlc.read().ms;
+    hlc.observe(stampMs, 0);
     let { isCurrent } = scope;
     const run = (available: boolean): void => {
       if (!available) return ready(undefined);
@@ -71,7 +72,7 @@ export class PinnedViews {
         isCurrent = true;
         return scope.confirm((confirmed) => run(confirmed && scope.available));
       }
-      const judgedMs = (index: number): number => Math.max(nowMs, scope.judgedMsUpTo(index));
+      const judgedMs = (index: number): number => timeInEra(Math.max(stampMs, scope.judgedMsUpTo(index)));
       const view = new PinnedView(scope.storage, scope.group, judgedMs, this.ownership);
       const again = (): void => this.pin(ready);
       if (locks.agreesWithView(view.nowMs, scope.overlay.appliedSequence, again)) ready(view);

@@ -72,8 +72,8 @@ type Given =
 export interface ClusterOptions
   extends
     Omit<ClusterNetworkOptions, Given>,
-    Pick<ReporterOptions, "processor" | "calls">,
-    Pick<ManagementOptions, "readOnly" | "access" | "traffic" | "spread"> {
+    Pick<ReporterOptions, "processor" | "calls" | "troubles">,
+    Pick<ManagementOptions, "readOnly" | "access" | "traffic" | "spread" | "times"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly newLock: () => AllKeysLock;
   readonly isReadableRow: (key: ByteString, value: ByteString) => boolean;
@@ -321,6 +321,11 @@ export class Cluster implements PeerTransport, ClusterBus {
 
   get links(): Links {
     return this.network.links;
+  }
+
+  /** The members to which this node has had no connection for a while. */
+  get unreachableNodes(): readonly number[] {
+    return this.log.unreachableNodes;
   }
 
   /** Age of the oldest entry behind `syncedIndex`, in seconds. */

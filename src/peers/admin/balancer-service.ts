@@ -40,6 +40,11 @@ export interface HealthList {
   readonly failovers: readonly Readonly<
     Record<"atMs" | "shard" | "term" | "from" | "to" | "leaderlessMs", number>
   >[];
+  readonly problems: readonly {
+    readonly state: "degraded" | "unhealthy";
+    readonly text: string;
+    readonly nextStep: string;
+  }[];
 }
 
 export interface BalancerStatus {

@@ -5,7 +5,8 @@ import type { Entry, Message, NodeId, RaftStatus, RandomSource, Snapshot } from 
 import type { CompactionLimits } from "./log/compaction";
 import type { StoredConfiguration } from "./configuration-record";
 import type { LogWriter } from "./log/log-work";
-import type { PeerClocks } from "./messages/peer-clocks";
+import type { NodeTime } from "./time/node-time";
+import type { PeerClocks } from "./time/peer-clocks";
 import type { NodePulses } from "./pulses/node-pulses";
 import type { SnapshotObserver } from "./snapshots/snapshot-events";
 import type { SendBudget, SnapshotLimits } from "./snapshots/snapshot-limits";
@@ -126,6 +127,7 @@ export interface GroupSurroundings {
   readonly storage: Storage;
   readonly clock: Clock;
   readonly clocks: PeerClocks;
+  readonly time: Pick<NodeTime, "isConfirmed">;
   readonly random: RandomSource;
   readonly timing: GroupTiming;
   readonly tickMs: number;

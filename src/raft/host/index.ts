@@ -7,6 +7,7 @@ export type { CompactionLimits } from "./log/compaction";
 export type { SnapshotEvent, SnapshotStatistics } from "./snapshots/snapshot-events";
 export type { SnapshotLimits } from "./snapshots/snapshot-limits";
 export type { SnapshotMessage, SnapshotMessageKind } from "./snapshots/snapshot-message";
+export type { TimeEvent } from "./time/timekeeper";
 export type { ConfChangeOutcome } from "./configuration-change";
 export type { GroupMessage, Lane, PeerBatch, PeerTransport } from "./messages/transport";
 export { decodeClusterRecord, encodeClusterRecord } from "./identity/cluster-record";

@@ -17,7 +17,6 @@ import type { DiskRoom, GroupSurroundings, GroupTiming, WorkingGroup } from "./g
 import { GroupWork } from "./group-work";
 import { LogBatches } from "./log/log-batches";
 import { Outbox } from "./messages/outbox";
-import { PeerClocks } from "./messages/peer-clocks";
 import { NodePulses } from "./pulses/node-pulses";
 import { ReadyGroups } from "./ready-groups";
 import { IncomingSnapshots } from "./snapshots/incoming-snapshots";
@@ -26,12 +25,17 @@ import type { SnapshotEvent } from "./snapshots/snapshot-events";
 import { DEFAULT_SNAPSHOT_LIMITS, SendBudget } from "./snapshots/snapshot-limits";
 import type { SnapshotLimits } from "./snapshots/snapshot-limits";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
+import { NodeTime } from "./time/node-time";
+import { PeerClocks } from "./time/peer-clocks";
+import { Timekeeper } from "./time/timekeeper";
+import type { TimeEvent } from "./time/timekeeper";
 import type { PeerBatch, PeerTransport } from "./messages/transport";
 
 export interface NodeHostOptions {
   readonly nodeId: number;
   readonly storage: Storage;
   readonly scheduler: Scheduler;
+  /** The machine's clocks. The rest of the node must use `NodeHost.time` instead. */
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly transport: PeerTransport;
@@ -41,6 +45,8 @@ export interface NodeHostOptions {
   readonly snapshotLimits?: Partial<SnapshotLimits>;
   /** Hears how transfers of snapshots begin and end. */
   readonly snapshotEvent?: (event: SnapshotEvent) => void;
+  /** Hears when the machine's wall clock becomes wrong or right, and when the node's time takes a large step. */
+  readonly timeEvent?: (event: TimeEvent) => void;
   /** Default: every disk has room. */
   readonly diskRoom?: DiskRoom;
   /** Payload bytes written to the log before the host requests a flush of the data, which allows compaction. */
@@ -75,6 +81,8 @@ export class NodeHost implements StorageListener {
   private readonly ticking = new Set<WorkingGroup>();
   private readonly pulses: NodePulses;
   private readonly clocks: PeerClocks;
+  readonly time: NodeTime;
+  private readonly timekeeper: Timekeeper;
   private readonly outbox: Outbox;
   private readonly surroundings: GroupSurroundings;
   private readonly budget: SendBudget;
@@ -98,6 +106,13 @@ export class NodeHost implements StorageListener {
     this.ready = new ReadyGroups(this.log);
     this.clocks = new PeerClocks(nodeId, clock);
     this.outbox = new Outbox(nodeId, transport, clock, scheduler, this.clocks);
+    this.time = new NodeTime(clock);
+    const probe = (to: NodeId): void => {
+      this.outbox.probe(to);
+      this.wake();
+    };
+    const tell = (event: TimeEvent): void => options.timeEvent?.(event);
+    this.timekeeper = new Timekeeper({ nodeId, time: this.time, peers: this.clocks, probe, tell });
     const { log } = this;
     const tickMs = options.tickMs ?? DEFAULT_TICK_MS;
     const limits = { ...DEFAULT_SNAPSHOT_LIMITS, ...options.snapshotLimits };
@@ -123,10 +138,7 @@ export class NodeHost implements StorageListener {
       sender: {
         sendPulse: (to, pulse) => this.outbox.sendPulse(to, pulse),
         answerPulse: (to, answer) => this.outbox.answerPulse(to, answer),
-        probe: (to) => {
-          this.outbox.probe(to);
-          this.wake();
-        },
+        probe,
       },
     });
     this.surroundings = {
@@ -134,6 +146,7 @@ export class NodeHost implements StorageListener {
       storage,
       clock,
       clocks: this.clocks,
+      time: this.time,
       pulses: this.pulses,
       random,
       timing: options.timing ?? DEFAULT_TIMING,
@@ -188,6 +201,7 @@ export class NodeHost implements StorageListener {
     this.isAlone = undefined;
     this.incoming.opened(id);
     if (this.isStarted) {
+      this.confirmTime();
       work.start();
       this.wakeGroup(work);
     }
@@ -226,11 +240,17 @@ export class NodeHost implements StorageListener {
   /** Starts the ticker. A node that is a group's only voter becomes its leader at once. */
   start(): void {
     this.isStarted = true;
+    this.confirmTime();
     for (const group of this.groups.values()) {
       group.start();
       this.wakeGroup(group);
     }
     this.scheduleTick();
+  }
+
+  /** The machine's wall clock minus the node's time. 0 while they agree. */
+  get clockErrorMs(): number {
+    return this.timekeeper.clockErrorMs;
   }
 
   stop(): void {
@@ -354,7 +374,18 @@ export class NodeHost implements StorageListener {
     const { ticking, clocks, groups } = this;
     // A leader whose clock is wrong hands leadership over.
     if (clocks.hasChanged()) for (const group of groups.values()) ticking.add(group);
+    this.confirmTime();
+    const [first] = groups.values();
+    if (first !== undefined) this.timekeeper.tick(first.configuration);
     for (const group of ticking) if (group.tick()) ticking.delete(group);
+  }
+
+  /** The first group speaks for the cluster. But while it has no majority, another group with several voters must be able to work. */
+  private confirmTime(): void {
+    if (this.time.isConfirmed) return;
+    [...this.groups.values()].forEach(({ configuration }, index) => {
+      if (index === 0 || configuration.voters.length > 1) this.timekeeper.confirmBy(configuration);
+    });
   }
 
   private wakeGroup(group: WorkingGroup): void {

@@ -1,4 +1,5 @@
 // Prometheus metrics of placement and repair. Every node knows the health of all shards, so any node's figures describe the cluster.
+import { problemsOf } from "../../cluster/index";
 import type { Balancing } from "../../cluster/index";
 import type { Metrics } from "../../observability/index";
 
@@ -24,7 +25,17 @@ export function addBalancerMetrics(metrics: Metrics, balancing: MeasuredBalancin
     "health",
     "Shards of the cluster by their health",
     ["healthy", "degraded", "unhealthy"],
-    () => balancing.picture()?.shards.map(({ health }) => health),
+    () => balancing.picture()?.shards.map(({ shownHealth }) => shownHealth.state),
+  );
+  counts(
+    "basalt_cluster_problems",
+    "health",
+    "Problems of the cluster. Clients can be refused if one is unhealthy",
+    ["degraded", "unhealthy"],
+    () => {
+      const picture = balancing.picture();
+      return picture && problemsOf(picture).map(({ state }) => state);
+    },
   );
   counts(
     "basalt_cluster_nodes",

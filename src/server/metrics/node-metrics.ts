@@ -160,6 +160,11 @@ export function nodeMetrics(node: MeasuredNode): Metrics {
   );
   addElectionMetrics(metrics, group);
   addShardMetrics(metrics, node.shards);
+  metrics.gauge(
+    "basalt_clock_error_seconds",
+    "The machine's clock minus the node's time; 0 while they agree",
+    () => host.clockErrorMs / 1000,
+  );
   addSnapshotMetrics(metrics, host);
   if (cluster !== undefined) addClusterMetrics(metrics, group, cluster, redis.broadcasts.statistics);
   if (cluster !== undefined) addBalancerMetrics(metrics, cluster.balancing);

@@ -5,7 +5,7 @@
 // against younger transactions in the end. After two refusals, it locks its keys before it reads them.
 import { Level } from "../../base/index";
 import type { ByteString, Clock, ClusterLevel, Scheduler, Span } from "../../base/index";
-import { FIRST_MOMENT, isLater, laterMoment } from "../../kv/index";
+import { FIRST_MOMENT, isLater, laterMoment, nextMoment } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
 import type { Attempt, Moment, TransactionTransport } from "../protocol";
 import { BlindWrites } from "./blind-writes";
@@ -109,7 +109,7 @@ export class Coordinator {
     const { node, processNumber, clock } = this.options;
     const last = laterMoment(this.lastStart, floor);
     const ms = clock.wallMs();
-    const started = ms > last.ms ? { ms, counter: 0 } : { ms: last.ms, counter: last.counter + 1 };
+    const started = ms > last.ms ? { ms, counter: 0 } : nextMoment(last);
     this.lastStart = started;
     return { started, node, process: processNumber, number: ++this.lastNumber, age: age ?? started };
   }

@@ -108,7 +108,7 @@ export class Evaluation {
   }
 
   private replied(): void {
-    if (this.rows.hasGuessed || this.rows.showsExpired) return this.runAgain();
+    if (this.rows.hasGuessed || this.rows.isOutdated) return this.runAgain();
     this.endRun();
     this.outcome.replied();
   }
@@ -119,7 +119,7 @@ export class Evaluation {
     const { clock, byGroup, headers } = divideEffects(payload, routes, allGroups());
     // Versions must be above those that a changed key has had. So its header must have been read before the run.
     const unread = [...headers].filter((header) => !this.rows.mayWrite(header));
-    if (unread.length > 0 || this.rows.hasGuessed || this.rows.showsExpired) return this.runAgain(unread);
+    if (unread.length > 0 || this.rows.hasGuessed || this.rows.isOutdated) return this.runAgain(unread);
     this.endRun();
     this.outcome.proposed(clock, byGroup);
   }

@@ -9,7 +9,7 @@
 //
 // No clock is needed for this. A locked key is read only when its transaction has ended. If a key has changed, the answer brings a newer
 // mark for a second round. If that fails too, a transaction runs the command.
-import { slotOfString } from "../../base/index";
+import { slotOfString, timeInEra } from "../../base/index";
 import { decodeValueHeader } from "../../storage/index";
 import type { ValueHeader } from "../../storage/index";
 import type { Placement, Site } from "../../kv/index";
@@ -53,7 +53,7 @@ export class Glances {
       this.transport.request(leader, group, request, (outcome) => {
         if (outcome.kind === "glanced") {
           this.marks.set(group, outcome.mark);
-          latestMs = Math.max(latestMs, outcome.clock.ms);
+          latestMs = Math.max(latestMs, timeInEra(outcome.clock.ms));
           hasChanged ||= outcome.headers.length === 0;
           outcome.headers.forEach(
             (row, at) => (headers[its[at]!] = row === null ? null : decodeValueHeader(row)),

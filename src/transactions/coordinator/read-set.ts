@@ -18,7 +18,7 @@
 //
 // Two groups have different clocks. Expiry is judged by the latest one. So a key can be expired here although its own
 // leader still shows it.
-import { assert, textOf, writeText } from "../../base/index";
+import { assert, eraOf, textOf, timeInEra, writeText } from "../../base/index";
 import type { ByteString, Scheduler } from "../../base/index";
 import {
   ABSENT_LENGTH,
@@ -116,12 +116,12 @@ export class ReadSet implements RowStorage {
   private guessing: GuessingEvaluation | undefined;
   /** The latest clock of the groups that have answered. */
   clock: Moment = FIRST_MOMENT;
-  /** The time of `clock` when the last evaluation began. */
+  /** The milliseconds of `clock` when the last evaluation began. */
   private beganMs: number | undefined;
   /** A key counts as expired although its group shows it. So the time must be logged before the reply is sent. */
   hidesExpired = false;
-  /** The present evaluation has read a hash with a field that has expired since `judgedMs`. It must run again. */
-  showsExpired = false;
+  /** The present evaluation has read a hash with a field that has expired since `judgedMs`. */
+  private showsExpired = false;
 
   constructor(private readonly scope: ReadSetScope) {}
 
@@ -139,7 +139,12 @@ export class ReadSet implements RowStorage {
 
   /** The time at which expiry is judged. It stands still during an evaluation, although further answers bring later clocks. */
   get judgedMs(): number {
-    return this.beganMs ?? this.clock.ms;
+    return timeInEra(this.beganMs ?? this.clock.ms);
+  }
+
+  /** The present evaluation must run again: it shows an expired field, or a group's time was reset and it may hide live keys. */
+  get isOutdated(): boolean {
+    return this.showsExpired || eraOf(this.beganMs ?? this.clock.ms) !== eraOf(this.clock.ms);
   }
 
   /** The present evaluation rests on guesses. */
@@ -160,7 +165,7 @@ export class ReadSet implements RowStorage {
   /** Whether a key that was read has expired since. */
   get hasExpired(): boolean {
     for (const { expiryMs } of this.rows.values())
-      if (expiryMs !== 0 && expiryMs <= this.clock.ms) return true;
+      if (expiryMs !== 0 && expiryMs <= timeInEra(this.clock.ms)) return true;
     return false;
   }
 
@@ -356,7 +361,7 @@ export class ReadSet implements RowStorage {
     if (value === null || isPlainRow(key)) return this.add(key, value, 0);
     const header = decodeValueHeader(value);
     const firstMs = firstExpiryOf(header);
-    this.showsExpired ||= firstMs > this.judgedMs && firstMs <= this.clock.ms;
+    this.showsExpired ||= firstMs > this.judgedMs && firstMs <= timeInEra(this.clock.ms);
     this.add(key, value, header.expiryMs);
   }
 

@@ -167,6 +167,11 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { evaluator, records, reads } = this;
     const { attempt, clock, effects, participants, isRemembered = false } = request;
     const again = (): void => this.serve(request, done);
+    // Another group's time is far ahead. Here it would delete keys, so the client hears that this group is unavailable.
+    if (evaluator.hlc.wouldLeap(clock.ms)) {
+      reads.end(attempt);
+      return done({ kind: "notLeader" });
+    }
     // From now on, nothing is judged at an earlier time than by the command, and no version is used twice.
     evaluator.hlc.observe(clock.ms, clock.counter);
     const refuse = (): void => {

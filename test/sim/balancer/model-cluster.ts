@@ -76,7 +76,13 @@ export class ModelCluster implements BalancedCluster {
     const { time, reports } = this;
     const shared = { cluster: this, reports, recent: new RecentSteps(time), clock: time };
     const settings = { read: () => this.settings };
-    this.survey = new Survey({ ...shared, settings, replaceAfterMs: 300_000, splitBytes: 16 * GiB });
+    this.survey = new Survey({
+      ...shared,
+      settings,
+      readOnly: new Set(),
+      replaceAfterMs: 300_000,
+      splitBytes: 16 * GiB,
+    });
     this.balancer = new Balancer({
       ...shared,
       survey: this.survey,

@@ -8,6 +8,7 @@ import { randomLimits } from "../node-limits";
 import { Proposals } from "../checks/proposals";
 import { ClusterClients } from "./clients/cluster-clients";
 import { ClusterEnding } from "./cluster-ending";
+import { usesTrunks } from "./nodes/wired-links";
 import { failureOf } from "./cluster-failure";
 import { SimulationFailure } from "../simulation-failure";
 import { ClusterFaults } from "./faults/cluster-faults";
@@ -134,6 +135,7 @@ export class ClusterWorld extends SimulatedCluster {
         agenda,
         random: random.fork(),
         network: () => this.network,
+        usesTrunks: usesTrunks(options.seed),
         linksOf: (nodeId) => this.processOf(nodeId)?.peers,
         sending: (batch) => {
           const sender = this.processOf(batch.from);
@@ -194,6 +196,7 @@ export class ClusterWorld extends SimulatedCluster {
       network: this.network,
       clients: this.clients,
       note: (text) => this.note(text),
+      outvotesOneClock: this.changes === "none",
       restartLater: (node, delayMs) => this.startLater(node, delayMs),
     });
     this.members = new ClusterMembers({

@@ -1,14 +1,16 @@
 // What all simulated clusters have in common: nodes on an agenda of events in true time, the course of a run, and processes
 // that end when their disk has failed.
-import { assert } from "../../../src/base/index";
+import { assert, timeInEra } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import { Trace } from "../trace";
 import { Agenda } from "./agenda";
 import type { ClusterNode } from "./nodes/cluster-node";
 import type { ClusterProcess } from "./nodes/cluster-process";
+import { EPOCH_MS } from "./nodes/node-clock";
 
 /** Everything must come to rest within this time after the last fault. */
 const CALM_MS = 60_000;
+const HOUR_MS = 3_600_000;
 
 export abstract class SimulatedCluster {
   readonly trace = new Trace();
@@ -51,8 +53,19 @@ export abstract class SimulatedCluster {
   protected compareEvery(ms: number): void {
     this.agenda.after(ms, () => {
       this.compareAll();
+      this.checkTimes();
       this.compareEvery(ms);
     });
+  }
+
+  /** No clock that is wrong by a year has reached a group. */
+  private checkTimes(): void {
+    const latestMs = EPOCH_MS + this.agenda.nowMs + HOUR_MS;
+    for (const { evaluator, group, node } of this.processes.flatMap(({ replicas }) => replicas))
+      assert(
+        timeInEra(evaluator.hlc.ms) < latestMs,
+        `node ${node.nodeId}: the time of group ${group.id} is far ahead`,
+      );
   }
 
   note(text: string): void {

@@ -62,8 +62,7 @@ export class AccessChecks {
     return this.world.processes.every((other) => {
       if (other === process) return true;
       const otherId = other.node.nodeId;
-      if (this.network.isCut(otherId, nodeId) || other.peers["peers"].get(nodeId) !== process.peers)
-        return false;
+      if (this.network.isCut(otherId, nodeId) || !other.peers.isConnectedTo(process.peers)) return false;
       return !other.server.confirmations["silent"].has(nodeId);
     });
   }

@@ -17,7 +17,7 @@ export class ScriptedCluster {
   /** So are the chunks that this function picks. */
   isHeld = (_operations: Buffer): boolean => false;
 
-  private constructor(sabotage: ClusterSabotage | undefined) {
+  private constructor(sabotage: ClusterSabotage | undefined, usesTrunks: boolean) {
     const watch = (process: ClusterProcess): void => {
       sabotage?.(process);
       const { moves } = process.assembled.shards;
@@ -29,12 +29,12 @@ export class ScriptedCluster {
           : answer(envelope, body);
       };
     };
-    this.world = new ShardWorld({ seed: 1, movesKeys: true, isScripted: true, sabotage: watch });
+    this.world = new ShardWorld({ seed: 1, movesKeys: true, isScripted: true, usesTrunks, sabotage: watch });
   }
 
   /** Node 1 leads group 1, node 2 group 2, and node 3 group 3. */
-  static async start(sabotage?: ClusterSabotage): Promise<ScriptedCluster> {
-    const cluster = new ScriptedCluster(sabotage);
+  static async start(sabotage?: ClusterSabotage, usesTrunks = false): Promise<ScriptedCluster> {
+    const cluster = new ScriptedCluster(sabotage, usesTrunks);
     const { world } = cluster;
     world.resharder!.calm();
     Object.assign(world.resharder!.limits, { chunkBytes: 1000 });

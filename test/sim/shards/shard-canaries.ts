@@ -5,6 +5,7 @@ import type { TransactionOutcome } from "../../../src/transactions/index";
 import { decodeBusMessage } from "../../../src/adapters/redis/cluster/bus-message";
 import { Connection } from "../../../src/adapters/redis/connection/connection";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
+import { WiredLinks } from "../cluster/nodes/wired-links";
 import { STRINGS } from "./shard-keys";
 import { eachReadSet } from "./shortcut-counts";
 import { participantOf } from "./transaction-notes";
@@ -41,6 +42,19 @@ function answerAhead({ transactions, life }: ClusterProcess): void {
 }
 
 export const SHARD_CANARIES: readonly ShardCanary[] = [
+  {
+    name: "a node's time follows its wall clock at once",
+    sabotage: ({ host, node }) => void (host.time.wallMs = () => node.clock.wallMs()),
+  },
+  {
+    name: "a broken trunk reports the requests that have left as not sent",
+    sabotage: ({ peers }) => {
+      if (!(peers instanceof WiredLinks)) return;
+      const request = peers.real.request.bind(peers.real);
+      peers.real.request = (node, sent, done) =>
+        request(node, sent, (outcome) => done(outcome.kind === "unknown" ? { kind: "notSent" } : outcome));
+    },
+  },
   {
     name: "a new leader does not load the prepared records",
     sabotage: inGroups(({ records }) => {

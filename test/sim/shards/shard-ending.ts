@@ -48,6 +48,7 @@ const OTHER_ROWS = [
     MetaField.job,
     MetaField.balancer,
     MetaField.failovers,
+    MetaField.eras,
     MetaField.author,
     MetaField.user,
     MetaField.settings,

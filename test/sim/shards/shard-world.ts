@@ -17,6 +17,7 @@ import { addressOfNode } from "../cluster/nodes/node-links";
 import { randomReplicationLimits } from "../cluster/nodes/replication-limits";
 import { ShardReplica } from "../cluster/nodes/shard-replica";
 import type { NotedGroup, ShardRecords, Sharding } from "../cluster/nodes/shard-replica";
+import { usesTrunks } from "../cluster/nodes/wired-links";
 import type { StoredEntry } from "../../../src/storage/index";
 import { SimulatedCluster } from "../cluster/simulated-cluster";
 import { randomLimits } from "../node-limits";
@@ -59,6 +60,8 @@ export interface ShardOptions {
   readonly takesBackups?: boolean;
   /** A test drives the run. Its network loses nothing, its clocks are right, and its limits are wide. */
   readonly isScripted?: boolean;
+  /** By default, the seed decides. A scripted run uses the model of the network. */
+  readonly usesTrunks?: boolean;
   readonly sabotage?: ClusterSabotage | undefined;
 }
 
@@ -117,6 +120,7 @@ export class ShardWorld extends SimulatedCluster {
   private readonly network: Network;
   /** The faults have stopped, and no client waits for a reply. */
   private hasEnded = false;
+  private readonly relayed = new Set<string>();
   private readonly forwarded = new ForwardedOperations();
 
   constructor(private readonly options: ShardOptions) {
@@ -185,6 +189,8 @@ export class ShardWorld extends SimulatedCluster {
       note,
       intervalMs: isShort ? 1200 : 800,
       isSharded: true,
+      outvotesOneClock: true,
+      resetsTime: this.bank["kind"] !== "keeping",
       restartLater: (each, delayMs) => this.startLater(each, delayMs),
     });
     this.operator = new ShardOperator(this, random.fork(), () => this.workload.rushScripts());
@@ -244,6 +250,8 @@ export class ShardWorld extends SimulatedCluster {
         agenda,
         random: random.fork(),
         network: () => this.network,
+        usesTrunks:
+          this.options.usesTrunks ?? (this.options.isScripted !== true && usesTrunks(this.options.seed)),
         linksOf: (nodeId) => this.nodeOf(nodeId).process?.peers,
         sending: (batch) => {
           const sender = this.nodeOf(batch.from).process;
@@ -427,6 +435,9 @@ export class ShardWorld extends SimulatedCluster {
       "added groups": this.processes[0]!.shards.routes.catalog.groups.length - FIRST_GROUPS.length,
       "keys in added groups": SHARD_KEYS.filter((key) => ADDED_GROUPS.includes(this.groupOf(key))).length,
       terms: sum(checks.map(({ raft }) => raft.leaders.size)),
+      "resets of the time": faults.counts["reset of the time"] ?? 0,
+      "leaps of a clock": faults.counts["clock leap"] ?? 0,
+      "relayed pairs": this.relayed.size,
       faults: sum(Object.values(faults.counts)),
     };
   }
@@ -470,6 +481,7 @@ export class ShardWorld extends SimulatedCluster {
   compareAll(): void {
     for (const process of this.processes) {
       if (process.failure !== undefined) continue;
+      for (const other of process.peers.relayedNodes) this.relayed.add(`${process.node.nodeId} ${other}`);
       for (const replica of process.replicas) this.checksOf(replica).states.compare(replica);
     }
   }

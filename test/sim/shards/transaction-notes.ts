@@ -1,6 +1,6 @@
 // Notes the evaluations of commands over several groups, and the moment at which each transaction is decided: when its coordinator
 // knows that all groups have prepared, or when its home finds out.
-import { assert, slotOfString } from "../../../src/base/index";
+import { assert, slotOfString, timeInEra } from "../../../src/base/index";
 import { AllKeysLock } from "../../../src/transactions/index";
 import { SpanningRun } from "../../../src/dispatch/operations/spanning-run";
 import { notReady } from "../../../src/kv/index";
@@ -117,7 +117,7 @@ export class TransactionNotes {
     router.request = (node, group, message, done): void => {
       const glance = beginning;
       request(node, group, message, (outcome) => {
-        if (outcome.kind === "glanced") glance.nowMs = Math.max(glance.nowMs, outcome.clock.ms);
+        if (outcome.kind === "glanced") glance.nowMs = Math.max(glance.nowMs, timeInEra(outcome.clock.ms));
         done(outcome);
       });
     };
@@ -205,7 +205,7 @@ export class TransactionNotes {
     short.effectsOf = (headers) => {
       const effects = effectsOf(headers);
       if (effects !== undefined) {
-        operation.nowMs = this.clocks.get(operation)?.ms ?? 0;
+        operation.nowMs = timeInEra(this.clocks.get(operation)?.ms ?? 0);
         operation.order = { ...this.newOrder(0), wrote: effects.length > 0 };
       }
       return effects;
@@ -243,7 +243,7 @@ export class TransactionNotes {
         const link = process.links.find(({ connection }) => connection.transaction.spanningWatch === watched);
         if (link?.running.words[0] === "WATCH" && !watched.hasChanged) {
           const rows = attempt["rows"];
-          const nowMs = (link.running.nowMs = rows.clock.ms);
+          const nowMs = (link.running.nowMs = timeInEra(rows.clock.ms));
           // WATCH deletes only keys that have expired by the clock of their own group.
           link.running.nowMsOf = (key) =>
             rows["rows"].get(headerKey(link.database, key))?.value === null ? nowMs : 0;

@@ -1,4 +1,6 @@
 // Puts the parts of tables together, for one node.
+import { ONE_ERA } from "../../../base/index";
+import type { Eras } from "../../../base/index";
 import type { Operation, OperationRunner } from "../../../dispatch/index";
 import type { Catalog } from "../../../routing/index";
 import { backfillJob } from "./jobs/backfill-job";
@@ -13,6 +15,7 @@ import type { SlotOwners, TaskScope } from "./task";
 export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler"> {
   readonly runner: OperationRunner & { register(operation: Operation<unknown, unknown>): void };
   readonly catalog: () => Catalog;
+  readonly eras?: Eras;
 }
 
 const JOBS = [backfillJob, garbageJob, tokenJob, expiryJob, trimJob];
@@ -24,8 +27,8 @@ export class TableStore {
 
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
-    const { runner, catalog, level, clock, scheduler } = options;
-    const operations = tableOperations(routesVersionBy(catalog));
+    const { runner, catalog, level, clock, scheduler, eras = ONE_ERA } = options;
+    const operations = tableOperations(routesVersionBy(catalog), eras);
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {
@@ -41,7 +44,7 @@ export class TableStore {
         layout: routes.map(({ start, group }) => `${start} ${group}`).join(),
       });
     };
-    this.scope = { runner, operations, owners, level, clock, scheduler };
+    this.scope = { runner, operations, owners, level, clock, scheduler, eras };
     this.jobs = new Jobs(JOBS, this.scope, options);
   }
 

@@ -1,6 +1,6 @@
 // A task is the work for one request or one background job: a generator that runs operations, and waits for their outcomes.
 // It uses no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
-import type { Clock, ClusterLevel, Scheduler, Span } from "../../../base/index";
+import type { Clock, ClusterLevel, Eras, Scheduler, Span } from "../../../base/index";
 import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
 import { errorOfOutcome, unavailable } from "./errors";
 import type { TableOperations } from "./operations/all-operations";
@@ -25,6 +25,7 @@ export interface TaskScope {
   readonly owners: () => SlotOwners;
   readonly level: ClusterLevel;
   readonly clock: Clock;
+  readonly eras: Eras;
   readonly scheduler: Scheduler;
 }
 

@@ -18,6 +18,7 @@ import {
   FAILOVER,
   FAILOVER_STATUS,
   NODE,
+  TIME_RESET,
   TRAFFIC,
   WITH_ID,
   timeOf,
@@ -30,7 +31,13 @@ const SWITCHES = [
 ] as const;
 
 export function clusterRoutes(scope: ManagerScope): readonly Route[] {
-  return [...viewRoutes(scope), ...drainRoutes(scope), ...failoverRoutes(scope), ...balancerRoutes(scope)];
+  return [
+    ...viewRoutes(scope),
+    ...drainRoutes(scope),
+    ...failoverRoutes(scope),
+    ...balancerRoutes(scope),
+    timeRoute(scope),
+  ];
 }
 
 function viewRoutes(scope: ManagerScope): readonly Route[] {
@@ -130,6 +137,22 @@ function drainRoutes(scope: ManagerScope): readonly Route[] {
         return node;
       },
     ),
+  );
+}
+
+function timeRoute(scope: ManagerScope): Route {
+  return changeRoute(
+    scope,
+    {
+      method: "POST",
+      path: `${API}/time/reset`,
+      name: "resetTime",
+      action: "time.reset",
+      summary: "Set a time that is far ahead back to the clocks of the machines",
+      right: "administer",
+      reply: TIME_RESET,
+    },
+    async () => ({ shards: valueOf(await managementOf(scope).resetTime()).map(String) }),
   );
 }
 

@@ -2,7 +2,14 @@
 import type { Static } from "@sinclair/typebox";
 import { SLOT_COUNT } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
-import { addressOf, endpointOf, isEmptied, redisEndpointOf } from "../../../cluster/index";
+import {
+  addressOf,
+  endpointOf,
+  isEmptied,
+  problemsOf,
+  redisEndpointOf,
+  worstOf,
+} from "../../../cluster/index";
 import type { ClusterState, ShardFacts } from "../../../cluster/index";
 import { timeOf } from "./shapes";
 import type { CATALOG, CLUSTER_HEALTH, ClusterNode, Shard } from "./shapes";
@@ -114,8 +121,8 @@ export function shardsOf(state: ClusterState, details: ShardDetails, only?: numb
       replicas: members.filter(({ node }) => node !== leader).map(({ node }) => endpoint(node)),
       leader: leader === "0" ? null : leader,
       members,
-      health: pictured.health,
-      health_reason: pictured.whyNotHealthy,
+      health: pictured.shownHealth.state,
+      health_reason: pictured.shownHealth.reason,
       slot_count: pictured.slots,
       slots: joined(slots.get(shard) ?? []),
       ranges: (ranges.get(shard) ?? []).map(({ start, end }) => ({
@@ -178,8 +185,8 @@ export function healthOf(state: ClusterState): Static<typeof CLUSTER_HEALTH> {
         .map(({ node }) => endpoint(node));
     return {
       shard_id: String(pictured.shard),
-      status: pictured.health,
-      reason: pictured.whyNotHealthy,
+      status: pictured.shownHealth.state,
+      reason: pictured.shownHealth.reason,
       replication_lag: lagSecondsOf(members),
       last_check: timeOf(nowMs - (silences.get(leader) ?? 0)),
       primary_up: leader !== 0,
@@ -192,45 +199,21 @@ export function healthOf(state: ClusterState): Static<typeof CLUSTER_HEALTH> {
 }
 
 function verdictOf({
-  picture: { nodes, shards },
-}: ClusterState): Pick<Static<typeof CLUSTER_HEALTH>, "status" | "summary"> {
-  const sentence = (noun: string, ids: readonly number[], one: string, many: string): string[] =>
-    ids.length === 0
-      ? []
-      : [ids.length === 1 ? `${noun} ${ids[0]} ${one}` : `${ids.length} ${noun}s ${many}`];
-  const shardsThatAre = (wanted: string): number[] =>
-    shards.filter(({ health }) => health === wanted).map(({ shard }) => shard);
-  const unhealthy = shardsThatAre("unhealthy");
-  const problems = [
-    ...sentence(
-      "node",
-      nodes.filter(({ state }) => state !== "up").map(({ node }) => node),
-      "does not answer",
-      "do not answer",
-    ),
-    ...sentence("shard", unhealthy, "is unavailable", "are unavailable"),
-    ...sentence(
-      "shard",
-      shardsThatAre("degraded"),
-      "has too few current copies",
-      "have too few current copies",
-    ),
-    ...sentence(
-      "node",
-      nodes.filter(({ isShort }) => isShort).map(({ node }) => node),
-      "is short of disk space",
-      "are short of disk space",
-    ),
-  ].join("; ");
-  if (problems !== "")
-    return {
-      status: unhealthy.length > 0 ? "unhealthy" : "degraded",
-      summary: `${problems[0]!.toUpperCase()}${problems.slice(1)}.`,
-    };
-  const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+  picture,
+}: ClusterState): Pick<Static<typeof CLUSTER_HEALTH>, "status" | "summary" | "problems"> {
+  const problems = problemsOf(picture);
+  const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`;
+  const counted = ({ length }: readonly unknown[], noun: string): string =>
+    `${length} ${noun}${length === 1 ? "" : "s"}`;
+  const allIsWell = `all is well: ${counted(picture.shards, "shard")} on ${counted(picture.nodes, "node")}`;
   return {
-    status: "healthy",
-    summary: `All is well: ${counted(shards.length, "shard")} on ${counted(nodes.length, "node")}.`,
+    status: worstOf(problems),
+    summary: sentence(problems.map(({ text }) => text).join("; ") || allIsWell),
+    problems: problems.map(({ state, text, nextStep }) => ({
+      status: state,
+      text: sentence(text),
+      next_step: nextStep,
+    })),
   };
 }
 

@@ -74,11 +74,17 @@ export const SHARD_HEALTH = object({
 export const CLUSTER_HEALTH = object({
   status: HEALTH,
   summary: text({ description: "One sentence." }),
+  problems: list(object({ status: HEALTH, text: text(), next_step: text() })),
   node: ID,
   nodes_up: integer(),
   nodes_down: integer(),
   shards: list(SHARD_HEALTH),
 });
+
+export const TIME_RESET = object(
+  { shards: list(ID) },
+  { description: "The shards whose time was far ahead." },
+);
 
 export const NODE = object({
   id: ID,

@@ -1,7 +1,8 @@
 // A node that was down, or is new, hears of a password only after it has opened its ports. As in Redis, a client that has connected before a
 // password was set stays logged in. But clients of such a node have connected after that, so they must log in.
+import { bytesOf, timeInEra } from "../../../base/index";
 import type { ByteString, Clock } from "../../../base/index";
-import { VERSION_BYTES, versionBytes } from "../../../storage/index";
+import { VERSION_BYTES } from "../../../storage/index";
 
 interface Server {
   readonly clock: Clock;
@@ -10,15 +11,18 @@ interface Server {
 }
 
 export class MissedChanges {
-  private readonly started: ByteString;
+  private readonly startedMs: number;
 
   constructor(private readonly server: Server) {
-    this.started = versionBytes(server.clock.wallMs(), 0);
+    this.startedMs = server.clock.monotonicMs();
   }
 
   /** Whether a change was made before this process began. `version` ends with its time, as a value header has it. */
   includes(version: ByteString): boolean {
-    return version.slice(-VERSION_BYTES) < this.started;
+    const { clock } = this.server;
+    const changedMs = timeInEra(bytesOf(version.slice(-VERSION_BYTES)).readUIntBE(0, 6));
+    // The node's time may have been wrong at its start.
+    return changedMs < Math.floor(clock.wallMs() - (clock.monotonicMs() - this.startedMs));
   }
 
   /** Runs `take`, which makes a change count on this node. */

@@ -62,6 +62,11 @@ function Summary({
       <div>
         <Status tone={HEALTH_TONES[health.status]}>{capitalized(health.status)}</Status>
         <h1 aria-live="polite">{withoutBreaksAtNumbers(health.summary)}</h1>
+        {health.problems?.map(({ text, next_step }) => (
+          <p key={text} class="next-step">
+            <strong>{text}</strong> {next_step}
+          </p>
+        ))}
         <Facts
           facts={{
             "Nodes up": `${up} of ${nodes.length}`,

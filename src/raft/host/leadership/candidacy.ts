@@ -1,7 +1,7 @@
 // Whether this node may campaign in a group, and vote. Two things can forbid it:
 //
 // - the promise to the present leader, on which that leader's lease rests (`promise.ts`);
-// - a wrong wall clock. The leader's clock decides when keys expire (`peer-clocks.ts`).
+// - a wall clock that is wrong, or that no majority has confirmed since the start. The leader decides when keys expire (`../time/`).
 import { nodeOfReplica } from "../../../base/index";
 import type { ConfState, Message, RawNode } from "../../core/index";
 import { NO_NODE, StateType } from "../../core/index";
@@ -29,18 +29,20 @@ export class Candidacy {
 
   /** `campaigns`: this node is the only voter, so it need not wait for an election timeout. */
   start(campaigns: boolean): void {
-    if (campaigns) {
+    const { isConfirmed } = this.surroundings.time;
+    if (campaigns && isConfirmed) {
       this.node.campaign();
       // The core refuses to campaign while a committed membership change is not applied.
       if (this.node.state !== StateType.follower) this.promise.waive();
     }
-    this.update(false);
+    this.update(!isConfirmed);
   }
 
   /** Called before the core's tick. Returns true if this node's wall clock is wrong. */
   tick(): boolean {
     this.promise.tick();
-    const isOff = this.surroundings.clocks.isOff(this.configuration);
+    const { time, clocks } = this.surroundings;
+    const isOff = !time.isConfirmed || clocks.isOff(this.configuration);
     this.update(isOff);
     return isOff;
   }

@@ -4,7 +4,7 @@ import { nodeOfReplica } from "../../../base/index";
 import type { Clock, Scheduler } from "../../../base/index";
 import type { Message, NodeId } from "../../core/index";
 import { HeldAppends } from "./held-appends";
-import type { PeerClocks } from "./peer-clocks";
+import type { PeerClocks } from "../time/peer-clocks";
 import { laneOf } from "./transport";
 import type { Pulse, PulseAnswer } from "../pulses/pulse";
 import type { SnapshotMessage } from "../snapshots/snapshot-message";

@@ -1,6 +1,6 @@
 // Finds the clients' operations for commands that run on another connection: forwarded ones, and those that run again after a lost leadership.
 import { assert } from "../../../../src/base/index";
-import type { ForwardedRequest } from "../../../../src/dispatch/index";
+import type { ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import type { KeptCommand } from "../../../../src/adapters/redis/connection/replies/reply-gate";
 import type { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
@@ -24,6 +24,14 @@ export interface Origin {
   readonly running: Operation;
 }
 
+type Done = (outcome: ForwardAnswer) => void;
+
+interface Exchange {
+  readonly request: ForwardedRequest;
+  hasArrived?: boolean;
+  reply?: Buffer;
+}
+
 export class ForwardedOperations {
   /** The number of forwarded commands. */
   count = 0;
@@ -32,6 +40,7 @@ export class ForwardedOperations {
   private readonly operations = new WeakMap<ForwardedRequest, readonly Operation[]>();
   /** The number of a client's commands up to the last one that is under way to another node. */
   private readonly sentUpTo = new WeakMap<Origin, number>();
+  private readonly exchanges: Exchange[] = [];
   private readonly given = new WeakMap<StandIn, Given>();
   private readonly kept = new WeakMap<KeptCommand, Operation>();
   private readonly repetitions = new WeakMap<ClusterProcess, Origin[]>();
@@ -54,6 +63,34 @@ export class ForwardedOperations {
     this.operations.set(request, operations);
     this.count += count;
     return operations;
+  }
+
+  /**
+   * Like `sent`, for a request that is encoded on its way. Notes belong to the objects of the request and of its reply. So a label in the
+   * field of traces leads from the decoded objects back to these.
+   */
+  labelled(process: ClusterProcess, request: ForwardedRequest, done: Done): [ForwardedRequest, Done] {
+    this.sent(process, request);
+    const exchange: Exchange = { request };
+    const answered: Done = (outcome) => {
+      if (outcome.kind !== "answered") return done(outcome);
+      assert(exchange.reply?.equals(outcome.reply) === true, "a reply arrives as it was sent");
+      done({ ...outcome, reply: exchange.reply });
+    };
+    return [{ ...request, traceparent: String(this.exchanges.push(exchange) - 1) }, answered];
+  }
+
+  /** The receiver's side of `labelled`. */
+  arrived(request: ForwardedRequest, done: Done): Done {
+    const exchange = this.exchanges[Number(request.traceparent)]!;
+    assert(exchange.hasArrived !== true, "a request arrives once at most");
+    exchange.hasArrived = true;
+    const operations = this.operations.get(exchange.request);
+    if (operations !== undefined) this.operations.set(request, operations);
+    return (outcome) => {
+      if (outcome.kind === "answered") exchange.reply = outcome.reply;
+      done(outcome);
+    };
   }
 
   /** Follows the stand-ins of a process. Those for clients of the same node run commands over several groups. */

@@ -30,8 +30,8 @@ export class ForwardingPath implements ForwardingTransport {
   private readonly arrivals = new Map<number, number>();
 
   constructor(
-    private readonly sender: () => ClusterProcess,
-    private readonly surroundings: PathSurroundings,
+    readonly sender: () => ClusterProcess,
+    readonly surroundings: PathSurroundings,
   ) {}
 
   request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {

@@ -27,6 +27,10 @@ export interface FaultSurroundings {
   readonly intervalMs?: number;
   /** Several groups own keys, and the leaders of all of them move, as they do for balance. */
   readonly isSharded?: boolean;
+  /** There are always three voters or more, so one clock is never a majority. */
+  readonly outvotesOneClock: boolean;
+  /** An operator begins new eras. That makes all earlier versions of ordered keys too old to be read. */
+  readonly resetsTime?: boolean;
   /** Starts the next process of a node after a delay. */
   readonly restartLater: (node: ClusterNode, delayMs: number) => void;
 }
@@ -36,6 +40,9 @@ const HURRY_MS = 1600;
 /** Some faults wait for a certain moment: they look for it this many times, at this interval. */
 const LOOKS = 200;
 const LOOK_MS = 0.5;
+const YEAR_MS = 365 * 86_400_000;
+/** Longer than a node remembers the clock of another. */
+const BETWEEN_LEAPS_MS = 3000;
 
 type Direction = readonly [from: number, to: number];
 
@@ -47,6 +54,7 @@ export class ClusterFaults {
   /** How often each fault has struck. */
   readonly counts: Record<string, number> = {};
   private isCalm = false;
+  private mayLeap = true;
   private readonly usualWeather: Weather;
   private readonly kinds: readonly (readonly [name: string, weight: number, strike: () => boolean])[];
 
@@ -61,11 +69,13 @@ export class ClusterFaults {
       ["pause", 8, () => this.pause()],
       ["partition of a node", 8, () => this.isolate()],
       ["one-way cut", 5, () => this.cutOneWay()],
-      ["cut between two", 3, () => this.cutBetweenTwo()],
+      ["cut between two", 6, () => this.cutBetweenTwo()],
       ["bad weather", 3, () => this.worsenWeather()],
       ["slow disk", 3, () => this.slowDisk()],
       ["failing disk", 2, () => this.failDisk()],
       ["clock jump", 4, () => this.jumpClock()],
+      ["clock leap", surroundings.outvotesOneClock ? 5 : 0, () => this.leapClock()],
+      ["reset of the time", surroundings.resetsTime === true ? 6 : 0, () => this.resetTime()],
       ["clients cut off", 2, () => this.cutClients()],
       ["disconnect", 3, () => this.disconnect()],
       ["transfer of leadership", 4, () => this.transfer()],
@@ -86,6 +96,7 @@ export class ClusterFaults {
     for (const node of nodes) {
       node.isCutFromClients = false;
       node.pace.slowMs = 0;
+      node.clock.leapMs = 0;
       node.process?.life.continue();
     }
   }
@@ -220,9 +231,8 @@ export class ClusterFaults {
 
   // ── Networks ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  private cutFor(text: string, pairs: readonly Direction[]): boolean {
+  private cutFor(text: string, pairs: readonly Direction[], spellMs = this.separationMs): boolean {
     const { network, note } = this.surroundings;
-    const spellMs = this.separationMs;
     note(`${text} for ${spellMs} ms`);
     for (const [from, to] of pairs) network.cut(from, to);
     this.later(spellMs, () => {
@@ -267,11 +277,14 @@ export class ClusterFaults {
   private cutBetweenTwo(): boolean {
     return this.onVictim((node) => {
       const { nodeId } = node;
-      const other = this.surroundings.random.pick(this.others(node));
-      return this.cutFor(`cut between n${nodeId} and n${other}`, [
-        [nodeId, other],
-        [other, nodeId],
-      ]);
+      const { random } = this.surroundings;
+      const other = random.pick(this.others(node));
+      // A relay begins after a second and a half.
+      const spellMs = this.separationMs + random.pick([0, 2000]);
+      if (random.chance(0.3))
+        return this.cutFor(`cut from n${nodeId} to n${other}`, [[nodeId, other]], spellMs);
+      const pairs = [directionOf(nodeId, other, true), directionOf(nodeId, other, false)];
+      return this.cutFor(`cut between n${nodeId} and n${other}`, pairs, spellMs);
     });
   }
 
@@ -336,6 +349,33 @@ export class ClusterFaults {
       note(`n${nodeId}: clock off by ${clock.offsetMs} ms`);
       this.later(random.between(1000, 15_000), () => (clock.offsetMs = random.between(-100, 100)));
     });
+  }
+
+  /** One machine at a time is wrong by a year. It may restart meanwhile. */
+  private leapClock(): boolean {
+    if (!this.mayLeap) return false;
+    return this.onVictim(({ nodeId, clock }) => {
+      const { random, note } = this.surroundings;
+      const spellMs = random.pick([100, 1000, 8000]);
+      clock.leapMs = random.pick([YEAR_MS, YEAR_MS, -YEAR_MS]);
+      note(`n${nodeId}: clock a year ${clock.leapMs > 0 ? "ahead" : "behind"} for ${spellMs} ms`);
+      this.mayLeap = false;
+      this.later(spellMs, () => (clock.leapMs = 0));
+      this.later(spellMs + BETWEEN_LEAPS_MS, () => (this.mayLeap = true));
+    });
+  }
+
+  /** A new era must change nothing while the time is right. */
+  private resetTime(): boolean {
+    const process = this.surroundings.nodes.find(
+      (node) => node.process?.evaluator.available === true,
+    )?.process;
+    process?.life.post(0, () => {
+      if (!process.evaluator.available) return;
+      this.surroundings.note(`n${process.node.nodeId}: begins an era`);
+      void process.assembled.shards.times.reset();
+    });
+    return process !== undefined;
   }
 
   private transfer(): boolean {

@@ -50,6 +50,7 @@ import type { Counters } from "./second-group";
 import { observedBy } from "./shard-replica";
 import type { ShardReplica, Sharding } from "./shard-replica";
 import type { StorageThreads } from "./storage-threads";
+import { WiredLinks } from "./wired-links";
 import { WorkClock } from "./work-clock";
 
 export const GROUP = 1;
@@ -153,7 +154,13 @@ export class ClusterProcess implements Replica {
       network: {
         port: NODE_PORT,
         createLinks: (options, administered) =>
-          new NodeLinks(options, administered, life, path, surroundings.links),
+          new (surroundings.links.usesTrunks ? WiredLinks : NodeLinks)(
+            options,
+            administered,
+            life,
+            path,
+            surroundings.links,
+          ),
       },
       hotRowsBytes: limits.hotRowsBytes,
       pool: this.pool,
@@ -177,7 +184,7 @@ export class ClusterProcess implements Replica {
   }
 
   private tuning(random: SeededRandom): NodeTuning {
-    const { surroundings, node } = this;
+    const { surroundings } = this;
     const { limits, replication, counters, maxStandIns, transactionLifeMs } = surroundings;
     return {
       balancer: surroundings.balancer ?? { isOnAtFirst: false },
@@ -187,9 +194,9 @@ export class ClusterProcess implements Replica {
         snapshotEvent: (event) => surroundings.snapshotEvent(this, event),
         maxLogBytes: limits.maxLogBytes,
       },
-      evaluator: () => ({
+      evaluator: (clock) => ({
         ...evaluatorLimits(limits),
-        clock: new WorkClock(node.clock, random.fork(), limits.slowSteps),
+        clock: new WorkClock(clock, random.fork(), limits.slowSteps),
       }),
       maxStandIns,
       transactionLifeMs,

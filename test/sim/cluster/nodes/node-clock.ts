@@ -4,7 +4,7 @@ import type { Clock, SeededRandom } from "../../../../src/base/index";
 import type { Agenda } from "../agenda";
 
 /** Simulated time begins on a day in 2023, so that expiry times look like real ones. */
-const EPOCH_MS = 1_700_000_000_000;
+export const EPOCH_MS = 1_700_000_000_000;
 /**
  * How much a clock may run fast or slow. This is more than any real clock does, and less than the margin of a lease
  * allows for.
@@ -15,6 +15,8 @@ const MAX_SKEW_MS = 150;
 export class NodeClock implements Clock {
   /** How far the wall clock is off, apart from its drift. */
   offsetMs: number;
+  /** A further error, of years. */
+  leapMs = 0;
   private readonly wallRate: number;
   private readonly monotonicRate: number;
   private readonly monotonicStart: number;
@@ -31,7 +33,7 @@ export class NodeClock implements Clock {
   }
 
   wallMs(): number {
-    return Math.floor(EPOCH_MS + this.agenda.nowMs * this.wallRate + this.offsetMs);
+    return Math.floor(EPOCH_MS + this.agenda.nowMs * this.wallRate + this.offsetMs + this.leapMs);
   }
 
   monotonicMs(): number {

@@ -41,6 +41,8 @@ export interface LinksSurroundings {
   readonly agenda: Agenda;
   readonly random: SeededRandom;
   readonly network: () => Network;
+  /** The processes use `WiredLinks` in place of this model. */
+  readonly usesTrunks: boolean;
   /** The connections of the process that runs on a node now. */
   readonly linksOf: (nodeId: number) => NodeLinks | undefined;
   /** Checks a batch before it leaves. */
@@ -113,11 +115,11 @@ export class NodeLinks implements Links {
   private isListening = false;
 
   constructor(
-    private readonly options: LinksOptions,
+    protected readonly options: LinksOptions,
     readonly administered: AdministeredNode,
-    private readonly life: ProcessLife,
-    private readonly path: ForwardingPath,
-    private readonly surroundings: LinksSurroundings,
+    protected readonly life: ProcessLife,
+    protected readonly path: ForwardingPath,
+    protected readonly surroundings: LinksSurroundings,
   ) {
     const { nodeId, incarnation, greeted } = options;
     this.identity = {
@@ -146,6 +148,18 @@ export class NodeLinks implements Links {
 
   get nodeId(): number {
     return this.options.nodeId;
+  }
+
+  get incarnation(): number {
+    return this.options.incarnation;
+  }
+
+  get relayedNodes(): readonly number[] {
+    return [];
+  }
+
+  isConnectedTo(other: NodeLinks): boolean {
+    return this.peers.get(other.nodeId) === other;
   }
 
   listen(): Promise<void> {

@@ -17,6 +17,7 @@ export class ProcessLife implements Scheduler {
   private readonly waiting: { readonly source: Source; readonly run: () => void }[] = [];
   private readonly tasks = new TurnEndTasks();
   private turnEnds = false;
+  private readonly mourners: (() => void)[] = [];
 
   constructor(
     private readonly agenda: Agenda,
@@ -60,6 +61,11 @@ export class ProcessLife implements Scheduler {
     this.isDead = true;
     this.waiting.length = 0;
     this.tasks.clear();
+    for (const mourn of this.mourners.splice(0)) mourn();
+  }
+
+  whenDead(mourn: () => void): void {
+    this.mourners.push(mourn);
   }
 
   // ── The scheduler that the process sees ────────────────────────────────────────────────────────────────────────────

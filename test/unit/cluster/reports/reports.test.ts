@@ -64,6 +64,7 @@ function leader(level: number) {
   const reporter = new Reporter({
     self: 1,
     zone: "a",
+    troubles: () => [],
     replicas: [
       {
         raft: { id: 7, status, progress, elections: {}, report: () => ({ lastContactMs: 640 }) },

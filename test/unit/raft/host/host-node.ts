@@ -2,7 +2,7 @@
 // words. This file is shared by the tests of this folder and holds no test.
 import { SeededRandom, assert } from "../../../../src/base/index";
 import { NodeHost } from "../../../../src/raft/host/index";
-import type { DiskRoom, NodeHostOptions, RaftGroup } from "../../../../src/raft/host/index";
+import type { DiskRoom, NodeHostOptions, PeerBatch, RaftGroup } from "../../../../src/raft/host/index";
 import type { Message } from "../../../../src/raft/core/index";
 import type { LogBatch } from "../../../../src/storage/index";
 import { PAYLOAD_HEADER_BYTES, notInMemory, putPayloadHeader } from "../../../../src/storage/index";
@@ -41,6 +41,7 @@ export class HostNode {
   syncMs = 0;
   /** How often the listeners heard that a sync has ended. */
   logSyncedTimes = 0;
+  readonly sentBatches: PeerBatch[] = [];
   readonly clock = new TestClock();
   private hlc = 1;
 
@@ -71,6 +72,7 @@ export class HostNode {
       clock: this.clock,
       transport: {
         send: (batch) => {
+          this.sentBatches.push(batch);
           for (const { message } of batch.messages) this.sent.push(message);
         },
       },

@@ -404,13 +404,13 @@ describe("with peers", () => {
       for (let round = 0; round < 400 && !until(); round++) {
         for (const node of nodes) {
           if (gone.has(node)) continue;
-          node.scheduler.pass(50);
+          node.pass(50);
           node.settle();
         }
         for (const node of nodes) {
-          for (const message of node.takeSent()) {
-            const target = nodes[message.to - 1]!;
-            if (!gone.has(node) && !gone.has(target)) target.group["work"].step(message);
+          for (const batch of node.sentBatches.splice(0)) {
+            const target = nodes[batch.to - 1]!;
+            if (!gone.has(node) && !gone.has(target)) target.host.receive(batch);
           }
         }
       }

@@ -1,5 +1,5 @@
 // ListStreams, DescribeStream, GetShardIterator and GetRecords. Reading a stream needs the right to read its table.
-import { bytesOf } from "../../../../base/index";
+import { bytesOf, timeInEra } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { checkedTableName, resourceName } from "../../requests/names";
 import { checked, integer, json, oneOf, required, struct, text } from "../../requests/shapes";
@@ -162,13 +162,13 @@ export function* describeStream(call: Call, body: Json): Flow<Json> {
   };
 }
 
-function horizonOf(call: Call): ByteString {
-  return positionAt(call.scope.clock.wallMs() - RETENTION_MS);
+function horizonOf({ scope: { clock, eras } }: Call, ageMs = RETENTION_MS): ByteString {
+  return positionAt(eras.stampAt(clock.wallMs() - ageMs));
 }
 
 /** Half the delay is left for clocks that differ. */
 function checkNotTrimmed(call: Call, position: ByteString): void {
-  if (position >= positionAt(call.scope.clock.wallMs() - RETENTION_MS - TRIM_DELAY_MS / 2)) return;
+  if (position >= horizonOf(call, RETENTION_MS + TRIM_DELAY_MS / 2)) return;
   throw new DynamoError(
     "TrimmedDataAccessException",
     "The operation attempted to read past the oldest stream record in a shard.",
@@ -239,7 +239,7 @@ function shownRecord(region: string, stream: Stream, position: ByteString, value
     eventSource: "aws:dynamodb",
     awsRegion: region,
     dynamodb: {
-      ApproximateCreationDateTime: Math.floor(timeOfPosition(position).ms / 1000),
+      ApproximateCreationDateTime: Math.floor(timeInEra(timeOfPosition(position).ms) / 1000),
       Keys: keys,
       NewImage: after,
       OldImage: before,

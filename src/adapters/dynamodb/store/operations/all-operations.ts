@@ -1,4 +1,5 @@
 // The operations on tables and items. Every node registers all of them.
+import type { Eras } from "../../../../base/index";
 import { addAccessKey, deleteAccessKey, listAccessKeys, readAccessKey } from "./access-keys";
 import { backfillPage, isBackfilled } from "./backfill";
 import { Definitions } from "./definitions";
@@ -12,7 +13,7 @@ import { deleteTable, listTables, readTable, writeTable } from "./tables";
 import { deleteExpiredTokens } from "./tokens";
 import { writeItems } from "./write-items";
 
-export function tableOperations(routesVersion: RoutesVersion) {
+export function tableOperations(routesVersion: RoutesVersion, eras: Eras) {
   const definitions = new Definitions();
   const pages = readPage(definitions, routesVersion);
   return {
@@ -33,7 +34,7 @@ export function tableOperations(routesVersion: RoutesVersion) {
     expireItems: expireItems(definitions),
     readShardEnd: readShardEnd(definitions, routesVersion),
     readRecords: readRecords(definitions, routesVersion),
-    trimStream,
+    trimStream: trimStream(eras),
     readAccessKey,
     listAccessKeys,
     addAccessKey,

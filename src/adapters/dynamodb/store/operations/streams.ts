@@ -1,6 +1,6 @@
 // Reads and trims one group's part of a stream's shard. stream-reader.ts merges the parts.
 import { prefixEnd } from "../../../../base/index";
-import type { ByteString } from "../../../../base/index";
+import type { ByteString, Eras } from "../../../../base/index";
 import type { Operation } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
 import type { Moment } from "../../../../kv/index";
@@ -123,21 +123,23 @@ export function readRecords(
 }
 
 /** Deletes the records that are too old, in all shards of a stream. During a move, that may be left to the next run. */
-export const trimStream: Operation<Pick<ShardPart, "group" | "streamId">, null> = {
-  name: "dynamodb.trimStream",
-  kind: "remove",
-  codec: jsonCodec(),
-  targets: ({ group }) => [{ group }],
-  *run(rows, { streamId }) {
-    if (!rows.mayDeleteGarbage) return null;
-    const horizon = positionAt(rows.nowMs - RETENTION_MS - TRIM_DELAY_MS);
-    const stale: ByteString[] = [];
-    for (let shard = 0; shard < STREAM_SHARDS; shard++) {
-      const prefix = shardPrefix(streamId, shard);
-      const { keys, next } = yield* loaded(() => rows.scan(prefix, prefix + horizon, ONE_KEY));
-      if (keys.length > 0 || next !== undefined) stale.push(prefix);
-    }
-    for (const prefix of stale) rows.deleteGarbage(prefix, prefix + horizon);
-    return null;
-  },
-};
+export function trimStream(eras: Eras): Operation<Pick<ShardPart, "group" | "streamId">, null> {
+  return {
+    name: "dynamodb.trimStream",
+    kind: "remove",
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, { streamId }) {
+      if (!rows.mayDeleteGarbage) return null;
+      const horizon = positionAt(eras.stampAt(rows.nowMs - RETENTION_MS - TRIM_DELAY_MS));
+      const stale: ByteString[] = [];
+      for (let shard = 0; shard < STREAM_SHARDS; shard++) {
+        const prefix = shardPrefix(streamId, shard);
+        const { keys, next } = yield* loaded(() => rows.scan(prefix, prefix + horizon, ONE_KEY));
+        if (keys.length > 0 || next !== undefined) stale.push(prefix);
+      }
+      for (const prefix of stale) rows.deleteGarbage(prefix, prefix + horizon);
+      return null;
+    },
+  };
+}

@@ -86,7 +86,7 @@ function end(rows: Rows, start: Timestamp, user: ByteString, phase: "committed" 
 }
 
 function ageMs(rows: Rows, start: Timestamp): number {
-  return rows.nowMs - clockValueOf(start).ms;
+  return rows.stampMs - clockValueOf(start).ms;
 }
 
 export function fitsTransaction(keys: readonly ByteString[]): boolean {
@@ -141,7 +141,7 @@ export function preWriteOperation(
       if (obstacles.length > 0) return obstructed(obstacles);
 
       const deadline = timestampAt(
-        Math.min(rows.nowMs + lockTtlMs, clockValueOf(start).ms + transactionLifeMs),
+        Math.min(rows.stampMs + lockTtlMs, clockValueOf(start).ms + transactionLifeMs),
       );
       states.forEach(({ key, intent }, index) => {
         if (intent !== null) dropValue(rows, key, intent.content);

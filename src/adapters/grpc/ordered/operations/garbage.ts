@@ -61,10 +61,10 @@ class Ages {
   /** Deleted heads and the states of transactions are needed as long as a transaction from before them may live. */
   private readonly transactionHorizon: Timestamp;
 
-  constructor({ nowMs }: Rows, { retentionMs, transactionLifeMs }: Lifetimes) {
-    this.horizon = timestampAt(nowMs - retentionMs);
-    this.lifeBegins = timestampAt(nowMs - transactionLifeMs);
-    this.transactionHorizon = timestampAt(nowMs - Math.max(retentionMs, transactionLifeMs));
+  constructor({ stampMs }: Rows, { retentionMs, transactionLifeMs }: Lifetimes) {
+    this.horizon = timestampAt(stampMs - retentionMs);
+    this.lifeBegins = timestampAt(stampMs - transactionLifeMs);
+    this.transactionHorizon = timestampAt(stampMs - Math.max(retentionMs, transactionLifeMs));
   }
 
   isGarbage(kind: GarbagePlace["kind"], row: ByteString, value: ByteString): boolean {

@@ -61,7 +61,7 @@ export function stateOf(rows: Rows, key: ByteString): KeyState | NotReady {
 }
 
 export function isLive(rows: Rows, { deadline }: Intent): boolean {
-  return timestampAt(rows.nowMs) < deadline;
+  return timestampAt(rows.stampMs) < deadline;
 }
 
 /** The content for a value, or for a deletion. Writes the row of a long value. */
@@ -150,7 +150,7 @@ export function* admitRead(
   const time = clockValueOf(at);
   if (isClients && rows.isFuture(time)) return "future";
   // The versions may still exist. But the answer should not depend on when the collector last ran.
-  if (isClients && time.ms < rows.nowMs - retentionMs) return "compacted";
+  if (isClients && time.ms < rows.stampMs - retentionMs) return "compacted";
   yield* rows.closeTime(time);
   const horizon = yield* loaded(() => rows.get(horizonKey(rows.groupOf(headKey(key)))));
   return horizon !== null && at < decodeHorizon(horizon).time ? "compacted" : "read";

@@ -1,5 +1,5 @@
 // Measures how far the wall clocks of other nodes differ from this node's. A leader decides when keys expire, so a node
-// with a wrong clock should not lead.
+// with a wrong clock should not lead, and a node's time follows the majority (`timekeeper.ts`).
 //
 // Measurements need no messages of their own: every message batch carries its sender's wall clock and echoes a send
 // time of the receiver.
@@ -10,10 +10,10 @@ import { nodeOfReplica } from "../../../base/index";
 import type { Clock } from "../../../base/index";
 import { VoteResult, jointVote } from "../../core/index";
 import type { ConfState, NodeId } from "../../core/index";
-import type { PeerBatch } from "./transport";
+import type { PeerBatch } from "../messages/transport";
+import { MAX_OFFSET_MS } from "./node-time";
+import type { Reading } from "./node-time";
 
-/** A greater difference keeps a node from leading. */
-const MAX_OFFSET_MS = 500;
 /** Older measurements are ignored, because clocks get corrected. */
 const MAX_AGE_MS = 10_000;
 
@@ -22,6 +22,8 @@ interface Measurement {
   readonly lowMs: number;
   readonly highMs: number;
   readonly atMs: number;
+  /** The other wall clock, as it arrived at `atMs`. */
+  readonly wallMs: number;
 }
 
 export class PeerClocks {
@@ -44,9 +46,21 @@ export class PeerClocks {
     // An echo from before our start belongs to an earlier process, whose monotonic clock may have been a different one.
     if (echoMs <= this.startedMs || echoMs > nowMs) return;
     // The other clock was read at some moment between `echoMs` and now.
-    const highMs = wallMs - this.clock.wallMs() + (nowMs - echoMs);
     const lowMs = wallMs - this.clock.wallMs();
-    this.measured.set(from, { lowMs, highMs, atMs: nowMs });
+    this.measured.set(from, { lowMs, highMs: lowMs + (nowMs - echoMs), atMs: nowMs, wallMs });
+  }
+
+  /** The latest reading of a node's wall clock, and when it arrived. */
+  readingOf(node: NodeId): (Reading & { readonly atMs: number }) | undefined {
+    const measurement = this.measured.get(node);
+    if (measurement === undefined) return undefined;
+    const { lowMs, highMs, atMs, wallMs } = measurement;
+    return { lowMs: wallMs - atMs, highMs: wallMs - atMs + (highMs - lowMs), atMs };
+  }
+
+  /** Whether some clock certainly differed too much from this machine's, at the last call of `hasChanged`. */
+  get isAnyFar(): boolean {
+    return this.far !== "";
   }
 
   /** The send time of the last message batch from this node, to be echoed; 0 if there was none. */

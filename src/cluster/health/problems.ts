@@ -1,0 +1,226 @@
+// The health of the cluster: a list of its problems, each with the next step. The manager, the console and `basalt nodes health` show it.
+//
+// A problem is `unhealthy` if a client can be refused because of it, and otherwise `degraded`.
+import { CLOCK_ADVICE } from "../time/time-log";
+import { RESET_ADVICE } from "../time/group-times";
+import type { HealthState, ShardHealth } from "./shard-health";
+import { TroubleKind } from "./troubles";
+import type { Trouble } from "./troubles";
+
+export interface Problem {
+  readonly state: Exclude<HealthState, "healthy">;
+  /** A clause, such as "node 3 does not answer". */
+  readonly text: string;
+  /** Whole sentences. */
+  readonly nextStep: string;
+}
+
+export interface JudgedNode {
+  readonly node: number;
+  readonly state: "up" | "silent" | "lost";
+  readonly isShort: boolean;
+  /** From its latest report. */
+  readonly troubles: readonly Trouble[];
+}
+
+export interface JudgedShard {
+  readonly shard: number;
+  /** Of its copies. */
+  readonly health: HealthState;
+  readonly refusal: Refusal | undefined;
+  /** Its voters. */
+  readonly replicas: readonly number[];
+}
+
+export interface Judged {
+  readonly nodes: readonly JudgedNode[];
+  readonly shards: readonly JudgedShard[];
+}
+
+/** Why a shard refuses some requests although it has a leader. */
+export type Refusal = keyof typeof REFUSALS;
+
+const REFUSALS = {
+  readOnly: {
+    reason: "it is read-only",
+    verbs: ["is read-only", "are read-only"],
+    nextStep:
+      'To allow writes again, set the status to "active": on the console\'s page Shards, or with PUT /api/v1/shards/ID/status.',
+  },
+  noSpace: {
+    reason: "too few of its nodes have disk space",
+    verbs: ["refuses new data", "refuse new data"],
+    nextStep: "Delete data, or enlarge the disks that are short of space.",
+  },
+  timeAhead: {
+    reason: "its time is far ahead",
+    verbs: ["has a time that is far ahead", "have a time that is far ahead"],
+    nextStep: RESET_ADVICE,
+  },
+} as const;
+
+/** The health of a shard as clients feel it. `ofCopies` is the health by which the balancer goes. */
+export function shownHealthOf(ofCopies: ShardHealth, refusal: Refusal | undefined): ShardHealth {
+  return refusal === undefined || ofCopies.state === "unhealthy"
+    ? ofCopies
+    : { state: "unhealthy", reason: REFUSALS[refusal].reason };
+}
+
+export function worstOf(problems: readonly Problem[]): HealthState {
+  if (problems.length === 0) return "healthy";
+  return problems.some(({ state }) => state === "unhealthy") ? "unhealthy" : "degraded";
+}
+
+/** Causes come before their consequences. Shards or nodes with the same problem share an entry. */
+export function problemsOf(cluster: Judged): readonly Problem[] {
+  const down = cluster.nodes.filter(({ state }) => state !== "up").map(({ node }) => node);
+  return [...absenceProblems(cluster, down), ...shardProblems(cluster, down), ...nodeProblems(cluster, down)];
+}
+
+function lacksMajority({ replicas }: JudgedShard, down: readonly number[]): boolean {
+  return 2 * replicas.filter((node) => down.includes(node)).length >= replicas.length;
+}
+
+function absenceProblems({ nodes, shards }: Judged, down: readonly number[]): Problem[] {
+  const [isOne, ids] = [down.length === 1, down.join(", ")];
+  const start = `Start ${isOne ? "node" : "nodes"} ${ids} again, or repair the network.`;
+  // Without its majority, a shard cannot remove a member.
+  const remove = `If ${isOne ? "it is" : "one is"} gone for good, run: basalt raft remove ${isOne ? ids : "ID"}`;
+  const mayRemove = !shards.some((shard) => lacksMajority(shard, down));
+  // A node in a crash loop is down most of the time. Its last report still says so.
+  const crashing = nodes.filter((each) => each.state !== "lost" && has(each, TroubleKind.crashes));
+  return [
+    ...about(
+      "node",
+      down,
+      ["does not answer", "do not answer"],
+      "degraded",
+      mayRemove ? `${start} ${remove}` : start,
+    ),
+    ...about(
+      "node",
+      crashing.map(({ node }) => node),
+      ["crashes again and again", "crash again and again"],
+      "unhealthy",
+      "Read the last lines of its log before each start, and the machine's log, for example for a lack of memory.",
+    ),
+  ];
+}
+
+function shardProblems({ shards }: Judged, down: readonly number[]): Problem[] {
+  const ids = (isMeant: (shard: JudgedShard) => boolean): number[] =>
+    shards.filter(isMeant).map(({ shard }) => shard);
+  const unavailable = shards.filter(({ health }) => health === "unhealthy");
+  const whenUnavailable = unavailable.some((shard) => lacksMajority(shard, down))
+    ? "A majority of its nodes must run. If they are lost for good, restore a backup into a new cluster. Or send READONLY and SAVE to a " +
+      'remaining node, and start a new cluster from that checkpoint. See "Restore a cluster" in docs/backup.md.'
+    : "An election takes about a second. If it lasts, look for stalled disks and wrong clocks in the logs, and run: basalt raft status";
+  return [
+    ...about(
+      "shard",
+      unavailable.map(({ shard }) => shard),
+      ["is unavailable", "are unavailable"],
+      "unhealthy",
+      whenUnavailable,
+    ),
+    ...Object.entries(REFUSALS).flatMap(([kind, { verbs, nextStep }]) =>
+      about(
+        "shard",
+        ids(({ refusal }) => refusal === kind),
+        verbs,
+        "unhealthy",
+        nextStep,
+      ),
+    ),
+    ...about(
+      "shard",
+      ids(({ health }) => health === "degraded"),
+      ["has too few current copies", "have too few current copies"],
+      "degraded",
+      "Copies catch up by themselves when their nodes run. To follow them, run: basalt replicas list",
+    ),
+  ];
+}
+
+function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
+  const up = nodes.filter(({ state }) => state === "up");
+  const ids = (isMeant: (node: JudgedNode) => boolean): number[] =>
+    up.filter(isMeant).map(({ node }) => node);
+  const withTrouble = (kind: TroubleKind): number[] => ids((node) => has(node, kind));
+  const isCutOff = ({ troubles }: JudgedNode): boolean =>
+    troubles.some(({ kind, value }) => kind === TroubleKind.unreachable && !down.includes(value));
+  const pairsOf = (kind: TroubleKind): string => {
+    const pairs = up.flatMap(({ node, troubles }) =>
+      troubles
+        .filter((trouble) => trouble.kind === kind && !down.includes(trouble.value))
+        .map(({ value }) => `${Math.min(node, value)} and ${Math.max(node, value)}`),
+    );
+    return `Repair the network between these nodes: ${[...new Set(pairs)].slice(0, 8).join("; ")}.`;
+  };
+  return [
+    ...about(
+      "node",
+      ids(isCutOff),
+      ["cannot reach another node", "cannot reach another node"],
+      "unhealthy",
+      pairsOf(TroubleKind.unreachable),
+    ),
+    ...about(
+      "node",
+      withTrouble(TroubleKind.relayed),
+      ["needs a relay", "need a relay"],
+      "degraded",
+      pairsOf(TroubleKind.relayed),
+    ),
+    ...about(
+      "node",
+      ids(({ isShort }) => isShort),
+      ["is short of disk space", "are short of disk space"],
+      "degraded",
+      "Delete data or old checkpoints, or enlarge the disk.",
+    ),
+    ...about(
+      "node",
+      withTrouble(TroubleKind.wrongClock),
+      ["has a wrong clock", "have a wrong clock"],
+      "degraded",
+      CLOCK_ADVICE,
+    ),
+    ...about(
+      "node",
+      withTrouble(TroubleKind.unconfirmedTime),
+      ["finds no majority of clocks that agree", "find no majority of clocks that agree"],
+      "degraded",
+      "It cannot lead until then. Start the other nodes, and compare the clocks of the machines.",
+    ),
+    ...about(
+      "node",
+      withTrouble(TroubleKind.repairing),
+      ["is repairing damaged data", "are repairing damaged data"],
+      "degraded",
+      "It fetches the data from the other nodes by itself. Check its disk.",
+    ),
+  ];
+}
+
+function has({ troubles }: JudgedNode, wanted: TroubleKind): boolean {
+  return troubles.some(({ kind }) => kind === wanted);
+}
+
+/** No problem if `ids` is empty. */
+function about(
+  noun: string,
+  ids: readonly number[],
+  [one, many]: readonly [string, string],
+  state: Problem["state"],
+  nextStep: string,
+): Problem[] {
+  if (ids.length === 0) return [];
+  return [
+    {
+      state,
+      text: ids.length === 1 ? `${noun} ${ids[0]} ${one}` : `${ids.length} ${noun}s ${many}`,
+      nextStep,
+    },
+  ];
+}

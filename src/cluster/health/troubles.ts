@@ -1,0 +1,25 @@
+// The troubles that only a node itself can see. It names them in its report, and `problems.ts` turns them into advice.
+
+/** The numbers are part of the report's format. A reader skips those that it does not know. */
+export enum TroubleKind {
+  /** `value`: by how many seconds, rounded up, the machine's clock differs from the node's time. */
+  wrongClock = 1,
+  /** No majority of clocks has agreed since the node started, so it cannot lead. */
+  unconfirmedTime = 2,
+  /** `value`: a group that the node leads, and whose time is far ahead. */
+  timeAhead = 3,
+  /** `value`: a node that this one reaches only through a third. */
+  relayed = 4,
+  /** `value`: a member to which this node has no connection. */
+  unreachable = 5,
+  /** `value`: how many processes in a row have ended without a clean stop, soon after their start. */
+  crashes = 6,
+  /** The node has found damaged data, and is fetching it again. */
+  repairing = 7,
+}
+
+export interface Trouble {
+  readonly kind: TroubleKind;
+  /** 0 if the kind has none. */
+  readonly value: number;
+}

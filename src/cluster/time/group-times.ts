@@ -1,0 +1,130 @@
+// Watches the times of a node's groups, and resets a time that is far ahead. README.md in this folder has the rules.
+import { BasaltError, ERA_MS, LAST_ERA, Level, eraOf } from "../../base/index";
+import type { ByteString, Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
+import { writeRow } from "../../kv/index";
+import type { Evaluator } from "../../kv/index";
+import type { Logger } from "../../observability/index";
+import type { Answer } from "../../peers/index";
+import { FIRST_GROUP } from "../../routing/index";
+import { MetaField, metaKey } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import { refused } from "../administration/refusals";
+import { packNumbers, unpackNumbers } from "../number-rows";
+
+export interface GroupTimesOptions {
+  /** All groups of this node. Group 1 comes first. */
+  readonly groups: () => readonly { readonly group: number; readonly evaluator: Evaluator }[];
+  readonly storage: Pick<Storage, "get">;
+  readonly level: ClusterLevel;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Pick<Logger, "info" | "error">;
+}
+
+const KEY = metaKey(MetaField.eras);
+const FORMAT = 1;
+const POLL_MS = 1000;
+export const RESET_ADVICE =
+  "Make sure that the clocks of the machines are right, then run: basalt time reset";
+
+export class GroupTimes implements Eras {
+  private cancelPoll: (() => void) | undefined;
+  private wasAhead = false;
+
+  constructor(private readonly options: GroupTimesOptions) {}
+
+  start(): void {
+    this.cancelPoll = this.options.scheduler.after(POLL_MS, () => {
+      this.start();
+      this.poll();
+    });
+  }
+
+  stop(): void {
+    this.cancelPoll?.();
+  }
+
+  /** The groups that this node leads, and whose time is far ahead. */
+  get groupsAhead(): readonly number[] {
+    const ahead = this.options
+      .groups()
+      .filter(({ evaluator }) => evaluator.available && evaluator.hlc.isFarAhead);
+    return ahead.map(({ group }) => group);
+  }
+
+  stampAt(ms: number): number {
+    return this.beginnings.filter((beganMs) => beganMs <= ms).length * ERA_MS + ms;
+  }
+
+  /** Takes a group into the cluster's era. A new leader needs this before its first write. */
+  catchUp({ hlc }: Evaluator, era = this.beginnings.length): void {
+    hlc.observe(era * ERA_MS, 0);
+  }
+
+  /** Begins the next era. Only for the leader of group 1. */
+  async reset(): Promise<Answer<undefined>> {
+    const { level, logger } = this.options;
+    const era = eraOf(this.first.hlc.ms) + 1;
+    if (!level.use(Level.eras))
+      return refused(
+        "FAILED_PRECONDITION",
+        "A reset of the time needs cluster level 5. Run: basalt upgrade finish",
+      );
+    if (era > LAST_ERA)
+      return refused("FAILED_PRECONDITION", `The time was reset ${LAST_ERA} times, which is the limit.`);
+    this.catchUp(this.first, era);
+    if (!(await this.storeEra(era)))
+      return refused("UNKNOWN", "The leader could not confirm the reset. Run the command again.");
+    logger.info({ era }, "the cluster's time was reset");
+    return { value: undefined };
+  }
+
+  private get first(): Evaluator {
+    return this.options.groups()[0]!.evaluator;
+  }
+
+  /** When era 1 began, then era 2, and so on. */
+  private get beginnings(): readonly number[] {
+    const row = this.options.storage.get(FIRST_GROUP, KEY, "anywhere");
+    return typeof row === "string" ? decodeEras(row) : [];
+  }
+
+  private poll(): void {
+    const { groups, level, logger } = this.options;
+    const era = this.beginnings.length;
+    for (const { evaluator } of era === 0 ? [] : groups()) this.catchUp(evaluator, era);
+    // A restored backup brings its era along. If the write fails, the next poll repeats it.
+    const firstEra = eraOf(this.first.hlc.ms);
+    if (firstEra > era && this.first.available && level.use(Level.eras)) void this.storeEra(firstEra);
+    const shards = this.groupsAhead;
+    if (shards.length > 0 && !this.wasAhead)
+      logger.error(
+        { shards, advice: RESET_ADVICE },
+        "the time of some shards is far ahead, so their keys do not expire",
+      );
+    this.wasAhead = shards.length > 0;
+  }
+
+  private storeEra(era: number): Promise<boolean> {
+    const { beginnings } = this;
+    const nowMs = this.options.clock.wallMs();
+    // An earlier era may have begun while the clocks were ahead.
+    const all = Array.from({ length: era }, (_, at) => Math.min(beginnings[at] ?? nowMs, nowMs));
+    return writeRow(this.first, KEY, encodeEras(all));
+  }
+}
+
+export function encodeEras(beginnings: readonly number[]): ByteString {
+  return packNumbers(FORMAT, beginnings);
+}
+
+/** Throws BasaltError CORRUPT_ROW. */
+export function decodeEras(row: ByteString): readonly number[] {
+  const beginnings = unpackNumbers(FORMAT, row);
+  if (beginnings === undefined || beginnings.length > LAST_ERA)
+    throw new BasaltError(
+      "CORRUPT_ROW",
+      "The list of eras cannot be decoded. Restore this node from another copy.",
+    );
+  return beginnings;
+}

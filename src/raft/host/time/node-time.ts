@@ -1,0 +1,85 @@
+// The time of a node: an anchor plus the monotonic clock. Everything in a node reads this instead of the machine's wall clock, so a
+// jump of that clock changes nothing at first.
+//
+// Example: the wall clock jumps a year ahead, and is corrected a second later. The node's time goes on from its anchor, and no key
+// expires. Had a majority of the machines shown the new year for five seconds, the node would have moved its anchor.
+import type { Clock } from "../../../base/index";
+
+/** Clocks that differ by no more than this agree. A step of this size is small. */
+export const MAX_OFFSET_MS = 500;
+/** Small steps make the time run faster or slower by at most this share. */
+const SLEW_RATE = 0.1;
+
+/** A wall clock, as the anchor that would make the node's time equal to it. The true anchor lies between both values. */
+export interface Reading {
+  readonly lowMs: number;
+  readonly highMs: number;
+}
+
+export class NodeTime implements Clock {
+  /** False from the start until a majority has vouched for a time. Until then, the node shows its machine's time, and must not lead. */
+  isConfirmed = false;
+  private anchorMs: number;
+  private followedMs: number;
+  /** A large step that the node has not taken yet. */
+  private pending: { readonly anchorMs: number; readonly sinceMs: number } | undefined;
+
+  constructor(private readonly machine: Clock) {
+    this.anchorMs = this.readMachine().lowMs;
+    this.followedMs = machine.monotonicMs();
+  }
+
+  wallMs(): number {
+    return Math.floor(this.anchorMs + this.machine.monotonicMs());
+  }
+
+  monotonicMs(): number {
+    return this.machine.monotonicMs();
+  }
+
+  readMachine(): Reading {
+    const beforeMs = this.machine.monotonicMs();
+    const wallMs = this.machine.wallMs();
+    // The wall clock drops the fraction of its millisecond.
+    return { lowMs: wallMs - this.machine.monotonicMs(), highMs: wallMs + 0.999 - beforeMs };
+  }
+
+  /** How far a clock is certainly ahead of this time. Negative if it is behind. */
+  offsetOf({ lowMs, highMs }: Reading): number {
+    return Math.min(Math.max(this.anchorMs, lowMs), highMs) - this.anchorMs;
+  }
+
+  isNear(reading: Reading): boolean {
+    return Math.abs(this.offsetOf(reading)) <= MAX_OFFSET_MS;
+  }
+
+  /** Takes the first time that a majority vouches for. */
+  confirm(reading: Reading): void {
+    this.anchorMs += this.offsetOf(reading);
+    this.isConfirmed = true;
+  }
+
+  /**
+   * Call this at every tick. Moves towards a clock that is near. Steps to a clock that is far when the same step has been asked for during
+   * `stepAfterMs`. Returns the size of such a step, or 0.
+   */
+  follow(reading: Reading, stepAfterMs: number): number {
+    const nowMs = this.machine.monotonicMs();
+    const slewMs = (nowMs - this.followedMs) * SLEW_RATE;
+    const offsetMs = this.offsetOf(reading);
+    this.followedMs = nowMs;
+    if (Math.abs(offsetMs) <= MAX_OFFSET_MS) {
+      this.anchorMs += Math.min(Math.max(offsetMs, -slewMs), slewMs);
+      this.pending = undefined;
+      return 0;
+    }
+    const anchorMs = this.anchorMs + offsetMs;
+    const isSame = this.pending !== undefined && Math.abs(this.pending.anchorMs - anchorMs) <= MAX_OFFSET_MS;
+    const sinceMs = isSame && stepAfterMs !== Infinity ? this.pending!.sinceMs : nowMs;
+    this.pending = { anchorMs, sinceMs };
+    if (nowMs - sinceMs < stepAfterMs) return 0;
+    this.anchorMs = anchorMs;
+    this.pending = undefined;
+    return offsetMs;
+  }
+}

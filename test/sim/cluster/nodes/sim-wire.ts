@@ -1,0 +1,158 @@
+// A TCP connection between two simulated processes. Bytes arrive in order, in chunks of any size. A cut in either direction holds them
+// up without a word, because the acknowledgements cannot pass. They go on when the cut has healed.
+import type { SeededRandom } from "../../../../src/base/index";
+import type { Wire } from "../../../../src/peers/wires";
+import type { Agenda } from "../agenda";
+import type { Network } from "../network";
+import type { ProcessLife } from "./process-life";
+
+const RESEND_MS = 200;
+
+export interface WireEnd {
+  readonly nodeId: number;
+  readonly life: ProcessLife;
+}
+
+export interface WireSurroundings {
+  readonly agenda: Agenda;
+  readonly random: SeededRandom;
+  readonly network: () => Network;
+}
+
+type Listener = (value: never) => void;
+/** undefined is the end of the connection. */
+type Segment = Buffer | undefined;
+
+export class SimWire implements Wire {
+  connecting = false;
+  writable = true;
+  private other: SimWire | undefined;
+  private readonly listeners = new Map<string, Listener[]>();
+  private readonly unsent: Segment[] = [];
+  private readonly unread: Segment[] = [];
+  private isMoving = false;
+  private isPaused = false;
+  private isClosed = false;
+  private peeking: ((firstByte: number) => void) | undefined;
+
+  constructor(
+    private readonly own: WireEnd,
+    private readonly otherNode: number,
+    private readonly surroundings: WireSurroundings,
+    /** Of all connections of this process. They end when it dies. */
+    private readonly open: Set<SimWire>,
+  ) {
+    open.add(this);
+  }
+
+  /** `accept` makes the other end, or returns undefined if nothing listens there. */
+  dial(accept: () => SimWire | undefined): void {
+    this.connecting = true;
+    const arrive = (): void => {
+      if (this.isClosed) return;
+      if (this.isCut) return this.surroundings.agenda.after(RESEND_MS, arrive);
+      const other = (this.other = accept());
+      if (other === undefined) return this.own.life.post(0, () => this.fail("connection refused"), "peers");
+      other.other = this;
+      this.connecting = false;
+      this.own.life.post(0, () => this.emit("connect"), "peers");
+      this.move();
+    };
+    this.surroundings.agenda.after(this.surroundings.network().streamDelayMs, arrive);
+  }
+
+  /** Shows the first byte that arrives, before any listener gets it. */
+  peek(see: (firstByte: number) => void): void {
+    this.peeking = see;
+  }
+
+  setNoDelay(): void {
+    // Nothing is delayed on purpose here.
+  }
+
+  on(event: string, listener: Listener): void {
+    this.listeners.set(event, [...(this.listeners.get(event) ?? []), listener]);
+  }
+
+  write(bytes: Buffer, written?: () => void): void {
+    if (!this.writable) return;
+    this.send(Buffer.from(bytes));
+    if (written !== undefined) this.own.life.post(0, written);
+  }
+
+  end(bytes: Buffer): void {
+    this.write(bytes);
+    this.endWriting();
+  }
+
+  destroy(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.open.delete(this);
+    this.endWriting();
+    this.own.life.post(0, () => this.emit("close"));
+  }
+
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    this.isPaused = false;
+    this.own.life.post(0, () => this.read(), "peers");
+  }
+
+  private get isCut(): boolean {
+    const network = this.surroundings.network();
+    return network.isCut(this.own.nodeId, this.otherNode) || network.isCut(this.otherNode, this.own.nodeId);
+  }
+
+  private endWriting(): void {
+    if (this.writable) this.send(undefined);
+    this.writable = false;
+  }
+
+  private send(segment: Segment): void {
+    this.unsent.push(segment);
+    this.move();
+  }
+
+  private move(delayMs?: number): void {
+    const { other, surroundings } = this;
+    if (this.isMoving || other === undefined) return;
+    this.isMoving = true;
+    surroundings.agenda.after(delayMs ?? surroundings.network().streamDelayMs, () => {
+      this.isMoving = false;
+      if (other.isClosed) return;
+      if (this.isCut) return this.move(RESEND_MS);
+      other.unread.push(...this.unsent.splice(0));
+      other.own.life.post(0, () => other.read(), "peers");
+    });
+  }
+
+  private read(): void {
+    const { random } = this.surroundings;
+    while (this.unread.length > 0 && !this.isPaused && !this.isClosed) {
+      const segment = this.unread.shift();
+      if (segment === undefined) {
+        this.emit("end");
+        return this.destroy();
+      }
+      this.peeking?.(segment[0]!);
+      this.peeking = undefined;
+      const length = random.chance(0.1) ? random.between(1, segment.length) : segment.length;
+      if (length < segment.length) this.unread.unshift(segment.subarray(length));
+      this.emit("data", segment.subarray(0, length));
+    }
+  }
+
+  private fail(reason: string): void {
+    if (this.isClosed) return;
+    this.emit("error", new Error(reason));
+    this.destroy();
+  }
+
+  private emit(event: string, value?: unknown): void {
+    for (const listener of this.listeners.get(event) ?? []) listener(value as never);
+  }
+}

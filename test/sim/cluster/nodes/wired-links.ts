@@ -1,0 +1,139 @@
+// The real lanes, trunks and relays of src/peers, over simulated TCP connections. Only introductions still take the model's way.
+// The urgent lane has a trunk of its own in place of its gRPC call.
+import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
+import { endpointOf } from "../../../../src/cluster/addresses";
+import type { Admission } from "../../../../src/peers/admission";
+import { NodeLinks as RealLinks } from "../../../../src/peers/node-links";
+import { CHANNELS, Trunk } from "../../../../src/peers/trunk";
+import type { Wires } from "../../../../src/peers/wires";
+import type { PeerBatch } from "../../../../src/raft/host/index";
+import { NodeLinks } from "./node-links";
+import { SimWire } from "./sim-wire";
+
+export class WiredLinks extends NodeLinks {
+  readonly real: RealLinks;
+  private readonly wires = new Set<SimWire>();
+  /** Set while the port is open. */
+  private admission: Admission | undefined;
+
+  constructor(...given: ConstructorParameters<typeof NodeLinks>) {
+    super(...given);
+    const { options, life, path, surroundings } = this;
+    const forwarded: typeof options.forwarded = (request, done) =>
+      options.forwarded(request, path.surroundings.forwarded.arrived(request, done));
+    const greeted: typeof options.greeted = (hello) => {
+      const refusal = options.greeted(hello);
+      if (refusal !== undefined) surroundings.refused(hello.from, options.nodeId, refusal);
+      // The hello may come from a process that has died since.
+      else if (surroundings.linksOf(hello.from)?.incarnation === hello.incarnation)
+        surroundings.admitted(hello.from);
+      return refusal;
+    };
+    this.real = new RealLinks({ ...options, forwarded, greeted }, this.newWires(), (_, { admission }) => ({
+      listen: () => {
+        this.admission = admission;
+        return Promise.resolve(this.port);
+      },
+      introduce: (...introduction) => this.introduce(...introduction),
+      close: () => this.close(),
+    }));
+    // The kernel ends the connections of a dead process.
+    life.whenDead(() => this.wires.forEach((wire) => wire.destroy()));
+  }
+
+  private newWires(): Wires {
+    const { life } = this;
+    const soon = (task: () => void): (() => void) => {
+      let isCancelled = false;
+      life.post(0, () => (isCancelled ? undefined : task()));
+      return () => void (isCancelled = true);
+    };
+    const wires: Wires = {
+      after: (delayMs, task) => life.after(delayMs, task),
+      afterTurn: soon,
+      afterCallback: soon,
+      connect: (address) => {
+        const to = Number(endpointOf(address).host.slice(1));
+        const wire = this.newWire(to);
+        wire.dial(() => (this.surroundings.linksOf(to) as WiredLinks | undefined)?.acceptFrom(this.nodeId));
+        return wire;
+      },
+      call: (address, listener, ended) =>
+        new Trunk(wires.connect(address), wires).open(CHANNELS.bulk, listener, ended),
+    };
+    return wires;
+  }
+
+  private newWire(otherNode: number): SimWire {
+    return new SimWire({ nodeId: this.nodeId, life: this.life }, otherNode, this.surroundings, this.wires);
+  }
+
+  private acceptFrom(node: number): SimWire | undefined {
+    const { admission } = this;
+    if (admission === undefined || this.life.isDead) return undefined;
+    const wire = this.newWire(node);
+    wire.peek((firstByte) =>
+      admission.acceptWire(wire, firstByte, { address: `n${node}`, admit: () => undefined }),
+    );
+    return wire;
+  }
+
+  override listen(): Promise<void> {
+    return this.real.listen();
+  }
+
+  override isConnected(node: number): boolean {
+    return this.real.isConnected(node);
+  }
+
+  override isConnectedTo(other: NodeLinks): boolean {
+    return this.isConnected(other.nodeId) && other.isConnected(this.nodeId);
+  }
+
+  override get connectedNodes(): readonly number[] {
+    return this.real.connectedNodes;
+  }
+
+  override get relayedNodes(): readonly number[] {
+    return this.real.relayedNodes;
+  }
+
+  override setAddress(node: number, address: string): void {
+    this.real.setAddress(node, address);
+  }
+
+  override removeNode(node: number): void {
+    this.real.removeNode(node);
+  }
+
+  override send(batch: PeerBatch): void {
+    if (this.real["peers"].get(batch.to)?.[batch.lane].isConnected === true) this.surroundings.sending(batch);
+    this.real.send(batch);
+  }
+
+  override broadcast(message: Buffer): number {
+    return this.real.broadcast(message);
+  }
+
+  override tell(node: number, message: Buffer): boolean {
+    return this.real.tell(node, message);
+  }
+
+  override request(node: number, request: ForwardedRequest, done: (outcome: ForwardAnswer) => void): void {
+    const { sender, surroundings } = this.path;
+    this.real.request(node, ...surroundings.forwarded.labelled(sender(), request, done));
+  }
+
+  override requestTransaction(...request: Parameters<RealLinks["requestTransaction"]>): void {
+    this.real.requestTransaction(...request);
+  }
+
+  override release(node: number, client: ClientName): void {
+    this.real.release(node, client);
+  }
+}
+
+/** The model is harsher: it also reorders and repeats messages. So it keeps two runs out of three. */
+export function usesTrunks(seed: number): boolean {
+  return seed % 3 === 0;
+}
