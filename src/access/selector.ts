@@ -26,12 +26,32 @@ export interface ChannelPattern {
   readonly glob: Glob;
 }
 
+/** Keeps the order in which the patterns were first given. */
+class Patterns<Entry extends ChannelPattern> {
+  readonly all: Entry[] = [];
+  private readonly places = new Map<ByteString, number>();
+
+  constructor(entries: readonly Entry[] = []) {
+    for (const entry of entries) this.set(entry);
+  }
+
+  get(pattern: ByteString): Entry | undefined {
+    return this.all[this.places.get(pattern) ?? this.all.length];
+  }
+
+  set(entry: Entry): void {
+    const place = this.places.get(entry.pattern) ?? this.all.length;
+    this.places.set(entry.pattern, place);
+    this.all[place] = entry;
+  }
+}
+
 export class Selector {
   private rights: CommandRights;
   allowsAllKeys = false;
-  keys: readonly KeyPattern[] = [];
   allowsAllChannels = false;
-  channels: readonly ChannelPattern[] = [];
+  private keyPatterns = new Patterns<KeyPattern>();
+  private channelPatterns = new Patterns<ChannelPattern>();
 
   constructor(private readonly catalog: CommandCatalog) {
     this.rights = new CommandRights(catalog);
@@ -39,6 +59,14 @@ export class Selector {
 
   get commands(): CommandRights {
     return this.rights;
+  }
+
+  get keys(): readonly KeyPattern[] {
+    return this.keyPatterns.all;
+  }
+
+  get channels(): readonly ChannelPattern[] {
+    return this.channelPatterns.all;
   }
 
   get allowsAll(): boolean {
@@ -49,9 +77,9 @@ export class Selector {
     const copy = new Selector(this.catalog);
     copy.rights = this.rights.copy();
     copy.allowsAllKeys = this.allowsAllKeys;
-    copy.keys = this.keys;
+    copy.keyPatterns = new Patterns(this.keys);
     copy.allowsAllChannels = this.allowsAllChannels;
-    copy.channels = this.channels;
+    copy.channelPatterns = new Patterns(this.channels);
     return copy;
   }
 
@@ -87,12 +115,12 @@ export class Selector {
 
   private setKeys(allowsAll: boolean): undefined {
     this.allowsAllKeys = allowsAll;
-    this.keys = [];
+    this.keyPatterns = new Patterns();
   }
 
   private setChannels(allowsAll: boolean): undefined {
     this.allowsAllChannels = allowsAll;
-    this.channels = [];
+    this.channelPatterns = new Patterns();
   }
 
   /** ~pattern, %R~pattern, %W~pattern, %RW~pattern. */
@@ -101,21 +129,17 @@ export class Selector {
     const [, access = "", pattern = ""] = /^([^~]*)~?(.*)$/s.exec(rule)!;
     if (access !== "" && !/^%(?:r?w?|wr)$/i.test(access)) return RULE_SYNTAX;
     if (access === "%" || hasSpaces(pattern)) return RULE_SYNTAX;
-    const known = this.keys.find((key) => key.pattern === pattern);
+    const known = this.keyPatterns.get(pattern);
     const mayRead = access === "" || /r/i.test(access) || known?.mayRead === true;
     const mayWrite = access === "" || /w/i.test(access) || known?.mayWrite === true;
-    const added = { pattern, glob: new Glob(pattern), mayRead, mayWrite };
-    this.keys =
-      known === undefined ? [...this.keys, added] : this.keys.map((key) => (key === known ? added : key));
+    this.keyPatterns.set({ pattern, glob: new Glob(pattern), mayRead, mayWrite });
     return undefined;
   }
 
   private addChannel(pattern: ByteString): string | undefined {
     if (this.allowsAllChannels) return RULE_ALL_CHANNELS;
     if (hasSpaces(pattern)) return RULE_SYNTAX;
-    if (!this.channels.some((channel) => channel.pattern === pattern)) {
-      this.channels = [...this.channels, { pattern, glob: new Glob(pattern) }];
-    }
+    this.channelPatterns.set({ pattern, glob: new Glob(pattern) });
     return undefined;
   }
 

@@ -10,8 +10,10 @@ import { BasaltError } from "./errors";
 
 export interface JsonLimits {
   readonly depth: number;
-  /** Of one array or object. */
-  readonly members: number;
+  /** Of one array. */
+  readonly elements: number;
+  /** Of one object. */
+  readonly names: number;
   /** The members of all arrays and objects together. An empty one counts as if it had one. */
   readonly values: number;
 }
@@ -74,7 +76,9 @@ export class JsonReader {
       } else if (byte === COMMA) {
         const frame = frames.at(-1);
         if (frame === undefined) break;
-        if (++frame.members > limits.members) throw new JsonLimitError("members");
+        const isObject = bytes[frame.open] === OPENING_BRACE;
+        if (++frame.members > (isObject ? limits.names : limits.elements))
+          throw new JsonLimitError(isObject ? "names" : "elements");
         if (++this.values > limits.values) throw new JsonLimitError("values");
         frame.memberAt = at;
         if (this.values >= lastValue || at >= lastByte) return this.pauseAt(at);

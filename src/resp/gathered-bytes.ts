@@ -6,6 +6,7 @@
 import { NO_BYTES } from "./arguments";
 
 const GROWTH = 4;
+const LEAST_GROWTH = 1.25;
 
 export class GatheredBytes {
   buffer: Buffer = NO_BYTES;
@@ -32,7 +33,9 @@ export class GatheredBytes {
   }
 
   private grow(needed: number, expected: number): void {
-    const room = expected > needed ? Math.min(expected, needed * GROWTH) : needed * 2;
+    const known = expected > needed ? Math.min(expected, needed * GROWTH) : needed * 2;
+    // More arguments may follow the announced one. If the buffer only fitted that, each of them would copy all before it.
+    const room = Math.max(known, Math.ceil(this.buffer.length * LEAST_GROWTH));
     const larger = Buffer.allocUnsafeSlow(room);
     this.buffer.copy(larger, 0, 0, this.length);
     this.buffer = larger;

@@ -170,6 +170,7 @@ class Unpacker {
   size_t at() const { return at_; }
 
   void PushValue() {
+    ScriptState::Of(lua_)->CountWork(lua_, 1);
     luaL_checkstack(lua_, 4, "too many return values at once; use unpack_one or unpack_limit instead.");
     const uint8_t tag = static_cast<uint8_t>(*Take(1));
     if (tag < 0x80) return lua_pushnumber(lua_, tag);

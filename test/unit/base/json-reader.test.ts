@@ -1,7 +1,7 @@
 // A text that is parsed in steps gives what JSON.parse gives, wherever the steps end.
 import { JsonReader, SeededRandom } from "../../../src/base/index";
 
-const LIMITS = { depth: 8, members: 100, values: 1000 };
+const LIMITS = { depth: 8, elements: 100, names: 10, values: 1000 };
 
 function inSteps(text: string, stepValues: number): unknown {
   const reader = new JsonReader(Buffer.from(text), LIMITS, stepValues);
@@ -51,7 +51,8 @@ test("random texts, whole and damaged", () => {
 
 test.each([
   ["depth", "[".repeat(9)],
-  ["members", `[${"0,".repeat(100)}0]`],
+  ["names", `{${'"a":0,'.repeat(10)}"a":0}`],
+  ["elements", `[${"0,".repeat(100)}0]`],
   ["values", `[${`[${"0,".repeat(50)}0],`.repeat(20)}0]`],
 ])("the limit on %s holds", (limit, text) => {
   expect(() => inSteps(text, 10)).toThrow(`limit on ${limit}`);
@@ -61,7 +62,8 @@ test("no step parses much of a wide text", () => {
   const parse = jest.spyOn(JSON, "parse");
   const reader = new JsonReader(Buffer.from(`{"a":[${"{},".repeat(99_999)}{}]}`), {
     depth: 3,
-    members: 1e5,
+    elements: 1e5,
+    names: 1,
     values: 1e6,
   });
   while (!reader.step());

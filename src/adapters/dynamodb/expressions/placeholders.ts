@@ -1,5 +1,5 @@
 // The placeholders of a request: `#name` and `:value`. Each must be defined, and each must be used.
-import { checkedValue } from "../requests/items";
+import { CheckBudget, checkedValue } from "../requests/items";
 import type { Json } from "../requests/shapes";
 import { DynamoError, invalid } from "../store/index";
 import type { AttributeValue } from "../store/index";
@@ -29,9 +29,10 @@ export class Placeholders {
     for (const [key, name] of this.names)
       if (name === "") throw invalid(`${NAMES} contains invalid value: Empty attribute name for key ${key}`);
     if (values !== undefined) checkKeys(VALUES, Object.keys(values), /^:\w+$/);
+    const budget = new CheckBudget();
     for (const [key, value] of Object.entries(values ?? {})) {
       try {
-        this.values.set(key, checkedValue(value));
+        this.values.set(key, checkedValue(value, budget));
       } catch (error) {
         if (!(error instanceof DynamoError) || error.type !== "ValidationException") throw error;
         throw invalid(`${VALUES} contains invalid value: ${error.message} for key ${key}`);

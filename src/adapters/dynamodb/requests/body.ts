@@ -9,12 +9,13 @@ import type { Json } from "./shapes";
 export const MAX_REQUEST_BYTES = 16 * 1024 * 1024;
 /**
  * No valid request exceeds these. Each of an item's 32 levels takes two levels of JSON. An element of a list counts at least one of an
- * item's 409,600 bytes. In the request it is two values, and takes at least nine bytes.
+ * item's 409,600 bytes, and nearly every name counts three. In the request an attribute is two values, and takes at least nine bytes.
  */
-const LIMITS: JsonLimits = { depth: 100, members: 410_000, values: 4_000_000 };
+const LIMITS: JsonLimits = { depth: 100, elements: 410_000, names: 140_000, values: 4_000_000 };
 const BEYOND_LIMIT: Readonly<Record<keyof JsonLimits, string>> = {
   depth: TOO_DEEP,
-  members: `A list or map of the request has more than ${LIMITS.members} members.`,
+  elements: `A list of the request has more than ${LIMITS.elements} elements.`,
+  names: `A map of the request has more than ${LIMITS.names} names.`,
   values: `The request has more than ${LIMITS.values} JSON values.`,
 };
 /** Shorter requests are parsed quickly, however deep or wide they are. */

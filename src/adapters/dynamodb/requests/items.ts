@@ -17,20 +17,35 @@ const TYPES: ReadonlySet<string> = new Set(VALUE_TYPES);
 const MAX_NAME_BYTES = 65_535;
 const ONE_TYPE = "must contain exactly one of the supported datatypes";
 
-/** Throws a DynamoError. The size of the item is not checked here. */
-export function checkedItem(item: Json, level = 1): Item {
+/** More than the JSON of the largest item, and than all placeholders of a request may have. */
+const MAX_CHECKED_BYTES = 8 * 1024 * 1024;
+/** The shortest JSON around a value, as in `{"S":""},`. */
+const VALUE_BYTES = 9;
+
+/** Ends the check of values that are far too large. A number such as 1E+125 is short in a request, but costly to expand. */
+export class CheckBudget {
+  private bytes = 0;
+
+  spend(bytes: number): void {
+    this.bytes += bytes;
+    if (this.bytes > MAX_CHECKED_BYTES) throw invalid("Item size has exceeded the maximum allowed size");
+  }
+}
+
+/** Throws a DynamoError. The exact size of the item is not checked here. */
+export function checkedItem(item: Json, budget = new CheckBudget(), level = 1): Item {
   for (const name of Object.keys(item)) {
     if (name === "") throw invalidParameter("Empty attribute name");
     if (name.length > MAX_NAME_BYTES / 3 && Buffer.byteLength(name) > MAX_NAME_BYTES)
       throw invalidParameter(`Attribute name is too large, must be less than ${MAX_NAME_BYTES + 1} bytes`);
     const given = item[name];
-    const value = checkedValue(given, level);
+    const value = checkedValue(given, budget, level);
     if (value !== given) setAttribute(item as Item, name, value);
   }
   return item as Item;
 }
 
-export function checkedValue(value: unknown, level = 1): AttributeValue {
+export function checkedValue(value: unknown, budget = new CheckBudget(), level = 1): AttributeValue {
   if (value !== null && !isJson(value)) throw malformed("An attribute value must be an object.");
   if (level > MAX_LEVELS) throw invalid(TOO_DEEP);
   const fields = value ?? {};
@@ -46,29 +61,30 @@ export function checkedValue(value: unknown, level = 1): AttributeValue {
     given = field;
   }
   if (type === undefined) throw invalid(`Supplied AttributeValue is empty, ${ONE_TYPE}`);
-  const content = checkedContent(type, given, level);
+  budget.spend(VALUE_BYTES);
+  const content = checkedContent(type, given, budget, level);
   return names.length === 1 && content === given ? fields : { [type]: content };
 }
 
-function checkedContent(type: string, content: unknown, level: number): unknown {
+function checkedContent(type: string, content: unknown, budget: CheckBudget, level: number): unknown {
   switch (type) {
     case "S":
       return stringOf(content);
     case "N":
-      return numberOf(content);
+      return numberOf(content, budget);
     case "B":
       return binaryOf(content);
     case "SS":
       return setOf(content, stringOf, "An string set  may not be empty");
     case "NS":
-      return setOf(content, numberOf, "An number set  may not be empty");
+      return setOf(content, (each) => numberOf(each, budget), "An number set  may not be empty");
     case "BS":
       return setOf(content, binaryOf, "Binary sets should not be empty");
     case "L":
-      return listOf(content).map((each) => checkedValue(each, level + 1));
+      return listOf(content).map((each) => checkedValue(each, budget, level + 1));
     case "M":
       if (!isJson(content)) throw malformed("The content of M must be an object.");
-      return checkedItem(content, level + 1);
+      return checkedItem(content, budget, level + 1);
     default:
       if (typeof content !== "boolean") throw malformed(`The content of ${type} must be true or false.`);
       if (type === "NULL" && !content)
@@ -82,8 +98,10 @@ function stringOf(content: unknown): string {
   return content;
 }
 
-function numberOf(content: unknown): string {
-  return canonicalNumber(stringOf(content));
+function numberOf(content: unknown, budget: CheckBudget): string {
+  const number = canonicalNumber(stringOf(content));
+  budget.spend(number.length);
+  return number;
 }
 
 function binaryOf(content: unknown): string {

@@ -5,7 +5,7 @@ import type { JsonLimits } from "../../../base/index";
 import { badRequest, tooLarge, unavailable } from "./http-error";
 
 /** DynamoDB's 32 levels need two levels of JSON each. */
-const LIMITS: JsonLimits = { depth: 80, members: 1_000_000, values: 1_000_000 };
+const LIMITS: JsonLimits = { depth: 80, elements: 1_000_000, names: 140_000, values: 1_000_000 };
 
 export interface BodyListener {
   /** Makes room for more parsed values. Returns false if there is none. */
@@ -43,7 +43,9 @@ function refusalOf(error: unknown): unknown {
   if (error instanceof JsonLimitError) {
     return error.limit === "depth"
       ? badRequest(`The body is nested more than ${LIMITS.depth} levels deep.`)
-      : tooLarge(`The body has more than ${LIMITS.values} JSON values.`);
+      : tooLarge(
+          `The body has more than ${LIMITS.values} JSON values, or an object with more than ${LIMITS.names} names.`,
+        );
   }
   if (!(error instanceof SyntaxError)) return error;
   // V8 quotes the body, which may hold a password.

@@ -172,9 +172,9 @@ describe("expressions", () => {
     expect(cluster.call("DeleteItem", removal(0, 150)).error).toMatch(
       /^ValidationException.*compares too much/,
     );
-    const TransactItems = times(2, (at) => ({ Delete: removal(at, 30) }));
+    const TransactItems = times(2, (at) => ({ Delete: removal(at, 15) }));
     expect(cluster.call("TransactWriteItems", { TransactItems }).error).toMatch(/\[None, ValidationError\]/);
-    cluster.ok("DeleteItem", removal(0, 30));
+    cluster.ok("DeleteItem", removal(0, 15));
   });
 
   test("half a surrogate pair is no key, because it has no UTF-8 of its own", () => {

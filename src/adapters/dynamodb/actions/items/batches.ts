@@ -18,7 +18,7 @@ import {
   wantsCapacity,
 } from "./reports";
 import { readOf, shownItem } from "./single-items";
-import { checkDistinct, wantedWrite, writeTo } from "./writes";
+import { checkDistinct, wantedInSteps, wantedWrite, writeTo } from "./writes";
 
 const MAX_READS = 100;
 const MAX_WRITES = 25;
@@ -146,7 +146,7 @@ export function* batchWriteItem(call: Call, body: Json): Flow<Json> {
   const wanted = [];
   for (const [given, requests] of entries) {
     const name = checkedTableName(given, "requestItems");
-    const writes = requests.map(({ PutRequest: put, DeleteRequest: removal }) => {
+    const writes = yield* wantedInSteps(call, requests, ({ PutRequest: put, DeleteRequest: removal }) => {
       if (put !== undefined && removal === undefined) return wantedWrite("put", put.Item, {});
       if (removal !== undefined && put === undefined) return wantedWrite("delete", removal.Key, {});
       throw invalid("A WriteRequest must have exactly one of PutRequest and DeleteRequest");

@@ -35,6 +35,7 @@ import {
   RETURN_ON_FAILURE,
   checkDistinct,
   runWrites,
+  wantedInSteps,
   wantedWrite,
   writeTo,
 } from "./writes";
@@ -196,7 +197,7 @@ export function* transact(
 
 export function* transactWriteItems(call: Call, body: Json): Flow<Json> {
   const request = checked(WRITE, body);
-  const wanted = request.TransactItems.map(wantedOf);
+  const wanted = yield* wantedInSteps(call, request.TransactItems, wantedOf);
   checkSize(wanted);
   const planned = [];
   for (const each of wanted) {

@@ -52,6 +52,28 @@ export function wantedWrite(
   return { key, condition, edit: { kind, item: key, image } };
 }
 
+const CHECKED_BYTES_PER_TURN = 64 * 1024;
+
+/** Checks the writes of a batch or transaction, and lets other clients run between large ones. */
+export function* wantedInSteps<Given, Wanted extends WantedWrite & { readonly placeholderBytes?: number }>(
+  call: Call,
+  requests: readonly Given[],
+  check: (request: Given) => Wanted,
+): Flow<Wanted[]> {
+  const all: Wanted[] = [];
+  let bytes = 0;
+  for (const request of requests) {
+    if (bytes >= CHECKED_BYTES_PER_TURN) {
+      bytes = 0;
+      yield* call.pause(0);
+    }
+    const wanted = check(request);
+    bytes += (wanted.edit.kind === "put" ? wanted.edit.image!.size : 0) + (wanted.placeholderBytes ?? 0);
+    all.push(wanted);
+  }
+  return all;
+}
+
 /** Throws a DynamoError if the write does not fit the table. */
 export function writeTo(table: Table, { key, edit, condition }: WantedWrite): ItemWrite {
   if (edit.kind === "put") {

@@ -3,7 +3,7 @@ import { assert } from "../../../../base/index";
 import type { Outcome } from "../../../../dispatch/index";
 import type { Select, Statement, Write } from "../../partiql/statement";
 import { parseStatement } from "../../partiql/statement-parser";
-import { checkedValue } from "../../requests/items";
+import { CheckBudget, checkedValue } from "../../requests/items";
 import { checked, flag, integer, json, list, required, struct, text } from "../../requests/shapes";
 import type { Json, Struct } from "../../requests/shapes";
 import {
@@ -58,7 +58,8 @@ const TRANSACTION = struct({
 type Given = Struct<typeof STATEMENT>;
 
 function parametersOf({ Parameters = [] }: Given): readonly AttributeValue[] {
-  return Parameters.map((value) => checkedValue(value));
+  const budget = new CheckBudget();
+  return Parameters.map((value) => checkedValue(value, budget));
 }
 
 function statementOf(given: Given): Statement {

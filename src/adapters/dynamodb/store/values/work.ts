@@ -6,12 +6,12 @@ export const Cost = {
   /** A comparison of two values, without their contents. */
   value: 16,
   /** A member of a set, or a name in a map, that has to be looked up. */
-  member: 128,
+  member: 256,
   /** A byte of a text that is searched. Comparing 16 bytes costs as much. */
-  byte: 2,
+  byte: 4,
 } as const;
 
-/** For one item of a filter, or for all conditions of a write. It allows a million members, eight million values or 64 MB of searches. */
+/** For one item of a filter, or for all conditions of a write. It allows half a million members, eight million values or 32 MB of searches. */
 const MAX_UNITS = 128_000_000;
 
 export class Work {

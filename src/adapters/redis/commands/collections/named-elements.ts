@@ -30,6 +30,9 @@ import type { StoredValue } from "./collection-type";
 import { putLength } from "./held-length";
 import { contentIn, packedWith, packedWithout, unpackElements } from "./packed-elements";
 
+/** The size of a row is not known before it is loaded. So a read that minds the size of its result asks for few at once. */
+export const MAX_LOADED_ROWS = 64;
+
 /** The hash (u32) that precedes the name in a row key. */
 const NAME_HASH_BYTES = 4;
 const PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
@@ -69,11 +72,12 @@ export function contentsOf(
   const prefix = elementsOf(database, key, header);
   const contents: (ByteString | null)[] = [];
   let isReady = true;
-  let bytes = 0;
+  let [bytes, missing] = [0, 0];
   for (const name of names) {
     const content = contentBehind(reader, prefix, name);
     if (content === notReady) {
       isReady = false;
+      if (enoughBytes !== Infinity && ++missing === MAX_LOADED_ROWS) break;
       continue;
     }
     contents.push(content);
@@ -190,9 +194,19 @@ export function presentNames(
   value: StoredValue,
   names: readonly ByteString[],
 ): ReadonlySet<ByteString> | NotReady {
-  const contents = contentsOf(reader, value, names);
-  if (contents === notReady) return notReady;
-  return new Set(names.filter((_, at) => contents[at] !== null));
+  const present = new Set<ByteString>();
+  const { database, key, header } = value;
+  const packed =
+    header.encoding === ValueEncoding.packed ? unpackElements(header.type, header.rest) : undefined;
+  const prefix = packed === undefined ? elementsOf(database, key, header) : "";
+  let isReady = true;
+  // The contents are not kept, because together they may have gigabytes.
+  for (const name of names) {
+    const content = packed === undefined ? contentBehind(reader, prefix, name) : (packed.get(name) ?? null);
+    if (content === notReady) isReady = false;
+    else if (content !== null) present.add(name);
+  }
+  return isReady ? present : notReady;
 }
 
 /** Deletes elements that exist, and the key with the last of them. */

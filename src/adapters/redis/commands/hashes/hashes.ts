@@ -10,10 +10,10 @@ import type { CommandContext, CommandSpec } from "../../table/context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
-import { contentOf, contentsOf } from "../collections/named-elements";
+import { MAX_LOADED_ROWS, contentOf, contentsOf } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
-import { ARGUMENTS_A_PART, MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
+import { MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
 import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 
@@ -103,15 +103,19 @@ function hmget(context: CommandContext): void | NotReady | Steps {
   replyValues(context, values);
 }
 
+/** The first part is short, because the values may be long. */
+const FIRST_PART_FIELDS = 8;
+
 function* valuesInParts(context: CommandContext, hash: LiveHash): Steps {
   const { args, reply } = context;
   yield "long";
   reply.array(args.count - 2);
-  for (let from = 2; from < args.count;) {
-    const to = Math.min(args.count, from + ARGUMENTS_A_PART);
+  for (let from = 2, size = FIRST_PART_FIELDS; from < args.count;) {
+    const to = Math.min(args.count, from + size);
     const values: Values = yield* loaded(() => someValues(context, hash, from, to));
     replyValues(context, values);
     from += values.length;
+    size = Math.min(MAX_LOADED_ROWS, 2 * values.length);
     yield "pause";
   }
 }

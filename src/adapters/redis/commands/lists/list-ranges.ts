@@ -14,6 +14,7 @@ import {
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { integerWithin } from "../integer-arguments";
 import { countLookup, isWrongType } from "../lookup";
+import { STEP_BYTES } from "../pace";
 import { indexesOf, rangeWithin } from "./list-search";
 import { ELEMENTS_A_TURN, viewOf } from "./list-view";
 import type { ListView } from "./list-view";
@@ -48,8 +49,9 @@ function lrange(context: CommandContext): void | NotReady | Steps {
   if (to - from > ELEMENTS_A_TURN) return longRange(context, list, from, to);
   reply.array(to - from);
   // The first part is short, because the elements may be long.
+  const fullAt = reply.length + STEP_BYTES / 4;
   for (let at = from, size = FIRST_PART_ELEMENTS; at < to; at += size, size = PART_ELEMENTS) {
-    if (list.write(reply, at, Math.min(to, at + size)) === notReady)
+    if (reply.length > fullAt || list.write(reply, at, Math.min(to, at + size)) === notReady)
       return restOfRange(context, list, at, to);
   }
 }
