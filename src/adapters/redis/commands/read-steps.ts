@@ -90,13 +90,14 @@ function* readOverGroups<T>(
 export function* readAllGroups<T>(
   context: CommandContext,
   run: (reader: Reader) => Steps<T>,
+  scope: "applied" | "ledApplied" = "applied",
 ): Steps<readonly T[] | undefined> {
   const inEach = function* (readers: readonly Reader[]): Steps<readonly T[]> {
     const results: T[] = [];
     for (const reader of readers) results.push(yield* run(reader));
     return results;
   };
-  if (context.server.placement.only === undefined) return yield* readOverGroups(context, inEach, "applied");
+  if (context.server.placement.only === undefined) return yield* readOverGroups(context, inEach, scope);
   return yield* readSteps(context, (reader) => inEach([reader]));
 }
 

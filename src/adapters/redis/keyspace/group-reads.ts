@@ -27,10 +27,12 @@ const APPLIED_TIMEOUT_MS = 500;
  * - `led`: only the groups that this node leads. `replicas`: only those of which it has a replica.
  * - `oneMoment`: all groups as they were at one moment, which stops their writes for a few round trips. Below its level, and for a client
  *   that accepts stale reads, that is the same as `all`.
- * - `applied`: all groups, and this node's replicas as it has applied them. Such a read waits for no election.
+ * - `applied`: all groups, and this node's replicas as it has applied them. Such a read waits for no election. `ledApplied`: the same for the
+ *   groups that this node leads.
  * - Slots: the same for the one group that owns them.
  */
-export type ReadScope = "all" | "led" | "replicas" | "oneMoment" | "applied" | readonly number[];
+export type ReadScope =
+  "all" | "led" | "replicas" | "oneMoment" | "applied" | "ledApplied" | readonly number[];
 
 export interface GroupReadsOptions extends GroupPinsOptions {
   readonly clock: Clock;
@@ -114,7 +116,7 @@ export class GroupReads {
   /** Pins the groups of a scope, as soon as they have leaders and own all its slots. */
   private *pin(client: ReadingClient, scope: ReadScope): Steps<readonly PinnedGroup[] | undefined> {
     const { clock, leaderWaits, placement, scheduler } = this.options;
-    const isApplied = scope === "applied" || typeof scope !== "string";
+    const isApplied = scope === "applied" || scope === "ledApplied" || typeof scope !== "string";
     const untilMs = clock.monotonicMs() + (isApplied ? APPLIED_TIMEOUT_MS : TIMEOUT_MS);
     let freshness: Freshness = isApplied ? "none" : client.acceptsStaleReads ? "led" : "all";
     for (;;) {
@@ -142,7 +144,7 @@ export class GroupReads {
   private sitesOf(scope: ReadScope): readonly Site[] {
     const { nodeId, placement } = this.options;
     if (typeof scope !== "string") return [placement.siteOf(scope[0]!)];
-    if (scope === "led")
+    if (scope === "led" || scope === "ledApplied")
       return placement.all.filter(({ leader, evaluator }) => leader === nodeId && evaluator !== undefined);
     return placement.all.filter((site) => scope !== "replicas" || hasUsableReplica(placement, site, nodeId));
   }
@@ -153,7 +155,7 @@ export class GroupReads {
     scope: ReadScope,
     routes: readonly Route[] | undefined,
   ): boolean {
-    if (scope === "led" || scope === "replicas") return true;
+    if (scope === "led" || scope === "ledApplied" || scope === "replicas") return true;
     if (typeof scope !== "string") return scope.every((slot) => groups[0]!.owned?.hasSlot(slot) !== false);
     return this.areAll(groups.map(({ site }) => site)) && coverAllSlots(groups, routes);
   }

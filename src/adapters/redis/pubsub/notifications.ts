@@ -2,6 +2,8 @@
 //
 // Commands report their effects with `notify` (src/adapters/redis/commands/key-events.ts). Expired and newly created keys are reported by kv/. Events are published
 // in that order when the evaluation ends, and reach subscribers once its batch is committed.
+//
+// In cluster mode, clients subscribe on every master, as for Redis Cluster. So there an event stays on the node that has run the command.
 import type { ByteString } from "../../../base/index";
 import type { Announcement, AwaitedBatch, KeyEvents, Session } from "../../../kv/index";
 import { KeyspaceEvent } from "../parameters/keyspace-events";
@@ -17,6 +19,7 @@ interface Announcer {
 /** The publisher, for any kind of subscriber. */
 interface EventPublisher {
   publish(kind: "channel", channel: ByteString, payload: ByteString, awaited?: AwaitedBatch): void;
+  deliver(kind: "channel", channel: ByteString, payload: ByteString, awaited?: AwaitedBatch): void;
 }
 
 export class Notifications implements KeyEvents {
@@ -55,11 +58,12 @@ export class Notifications implements KeyEvents {
     if (places === 0) return;
     announcer.announce((awaited) => {
       const { publisher } = this;
+      const send = this.settings.clusterMode ? "deliver" : "publish";
       if ((places & KeyspaceEvent.keyspace) !== 0) {
-        publisher.publish("channel", `__keyspace@${database}__:${key}`, event, awaited);
+        publisher[send]("channel", `__keyspace@${database}__:${key}`, event, awaited);
       }
       if ((places & KeyspaceEvent.keyevent) !== 0) {
-        publisher.publish("channel", `__keyevent@${database}__:${event}`, key, awaited);
+        publisher[send]("channel", `__keyevent@${database}__:${event}`, key, awaited);
       }
     });
   }

@@ -24,7 +24,9 @@ export function* refreshLibraries(context: CommandContext): Steps {
 
 /** Counts the keys of all databases that have any. Returns undefined if they cannot be counted now. */
 export function* countAllKeys(context: CommandContext): Steps<readonly KeyspaceFigures[] | undefined> {
-  const counts = yield* readAllGroups(context, countKeyspace);
+  // Clients in cluster mode add up the figures of all masters.
+  const isPart = context.server.settings.clusterMode && !context.connection.isRequest;
+  const counts = yield* readAllGroups(context, countKeyspace, isPart ? "ledApplied" : "applied");
   if (counts === undefined || counts.length === 1) return counts?.[0];
   const keyspace: KeyspaceFigures[] = [];
   for (let database = 0; database < LOGICAL_DATABASES; database++) {

@@ -187,7 +187,26 @@ test("in cluster mode, each master counts and lists the keys of its own groups",
   expect(clients.map((client) => client.call("DBSIZE"))).toEqual(parts.map(({ length }) => length));
   for (const [at, client] of clients.entries()) {
     expect(scan((cursor) => client.call("SCAN", cursor)).sort()).toEqual(parts[at]!.sort());
+    expect(parts[at]).toContain(client.call("RANDOMKEY"));
+    cluster.pass(TICK_MS);
+    expect(client.call("INFO", "keyspace")).toContain(`db0:keys=${parts[at]!.length},`);
+    const figures = client.call("MEMORY", "STATS") as Reply[];
+    expect(figures[figures.indexOf("keys.count") + 1]).toBe(parts[at]!.length);
   }
+});
+
+test("in cluster mode, each master reports the events of its own keys, and all get published messages", () => {
+  const cluster = newShardedCluster({ settings: { clusterMode: true } });
+  const clients = NODES.map((node) => cluster.connect(node));
+  const subscribers = NODES.map((node) => cluster.connect(node));
+  for (const client of clients) client.call("CONFIG", "SET", "notify-keyspace-events", "E$");
+  for (const subscriber of subscribers) subscriber.call("SUBSCRIBE", "__keyevent@0__:set");
+  const own = clients.map((client) => KEYS.filter((key) => client.call("SET", key, 1) === "OK"));
+  clients[0]!.call("PUBLISH", "__keyevent@0__:set", "by hand");
+  cluster.pass(ELECTION_MS);
+  const heard = subscribers.map((each) => (each.taken() as string[][]).map(([, , key]) => key));
+  expect(heard).toEqual(own.map((keys) => [...keys, "by hand"]));
+  expect(own.flat()).toHaveLength(KEYS.length);
 });
 
 test("keyspace events, MONITOR and cached keys cover all groups on every node", () => {
