@@ -27,8 +27,12 @@ export async function* csvItems(
   key: TableKey,
 ): AsyncGenerator<FileItem> {
   const named = DELIMITER_LINE.exec(start)?.[1];
+  const delimiter = named ?? delimiterOf(start, key);
+  const [, ...laterNames] = /^.*/.exec(start.trimStart())![0].split(delimiter);
   const parser = parse({
-    delimiter: named ?? delimiterOf(start, key),
+    delimiter,
+    // In "id, name", the space belongs to the delimiter.
+    ltrim: laterNames.length > 0 && laterNames.every((name) => name.startsWith(" ")),
     record_delimiter: ["\r\n", "\n", "\r"],
     from_line: named === undefined ? 1 : 2,
     relax_column_count: true,

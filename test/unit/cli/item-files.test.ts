@@ -45,6 +45,7 @@ const FORMS = {
   ]),
   CSV: 'id,name,note\r\n1,"thé, vert",\r\n2,"""😀""\n",\r\n',
   "CSV with semicolons and empty rows": '\n name ;id;\nthé, vert; 1;\n;;\n"""😀""\n";2;',
+  "CSV with a space after each comma": 'id, name\n1, "thé, vert"\n2, """😀""\n"\n',
   "CSV that names its delimiter": 'sep=\t\nid\tname\n1\tthé, vert\n2\t"""😀""\n"\n',
 };
 
