@@ -47,6 +47,8 @@ export const Level = {
   eras: 5,
   /** A third node relays between two that cannot reach each other. Signs of life are frequent, so a silent link is given up soon. It is enough that these nodes know it. */
   relays: 5,
+  /** A lane of the audit log for commands that delete whole databases or tables. */
+  dataAudit: 5,
 } as const;
 
 /** The highest level that this release can run. */

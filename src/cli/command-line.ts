@@ -48,6 +48,11 @@ const SUBCOMMANDS: readonly Subcommand[] = [
   { name: "access-keys", arguments: "COMMAND", meaning: "manage the keys of the DynamoDB API's clients" },
   { name: "tokens", arguments: "COMMAND", meaning: "replace the key that signs the tokens of the HTTP APIs" },
   { name: "time", arguments: "reset", meaning: "let keys expire again after most clocks were far ahead" },
+  {
+    name: "reset-password",
+    arguments: "USER",
+    meaning: "replace a forgotten password, as the owner of a data directory",
+  },
   { name: "backup", arguments: "DIR", meaning: "write one moment of a running cluster to a folder" },
   { name: "restore", arguments: "DIR", meaning: "load such a folder into an empty cluster of any size" },
   { name: "import", arguments: "FILE", meaning: "load a dump file, a live Redis or an export of DynamoDB" },
@@ -70,6 +75,7 @@ const HAVE_HELP: readonly string[] = [
   "access-keys",
   "tokens",
   "time",
+  "reset-password",
   "backup",
   "restore",
   "import",
@@ -148,6 +154,8 @@ async function runSubcommand(words: readonly string[], line: CommandLine): Promi
       return (await import("./apis/time.js")).runTime(rest, line);
     case "tokens":
       return (await import("./apis/tokens.js")).runTokens(rest, line);
+    case "reset-password":
+      return (await import("./reset-password.js")).runResetPassword(rest, line);
     case "backup":
       return (await import("./backup/backup-commands.js")).runBackup(rest, line);
     case "restore":

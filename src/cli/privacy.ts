@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { errorText } from "../base/index";
-import { importOptions, routerOptions, serverOptions, withoutSecrets } from "../config/index";
+import { importOptions, resetOptions, routerOptions, serverOptions, withoutSecrets } from "../config/index";
 import type { Logger } from "../observability/index";
 
 const GROUP = 0o070;
@@ -15,7 +15,7 @@ const PROCESS_NAME = "/proc/self/comm";
 export function hideSecrets(): boolean {
   const given = [process.argv0, ...process.execArgv, ...process.argv.slice(1)];
   const shown = withoutSecrets(
-    { masterPassword: importOptions.masterPassword, ...routerOptions, ...serverOptions },
+    { masterPassword: importOptions.masterPassword, ...resetOptions, ...routerOptions, ...serverOptions },
     given,
   );
   if (shown.every((word, at) => word === given[at])) return false;

@@ -12,11 +12,14 @@ export { localClusterOptions } from "./local-cluster-options";
 export {
   accessKeyOptions,
   conversionOptions,
+  resetOptions,
   tokenOptions,
   exportOptions,
   importOptions,
 } from "./transfer-options";
 export { withoutLogins, withoutSecrets } from "./secrets";
+export { RESET_FORMAT, resetFilesIn } from "./password-reset";
+export type { ResetAnswer, ResetRequest } from "./password-reset";
 export { nearest } from "./nearest-name";
 export { environmentName, optionName } from "./option-table";
 export type { Option, OptionOwner, OptionTable, ValuesOf } from "./option-table";

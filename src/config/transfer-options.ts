@@ -1,8 +1,9 @@
-// The options of `basalt import`, `export`, `access-keys`, `tokens` and `config`.
+// The options of `basalt import`, `export`, `access-keys`, `tokens`, `reset-password` and `config`.
 import { integerKind, passwordKind, textKind, wordKind } from "./option-kinds";
 import type { OptionKind } from "./option-kinds";
 import { option, secretFileOption } from "./option-table";
 import type { Option } from "./option-table";
+import { serverOptions } from "./server-options";
 
 function certificateOption(meaning: string): Option<string | undefined> {
   return option<string | undefined>({
@@ -147,6 +148,24 @@ export const conversionOptions = {
     kind: textKind("FILE"),
     default: { value: "basalt.toml" },
     meaning: "the file to write",
+    owner: "redis",
+  }),
+};
+
+export const resetOptions = {
+  dataDir: serverOptions.dataDir,
+  newPassword: option<string>({
+    kind: passwordKind,
+    default: { value: "" },
+    shownDefault: "a random one",
+    meaning: "the new password",
+    owner: "redis",
+  }),
+  newPasswordFile: secretFileOption("newPassword", "redis"),
+  wait: option<number>({
+    kind: integerKind(0, 3600, "SECONDS"),
+    default: { value: 15 },
+    meaning: "how long to wait for the node's answer",
     owner: "redis",
   }),
 };

@@ -33,6 +33,7 @@ export function newAccess(
     ...shared,
     node: config.nodeId,
     eras,
+    storage,
     leadsFirstGroup: () => first.available,
     retentionMs: config.auditRetention * 1000,
     scheduler,

@@ -34,6 +34,7 @@ import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 import { addMirrorMetrics } from "./metrics/router-metrics";
 import { CatalogMirror } from "./mirror/catalog-mirror";
 import { openMirror } from "./mirror/open-mirror";
+import { PasswordResets } from "./password-resets";
 import { NodeRouter } from "./router/node-router";
 import type { OtlpTracer } from "./traces/otlp-tracer";
 
@@ -93,9 +94,11 @@ export async function startServer(
   });
   const mirror = mirrorOf(node, router, surroundings);
   const traffic = new TrafficSampler(node, apis.statistics, surroundings.clock);
+  const resets = new PasswordResets(node, config.dataDir, logger);
   let metricsServer: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
     mirror?.stop();
+    resets.stop();
     await metricsServer?.close();
     traffic.stop();
     router.stop();
@@ -122,6 +125,7 @@ export async function startServer(
     if (cluster !== undefined) ports["grpc"] = cluster.port;
     Object.assign(ports, await apis.listen());
     traffic.start();
+    resets.start();
     router.cluster.announce(ports["router"] ?? 0);
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.

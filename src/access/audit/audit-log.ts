@@ -1,14 +1,16 @@
-// Takes the audit entries of this node, and sends them to group 1. They wait in memory while it has no leader.
+// Takes the audit entries of this node, and sends them to group 1. They wait while it has no leader.
 //
-// A change is sent at once. Refusals and logins come from anybody, so they are collected for a second, equal ones share an entry, and beyond a
-// budget they are only counted.
-import { Level, ONE_ERA } from "../../base/index";
+// A change is sent at once, and its caller is answered when it is durable: in group 1, or else on this node.
+// Refusals and logins come from anybody, so they are collected for a second, equal ones share an entry, and beyond a budget they are only counted.
+import { Level, ONE_ERA, errorText } from "../../base/index";
 import type { Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
 import { outcomeOf } from "../../dispatch/index";
 import type { Operation, OperationRunner } from "../../dispatch/index";
 import type { Logger } from "../../observability/index";
 import { LANES, LANE_LIMITS, appendOperation, readAuditPage } from "./audit-rows";
 import type { Appended, AuditEntry, AuditFilter, Lane, StoredEntry } from "./audit-rows";
+import { KeptEntries } from "./kept-entries";
+import type { EntryStorage } from "./kept-entries";
 
 /** No field may hold a secret. */
 export interface AuditEvent {
@@ -28,7 +30,7 @@ export interface AuditEvent {
   readonly isStranger?: boolean | undefined;
 }
 
-/** Resolves when a change is stored, or after two seconds at most. Never rejects. */
+/** Resolves when a change is durable, after two seconds at most. Never rejects. */
 export type Audit = (event: AuditEvent) => Promise<void>;
 
 export interface AuditLogOptions {
@@ -36,6 +38,7 @@ export interface AuditLogOptions {
   readonly runner: OperationRunner & { register<In, Out>(operation: Operation<In, Out>): void };
   readonly level: Pick<ClusterLevel, "current">;
   readonly leadsFirstGroup: () => boolean;
+  readonly storage: EntryStorage;
   readonly retentionMs: number;
   readonly eras?: Eras;
   readonly limits?: Readonly<Record<Lane, number>>;
@@ -52,16 +55,23 @@ const BATCH_ENTRIES = 200;
 const MAX_WAITING = 2000;
 const BUDGET = { burst: 200, perSecond: 2 } as const;
 const MAX_FIELD_LENGTH = 300;
+/** The lanes whose entries record that something has changed. */
+const DURABLE: readonly Lane[] = ["changes", "balancer", "data"];
+/** Applications may send these all day, and must not push the other changes out of the log. */
+const OF_DATA = /^(database|table)\./;
 
 interface Waiting {
   readonly lane: Lane;
   entry: AuditEntry;
+  /** It is in group 1, or kept on this node. */
+  isDurable?: boolean;
 }
 
 export class AuditLog {
   readonly statistics = { recordedTotal: 0, droppedTotal: 0 };
   private readonly append: Operation<Appended, boolean>;
-  private waiting: Waiting[] = [];
+  private readonly kept: KeptEntries;
+  private readonly waiting: Waiting[];
   /** The waiting entries that equal ones may join. */
   private readonly open = new Map<string, Waiting>();
   private readonly budgets = new Map<Lane, { readonly left: number; readonly atMs: number }>();
@@ -75,6 +85,8 @@ export class AuditLog {
       (this.append = appendOperation(options.limits ?? LANE_LIMITS, options.eras ?? ONE_ERA)),
     );
     options.runner.register(readAuditPage);
+    this.kept = new KeptEntries(options.storage);
+    this.waiting = this.kept.read().map(([lane, entry]) => ({ lane, entry, isDurable: true }));
   }
 
   get waitingEntries(): number {
@@ -82,25 +94,26 @@ export class AuditLog {
   }
 
   start(): void {
+    if (this.waiting.length > 0) this.sendLater();
     this.cancelTrim = this.options.scheduler.after(TRIM_MS, () => {
       this.start();
       if (this.options.leadsFirstGroup()) void this.send();
     });
   }
 
-  /** From now on, this object runs no operation. Entries that are not stored go to the server's log. */
+  /** From now on, this object runs no operation. Entries that are not durable go to the server's log. */
   stop(): void {
     this.isStopped = true;
     this.cancelSend?.();
     this.cancelTrim?.();
-    for (const { entry } of this.waiting.splice(0)) this.drop(entry);
+    for (const waiting of this.waiting.splice(0)) if (waiting.isDurable !== true) this.drop(waiting);
   }
 
   readonly record: Audit = (event) => {
-    const lane = laneOf(event);
+    const lane = laneOf(event, this.options.level.current);
     const entry = this.entryOf(event);
     this.statistics.recordedTotal++;
-    if (lane === "changes" || lane === "balancer") {
+    if (DURABLE.includes(lane)) {
       this.enqueue({ lane, entry });
       return this.flush();
     }
@@ -109,23 +122,46 @@ export class AuditLog {
     return Promise.resolve();
   };
 
-  /** Resolves when the waiting entries are stored, or after two seconds. */
+  /** Resolves when the waiting entries are stored. If that takes two seconds or fails, the changes among them are kept on this node first. */
   flush(): Promise<void> {
-    if (this.waiting.length === 0) return Promise.resolve();
+    const last = this.waiting.at(-1);
+    if (last === undefined) return Promise.resolve();
     return new Promise((resolve) => {
       const { scheduler } = this.options;
-      const cancel = scheduler.after(WAIT_MS, resolve);
+      const end = (): void => {
+        cancel();
+        if (last.isDurable !== true) this.keep();
+        resolve();
+      };
+      const cancel = scheduler.after(WAIT_MS, end);
       // The caller may be in the middle of an evaluation.
-      scheduler.atTurnEnd("evaluate", () => void this.send().then(cancel).then(resolve));
+      scheduler.atTurnEnd("evaluate", () => void this.send().then(end));
     });
+  }
+
+  private keep(): void {
+    const { level, logger } = this.options;
+    if (this.isStopped || level.current < Level.management) return;
+    const changes = this.waiting.filter(({ lane }) => DURABLE.includes(lane));
+    try {
+      this.kept.replace(changes.map(({ lane, entry }) => [lane, entry]));
+      for (const each of changes) each.isDurable = true;
+    } catch (error) {
+      // The storage has failed, so the node stops, and `stop` logs the entries.
+      logger.warn({ error: errorText(error) }, "audit entries could not be written to this node's disk");
+    }
   }
 
   /** Newest first. undefined if group 1 does not answer. */
   async read(given: Omit<AuditFilter, "sinceMs"> & Partial<AuditFilter>): Promise<StoredEntry[] | undefined> {
-    const { clock, retentionMs } = this.options;
+    const { clock, level, retentionMs } = this.options;
     await this.flush();
     const filter = { ...given, sinceMs: Math.max(given.sinceMs ?? 0, clock.wallMs() - retentionMs) };
-    const lanes = await Promise.all(LANES.map((lane) => this.readLane(lane, filter)));
+    const lanes = await Promise.all(
+      LANES.filter((lane) => lane !== "data" || level.current >= Level.dataAudit).map((lane) =>
+        this.readLane(lane, filter),
+      ),
+    );
     if (!lanes.every((entries) => entries !== undefined)) return undefined;
     return lanes
       .flat()
@@ -183,14 +219,15 @@ export class AuditLog {
     const isFull =
       this.waiting.length >= MAX_WAITING &&
       this.waiting.filter(({ lane }) => lane === waiting.lane).length >= MAX_WAITING;
-    if (isFull || this.isStopped) this.drop(waiting.entry);
+    if (isFull || this.isStopped) this.drop(waiting);
     else this.waiting.push(waiting);
     return !isFull && !this.isStopped;
   }
 
-  private drop(entry: AuditEntry): void {
+  private drop({ lane, entry }: Waiting): void {
     this.statistics.droppedTotal++;
-    if (entry.error === "") this.options.logger.warn({ entry }, "an audit entry could not be stored");
+    if (entry.error === "" || DURABLE.includes(lane))
+      this.options.logger.warn({ entry }, "an audit entry could not be stored");
   }
 
   private sendLater(): void {
@@ -216,16 +253,18 @@ export class AuditLog {
       const entries = this.waiting.slice(0, BATCH_ENTRIES).map(({ lane, entry }) => [lane, entry] as const);
       const outcome = await outcomeOf(this.options, this.append, { entries, retentionMs });
       if (outcome.kind !== "done") return;
-      this.waiting = this.waiting.slice(entries.length);
+      for (const stored of this.waiting.splice(0, entries.length)) stored.isDurable = true;
+      if (!this.kept.isEmpty) this.keep();
       // Refusals that have come meanwhile wait for their second.
       goesOn = outcome.value || this.waiting.length > this.open.size;
     }
   }
 }
 
-function laneOf({ via, action, error, mayHaveRun, isStranger }: AuditEvent): Lane {
+function laneOf({ via, action, error, mayHaveRun, isStranger }: AuditEvent, level: number): Lane {
   if (isStranger === true) return "strangers";
   if (error !== undefined && mayHaveRun !== true) return "refusals";
+  if (OF_DATA.test(action) && level >= Level.dataAudit) return "data";
   return action === "auth.login" ? "logins" : via === "balancer" ? "balancer" : "changes";
 }
 

@@ -16,6 +16,7 @@ export const LANE_LIMITS = {
   refusals: 20_000,
   logins: 20_000,
   strangers: 10_000,
+  data: 20_000,
 } as const;
 export type Lane = keyof typeof LANE_LIMITS;
 export const LANES = Object.keys(LANE_LIMITS) as readonly Lane[];

@@ -6,7 +6,7 @@ import { notInMemory } from "../../../src/storage/index";
 import { OperationCluster } from "../dispatch/operations/operation-cluster";
 import { TICK_MS } from "../raft/host/host-cluster";
 
-const LIMITS = { changes: 8, balancer: 4, refusals: 4, logins: 4, strangers: 300 };
+const LIMITS = { changes: 8, balancer: 4, refusals: 4, logins: 4, strangers: 300, data: 3 };
 const RETENTION_MS = 20_000;
 const ROWS = "\x24\0\0\0\x01audit";
 const CHANGE: AuditEvent = { user: "ada", via: "http", ip: "10.0.0.1", action: "shard.create" };
@@ -16,16 +16,18 @@ function newLogs() {
   const cluster = new OperationCluster();
   const level = { current: 4 };
   const warn = jest.fn();
-  const [first, second] = [1, 2].map((node) => {
-    const { clock, scheduler } = cluster.redis.node(node).host;
+  const logOf = (node: number): AuditLog => {
+    const { clock, scheduler, storage } = cluster.redis.node(node).host;
     const own = {
       node,
+      storage,
       runner: cluster.runners.get(node)!,
       leadsFirstGroup: () => node === 1,
       logger: { warn },
     };
     return new AuditLog({ ...own, level, clock, scheduler, retentionMs: RETENTION_MS, limits: LIMITS });
-  });
+  };
+  const [first, second] = [1, 2].map(logOf);
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += TICK_MS) {
       cluster.redis.pass(TICK_MS);
@@ -103,4 +105,62 @@ test("entries wait for the upgrade, and go to the server's log if the node stops
   expect(warn.mock.calls).toMatchObject([
     [{ entry: { user: "late" } }, "an audit entry could not be stored"],
   ]);
+});
+
+test("at level 5, flushes have a lane of their own, and push no other change out", async () => {
+  const { log, level, pass, read, stored } = newLogs();
+  level.current = 5;
+  void log.record(CHANGE);
+  for (let at = 0; at < 20; at++) {
+    void log.record({ ...CHANGE, action: "database.flush" });
+    await pass(200);
+  }
+  expect((await read()).map(({ action }) => action)).toEqual([
+    ...Array<string>(3).fill("database.flush"),
+    "shard.create",
+  ]);
+  expect(stored().keys.filter((key) => key.startsWith(`${ROWS}\x06`))).toHaveLength(3);
+});
+
+test("an entry that shard 1 does not take is on the node's disk before its caller goes on, and is sent after a restart", async () => {
+  const cluster = new OperationCluster();
+  const { clock, scheduler, storage } = cluster.redis.node(2).host;
+  const options = {
+    node: 2,
+    clock,
+    scheduler,
+    storage,
+    level: { current: 5 },
+    leadsFirstGroup: () => false,
+    retentionMs: 1e6,
+    logger: { warn: jest.fn() },
+  };
+  const pass = async (ms: number): Promise<void> => {
+    for (let passed = 0; passed < ms; passed += TICK_MS) {
+      cluster.redis.pass(TICK_MS);
+      await new Promise(setImmediate);
+    }
+  };
+  const silent = { register: () => undefined, run: () => ({ cancel: () => undefined }) };
+  const before = new AuditLog({ ...options, runner: silent });
+  const timeMs = Math.round(clock.wallMs());
+  const kept = before.record(CHANGE).then(() => storage.readMetadata("audit entries"));
+  await pass(2500);
+  expect(await kept).toBe(
+    `\x01[["changes",{"timeMs":${timeMs},"node":2,"user":"ada","via":"http","ip":"10.0.0.1","action":"shard.create","resource":"shard","resourceId":"","detail":"","error":"","count":1}]]`,
+  );
+  const [, after] = [1, 2].map(
+    (node) =>
+      new AuditLog({
+        ...options,
+        runner: cluster.runners.get(node)!,
+        storage: cluster.redis.node(node).host.storage,
+      }),
+  );
+  after!.start();
+  await pass(2000);
+  expect(storage.readMetadata("audit entries")).toBe("");
+  const reading = after!.read({ limit: 10 });
+  await pass(500);
+  expect(await reading).toMatchObject([{ action: "shard.create", timeMs }]);
 });

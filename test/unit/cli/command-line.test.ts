@@ -61,7 +61,7 @@ test.each([
   [["srve"], "Unknown command `srve`: did you mean serve?"],
   [
     ["frobnicate"],
-    "Unknown command `frobnicate`: use one of serve, cluster, router, nodes, balancer, raft, shards, replicas, reshard, upgrade, access-keys, tokens, backup, restore, import, export, config, help, version.",
+    "Unknown command `frobnicate`: use one of serve, cluster, router, nodes, balancer, raft, shards, replicas, reshard, upgrade, access-keys, tokens, time, reset-password, backup, restore, import, export, config, help, version.",
   ],
   [["serve", "--hosst", "x"], "Unknown option --hosst: did you mean --host? See serve --help."],
 ])("%j is refused with one sentence", async (words, sentence) => {

@@ -5,30 +5,13 @@ import { checked, required, struct, text } from "../requests/shapes";
 import type { Json } from "../requests/shapes";
 import { DynamoError, belowLevel, notFound } from "../store/index";
 import type { Flow } from "../store/index";
-import type { Action, Call } from "./call";
+import { audited } from "./audited";
+import type { Note } from "./audited";
+import type { Call } from "./call";
 
 const CREATE = struct({ UserName: required(text({ min: 1, max: 1024 })) });
 const DELETE = struct({ AccessKeyId: required(text({ min: 1, max: 128, pattern: "\\w+" })) });
 const LIST = struct({ Marker: text({ max: 256 }) });
-
-interface Note {
-  resourceId: string;
-  detail: string;
-}
-
-function audited(action: string, run: (call: Call, body: Json, note: Note) => Flow<Json>): Action {
-  return function* (call, body) {
-    const note = { resourceId: "", detail: "" };
-    try {
-      const reply = yield* run(call, body, note);
-      call.caller.audit?.({ action, ...note });
-      return reply;
-    } catch (error) {
-      if (error instanceof DynamoError) call.caller.audit?.({ action, ...note, error: error.type });
-      throw error;
-    }
-  };
-}
 
 export const createAccessKey = audited("access_key.create", create);
 export const deleteAccessKey = audited("access_key.delete", remove);

@@ -1,5 +1,6 @@
 // The actions of the API, by the header `X-Amz-Target` that names them. To add one, add it here.
 import { createAccessKey, deleteAccessKey, listAccessKeys } from "./access-keys";
+import { audited } from "./audited";
 import type { Action } from "./call";
 import { batchGetItem, batchWriteItem } from "./items/batches";
 import { query, scan } from "./items/queries";
@@ -20,7 +21,7 @@ const DYNAMODB: Readonly<Record<string, Action>> = {
   BatchWriteItem: batchWriteItem,
   CreateTable: createTable,
   DeleteItem: deleteItem,
-  DeleteTable: deleteTable,
+  DeleteTable: audited("table.delete", deleteTable),
   DescribeEndpoints: describeEndpoints,
   DescribeLimits: describeLimits,
   DescribeTable: describeTable,

@@ -26,7 +26,7 @@ export interface Caller {
   readonly region?: string | undefined;
   /** Absent where there are no users. */
   readonly hasUser?: (name: string) => boolean;
-  readonly audit?: (event: Omit<AuditEvent, "user" | "via">) => void;
+  readonly audit?: (event: Omit<AuditEvent, "user" | "via">) => Promise<void> | undefined;
   /** Throws a DynamoError unless the caller may do that. Without a table, the action concerns no single one. */
   authorize(action: string, access: Access, table: string | undefined): void;
 }

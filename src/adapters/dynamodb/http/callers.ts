@@ -79,7 +79,7 @@ export function callerFor(
     endpoint: headers.host ?? "",
     region: regionOf(headers.authorization),
     hasUser: (name) => login.hasUser(utf8Bytes(name)),
-    audit: (event) => void login.audit?.(user, { ...event, via: "dynamodb" }, headers),
+    audit: (event) => login.audit?.(user, { ...event, via: "dynamodb" }, headers),
     authorize(action, access, table) {
       if (user.allowsAll) return;
       const command = access === "administer" ? "acl|setuser" : access === "read" ? "get" : "set";

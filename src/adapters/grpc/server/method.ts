@@ -30,7 +30,7 @@ export interface Call {
   /** Fails the call and returns true if there is a denial. */
   isDenied(denial: DeniedCall | undefined): boolean;
   /** Records a change of the control plane by this call. */
-  audit(event: Omit<AuditEvent, "user" | "via" | "ip">): void;
+  audit(event: Omit<AuditEvent, "user" | "via" | "ip">): Promise<void>;
   /** Counts memory until the call ends. Returns false if the server has none left. */
   mayKeep(bytes: number): boolean;
   /** `work` is cancelled when the call ends, also by the client or by its deadline. */

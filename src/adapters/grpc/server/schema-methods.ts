@@ -34,10 +34,11 @@ export function unaryMethod<Request>(
   audited?: (request: Request) => { readonly action: string; readonly resourceId: string },
 ): Method {
   return schemaMethod<Request>(method, (call, request) => {
-    const audit = (error: string | undefined): void => audited && call.audit({ ...audited(request), error });
-    if (call.isDenied(denialOf(call.user))) return audit("The user lacks the right.");
-    void Promise.resolve(handle(request)).then((answer) => {
-      audit("value" in answer ? undefined : answer.refusal.reason);
+    const audit = (error: string | undefined): Promise<void> | undefined =>
+      audited && call.audit({ ...audited(request), error });
+    if (call.isDenied(denialOf(call.user))) return void audit("The user lacks the right.");
+    void Promise.resolve(handle(request)).then(async (answer) => {
+      if (audited !== undefined) await audit("value" in answer ? undefined : answer.refusal.reason);
       if ("value" in answer) call.reply(method.response.encode(answer.value));
       else call.fail(answer.refusal.status, answer.refusal.reason);
     });

@@ -161,8 +161,8 @@ export class ServerCall implements Call {
     return true;
   }
 
-  audit(event: Parameters<Call["audit"]>[0]): void {
-    void this.connection.login.audit(this.user, { ...event, via: "grpc" }, this.headers);
+  audit(event: Parameters<Call["audit"]>[0]): Promise<void> {
+    return this.connection.login.audit(this.user, { ...event, via: "grpc" }, this.headers);
   }
 
   mayKeep(bytes: number): boolean {

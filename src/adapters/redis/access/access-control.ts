@@ -65,7 +65,7 @@ export class AccessControl {
   readonly log: AccessLog;
   readonly throttle: LoginThrottle;
   /** The node sets this when it has an audit log. */
-  audit: Audit = () => Promise.resolve();
+  audit: Audit | undefined;
   readonly file: UserFile | undefined;
   /** The configured users include a default user with `nopass`. */
   readonly configuresNoPassword: boolean;
@@ -125,7 +125,7 @@ export class AccessControl {
   auditFailedLogin(name: ByteString, via: AuditEvent["via"], ip: string): void {
     const user = this.users.get(name) === undefined ? "" : textOfUtf8(name);
     const error = "The user or the password is wrong, or the user is disabled.";
-    void this.audit({ user, via, ip, action: "auth.login", error, isStranger: true });
+    void this.audit?.({ user, via, ip, action: "auth.login", error, isStranger: true });
   }
 
   /** Users were changed on this node, in a batch that will be committed. */

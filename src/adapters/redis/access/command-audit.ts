@@ -1,10 +1,12 @@
-// Records the commands that change users, settings or leaders. The client's own node does this, because only it knows the client.
+// Records the commands that change users, settings, leaders or whole databases. The client's own node does this, because only it knows the client.
 //
 // A wrong word may be a misplaced password, and errors repeat such words. So a refusal is recorded with its code alone.
 import { textOfUtf8 } from "../../../access/index";
 import type { AuditEvent } from "../../../access/index";
+import type { ReleaseSource } from "../../../kv/index";
 import { ReplyError, ReplyParser } from "../../../resp/index";
 import type { Arguments, Reply } from "../../../resp/index";
+import { Confirmation } from "../cluster/confirmations";
 import type { ClientContext, Command } from "../table/context";
 
 type Described = Pick<AuditEvent, "action" | "resourceId" | "detail">;
@@ -17,6 +19,9 @@ const ACTIONS: Readonly<Record<string, string>> = {
   "config|set": "config.set",
   "config|rewrite": "config.rewrite",
   "config|resetstat": "config.resetstat",
+  flushall: "database.flush_all",
+  flushdb: "database.flush",
+  swapdb: "database.swap",
   failover: "shard.promote",
   "cluster|failover": "shard.promote",
   "sentinel|failover": "shard.promote",
@@ -33,8 +38,8 @@ export function ipOf({ socket }: Pick<ClientContext, "socket">): string {
 }
 
 export function auditRefused(client: ClientContext, command: Command, error: string): void {
-  if (command.name in ACTIONS) record(client, describe(client, command, client.args), error);
-  else if (command.name === "exec") auditExec(client, new ReplyError(error));
+  if (command.name in ACTIONS) void record(client, describe(client, command, client.args), error);
+  else if (command.name === "exec") void auditExec(client, new ReplyError(error));
 }
 
 export function auditQueued(client: ClientContext, command: Command): void {
@@ -44,34 +49,60 @@ export function auditQueued(client: ClientContext, command: Command): void {
   queuedOf.set(client, queued);
 }
 
-/** The reply begins at `replyAt`, which is negative if a part of it has left already. */
-export function auditAnswered(client: ClientContext, command: Command, replyAt: number): void {
+/** Returns the function that records a command of a script. Only the node that runs the script sees its commands. */
+export function scriptAudit(client: ClientContext, command: Command): () => void {
+  const { access } = client.server;
+  const described = describe(client, command, client.args);
+  // Another node does not name a user who may do everything.
+  const user = access.users.get(client.user.name) === client.user ? textOfUtf8(client.user.name) : "";
+  return () =>
+    void access.audit?.({ ...described, detail: "in a script", user, via: "redis", ip: ipOf(client) });
+}
+
+/**
+ * The reply begins at `replyAt`, which is negative if a part of it has left already. Returns a source for a gate before the reply, with the one
+ * sequence 1. It is released when the entry is durable.
+ */
+export function auditAnswered(
+  client: ClientContext,
+  command: Command,
+  replyAt: number,
+): ReleaseSource | undefined {
   if (command.name === "multi" && client.transaction.queued.length === 0) queuedOf.delete(client);
-  if (!(command.name in ACTIONS) && !(command.name === "exec" && queuedOf.has(client))) return;
+  if (!(command.name in ACTIONS) && !(command.name === "exec" && queuedOf.has(client))) return undefined;
   const parser = new ReplyParser();
   if (replyAt >= 0) parser.push(Buffer.from(client.reply.written.subarray(replyAt)));
   const reply = parser.next();
-  if (command.name === "exec") auditExec(client, reply);
-  else record(client, describe(client, command, client.args), errorIn(reply));
+  const writes =
+    command.name === "exec"
+      ? auditExec(client, reply)
+      : record(client, describe(client, command, client.args), errorIn(reply));
+  if (writes.length === 0) return undefined;
+  const stored = new Confirmation();
+  void Promise.all(writes).then(() => stored.release());
+  return stored;
 }
 
-function auditExec(client: ClientContext, reply: Reply | undefined): void {
-  for (const [at, described] of queuedOf.get(client) ?? []) {
-    const own = Array.isArray(reply) ? reply[at] : reply;
-    record(client, described, reply === null ? "EXECABORT" : errorIn(own));
-  }
+function auditExec(client: ClientContext, reply: Reply | undefined): Promise<void>[] {
+  const queued = [...(queuedOf.get(client) ?? [])];
   queuedOf.delete(client);
+  return queued.flatMap(([at, described]) => {
+    const own = Array.isArray(reply) ? reply[at] : reply;
+    return record(client, described, reply === null ? "EXECABORT" : errorIn(own));
+  });
 }
 
 function errorIn(reply: Reply | undefined): string | undefined {
   return reply instanceof ReplyError ? reply.message : undefined;
 }
 
-function record(client: ClientContext, described: Described, error: string | undefined): void {
-  if (client.isStandIn) return;
+/** Returns the write that the reply must wait for. A refusal has none. */
+function record(client: ClientContext, described: Described, error: string | undefined): Promise<void>[] {
+  const { audit } = client.server.access;
+  if (client.isStandIn || audit === undefined) return [];
   const code = error?.split(" ", 1)[0];
   const isStranger = code === "NOAUTH";
-  void client.server.access.audit({
+  const stored = audit({
     ...described,
     ...(code !== undefined && { detail: "" }),
     user: isStranger ? "" : textOfUtf8(client.user.name),
@@ -81,10 +112,15 @@ function record(client: ClientContext, described: Described, error: string | und
     mayHaveRun: code === "UNKNOWN",
     isStranger,
   });
+  return code === undefined || code === "UNKNOWN" ? [stored] : [];
 }
 
-function describe({ server }: ClientContext, { name }: Command, args: Arguments): Described {
+function describe({ server, database }: ClientContext, { name }: Command, args: Arguments): Described {
   const action = ACTIONS[name]!;
+  if (name === "flushall") return { action };
+  if (name === "flushdb") return { action, resourceId: String(database) };
+  if (name === "swapdb")
+    return { action, resourceId: args.count === 3 ? `${args.safeInteger(1)} ${args.safeInteger(2)}` : "" };
   const count = Math.max(0, Math.min(args.count - 2, MAX_WORDS));
   const words = Array.from({ length: count }, (_, at) => textOfUtf8(args.string(at + 2).slice(0, 1024)));
   if (name === "acl|setuser") {

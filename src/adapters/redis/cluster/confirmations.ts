@@ -142,7 +142,7 @@ export class Confirmations {
 }
 
 /** The confirmation of one command. */
-class Confirmation implements ReleaseSource {
+export class Confirmation implements ReleaseSource {
   releasedSequence = 0;
   private readonly waiters: ReleaseWaiter[] = [];
 

@@ -175,7 +175,7 @@ export class CommandExecution {
     const { replies, parser } = connection;
     const goesOn = parser.pendingBytes > 0 && !this.isResumed;
     connection.server.accounting.answered(connection, command, replies.replyAt, goesOn);
-    if (command.isAudited) auditAnswered(connection, command, replies.replyAt);
+    if (command.isAudited) this.audit(command);
     if (connection.replyLog !== undefined) connection.replyLog.replied();
     replies.answered(command, sequence, this.startedMs, changesClient);
     this.forget(command);
@@ -183,9 +183,16 @@ export class CommandExecution {
 
   /** A stand-in has run the command, and has accounted for it. */
   answeredElsewhere(command: Command): void {
-    if (command.isAudited) auditAnswered(this.connection, command, this.connection.replies.replyAt);
+    if (command.isAudited) this.audit(command);
     this.connection.replies.answered(command, 0, this.startedMs);
     this.forget(command);
+  }
+
+  /** The reply also waits until the command's audit entry is durable. */
+  private audit(command: Command): void {
+    const { replies } = this.connection;
+    const source = auditAnswered(this.connection, command, replies.replyAt);
+    if (source !== undefined) replies.holdBack({ source, sequence: 1 }, this.startedMs);
   }
 
   /** The command has its reply. */

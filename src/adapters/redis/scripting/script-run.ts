@@ -8,6 +8,7 @@
 import type { ByteString } from "../../../base/index";
 import type { Announcement, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
+import { scriptAudit } from "../access/command-audit";
 import { ScriptRequest } from "../../../addon/index";
 import { denialText } from "../clients/denials";
 import { runInner } from "../commands/inner-steps";
@@ -186,6 +187,7 @@ export class ScriptRun {
     const { connection, server } = this.context;
     const elapsedUs = (server.clock.monotonicMs() - startedMs) * 1000;
     this.running.calls.push({ command, elapsedUs, hasFailed });
+    if (command.isAudited && !hasFailed) announce(this.context, scriptAudit(connection, command));
     if (server.monitors.isEmpty) return;
     const shown = { database: connection.database, socket: { remoteAddress: "lua" } };
     const line = server.monitors.lineOf(shown, command, connection.args, connection.database);

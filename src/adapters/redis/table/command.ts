@@ -248,7 +248,7 @@ export class Command<Context = never> {
     this.changesAllGroups = CHANGING_ALL_GROUPS.has(name);
     this.changesFirstGroup = CHANGING_FIRST_GROUP.has(name);
     this.changesClient = CHANGING_THE_CLIENT.has(name);
-    this.isAudited = /^(?:acl\||config\||multi$|exec$)|failover$/.test(name);
+    this.isAudited = /^(?:acl\||config\||flush|swapdb$|multi$|exec$)|failover$/.test(name);
     this.addsData = flags.includes("denyoom") || COPYING_ROWS.has(name);
     this.publishes = flags.includes("pubsub") && name.endsWith("publish");
     this.answersByMessages = flags.includes("pubsub") && name.endsWith("subscribe");
@@ -259,7 +259,9 @@ export class Command<Context = never> {
     this.isFast = flags.includes("fast");
     this.mayBlock = flags.includes("blocking");
     this.isShort = spec.function.kind === "evaluated" && (this.isFast || name === "set");
-    this.isPipelined = this.touchesKeys && spec.function.kind === "evaluated" && !flags.includes("blocking");
+    // The replies of a pipeline pass the audit log by.
+    this.isPipelined =
+      this.touchesKeys && spec.function.kind === "evaluated" && !this.mayBlock && !this.isAudited;
     this.isStandIn = isStandIn;
   }
 

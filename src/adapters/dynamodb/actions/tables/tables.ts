@@ -4,6 +4,7 @@ import { checked, integer, struct } from "../../requests/shapes";
 import type { Json } from "../../requests/shapes";
 import { invalid } from "../../store/index";
 import type { Flow } from "../../store/index";
+import type { Note } from "../audited";
 import { tableNotFound } from "../call";
 import type { Call } from "../call";
 import { describeDeleted, describeWithSizes } from "./descriptions";
@@ -27,8 +28,8 @@ export function* listTables(call: Call, body: Json): Flow<Json> {
 }
 
 /** The table is gone when the reply is sent. Its rows are deleted in the background. */
-export function* deleteTable(call: Call, body: Json): Flow<Json> {
-  const name = tableNameOf(body);
+export function* deleteTable(call: Call, body: Json, note: Note): Flow<Json> {
+  const name = (note.resourceId = tableNameOf(body));
   const { before } = yield* call.changeTable(name, (table) => {
     if (table === null) throw tableNotFound(name);
     if (table.isProtected)
