@@ -467,3 +467,5 @@ export const ERR_PATTERN_TOO_COMPLEX =
 export const ERR_CHANNEL_TOO_COSTLY =
   "ERR this channel is too long for so many subscribed patterns with several stars";
 export const ERR_RESULTS_TOO_LARGE = "ERR other commands hold too many large results in memory. Try again";
+export const ERR_LONG_NAMES =
+  "ERR more than 256 names of 16 KiB or more cannot be watched, awaited or subscribed to";

@@ -8,6 +8,7 @@ import { ERR_DISKS_ARE_SHORT, ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD, wrongArity
 import {
   ERR_DEBUG_NOT_ALLOWED,
   ERR_KEY_TOO_LONG,
+  ERR_LONG_NAMES,
   ERR_MONITOR_KEYSPACE,
   ERR_NO_AUTHENTICATION,
   ERR_WORD_TOO_LONG,
@@ -16,7 +17,7 @@ import {
 } from "../errors";
 import { keysOf } from "../forwarding/spanning-command";
 import { severalGroups, siteOf } from "./command-site";
-import { hasTooLongKey, hasTooLongWord, isLong } from "./key-limit";
+import { hasTooLongKey, hasTooLongWord, hasTooManyLongNames, isLong } from "./key-limit";
 import { writesReadOnly } from "./read-only";
 
 /** The commands that a RESP2 client may use while it is subscribed. */
@@ -46,6 +47,7 @@ export function refusalOf(connection: ClientContext, command: Command, args: Arg
   if (isLong(args)) {
     if (hasTooLongWord(args)) return ERR_WORD_TOO_LONG;
     if (hasTooLongKey(spec, args)) return ERR_KEY_TOO_LONG;
+    if (hasTooManyLongNames(spec, args)) return ERR_LONG_NAMES;
   }
   // Without MULTI, the container command itself reports an unknown subcommand. A command that cannot run must not be
   // queued.

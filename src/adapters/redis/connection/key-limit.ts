@@ -2,6 +2,7 @@
 // has to. Only a request of more than 64 KiB can contain a key beyond the limit, so most requests need one comparison.
 import type { Arguments } from "../../../resp/index";
 import { MAX_KEY_BYTES } from "../../../storage/index";
+import { LONG_NAME_BYTES, MAX_LONG_NAMES } from "../long-name-limit";
 import type { CommandSpec } from "../table/command";
 import { keyPositions } from "../table/command-keys";
 
@@ -25,4 +26,12 @@ export function hasTooLongWord(args: Arguments): boolean {
   if (args.end(args.count - 1) - args.start(0) <= MAX_WORD_BYTES) return false;
   for (let i = 0; i < args.count; i++) if (args.length(i) > MAX_WORD_BYTES) return true;
   return false;
+}
+
+/** Whether a command that remembers its names has too many long ones. */
+export function hasTooManyLongNames({ name, flags }: CommandSpec, args: Arguments): boolean {
+  if (!flags.includes("blocking") && name !== "watch" && name !== "tracking") return false;
+  let count = 0;
+  for (let i = 1; i < args.count; i++) if (args.length(i) >= LONG_NAME_BYTES) count++;
+  return count > MAX_LONG_NAMES;
 }

@@ -1,6 +1,7 @@
 // The subscriptions of all clients of this node, found by channel and by subscriber. Nothing is assumed about
 // subscribers except that they are distinct objects. Pure.
 import type { ByteString } from "../../../base/index";
+import { LONG_NAME_BYTES } from "../long-name-limit";
 import { PatternIndex } from "./pattern-index";
 
 /** Shard channels have their own names: SPUBLISH to `a` does not reach a client that used SUBSCRIBE for `a`. */
@@ -27,6 +28,9 @@ export class Subscriptions<Subscriber> {
   private readonly shards = new Map<ByteString, Set<Subscriber>>();
   private readonly patterns = new PatternIndex<Subscriber>();
   private readonly subscribers = new Map<Subscriber, OfSubscriber>();
+
+  /** The number of different long names. */
+  longNames = 0;
 
   /** Hears of each name whose number of subscribers has changed. */
   onChange: ((kind: SubscriptionKind, name: ByteString) => void) | undefined;
@@ -85,6 +89,7 @@ export class Subscriptions<Subscriber> {
     }
     if (own[kind].has(name)) return false;
     own[kind].add(name);
+    if (name.length >= LONG_NAME_BYTES && this.subscribersOf(kind, name) === 0) this.longNames++;
     this.onChange?.(kind, name);
     if (kind === "pattern") {
       this.patterns.add(name, subscriber);
@@ -101,6 +106,7 @@ export class Subscriptions<Subscriber> {
   remove(kind: SubscriptionKind, name: ByteString, subscriber: Subscriber): boolean {
     const own = this.subscribers.get(subscriber);
     if (own?.[kind].delete(name) !== true) return false;
+    if (name.length >= LONG_NAME_BYTES && this.subscribersOf(kind, name) === 1) this.longNames--;
     this.onChange?.(kind, name);
     if (own.channel.size + own.pattern.size + own.shard.size === 0) this.subscribers.delete(subscriber);
     if (kind === "pattern") {

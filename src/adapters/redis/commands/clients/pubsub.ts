@@ -10,7 +10,13 @@ import type { Steps } from "../../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
-import { ERR_CHANNEL_TOO_COSTLY, ERR_CHANNEL_TOO_LONG, wrongSubcommandWords } from "../../errors";
+import {
+  ERR_CHANNEL_TOO_COSTLY,
+  ERR_CHANNEL_TOO_LONG,
+  ERR_LONG_NAMES,
+  wrongSubcommandWords,
+} from "../../errors";
+import { LONG_NAME_BYTES, MAX_LONG_NAMES } from "../../long-name-limit";
 import type { SubscriptionKind } from "../../pubsub/subscriptions";
 import { containerOf, helpOf } from "../introspection/containers";
 import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps } from "../many-arguments";
@@ -27,6 +33,19 @@ const MATCHING_COST = 16;
 
 function hasTooLongName({ args }: CommandContext): boolean {
   for (let i = 1; i < args.count; i++) if (args.length(i) > MAX_KEY_BYTES) return true;
+  return false;
+}
+
+function addsTooManyLongNames(
+  { args, server: { subscriptions } }: CommandContext,
+  kind: SubscriptionKind,
+): boolean {
+  let count = subscriptions.longNames;
+  for (let i = 1; i < args.count; i++) {
+    const isNew =
+      args.length(i) >= LONG_NAME_BYTES && subscriptions.subscribersOf(kind, args.string(i)) === 0;
+    if (isNew && ++count > MAX_LONG_NAMES) return true;
+  }
   return false;
 }
 
@@ -55,6 +74,7 @@ function answer(
 function subscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
   return (context) => {
     if (hasTooLongName(context)) return context.reply.error(ERR_CHANNEL_TOO_LONG);
+    if (addsTooManyLongNames(context, kind)) return context.reply.error(ERR_LONG_NAMES);
     if (kind === "pattern") return atOnceIfFewPatterns(context.args, subscribeToPatterns(context));
     return eachArgument(context, 1, (at) => subscribe(context, kind, at));
   };

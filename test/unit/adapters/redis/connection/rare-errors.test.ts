@@ -184,6 +184,25 @@ test.each([
   );
 });
 
+test("the number of long names is limited in a command, and among the subscriptions of a node", () => {
+  const node = new RedisNode();
+  const [client, other] = [node.connect(), node.connect()];
+  const names = Array.from({ length: 257 }, (_, at) => String(at).padEnd(16_384));
+  const text = "ERR more than 256 names of 16 KiB or more cannot be watched, awaited or subscribed to";
+  expect(
+    client.pipeline(["WATCH", ...names], ["BLPOP", ...names, 0], ["PSUBSCRIBE", ...names], ["DEL", ...names]),
+  ).toEqual([text, text, text, 0]);
+  other.send(["SUBSCRIBE", ...names.slice(1)]);
+  node.advance(10);
+  expect(client.pipeline(["SUBSCRIBE", names[0]!], ["SUBSCRIBE", names[1]!])).toEqual([
+    text,
+    ["subscribe", names[1], 1],
+  ]);
+  other.close();
+  node.advance(10);
+  expect(node.server.subscriptions.longNames).toBe(1);
+});
+
 test("a message is refused if thousands of patterns would search its long channel", () => {
   const node = new RedisNode();
   node
