@@ -36,6 +36,8 @@ describe("defaults", () => {
   test("without options, serve uses the documented defaults, and every port that nothing serves yet is closed", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
+      dynamodbOrigins: [],
+      metricsTls: "optional",
       zone: "",
       catalogMirror: "",
       maxReplicaLag: 5,

@@ -158,9 +158,10 @@ function* signedSteps(client: ExecutingClient, command: Command, replyIsTooLarge
 /** Ends the steps early if their reply grows too long, and then returns false. */
 function* withinReplyLimit(client: ExecutingClient, steps: Steps): Steps<boolean> {
   const { reply, server } = client;
+  const isTooLarge = (): boolean => client.outgrowsReply || reply.length > server.settings.maxHeldReplyBytes;
   client.outgrowsReply = false;
   for (const request of steps) {
-    if (reply.length > server.settings.maxHeldReplyBytes || (client.outgrowsReply as boolean)) return false;
+    if (isTooLarge()) return false;
     yield request;
   }
   return true;
