@@ -74,3 +74,20 @@ tests:
       - expr: *firing
         eval_time: 8m
         exp_samples: [{ labels: '{alertname="BasaltSlowSyncs", instance="slow"}', value: 1 }]
+
+  - name: a wrong clock, and a problem that refuses clients
+    interval: 5s
+    input_series:
+      - { series: 'basalt_clock_error_seconds{instance="a"}', values: -3600x30 }
+      - { series: 'basalt_clock_error_seconds{instance="b"}', values: 0x30 }
+      - { series: 'basalt_cluster_problems{job="basalt", health="unhealthy"}', values: 0x6 1x24 }
+      - { series: 'basalt_cluster_problems{job="basalt", health="degraded"}', values: 1x30 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 70s
+        exp_samples: [{ labels: '{alertname="BasaltClockIsWrong", instance="a"}', value: 1 }]
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="BasaltClockIsWrong", instance="a"}', value: 1 }
+          - { labels: '{alertname="BasaltIsUnhealthy"}', value: 1 }

@@ -49,3 +49,19 @@ groups:
         annotations:
           summary: "A sync on {{ $labels.instance }} takes more than 50 ms on average"
           description: Writes wait for syncs. Look for other users of the disk, or move to a faster one.
+
+      - alert: BasaltClockIsWrong
+        expr: basalt_clock_error_seconds != 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is wrong"
+          description: Correct the machine's clock, and check its time service.
+
+      - alert: BasaltIsUnhealthy
+        expr: max by (job) (basalt_cluster_problems{health="unhealthy"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of {{ $labels.job }} can be refused"
+          description: Run `basalt nodes health`, which names the next step.

@@ -197,6 +197,11 @@ export class Manager {
     return this.#send("POST", `/balancer/${enabled ? "enable" : "disable"}`, undefined, options);
   }
 
+  /** Sets a time that is far ahead back to the clocks of the machines. The result names the shards that were ahead. */
+  resetTime(options?: CallOptions): Promise<{ readonly shards: readonly string[] }> {
+    return this.#send("POST", "/time/reset", undefined, options);
+  }
+
   listUsers(options?: CallOptions): Promise<User[]> {
     return this.#get("/users", options);
   }

@@ -64,7 +64,7 @@ test("every route refuses a caller without a token, and exactly the roles that l
       ? "nobody"
       : / \/v1\/|\/auth\/me$/.test(call)
         ? "none"
-        : /\/(users|access-keys|audit|auth)|^DELETE|\/(enable|disable)$/.test(call)
+        : /\/(users|access-keys|audit|auth)|^DELETE|\/(enable|disable|reset)$/.test(call)
           ? "admin"
           : call.startsWith("GET")
             ? "viewer"

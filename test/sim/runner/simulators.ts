@@ -120,7 +120,7 @@ export const MOVES: Simulator = {
       movesKeys: true,
       hasTables: seed % 3 === 0,
       takesBackups: seed % 4 === 2,
-      hasBalancer: seed % 11 === 4,
+      hasBalancer: seed % 5 === 4,
       ...sabotageOf(MOVE_CANARIES, canary),
     };
     return (await new ShardWorld(options).run()).figures;
@@ -136,8 +136,8 @@ export const REPLICAS: Simulator = {
       seed,
       movesReplicas: true,
       movesKeys: seed % 2 === 0,
-      takesBackups: seed % 8 === 6,
-      hasBalancer: seed % 14 === 4,
+      takesBackups: seed % 4 === 2,
+      hasBalancer: seed % 6 === 4,
       hasTables: seed % 5 === 0,
       ...(isShort(seed) ? { isShort: true } : { mainMs: 15_000 }),
     };

@@ -1,11 +1,16 @@
 // Canaries of moves: bugs that are put into every process on purpose. Each breaks one rule of src/cluster/moves/README.md.
 import type { Envelope } from "../../../src/cluster/moves/move-messages";
+import type { CutOptions } from "../../../src/cluster/backups/backup-cut";
+import type { LockEvent } from "../../../src/transactions/index";
 import type { Evaluator } from "../../../src/kv/index";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import type { ShardCanary } from "./shard-canaries";
 import { participantOf } from "./transaction-notes";
 
 const SLOW_APPLY_MS = 300;
+const SLOW_PIN_MS = 150;
+
+type Told = (event: LockEvent) => void;
 
 function inEvaluators(sabotage: (evaluator: Evaluator, process: ClusterProcess) => void): ClusterSabotage {
   return (process) => process.eachReplica(({ evaluator }) => sabotage(evaluator, process));
@@ -109,5 +114,18 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
     sabotage: inEvaluators(({ ownership }) => {
       ownership["sendAway"] = (): void => undefined;
     }),
+  },
+  {
+    name: "a backup pins its shards one after the other, without stopping writes",
+    sabotage: ({ cluster, life }) => {
+      const { options } = cluster["backups"] as unknown as { options: CutOptions };
+      const { ask } = options;
+      const lock = { lock: (told: Told) => told("locked"), unlock: (told: Told) => told("held"), callOff: () => undefined };
+      const askLate = async (...[group, name, ...rest]: Parameters<typeof ask>) => {
+        if (name === "pin") await new Promise<void>((resume) => life.post(group * SLOW_PIN_MS, resume));
+        return ask(group, name, ...rest);
+      };
+      Object.assign(options, { newLock: () => lock, ask: askLate });
+    },
   },
 ];

@@ -1,0 +1,109 @@
+// Health of a real node that is alone: red whenever a client can be refused, and with a next step that works.
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { DynamoDBStreams } from "@aws-sdk/client-dynamodb-streams";
+import type { ClusterHealth } from "../../../src/client/index";
+import { eventually } from "../../cluster/deadlines";
+import { BasaltProcess, ENTRY, temporaryDirectory } from "../support/basalt-process";
+import { dynamoDbAt } from "../support/dynamodb-client";
+import { KvClient } from "../support/kv-client";
+import { RedisClient } from "../support/redis-client";
+import { ManagerClient } from "./manager-client";
+
+const YEAR_MS = 365 * 86_400_000;
+const PORTS = ["manager", "kv", "dynamodb"].flatMap((name) => [`--${name}-port`, "0"]);
+let directory: ReturnType<typeof temporaryDirectory>;
+let server: BasaltProcess;
+
+beforeEach(() => (directory = temporaryDirectory("health")));
+afterEach(async () => {
+  await server.kill();
+  directory.remove();
+});
+
+async function start(clockErrorMs = 0): Promise<ManagerClient> {
+  const clock = join(directory.path, "clock.cjs");
+  writeFileSync(clock, `const now = Date.now; Date.now = () => now() + ${clockErrorMs};`);
+  const environment = { NODE_OPTIONS: `--require ${clock}` };
+  server = await BasaltProcess.start({ directory: join(directory.path, "data"), flags: PORTS, environment });
+  return new ManagerClient(server.ports["manager"]!);
+}
+
+function healthWith(manager: ManagerClient, summary: RegExp): Promise<ClusterHealth> {
+  return eventually(20_000, `health never says ${summary}`, async () => {
+    const health = await manager.ok<ClusterHealth>("GET", "/health");
+    return summary.test(health.summary) ? health : undefined;
+  });
+}
+
+test("a crash loop and a read-only shard are red", async () => {
+  for (let crash = 0; crash < 2; crash++) await start().then(() => server.kill());
+  expect(await healthWith(await start(), /^Node 1 crashes again and again.$/)).toMatchObject({ status: "unhealthy" });
+  await server.stop();
+  const manager = await start();
+  await healthWith(manager, /^All is well/);
+  await manager.ok("PUT", "/shards/1/status", { status: "readonly" });
+  expect(await manager.ok("GET", "/health")).toMatchObject({
+    status: "unhealthy",
+    problems: [{ status: "unhealthy", text: "Shard 1 is read-only.", next_step: expect.stringContaining('"active"') }],
+    shards: [{ status: "unhealthy", reason: "it is read-only" }],
+  });
+});
+
+test("`basalt time reset` lets keys expire again; timestamps rise, and streams and the audit log keep their records", async () => {
+  const putItem = (id: string) => dynamoDbAt(server.ports["dynamodb"]!).putItem({ TableName: "orders", Item: { id: { S: id } } });
+  await start();
+  const { TableDescription } = await dynamoDbAt(server.ports["dynamodb"]!).createTable({
+    TableName: "orders",
+    BillingMode: "PAY_PER_REQUEST",
+    KeySchema: [{ AttributeName: "id", KeyType: "HASH" }],
+    AttributeDefinitions: [{ AttributeName: "id", AttributeType: "S" }],
+    StreamSpecification: { StreamEnabled: true, StreamViewType: "KEYS_ONLY" },
+  });
+  await server.stop();
+  await start(YEAR_MS);
+  await (await RedisClient.connect(server.redisPort)).send("SET", "tick", 1);
+  await server.stop();
+
+  const manager = await start();
+  const redis = await RedisClient.connect(server.redisPort);
+  const kv = new KvClient(server.ports["kv"]!);
+  const outlives = async (key: string) => {
+    await redis.send("SET", key, 1, "PX", 100);
+    await sleep(200);
+    return redis.send("EXISTS", key);
+  };
+  expect(await outlives("before")).toBe(1);
+  await putItem("before");
+  await manager.ok("POST", "/balancer/disable");
+  const before = await kv.timestamp();
+  expect((await healthWith(manager, /far ahead/)).problems![0]!.next_step).toContain("basalt time reset");
+
+  const words = [ENTRY, "time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`];
+  expect((await promisify(execFile)(process.execPath, words)).stdout).toContain("these shards: 1.");
+  await healthWith(manager, /^All is well/);
+  expect(server.output).toContain("the time of some shards is far ahead");
+  expect(await outlives("after")).toBe(0);
+  expect(await redis.send("SET", "dated", 1, "PXAT", Date.now() + 60_000)).toBe("OK");
+  expect(await redis.send("TTL", "dated")).toBeGreaterThan(30);
+  expect(await kv.timestamp()).toBeGreaterThan(before);
+  expect((await manager.audit()).map(({ action }) => action)).toEqual(expect.arrayContaining(["time.reset", "balancer.disable"]));
+
+  await putItem("after");
+  const { endpoint, region, credentials } = dynamoDbAt(server.ports["dynamodb"]!).config;
+  const streams = new DynamoDBStreams({ endpoint: endpoint!, region, credentials });
+  const StreamArn = TableDescription!.LatestStreamArn!;
+  const secondsAgo: Record<string, number> = {};
+  for (const { ShardId } of (await streams.describeStream({ StreamArn })).StreamDescription!.Shards!) {
+    const { ShardIterator } = await streams.getShardIterator({ StreamArn, ShardId, ShardIteratorType: "TRIM_HORIZON" });
+    for (const { dynamodb } of (await streams.getRecords({ ShardIterator })).Records!)
+      secondsAgo[dynamodb!.Keys!["id"]!.S!] = (Date.now() - dynamodb!.ApproximateCreationDateTime!.getTime()) / 1000;
+  }
+  expect(secondsAgo["before"]).toBeLessThan(-86_400);
+  expect(Math.abs(secondsAgo["after"]!)).toBeLessThan(120);
+  kv.close();
+  await redis.close();
+});
