@@ -53,7 +53,12 @@ export class HybridClock {
 
   /** Whether observing this value would move the group's time far ahead. Refuse the request that brings it. */
   wouldLeap(ms: number): boolean {
-    return ms > this.ms && timeInEra(ms) > this.nowMs() + MAX_LEAD_MS;
+    return ms > this.ms && this.isFarFuture(ms);
+  }
+
+  /** Whether the time of a value, in whichever era, is far ahead of the group's. */
+  isFarFuture(ms: number): boolean {
+    return timeInEra(ms) > this.nowMs() + MAX_LEAD_MS;
   }
 
   /** Takes the next value into `ms` and `counter`. It uses the last reading of the node's time. */

@@ -214,7 +214,7 @@ export class Backups implements BackupService {
   /** A time that is far ahead would stop expiry here, too. So the restored data begins the next era. */
   private restoredClock(given: Moment): Moment | Refused {
     const { evaluator, level } = this.options;
-    const isAhead = evaluator.hlc.wouldLeap(given.ms);
+    const isAhead = evaluator.hlc.isFarFuture(given.ms);
     const era = eraOf(given.ms) + (isAhead ? 1 : 0);
     if (era > LAST_ERA || (era > 0 && !level.use(Level.eras)))
       return refused(

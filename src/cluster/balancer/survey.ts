@@ -44,6 +44,8 @@ export interface Surveyed extends Picture {
 
 /** A node that has just started does not campaign yet, so it could not take over. */
 const STEADY_SECONDS = 2;
+/** A handover to a node with one of these troubles would fail, and would pause the shard each time. */
+const CANNOT_LEAD = [TroubleKind.wrongClock, TroubleKind.unconfirmedTime];
 /** After these times, a change shows by two thirds in its average. Splits go by the longer one, so that no short burst causes one. */
 const SHARD_AVERAGE_MS = 30_000;
 const NODE_AVERAGE_MS = 120_000;
@@ -127,7 +129,7 @@ export class Survey {
       state: isUp ? "up" : silentMs < replaceAfterMs ? "silent" : "lost",
       silentMs: isUp ? 0 : Math.round(silentMs),
       isDraining: member.isLeaving || isDrained,
-      isUnsteady: report === undefined || report.isStopping || report.uptimeSeconds < STEADY_SECONDS,
+      isUnsteady: report === undefined || report.isStopping || report.uptimeSeconds < STEADY_SECONDS || report.troubles?.some(({ kind }) => CANNOT_LEAD.includes(kind)) === true,
       isShort: report?.isShort ?? false,
       troubles: report?.troubles ?? [],
       diskBytes: report?.diskBytes ?? 0,

@@ -9,6 +9,7 @@ import type { ClusterHealth } from "../../../src/client/index";
 import { eventually } from "../../cluster/deadlines";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
+import { freePorts } from "../support/free-ports";
 import { KvClient } from "../support/kv-client";
 import { RedisClient } from "../support/redis-client";
 import { ManagerClient } from "./manager-client";
@@ -24,12 +25,16 @@ afterEach(async () => {
   directory.remove();
 });
 
-async function start(clockErrorMs = 0): Promise<ManagerClient> {
+async function start(clockErrorMs = 0, data = "data", flags = PORTS): Promise<ManagerClient> {
   const clock = join(directory.path, "clock.cjs");
   writeFileSync(clock, `const now = Date.now; Date.now = () => now() + ${clockErrorMs};`);
   const environment = { NODE_OPTIONS: `--require ${clock}` };
-  server = await BasaltProcess.start({ directory: join(directory.path, "data"), flags: PORTS, environment });
+  server = await BasaltProcess.start({ directory: join(directory.path, data), flags, environment });
   return new ManagerClient(server.ports["manager"]!);
+}
+
+async function basalt(...words: string[]): Promise<string> {
+  return (await promisify(execFile)(process.execPath, [ENTRY, ...words])).stdout;
 }
 
 function healthWith(manager: ManagerClient, summary: RegExp): Promise<ClusterHealth> {
@@ -82,8 +87,7 @@ test("`basalt time reset` lets keys expire again; timestamps rise, and streams a
   const before = await kv.timestamp();
   expect((await healthWith(manager, /far ahead/)).problems![0]!.next_step).toContain("basalt time reset");
 
-  const words = [ENTRY, "time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`];
-  expect((await promisify(execFile)(process.execPath, words)).stdout).toContain("these shards: 1.");
+  expect(await basalt("time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`)).toContain("these shards: 1.");
   await healthWith(manager, /^All is well/);
   expect(server.output).toContain("the time of some shards is far ahead");
   expect(await outlives("after")).toBe(0);
@@ -105,5 +109,23 @@ test("`basalt time reset` lets keys expire again; timestamps rise, and streams a
   expect(secondsAgo["before"]).toBeLessThan(-86_400);
   expect(Math.abs(secondsAgo["after"]!)).toBeLessThan(120);
   kv.close();
+  await redis.close();
+});
+
+test("a backup whose time is far ahead does not stop expiry where it is restored", async () => {
+  const [port] = await freePorts(1);
+  const flags = [...PORTS, "--grpc-port", String(port)];
+  const words = [join(directory.path, "backup"), "--address", `127.0.0.1:${port}`];
+  await start(YEAR_MS, "old", flags);
+  await (await RedisClient.connect(server.redisPort)).send("HSET", "kept", "field", "value");
+  await basalt("backup", ...words);
+  await server.stop();
+  const manager = await start(0, "new", flags);
+  await basalt("restore", ...words);
+  const redis = await RedisClient.connect(server.redisPort);
+  await redis.send("SET", "short", 1, "PX", 100);
+  await sleep(200);
+  expect([await redis.send("EXISTS", "short"), await redis.send("HLEN", "kept")]).toEqual([0, 1]);
+  await healthWith(manager, /^All is well/);
   await redis.close();
 });

@@ -62,6 +62,17 @@ test("a node that starts with a wrong clock takes the time of the majority befor
   expect(await cluster.send(1, `EXISTS ${sessions.join(" ")}`)).toBe(":3");
 });
 
+test("the balancer hands no shard to a node whose clock is wrong", async () => {
+  const { cluster, world, leap } = await withSessions();
+  await cluster.until(cluster.process(1).cluster.balancing["settings"].change((before) => ({ ...before, mode: "on" })));
+  leap(YEAR_MS, 3);
+  await world.runFor(5000);
+  const terms = () => cluster.process(1).replicas.map(({ group }) => group.status.term);
+  const before = terms();
+  await world.runFor(60_000);
+  expect(terms()).toEqual(before);
+});
+
 test("a bad second on all machines changes nothing", async () => {
   const { cluster, world, sessions, leap } = await withSessions();
   leap(YEAR_MS, 1, 2, 3);

@@ -11,7 +11,7 @@ export interface NodePicture {
   readonly isDraining: boolean;
   /** Only such nodes get copies and leaders. */
   readonly mayVote: boolean;
-  /** It has just started or is about to stop, so it takes no leadership. */
+  /** It has just started, is about to stop or has a wrong clock, so it takes no leadership. */
   readonly isUnsteady: boolean;
   readonly isShort: boolean;
   /** 0 if the disk is not measured. */
