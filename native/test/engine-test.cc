@@ -274,7 +274,7 @@ TEST(DirectoriesOfALaterFormatAreRefused) {
   CHECK(RunInChild([&] {
           Instances instances;
           CHECK(std::system(("mkdir -p '" + path + "'").c_str()) == 0);
-          CHECK(instances.OpenLog(SmallOptions(directory.path()), path, [](const std::string&) {}).ok());
+          CHECK(instances.OpenLog(SmallOptions(directory.path()), path, [](const Status&, const std::string&) {}).ok());
           rocksdb::ColumnFamilyHandle* family = nullptr;
           CHECK(instances.log()->CreateColumnFamily(rocksdb::ColumnFamilyOptions(), "later", &family).ok());
           CHECK(instances.log()->DestroyColumnFamilyHandle(family).ok());

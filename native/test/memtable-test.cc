@@ -235,7 +235,7 @@ TEST(ADatabaseWithThisMemtableMatchesAModel) {
   EngineOptions options = SmallOptions(directory.path());
   options.write_buffer_bytes = size_t{256} << 10;
   Instances instances;
-  CHECK(instances.OpenData(options, directory.path() + "/data", [](const std::string&) { CHECK(false); }, nullptr).ok());
+  CHECK(instances.OpenData(options, directory.path() + "/data", [](const Status&, const std::string&) { CHECK(false); }, nullptr).ok());
   rocksdb::DB* const database = instances.data();
   std::map<std::string, std::string> rows;
   struct View {

@@ -150,7 +150,7 @@ int LeftAfterFlushOf(bool key_values, bool tombstones) {
   TemporaryDirectory directory;
   const std::string path = directory.path() + "/data";
   EngineOptions options = SmallOptions(directory.path());
-  const auto ignore_error = [](const std::string&) {};
+  const auto ignore_error = [](const Status&, const std::string&) {};
   const int status = RunInChild([&] {
     auto faults = std::make_shared<FaultFileSystem>(FaultOptions{directory.path(), 1, 0});
     options.file_system = faults;

@@ -17,6 +17,7 @@ export interface EngineOptions {
   readonly cacheBytes: number;
   readonly writeBufferBytes: number;
   readonly snapshotFileBytes: number;
+  readonly isDiskFull: boolean;
   /** Only in the test build. */
   readonly faults?: TestFaults;
 }
@@ -144,6 +145,8 @@ export interface NativeEngine {
   ): void;
   abandonSnapshot(group: number): void;
   removeGroup(load: number, group: number): void;
+  tables(): { readonly path: string; readonly bytes: number }[];
+  checkTable(load: number, path: string): void;
 
   // Only in the test build.
   readonly cutPower?: () => never;
@@ -168,6 +171,16 @@ export interface AllocatorUsage {
   readonly residentBytes: number;
 }
 
+/** The system calls that Node lacks. They throw errors for `asBasaltError`. */
+export interface SystemCalls {
+  /** Gives the file disk space up to this size, without writing it. */
+  allocate(descriptor: number, bytes: number): void;
+  /** Takes the lock of a data directory, as an engine does. Returns the function that releases it. */
+  lockDirectory(path: string): () => void;
+  /** Replaces this process by a program. Only the standard streams stay open. */
+  execute(command: readonly string[]): never;
+}
+
 export interface NativeAddon {
   readonly Engine: new (
     options: EngineOptions,
@@ -179,6 +192,7 @@ export interface NativeAddon {
   readonly Sockets: NativeSocketSetConstructor;
   readonly ScriptState: NativeScriptStateConstructor;
   readonly allocator: Allocator;
+  readonly system: SystemCalls;
 }
 
 const ROOT = join(__dirname, "..", "..", "..");

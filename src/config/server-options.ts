@@ -281,6 +281,12 @@ export const serverOptions = {
     meaning: "refuse commands that add data while less disk space is free; 0: never",
     owner: "server",
   }),
+  scrubRate: option<number>({
+    kind: bytesKind(0, TiB),
+    default: { value: 4 * MiB },
+    meaning: "bytes per second that the background check for damaged files reads; 0: no check",
+    owner: "server",
+  }),
   sweepRate: option<number>({
     kind: integerKind(1, 1e9, "ROWS"),
     default: { value: 20_000 },

@@ -133,7 +133,7 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
 
 function newDiskMonitor(
   settings: LiveSettings,
-  { config, logger, scheduler, disk: { storage, readSpace } }: NodeOptions,
+  { config, logger, scheduler, disk: { storage, readSpace, keepReserve } }: NodeOptions,
   above: Above,
 ): DiskSpaceMonitor | undefined {
   if (readSpace === undefined) return undefined;
@@ -142,8 +142,12 @@ function newDiskMonitor(
     minFreeBytes: config.minFreeDisk,
     read: readSpace,
     reclaim: () => storage.reclaimSpace(),
+    unflushedBytes: () => storage.memory().memtableBytes,
     reclaimDeletions: () => storage.reclaimDeletions(),
-    measured: () => above.cluster?.space.measured(),
+    measured: (reading) => {
+      keepReserve?.(reading);
+      above.cluster?.space.measured();
+    },
     scheduler,
     logger,
   });

@@ -42,8 +42,10 @@ export interface DiskSpaceMonitorOptions {
   readonly reclaim: () => void;
   /** Does the same for large deletions, while there is no shortage. */
   readonly reclaimDeletions: () => void;
+  /** Both may flush this much. They wait while it does not fit, because a flush that fails ends the node. */
+  readonly unflushedBytes?: () => number;
   /** Called after each reading. */
-  readonly measured?: () => void;
+  readonly measured?: (reading: DiskReading) => void;
   readonly scheduler: Scheduler;
   readonly logger: DiskSpaceLog;
 }
@@ -103,7 +105,7 @@ export class DiskSpaceMonitor implements DiskSpace {
       this.cannotRead = false;
       if (this.stopped) return;
       this.judge(reading);
-      this.options.measured?.();
+      this.options.measured?.(reading);
     } catch (error) {
       // The last judgement stays. If the disk has failed, the next write will tell.
       if (!this.cannotRead) logger.warn({ err: error }, "the free disk space cannot be read");
@@ -122,7 +124,7 @@ export class DiskSpaceMonitor implements DiskSpace {
     this.freeBytes = freeBytes;
     this.totalBytes = totalBytes;
     const isShort = freeBytes < minFreeDiskBytes * (this.isShort ? MARGIN : 1);
-    if (++this.readings % READINGS_PER_RECLAIM === 0) {
+    if (++this.readings % READINGS_PER_RECLAIM === 0 && freeBytes >= (this.options.unflushedBytes?.() ?? 0)) {
       if (isShort) this.options.reclaim();
       else this.options.reclaimDeletions();
     }

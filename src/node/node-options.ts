@@ -50,6 +50,10 @@ export interface NodeDisk {
   readonly start: ClusterStart;
   /** Measures the free space. Without it, the disk is never short of space. */
   readonly readSpace?: () => Promise<DiskReading>;
+  /** Gets each reading. */
+  readonly keepReserve?: (reading: DiskReading) => void;
+  /** A sentence for the operator while this node has damaged files, or copies its data again. */
+  readonly whyDamaged?: () => string | undefined;
 }
 
 export interface NodeNetwork {

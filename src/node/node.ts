@@ -180,6 +180,11 @@ export class Node {
     return whyNotReady(first.evaluator, this.cluster?.view) ?? whyOneIsLeaderless(placement.all);
   }
 
+  /** A sentence for the operator while this node has damaged files, or copies its data again. */
+  whyDamaged(): string | undefined {
+    return this.options.disk.whyDamaged?.();
+  }
+
   /** The Raft host calls this. All groups have stopped by then. */
   storageFailed(error: Error): void {
     this.storageFailure = error;

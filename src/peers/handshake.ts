@@ -14,6 +14,7 @@ export interface Identity {
   readonly clusterId: string;
   readonly secret: string;
   readonly incarnation: number;
+  readonly start?: Hello["start"];
   /** This node's addresses for other nodes and for Redis clients, as "host:port". */
   readonly address: string;
   readonly redisAddress: string;
@@ -28,8 +29,8 @@ export interface Identity {
 
 export function helloTo(to: number, lane: LaneName, identity: Identity): Buffer {
   const { nodeId: from, clusterId, secret, incarnation, address, redisAddress } = identity;
-  const { lastIndex, otherLogs } = identity;
-  const place = { incarnation, address, redisAddress, lastIndex, otherLogs, ...identity.levels() };
+  const { lastIndex, otherLogs, start } = identity;
+  const place = { incarnation, address, redisAddress, lastIndex, otherLogs, start, ...identity.levels() };
   return encodeHello({ formatVersion: FORMAT_VERSION, clusterId, from, to, lane, secret, ...place });
 }
 

@@ -2,7 +2,7 @@
 export { NodeLinks } from "./node-links";
 export type { LinkLimits, LinkStatistics, NodeLinksOptions } from "./node-links-options";
 export { introduce } from "./introductions";
-export type { Introduction } from "./introductions";
+export type { Introduction, IntroductionPurpose } from "./introductions";
 
 export { slotKey, slotOfRouteKey } from "./admin/distribution-messages";
 export type { RouteMessage, RoutesMessage } from "./admin/distribution-messages";

@@ -22,6 +22,12 @@ const STATUS_OF: Readonly<Record<string, Status>> = {
   NODE_REMOVED: Status.NOT_FOUND,
   /** The cluster has no leader, or cannot answer now for another reason. Ask again. */
   NO_LEADER: Status.ABORTED,
+  /** The groups are removing a node that has asked for it. Ask again. */
+  STILL_LEAVING: Status.OUT_OF_RANGE,
+  /** Another copy of this node's directory has taken its place. */
+  OLD_COPY: Status.DATA_LOSS,
+  /** Another process is connected with this node's id. */
+  NODE_TAKEN: Status.ALREADY_EXISTS,
 };
 
 /** A joining node waits until a majority has agreed. */

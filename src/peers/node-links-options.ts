@@ -22,6 +22,8 @@ export interface NodeLinksOptions {
   readonly clusterId: () => string;
   /** The incarnation of this node's data directory. */
   readonly incarnation: number;
+  /** Tells that directory from its copies. */
+  readonly start?: Hello["start"];
   /** The addresses that other nodes and Redis clients are given, as "host:port". */
   readonly address: () => string;
   readonly redisAddress: () => string;

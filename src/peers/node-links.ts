@@ -48,6 +48,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
       },
       secret,
       incarnation,
+      start: options.start,
       get address() {
         return options.address();
       },

@@ -1,6 +1,8 @@
 // The first frame on each stream: the node that connects, and the purpose of the stream.
 import type { Reader, Writer } from "protobufjs/minimal";
 import { bytes, putFields, readFields, readNested, varint } from "./fields";
+import { readProcessStart, writeProcessStart } from "./process-start";
+import type { ProcessStart } from "./process-start";
 
 /** Nodes with different versions refuse each other, so it stays as it is. New messages need a level instead (base/level.ts). */
 export const FORMAT_VERSION = 3;
@@ -27,6 +29,8 @@ export interface Hello {
   /** The highest level that the sender's release can run, and the level of its cluster. 0 if the release knows no levels. */
   readonly highestLevel: number;
   readonly clusterLevel: number;
+  /** Earlier releases tell none. */
+  readonly start?: ProcessStart | undefined;
 }
 
 export interface GroupLog {
@@ -51,6 +55,7 @@ const INTEGERS = {
 } as const;
 const TEXTS = { clusterId: bytes(2), secret: bytes(6), address: bytes(8), redisAddress: bytes(9) } as const;
 const OTHER_LOGS = bytes(11);
+const START = bytes(20);
 const GROUP_LOG = { group: varint(1), lastIndex: varint(2), generation: varint(3) } as const;
 
 export function writeHello(writer: Writer, hello: Hello): void {
@@ -60,14 +65,17 @@ export function writeHello(writer: Writer, hello: Hello): void {
     putFields(writer, GROUP_LOG, {}, log);
     writer.ldelim();
   }
+  writeProcessStart(writer, START, hello.start);
 }
 
 export function readHello(reader: Reader): Hello {
   const otherLogs: GroupLog[] = [];
+  const told: { start?: ProcessStart } = {};
   const fields = readFields(reader, INTEGERS, TEXTS, (tag, rest) => {
-    if (tag !== OTHER_LOGS) return false;
+    if (tag === START) told.start = readProcessStart(rest);
+    if (tag !== OTHER_LOGS) return tag === START;
     otherLogs.push(readNested(rest, (nested) => readFields(nested, GROUP_LOG, {})));
     return true;
   });
-  return { ...fields, otherLogs, lane: LANES[fields.lane] };
+  return { ...fields, ...told, otherLogs, lane: LANES[fields.lane] };
 }

@@ -9,6 +9,7 @@ export {
 } from "./frame";
 export type { Frame, RaftBatch } from "./frame";
 export { FORMAT_VERSION } from "./hello";
+export type { ProcessStart } from "./process-start";
 export type { GroupLog, Hello, LaneName } from "./hello";
 export { decodeIntroduction, encodeIntroduction } from "./introduction";
 export type { IntroductionMessage, Member } from "./introduction";

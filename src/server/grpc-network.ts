@@ -7,7 +7,7 @@ import type { NodeNetwork } from "../node/index";
 import type { Logger } from "../observability/index";
 import { renewed } from "./certificate-renewal";
 import { closedPort, grpcPortOf, isLoopback } from "../cluster/index";
-import type { AskToJoin, ClusterStart } from "../cluster/index";
+import type { ClusterStart, Introduce } from "../cluster/index";
 
 /** Returns undefined if the node is alone and its port for others is closed. Throws a BasaltError if strangers could reach that port. */
 export async function loadNetwork(
@@ -44,8 +44,8 @@ export function checkProtection({ host, clusterSecret, tlsCa }: ServerConfig): v
   );
 }
 
-export async function loadAskToJoin(config: ServerConfig, clock: Clock): Promise<AskToJoin> {
+export async function loadIntroduce(config: ServerConfig, clock: Clock): Promise<Introduce> {
   const { introduce } = await import("../peers/index.js");
   const access = { secret: config.clusterSecret, tls: readTlsFiles(config, clock.wallMs()) };
-  return (address, introduction) => introduce(address, "join", introduction, access);
+  return (address, purpose, introduction) => introduce(address, purpose, introduction, access);
 }

@@ -8,6 +8,7 @@ import { loadAddon } from "../addon/index";
 import { SeededRandom, assert } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
 import { NodeLevel, addressOf, clusterStart, routesPage } from "../cluster/index";
+import type { AskToJoin } from "../cluster/index";
 import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
@@ -20,11 +21,15 @@ import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
 import { metricsTlsOf } from "./api-ports/tls-handshakes";
 import { apiConnectionsWithin, clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
+import { DiskReserve } from "./disks/disk-reserve";
+import { Repair } from "./disks/repair";
+import { TableScrubber } from "./disks/table-scrubber";
 import { EventLoopScheduler, SystemClock } from "./event-loop";
-import { loadAskToJoin, loadNetwork } from "./grpc-network";
+import { loadIntroduce, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
 import { memoryShares } from "./memory-budget";
 import { addApiMetrics } from "./metrics/api-metrics";
+import { addDamageMetrics } from "./metrics/damage-metrics";
 import { addMoveMetrics } from "./metrics/move-metrics";
 import { nodeMetrics } from "./metrics/node-metrics";
 import { TrafficSampler } from "./metrics/traffic-sampler";
@@ -81,8 +86,20 @@ export async function startServer(
   const certificates = redisCertificates(config, surroundings.clock, logger);
   let requestStop = (): void => undefined;
   const stopRequested = new Promise<void>((resolve) => (requestStop = resolve));
-  const node = await openNode(surroundings, openStorage, requestStop);
+  const repair = new Repair({
+    ...surroundings,
+    loadIntroduce: () => loadIntroduce(config, surroundings.clock),
+  });
+  const node = await openNode(surroundings, openStorage, repair, requestStop).catch((error: unknown) => {
+    throw repair.explain(error);
+  });
   const { redis, cluster } = node;
+  const scrubber = new TableScrubber({
+    ...surroundings,
+    tables: redis.storage.tables,
+    bytesPerSecond: config.scrubRate,
+    found: (reason) => repair.found(reason),
+  });
 
   const ports: Record<string, number> = {};
   const router = new NodeRouter(node, surroundings);
@@ -99,6 +116,8 @@ export async function startServer(
   const stop = async (): Promise<void> => {
     mirror?.stop();
     resets.stop();
+    scrubber.stop();
+    repair.stopFollowing();
     await metricsServer?.close();
     traffic.stop();
     router.stop();
@@ -110,11 +129,15 @@ export async function startServer(
     await node.start();
     warnOfUnusedAccess(config, redis, logger);
     if (config.routerMetricsPort !== "off") {
-      metricsServer = await listenForMetrics(node, apis, mirror, {
-        host: config.host,
-        port: config.routerMetricsPort,
-        tls: metricsTlsOf(certificates, config.metricsTls),
-      });
+      metricsServer = await listenForMetrics(
+        node,
+        { apis, mirror, scrubber },
+        {
+          host: config.host,
+          port: config.routerMetricsPort,
+          tls: metricsTlsOf(certificates, config.metricsTls),
+        },
+      );
       ports["routerMetrics"] = metricsServer.port;
     }
     if (config.redisPort !== "off") ports["redis"] = (await redis.listen(config.host, config.redisPort)).port;
@@ -126,18 +149,25 @@ export async function startServer(
     Object.assign(ports, await apis.listen());
     traffic.start();
     resets.start();
+    scrubber.start();
+    repair.follow(node);
     router.cluster.announce(ports["router"] ?? 0);
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.
     await stop().catch(() => undefined);
-    throw error;
+    throw repair.explain(error);
   }
   const { manager } = ports;
   const scheme = certificates !== undefined && apisUseTls(config) ? "https" : "http";
   // Without a password, the console serves only this machine, by a local name.
   const host = /^(?:0\.0\.0\.0|::)$/.test(config.host) ? "localhost" : config.host;
   const consoleUrl = manager === undefined ? undefined : `${scheme}://${addressOf(host, manager)}/`;
-  return { ports, consoleUrl, stop, failed: node.failed, stopRequested };
+  const failed = node.failed.then((error) => repair.explain(error));
+  const stopForGood = (): Promise<void> => {
+    repair.stop();
+    return stop();
+  };
+  return { ports, consoleUrl, stop: stopForGood, failed, stopRequested };
 }
 
 async function loadTracer(
@@ -176,6 +206,7 @@ function mirrorOf(
 async function openNode(
   surroundings: Surroundings,
   openStorage: OpenStorage,
+  repair: Repair,
   shutdown: () => void,
 ): Promise<Node> {
   const { config, logger, clock } = surroundings;
@@ -183,9 +214,13 @@ async function openNode(
   const { cacheBytes, writeBufferBytes, hotRowsBytes } = memoryShares(config);
   const users = configuredUsers(config, logger);
   warnOfMisplacedCheckpoints(dataDir, logger);
-  const storage = openStorage({ directory: dataDir, nodeId, fsync, cacheBytes, writeBufferBytes });
+  const reserve = new DiskReserve(dataDir, logger);
+  const damaged = (error: Error): void => repair.stoppedBy(error);
+  const options = { directory: dataDir, nodeId, fsync, cacheBytes, writeBufferBytes, damaged };
+  const isDiskFull = reserve.prepareStart();
+  const storage = await repair.open(() => openStorage({ ...options, isDiskFull }));
   try {
-    const disk = await diskOf(storage, surroundings, openStorage);
+    const disk = await diskOf({ storage, repair, reserve }, surroundings, openStorage);
     return assembleNode({
       ...surroundings,
       random: new SeededRandom(randomInt(2 ** 47)),
@@ -214,20 +249,24 @@ async function openNode(
 
 /** Finds out to which cluster the directory belongs. With --join, this waits until a cluster has added the node. */
 async function diskOf(
-  storage: Storage,
+  { storage, repair, reserve }: { storage: Storage; repair: Repair; reserve: DiskReserve },
   surroundings: Surroundings,
   openStorage: OpenStorage,
 ): Promise<NodeDisk> {
   const { config, logger, clock } = surroundings;
   const level = new NodeLevel(storage, logger);
-  const loadAsk = async () => {
+  const loadAskToJoin = async (): Promise<AskToJoin> => {
     await checkBeforeJoining(config, (alone) =>
       startServer(alone, logger.child({}, { level: "silent" }), openStorage),
     );
-    return loadAskToJoin(config, clock);
+    const introduce = await loadIntroduce(config, clock);
+    return (address, introduction) => introduce(address, "join", introduction);
   };
-  const start = await clusterStart(config, { ...surroundings, storage, level, loadAskToJoin: loadAsk });
-  return { storage, level, start, readSpace: () => readDisk(config.dataDir) };
+  const { returning } = repair;
+  const start = await clusterStart(config, { ...surroundings, storage, level, loadAskToJoin, returning });
+  const readSpace = (): Promise<DiskReading> => readDisk(config.dataDir);
+  const keepReserve = (reading: DiskReading): void => reserve.adjust(reading, storage.memory().memtableBytes);
+  return { storage, level, start, readSpace, keepReserve, whyDamaged: () => repair.whyDamaged };
 }
 
 /** Reads the disk that holds `directory`. A thread of Node's pool waits for it, not the JavaScript thread. */
@@ -238,8 +277,7 @@ export async function readDisk(directory: string): Promise<DiskReading> {
 
 function listenForMetrics(
   node: Node,
-  apis: ApiPorts,
-  mirror: CatalogMirror | undefined,
+  { apis, mirror, scrubber }: { apis: ApiPorts; mirror: CatalogMirror | undefined; scrubber: TableScrubber },
   listener: Pick<MetricsServerOptions, "host" | "port" | "tls">,
 ): Promise<MetricsServer> {
   const { shards, redis, cluster } = node;
@@ -248,6 +286,7 @@ function listenForMetrics(
   const metrics = nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations });
   if (cluster !== undefined) addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
   addMirrorMetrics(metrics, mirror);
+  addDamageMetrics(metrics, scrubber.statistics, () => node.whyDamaged() !== undefined);
   addApiMetrics(metrics, apis, node.ordered);
   return startMetricsServer({
     ...listener,

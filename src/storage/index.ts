@@ -2,6 +2,8 @@
 //
 // Names are exported one by one. `export *` compiles to getters, which slow down hot paths by several per cent.
 export { BatchEnds } from "./batch-ends";
+export { isDamage } from "./damage";
+export type { TableFile, TableFiles } from "./damage";
 export {
   ELEMENT_KEY_PREFIX_BYTES,
   HEADER_KEY_PREFIX_BYTES,

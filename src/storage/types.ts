@@ -12,6 +12,7 @@
 //   entry is applied.
 import type { BasaltError, ByteString } from "../base/index";
 import type { AppliedRecord, GroupLogState } from "../addon/index";
+import type { TableFiles } from "./damage";
 import type { GroupSnapshots } from "./group-snapshot";
 import type { LogBatch } from "./log-batch";
 
@@ -200,6 +201,8 @@ export interface Storage extends RowStorage {
   readonly incarnation: number;
   /** Copies of whole groups, for members that are new or far behind. */
   readonly groupSnapshots: GroupSnapshots;
+  /** Absent if the storage has no files. */
+  readonly tables?: TableFiles;
 
   /** Sets the listener. Call this once, before anything is submitted. */
   listen(listener: StorageListener): void;

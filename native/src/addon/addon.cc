@@ -6,6 +6,7 @@
 #include "addon/engine-object.h"
 #include "addon/scripts-object.h"
 #include "addon/sockets-object.h"
+#include "addon/system-calls.h"
 
 namespace {
 
@@ -14,6 +15,7 @@ Napi::Object Initialise(Napi::Env env, Napi::Object exports) {
   exports.Set("ScriptState", basalt::ScriptsObject::Define(env));
   exports.Set("Sockets", basalt::SocketsObject::Define(env));
   exports.Set("allocator", basalt::DefineAllocator(env));
+  exports.Set("system", basalt::DefineSystemCalls(env));
   return exports;
 }
 

@@ -9,6 +9,7 @@
 #include "addon/open-engines.h"
 #include "base/assertion.h"
 #include "formats/row-format.h"
+#include "instances/table-check.h"
 
 namespace basalt {
 namespace {
@@ -21,6 +22,7 @@ EngineOptions OptionsOf(const Napi::Object& object) {
   options.cache_bytes = static_cast<size_t>(object.Get("cacheBytes").As<Napi::Number>().DoubleValue());
   options.write_buffer_bytes = static_cast<size_t>(object.Get("writeBufferBytes").As<Napi::Number>().DoubleValue());
   options.snapshot_file_bytes = static_cast<size_t>(object.Get("snapshotFileBytes").As<Napi::Number>().DoubleValue());
+  options.is_disk_full = object.Get("isDiskFull").ToBoolean().Value();
   return options;
 }
 
@@ -63,6 +65,8 @@ Napi::Function EngineObject::Define(Napi::Env env) {
           InstanceMethod<&EngineObject::Checkpoint>("checkpoint"),
           InstanceMethod<&EngineObject::ReleaseMemory>("releaseMemory"),
           InstanceMethod<&EngineObject::MeasureGroup>("measureGroup"),
+          InstanceMethod<&EngineObject::Tables>("tables"),
+          InstanceMethod<&EngineObject::CheckTable>("checkTable"),
           InstanceMethod<&EngineObject::Statistics>("statistics"),
           InstanceMethod<&EngineObject::Close>("close"),
           InstanceMethod<&EngineObject::FinishClose>("finishClose"),
@@ -352,6 +356,28 @@ Napi::Value EngineObject::MeasureGroup(const Info& info) {
         instances.data()->GetApproximateSizes(rocksdb::SizeApproximationOptions(), instances.key_values, &rows, 1, &bytes);
     load_results_.Put(load, std::to_string(status.ok() ? bytes : 0));
     engine_->events().Loaded(load);
+  });
+  return info.Env().Undefined();
+}
+
+/** tables(): TableFile[] */
+Napi::Value EngineObject::Tables(const Info& info) {
+  const Napi::Array array = Napi::Array::New(info.Env());
+  for (const LiveTable& table : LiveTables(engine_->instances())) {
+    const Napi::Object object = Napi::Object::New(info.Env());
+    object.Set("path", table.path);
+    object.Set("bytes", static_cast<double>(table.bytes));
+    array.Set(array.Length(), object);
+  }
+  return array;
+}
+
+/** checkTable(load, path): the load's result is empty, or says what is wrong with the file. */
+Napi::Value EngineObject::CheckTable(const Info& info) {
+  const uint64_t load = ToU64(info.Env(), info[0]);
+  engine_->SubmitLoad([this, load, path = info[1].As<Napi::String>().Utf8Value()] {
+    const Status status = basalt::CheckTable(path);
+    Answer(load, status.ok() ? std::string() : status.ToString());
   });
   return info.Env().Undefined();
 }

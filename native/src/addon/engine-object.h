@@ -53,6 +53,8 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Value Checkpoint(const Info& info);
   Value ReleaseMemory(const Info& info);
   Value MeasureGroup(const Info& info);
+  Value Tables(const Info& info);
+  Value CheckTable(const Info& info);
   Value Statistics(const Info& info);
   Value Close(const Info& info);
   Value FinishClose(const Info& info);

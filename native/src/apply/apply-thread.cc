@@ -176,7 +176,7 @@ bool ApplyThread::ApplySome(uint32_t group, GroupApplier* applier, uint64_t targ
     if (damage) {
       events_->Fail(Outcome("CORRUPT_PAYLOAD", "Entry " + std::to_string(index) + " of group " +
                                                    std::to_string(group) + " cannot be applied (" + damage +
-                                                   "); nothing of it was applied. Restore this node from another copy."));
+                                                   "); nothing of it was applied."));
       return false;
     }
     const bool full = applier->collected_bytes() >= kMaxBatchBytes ||

@@ -41,6 +41,7 @@ Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engi
   std::unique_ptr<Engine> opened(new Engine(options));
   Outcome outcome = opened->directory_.Create(options.directory);
   if (outcome.ok()) outcome = opened->directory_.Lock();
+  if (outcome.ok()) outcome = opened->CheckLogEnd();
   if (outcome.ok()) outcome = opened->OpenInstances();
   if (outcome.ok()) outcome = opened->group_changes_.Recover();
   if (outcome.ok()) outcome = opened->LoadGroups();
@@ -55,9 +56,18 @@ Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engi
   return Outcome();
 }
 
+// A recovery deletes the write-ahead log, also the records after a damaged one. So it runs only if it would lose nothing.
+Outcome Engine::CheckLogEnd() {
+  const uint64_t synced = SyncedMark::Read(directory_.log_path());
+  if (synced == 0) return Outcome();
+  uint64_t sequence = 0;
+  Outcome outcome = instances_.ReadLogEnd(options_, directory_.log_path(), &sequence);
+  return outcome.ok() ? SyncedMark::Check(directory_.log_path(), synced, sequence) : outcome;
+}
+
 Outcome Engine::OpenInstances() {
-  const auto on_error = [this](const std::string& what) {
-    events_.Fail(Outcome("STORAGE_FAILED", what + " No later write was acknowledged, and the node must stop."));
+  const auto on_error = [this](const Status& status, const std::string& what) {
+    events_.Fail(Outcome(FailureCode(status), what + " No later write was acknowledged, and the node must stop."));
   };
   Outcome outcome = instances_.OpenLog(options_, directory_.log_path(), on_error);
   if (outcome.ok()) {
@@ -101,8 +111,7 @@ Outcome Engine::LoadGroup(uint32_t group) {
   if (damaged || applied.index < bounds.truncated.index) {
     return Outcome("STORAGE_CORRUPT",
                    "The data of group " + std::to_string(group) +
-                       (damaged ? " has no readable applied record" : " ends before its raft log begins") +
-                       "; the node did not start from it. Restore this node from another copy.");
+                       (damaged ? " has no readable applied record" : " ends before its raft log begins") + ".");
   }
   groups_.Add(group, bounds, applied);
   if (bounds.first_stale_index > 0) log_thread_.AddStale(group, bounds.first_stale_index, bounds.truncated.index);

@@ -93,6 +93,7 @@ class Engine {
 
  private:
   explicit Engine(const EngineOptions& options);
+  Outcome CheckLogEnd();
   Outcome OpenInstances();
   Outcome OpenSnapshots();
   Outcome LoadGroups();

@@ -87,7 +87,8 @@ Outcome Directory::Lock() {
                                      ". Stop that process or choose another directory.");
   }
   const std::string holder = std::to_string(getpid()) + "\n";
-  if (ftruncate(file, 0) != 0 || pwrite(file, holder.data(), holder.size(), 0) < 0) {
+  // The number only improves a message, so a full disk need not take it.
+  if ((ftruncate(file, 0) != 0 || pwrite(file, holder.data(), holder.size(), 0) < 0) && errno != ENOSPC) {
     const int error = errno;
     close(file);
     return NotWritable(path_, error);

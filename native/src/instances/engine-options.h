@@ -15,6 +15,8 @@ struct EngineOptions {
   uint64_t node_id = 1;
   /** False only for benchmarks. Then the log is written but never synced. */
   bool sync = true;
+  /** The start writes as little as it can. */
+  bool is_disk_full = false;
   /** Size of the block cache, which both instances share. */
   size_t cache_bytes = size_t{128} << 20;
   /** Size of one kv_data memtable. Up to three exist at the same time. */

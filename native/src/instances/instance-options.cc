@@ -39,7 +39,8 @@ DBOptions CommonOptions() {
   options.skip_stats_update_on_db_open = true;
   options.max_manifest_file_size = 16 * kMiB;
   options.keep_log_file_num = 3;
-  options.max_log_file_size = 4 * kMiB;
+  // RocksDB would reserve more than a memtable for each new table, however small. A nearly full disk needs that space.
+  options.allow_fallocate = false;
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   return options;

@@ -5,6 +5,7 @@
 
 #include "base/thread-urgency.h"
 #include "formats/row-format.h"
+#include "instances/info-log.h"
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
 #include "rocksdb/convenience.h"
@@ -19,8 +20,12 @@ class Listener : public rocksdb::EventListener {
   Listener(std::string name, Instances::ErrorCallback on_error, Instances::FlushCallback on_flush)
       : name_(std::move(name)), on_error_(std::move(on_error)), on_flush_(std::move(on_flush)) {}
 
-  void OnBackgroundError(rocksdb::BackgroundErrorReason, Status* status) override {
-    on_error_("The storage instance " + name_ + " failed: " + status->ToString() + ".");
+  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, Status* status) override {
+    if (reason == rocksdb::BackgroundErrorReason::kCompaction && status->IsNoSpace()) {
+      *status = Status::OK();
+      return;
+    }
+    on_error_(*status, "The storage instance " + name_ + " failed: " + status->ToString() + ".");
   }
 
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, Status, bool* auto_recovery) override {
@@ -33,7 +38,9 @@ class Listener : public rocksdb::EventListener {
   void OnIOError(const rocksdb::IOErrorInfo& info) override {
     // A read that may not wait has left the disk to another thread.
     if (info.io_status.IsBusy()) return;
-    on_error_("An operation on " + info.file_path + " failed: " + info.io_status.ToString() + ".");
+    // The job that wrote the table reports this, and its kind decides.
+    if (info.io_status.IsNoSpace() && info.file_path.ends_with(".sst")) return;
+    on_error_(info.io_status, "An operation on " + info.file_path + " failed: " + info.io_status.ToString() + ".");
   }
 
   // RocksDB makes these two calls on the background thread that does the work.
@@ -53,9 +60,13 @@ class Listener : public rocksdb::EventListener {
 };
 
 Outcome OpenFailed(const std::string& path, const Status& status) {
-  if (status.IsCorruption()) {
-    return Outcome("STORAGE_CORRUPT", "The files in " + path + " are damaged (" + status.ToString() +
-                                          "); the node did not start from them. Restore this node from another copy.");
+  // A file is missing if CURRENT or the manifest names a wrong one.
+  if (status.IsCorruption() || status.IsPathNotFound()) {
+    return Outcome("STORAGE_CORRUPT", "The files in " + path + " are damaged (" + status.ToString() + ").");
+  }
+  if (status.IsNoSpace()) {
+    return Outcome("STORAGE_OPEN_FAILED", "The disk of " + path + " is full (" + status.ToString() +
+                                              "). Nothing was started; free some space on it, or enlarge it.");
   }
   return Outcome("STORAGE_OPEN_FAILED", "The files in " + path + " cannot be opened (" + status.ToString() +
                                             "). Nothing was started.");
@@ -79,6 +90,31 @@ Status OpenDatabase(const rocksdb::DBOptions& options, const std::string& path, 
   const Status status = Database::Open(options, path, families, handles, &opened);
   database->reset(opened);
   return status;
+}
+
+template <typename Database>
+auto OpenReadOnly(const rocksdb::DBOptions& options, const std::string& path, const Families& families,
+                  Handles* handles, std::unique_ptr<Database>* database, int)
+    -> decltype(Database::OpenForReadOnly(options, path, families, handles, database)) {
+  return Database::OpenForReadOnly(options, path, families, handles, database);
+}
+
+template <typename Database>
+Status OpenReadOnly(const rocksdb::DBOptions& options, const std::string& path, const Families& families,
+                    Handles* handles, std::unique_ptr<Database>* database, long) {
+  Database* opened = nullptr;
+  const Status status = Database::OpenForReadOnly(options, path, families, handles, &opened);
+  database->reset(opened);
+  return status;
+}
+
+Families LogFamilies(const std::shared_ptr<rocksdb::Cache>& cache) {
+  const rocksdb::ColumnFamilyOptions small = SmallFamilyOptions(cache);
+  return {{rocksdb::kDefaultColumnFamilyName, small},
+          {"raft_log", RaftLogOptions(cache)},
+          {"raft_state", small},
+          {"snapshots", small},
+          {"metadata", small}};
 }
 
 /** The name of a column family that exists on disk but is unknown to this program. Empty if there is none. */
@@ -152,20 +188,31 @@ rocksdb::Env* Instances::DataEnvironmentOf(const EngineOptions& options) {
   return data_environment_.get();
 }
 
+Outcome Instances::ReadLogEnd(const EngineOptions& options, const std::string& path, uint64_t* sequence) {
+  rocksdb::DBOptions instance = LogInstanceOptions();
+  instance.env = EnvironmentOf(options);
+  if (instance.env->FileExists(path + "/CURRENT").IsNotFound()) return Outcome();
+  instance.create_if_missing = instance.create_missing_column_families = false;
+  instance.info_log = std::make_shared<InfoLog>(path);
+  Handles handles;
+  std::unique_ptr<rocksdb::DB> database;
+  const Status status = OpenReadOnly(instance, path, LogFamilies(BlockCache(options.cache_bytes)), &handles, &database, 0);
+  if (status.ok()) *sequence = database->GetLatestSequenceNumber();
+  CloseInstance(&database, &handles);
+  // The manifest lacks a column family, so it has lost its end.
+  if (status.IsInvalidArgument()) return OpenFailed(path, Status::Corruption(status.ToString()));
+  return status.ok() ? Outcome() : OpenFailed(path, status);
+}
+
 Outcome Instances::OpenLog(const EngineOptions& options, const std::string& path, ErrorCallback on_error) {
   if (!cache_) cache_ = BlockCache(options.cache_bytes);
   rocksdb::DBOptions instance = LogInstanceOptions();
   instance.env = LogEnvironmentOf(options);
   instance.statistics = log_statistics_ = Counters();
   instance.listeners.push_back(std::make_shared<Listener>("log", std::move(on_error), nullptr));
-  const rocksdb::ColumnFamilyOptions small = SmallFamilyOptions(cache_);
-  Outcome outcome = OpenInstance(instance, path,
-                                 {{rocksdb::kDefaultColumnFamilyName, small},
-                                  {"raft_log", RaftLogOptions(cache_)},
-                                  {"raft_state", small},
-                                  {"snapshots", small},
-                                  {"metadata", small}},
-                                 &log_handles_, &log_);
+  instance.info_log = std::make_shared<InfoLog>(path);
+  instance.avoid_flush_during_recovery = options.is_disk_full;
+  Outcome outcome = OpenInstance(instance, path, LogFamilies(cache_), &log_handles_, &log_);
   if (!outcome.ok()) return outcome;
   raft_log = log_handles_[1];
   raft_state = log_handles_[2];
@@ -178,6 +225,7 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
                             FlushCallback on_data_flush) {
   rocksdb::DBOptions instance = DataInstanceOptions();
   instance.env = DataEnvironmentOf(options);
+  instance.info_log = std::make_shared<InfoLog>(path);
   instance.statistics = data_statistics_ = Counters();
   instance.listeners.push_back(std::make_shared<Listener>("data", std::move(on_error), std::move(on_data_flush)));
   Outcome outcome = OpenInstance(instance, path,

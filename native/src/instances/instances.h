@@ -3,7 +3,8 @@
 // - `log/` holds the Raft log. It has a write-ahead log, which the log thread syncs.
 // - `data/` holds the applied data. It has no write-ahead log. Its column families are flushed atomically.
 //
-// A background error of either instance calls `on_error`, which ends the engine. A finished flush of the data calls
+// A background error of either instance calls `on_error`, which ends the engine. The exception is a compaction that
+// finds the disk full: its input stays as it is, and RocksDB begins another one later. A finished flush of the data calls
 // `on_data_flush`. Both callbacks run on RocksDB's threads.
 //
 // Any thread may use open instances. OpenLog, OpenData and Close may not run at the same time as any other call.
@@ -30,9 +31,14 @@ namespace basalt {
 using rocksdb::ColumnFamilyHandle;
 using rocksdb::Status;
 
+/** The code of a failed read or background job. Damaged files can be replaced, unlike a failing disk. */
+inline const char* FailureCode(const Status& status) {
+  return status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED";
+}
+
 class Instances {
  public:
-  using ErrorCallback = std::function<void(const std::string&)>;
+  using ErrorCallback = std::function<void(const Status&, const std::string&)>;
   using FlushCallback = std::function<void()>;
 
   Instances() = default;
@@ -40,6 +46,11 @@ class Instances {
   Instances(const Instances&) = delete;
   Instances& operator=(const Instances&) = delete;
 
+  /**
+   * Finds the last sequence number that a recovery of the log would reach, but changes no file. Leaves `sequence` as it is if
+   * there is no log yet.
+   */
+  Outcome ReadLogEnd(const EngineOptions& options, const std::string& path, uint64_t* sequence);
   Outcome OpenLog(const EngineOptions& options, const std::string& path, ErrorCallback on_error);
   Outcome OpenData(const EngineOptions& options, const std::string& path, ErrorCallback on_error,
                    FlushCallback on_data_flush);

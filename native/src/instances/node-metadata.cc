@@ -33,7 +33,7 @@ std::string U64Bytes(uint64_t value) {
 
 Outcome DamagedMetadata(const std::string& directory) {
   return Outcome("STORAGE_CORRUPT", "The metadata in the data directory " + directory +
-                                        " is damaged; the node did not start from it. Restore this node from another copy.");
+                                        " is damaged.");
 }
 
 /** Whether one of the families has a row. An unreadable family counts as having one. */
@@ -52,7 +52,7 @@ Outcome NodeMetadata::Read(const std::string& name, bool* found, std::string* va
   const Status status = instances_->log()->Get(rocksdb::ReadOptions(), instances_->metadata, name, value);
   *found = status.ok();
   if (status.ok() || status.IsNotFound()) return Outcome();
-  return Outcome(status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED",
+  return Outcome(FailureCode(status),
                  "The node's metadata cannot be read (" + status.ToString() + "); the node must stop.");
 }
 
@@ -102,7 +102,7 @@ Outcome NodeMetadata::Mark(const std::string& directory, uint64_t node_id) {
     return DamagedMetadata(directory);
   }
   if (HasRows(instances_->data(), {instances_->key_values, instances_->tombstones})) {
-    return Outcome("STORAGE_CORRUPT", "In the data directory " + directory +
+    return Outcome("LOG_BEHIND_DATA", "In the data directory " + directory +
                                           " log/ is empty but data/ is not: the data's log is missing "
                                           "(is log/ a separate file system that is not mounted?). The node did not "
                                           "start; bring log/ back, or restore this node from another copy.");

@@ -25,7 +25,7 @@ class NodeMetadata {
    * the directory has no mark yet. Codes: DIR_FORMAT, DIR_NODE_ID, STORAGE_CORRUPT, STORAGE_FAILED.
    */
   Outcome Check(const std::string& directory, uint64_t node_id, bool* is_new);
-  /** Marks a new directory. Both log and data must still be empty. Codes: STORAGE_CORRUPT, STORAGE_FAILED. */
+  /** Marks a new directory. Both log and data must still be empty. Codes: LOG_BEHIND_DATA, STORAGE_CORRUPT, STORAGE_FAILED. */
   Outcome Mark(const std::string& directory, uint64_t node_id);
   /** Marks a finished copy of the log instance as part of a checkpoint. */
   static Status MarkCheckpoint(rocksdb::Env* env, const std::string& log_path);

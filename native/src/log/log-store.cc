@@ -12,13 +12,13 @@ using rocksdb::Iterator;
 using rocksdb::ReadOptions;
 
 Outcome Unreadable(const Status& status, const std::string& what = "raft log") {
-  return Outcome(status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED",
-                 "The " + what + " cannot be read (" + status.ToString() + "). Restore this node from another copy.");
+  return Outcome(FailureCode(status),
+                 "The " + what + " cannot be read (" + status.ToString() + ").");
 }
 
 Outcome Damaged(uint32_t group, const char* what) {
   return Outcome("STORAGE_CORRUPT", "The raft log of group " + std::to_string(group) + " is damaged (" + what +
-                                        "); the node did not start from it. Restore this node from another copy.");
+                                        ").");
 }
 
 ReadOptions ScanOptions() {

@@ -33,7 +33,7 @@ constexpr size_t kDatabaseBytes = 4;
 constexpr int kStepsBeforeSeek = 16;
 
 Outcome ReadFailed(const Status& status) {
-  return Outcome(status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED",
+  return Outcome(FailureCode(status),
                  "A read of applied data failed (" + status.ToString() + "); the node must stop.");
 }
 

@@ -37,7 +37,7 @@ void Page::PackTo(char* to) const {
 }
 
 ReadResult Reader::Failed(const Status& status) const {
-  events_->Fail(Outcome(status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED",
+  events_->Fail(Outcome(FailureCode(status),
                         "A read of applied data failed (" + status.ToString() + "); the node must stop."));
   return ReadResult::kFailed;
 }

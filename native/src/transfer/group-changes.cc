@@ -195,7 +195,7 @@ Outcome GroupChanges::Recover() {
     GroupChange change;
     if (rows->key().size() != kGroupBytes || !DecodeGroupChange(rows->value(), &change)) {
       return Outcome("STORAGE_CORRUPT", "The record of an interrupted change of a group is damaged; the node did not "
-                                        "start. Restore this node from another copy.");
+                                        "start.");
     }
     changes.emplace_back(GetU32(rows->key().data()), std::move(change));
   }

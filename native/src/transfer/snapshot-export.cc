@@ -101,7 +101,7 @@ Status SnapshotExport::WritePart(const std::atomic<bool>& stop) {
   if (!status.ok() || stop) return status;
   const bool is_done = !rows->Valid();
   if (!rows->status().ok()) {
-    events_->Fail(Outcome("STORAGE_FAILED", "Rows for a snapshot cannot be read (" + rows->status().ToString() +
+    events_->Fail(Outcome(FailureCode(rows->status()), "Rows for a snapshot cannot be read (" + rows->status().ToString() +
                                                 "); the node must stop."));
     return rows->status();
   }
@@ -131,7 +131,7 @@ Status SnapshotExport::CheckReadable([[maybe_unused]] const std::string& from,
   for (rows->Seek(from); rows->Valid(); rows->Next()) continue;
   if (!rows->status().ok()) {
     events_->Fail(Outcome("STORAGE_CORRUPT", "Rows for a snapshot cannot be read (" + rows->status().ToString() +
-                                                 "). Restore this node from another copy."));
+                                                 ")."));
   }
   return rows->status();
 #endif

@@ -25,10 +25,11 @@ class SyncedMark {
   SyncedMark(const SyncedMark&) = delete;
   SyncedMark& operator=(const SyncedMark&) = delete;
 
-  /**
-   * `sequence` is the end of the recovered log. Codes: STORAGE_CORRUPT if the mark is higher, DIR_NOT_WRITABLE. A
-   * missing or damaged file proves nothing, so it is created again.
-   */
+  /** The mark in `log_path`. 0 if the file is missing or damaged: it then proves nothing. */
+  static uint64_t Read(const std::string& log_path);
+  /** `sequence` is the end of the log. Codes: STORAGE_CORRUPT if `synced` is higher. */
+  static Outcome Check(const std::string& log_path, uint64_t synced, uint64_t sequence);
+  /** Checks the recovered log, and creates the file if necessary. Codes: STORAGE_CORRUPT, DIR_NOT_WRITABLE. */
   Outcome Open(const std::string& log_path, uint64_t sequence);
   /** Records that a sync has covered everything up to `sequence`. Codes: STORAGE_FAILED. */
   Outcome Raise(uint64_t sequence);

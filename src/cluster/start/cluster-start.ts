@@ -42,6 +42,9 @@ export interface StartSurroundings {
   readonly logger: Logger;
   /** Called only if the node joins a cluster. */
   readonly loadAskToJoin: () => Promise<AskToJoin>;
+  /** Set if a repair has emptied the directory. The node then joins again, whatever its options say. */
+  readonly returning?:
+    { readonly addresses: readonly string[]; readonly isStopping: () => boolean } | undefined;
 }
 
 /**
@@ -64,6 +67,8 @@ export async function clusterStart(
     else tellOtherShards(config, record, surroundings.logger);
     return { kind: "member", record, isAlone };
   }
+  const { returning } = surroundings;
+  if (returning !== undefined && !isUsed) return joinThrough(returning.addresses, config, surroundings);
   if (record?.isFounded === false) refuseOtherFounders(config, record);
   if (cluster !== undefined && join !== undefined) {
     throw badOption(
@@ -83,13 +88,7 @@ export async function clusterStart(
         "The first members of the cluster have chosen the number of shards. Start this node without --shards.",
       );
     }
-    const port = grpcPortOf(config, false);
-    if (port === "off") throw closedPort();
-    const ask = await surroundings.loadAskToJoin();
-    const joined = await joinCluster(join, { ...surroundings, config, port, ask });
-    storeNodes(storage, joined.nodes);
-    syncRecord(storage, joined.record);
-    return { kind: "member", record: joined.record, isAlone: false };
+    return joinThrough([join], config, surroundings);
   }
   if (cluster !== undefined && !cluster.has(nodeId)) {
     throw badOption(`--cluster does not name node ${nodeId}: add it, or correct --node-id.`);
@@ -115,6 +114,27 @@ export async function clusterStart(
     },
   });
   return { kind: "member", record: alone.cluster!, isAlone: !isRestoring, isRestoring };
+}
+
+async function joinThrough(
+  addresses: readonly string[],
+  config: ServerConfig,
+  surroundings: StartSurroundings,
+): Promise<ClusterStart> {
+  const { storage, returning } = surroundings;
+  const port = grpcPortOf(config, false);
+  if (port === "off") throw closedPort();
+  const ask = await surroundings.loadAskToJoin();
+  const joined = await joinCluster(addresses, {
+    ...surroundings,
+    config,
+    port,
+    ask,
+    isStopping: returning?.isStopping,
+  });
+  storeNodes(storage, joined.nodes);
+  syncRecord(storage, joined.record);
+  return { kind: "member", record: joined.record, isAlone: false };
 }
 
 /** Like --cluster, --shards only matters to a new cluster. So the same command can start a node again. */

@@ -24,6 +24,8 @@ export interface JoiningOptions {
   readonly scheduler: Scheduler;
   readonly logger: Logger;
   readonly ask: AskToJoin;
+  /** Set if the node returns after a repair. It then asks until it is added, or this says true. */
+  readonly isStopping?: (() => boolean) | undefined;
 }
 
 export interface Joined {
@@ -36,13 +38,15 @@ export interface Joined {
 const PATIENCE_MS = 20_000;
 const AGAIN_MS = 500;
 
-/** Resolves when the node at `address`, or the leader that it knows, has made this node a learner. Rejects with a BasaltError. */
-export async function joinCluster(address: string, options: JoiningOptions): Promise<Joined> {
+/** Resolves when a node at one of the `addresses`, or the leader that it knows, has made this node a learner. Rejects with a BasaltError. */
+export async function joinCluster(addresses: readonly string[], options: JoiningOptions): Promise<Joined> {
   const { config, port, storage, logger } = options;
   const { incarnation } = storage;
   const node = config.nodeId;
-  const own = { node, incarnation, address: addressOf(config.advertiseHost, port), redisAddress: "" };
-  const introduction = {
+  const returns = options.isStopping !== undefined;
+  const address = config.cluster?.get(node) ?? addressOf(config.advertiseHost, port);
+  const own = { node, incarnation, address, redisAddress: "" };
+  const introduction: Introduction = {
     node,
     incarnation,
     clusterId: "",
@@ -50,11 +54,12 @@ export async function joinCluster(address: string, options: JoiningOptions): Pro
     members: [],
     shards: 1,
     nodes: [own],
+    repair: returns ? "return" : undefined,
     ...toldLevels(options.level),
   };
-  logger.info({ address }, "asking the cluster to add this node");
+  logger.info({ address: addresses.join(", ") }, "asking the cluster to add this node");
   const { clusterId, members, shards, nodes, clusterLevel } = await persistently(
-    () => options.ask(address, introduction),
+    (attempt) => options.ask(addresses[attempt % addresses.length]!, introduction),
     options,
   );
   logger.info({ cluster: clusterId, nodes: nodes.map((one) => one.node) }, "the cluster has added this node");
@@ -68,17 +73,17 @@ export async function joinCluster(address: string, options: JoiningOptions): Pro
 
 /** Asks again while the cluster cannot answer. A refusal is final. */
 async function persistently(
-  ask: () => Promise<Introduction>,
-  { clock, scheduler }: JoiningOptions,
+  ask: (attempt: number) => Promise<Introduction>,
+  { clock, scheduler, isStopping }: JoiningOptions,
 ): Promise<Introduction> {
   const endMs = clock.monotonicMs() + PATIENCE_MS;
-  for (;;) {
+  for (let attempt = 0; ; attempt++) {
     try {
-      return await ask();
+      return await ask(attempt);
     } catch (error) {
       const isPassing =
         error instanceof BasaltError && ["NO_LEADER", "NODE_UNREACHABLE"].includes(error.code);
-      if (!isPassing || clock.monotonicMs() >= endMs) throw error;
+      if (!isPassing || (isStopping?.() ?? clock.monotonicMs() >= endMs)) throw error;
     }
     await new Promise<void>((resolve) => void scheduler.after(AGAIN_MS, resolve));
   }

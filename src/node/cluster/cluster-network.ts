@@ -17,6 +17,7 @@ import type {
   NodeMoves,
   NodeRow,
   PeerLevels,
+  Release,
 } from "../../cluster/index";
 import type { TransactionRouter } from "../../transactions/index";
 import type { Logger } from "../../observability/index";
@@ -24,7 +25,7 @@ import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
 import { StandIns } from "../../adapters/redis/index";
 import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
-import { FirstMeeting, addressOf, messageOf, toldLevels } from "../../cluster/index";
+import { FirstMeeting, NodeStarts, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { ClusterSpace } from "./cluster-space";
 import type { CreateLinks, Links, LinksOptions } from "./links";
 
@@ -42,6 +43,7 @@ export interface ClusterNetworkOptions {
   readonly group: RaftGroup;
   readonly directory: NodeDirectory;
   readonly membership: Membership;
+  readonly release: Release;
   readonly memberLogs: Pick<MemberLogs, "forgotten">;
   /** The last entries of this node's logs, except that of group 1. */
   readonly otherLogs: LinksOptions["otherLogs"];
@@ -64,6 +66,8 @@ export interface ClusterNetworkOptions {
 
 const NEW_MEMBER = { isRemoved: false, isLeaving: false, becomesVoter: false } as const;
 
+const EXCLUSIONS = ["NODE_REMOVED", "OLD_COPY", "NODE_TAKEN"];
+
 type Hello = Parameters<LinksOptions["greeted"]>[0];
 
 export class ClusterNetwork {
@@ -79,11 +83,13 @@ export class ClusterNetwork {
   redisAddress = "";
 
   readonly links: Links;
+  readonly starts: NodeStarts;
 
   constructor(private readonly options: ClusterNetworkOptions) {
     const { config, port, start, storage, clock, logger, host } = options;
     this.record = start.kind === "member" ? start.record : undefined;
     this.meeting = new FirstMeeting(options);
+    this.starts = new NodeStarts({ ...options, isConnected: (node) => this.links.isConnected(node) });
     const linksOptions: LinksOptions = {
       nodeId: config.nodeId,
       host: config.host,
@@ -91,6 +97,7 @@ export class ClusterNetwork {
       addresses: new Map(),
       clusterId: () => this.clusterId,
       incarnation: storage.incarnation,
+      start: this.starts.own,
       address: () => this.address,
       redisAddress: () => this.redisAddress,
       lastIndex: () => options.group.status.lastIndex,
@@ -205,14 +212,28 @@ export class ClusterNetwork {
     if (row?.isRemoved === true && row.incarnation === other.incarnation) {
       throw new BasaltError("NODE_REMOVED", removalOf(other.node));
     }
+    if (other.clusterId === this.clusterId) {
+      const outdated = this.starts.whyOutdated(other);
+      if (outdated !== undefined) throw new BasaltError("OLD_COPY", outdated);
+      this.refuseSecondProcess(other);
+    }
     return this.meeting.hear(other);
   }
 
+  private refuseSecondProcess(other: Introduction): void {
+    const isSelf = other.node === this.options.config.nodeId;
+    const taken =
+      isSelf && other.start !== undefined && other.start.number !== this.starts.own.number
+        ? `Two processes run as node ${other.node}.`
+        : this.starts.whyTaken(other);
+    if (taken !== undefined) throw new BasaltError("NODE_TAKEN", taken);
+  }
+
   /**
-   * Asks another node whether this one was removed from the cluster. Nobody else tells it, since the others no longer
-   * connect to it.
+   * Asks another node whether this one was removed from the cluster, or a copy has its place. Nobody else tells it, since the others
+   * no longer connect to it. Returns a BasaltError NODE_REMOVED, OLD_COPY or NODE_TAKEN.
    */
-  async whyRemoved(): Promise<string | undefined> {
+  async whyExcluded(): Promise<BasaltError | undefined> {
     const { config, directory, group, storage } = this.options;
     const members = group.configuration.voters.filter((id) => id !== config.nodeId);
     for (const { address } of members.flatMap((id) => directory.nodes.get(id) ?? [])) {
@@ -226,12 +247,13 @@ export class ClusterNetwork {
           members: [],
           shards: this.options.shards,
           nodes: [],
+          start: this.starts.own,
           ...toldLevels(this.options.level),
         };
         await this.links.introduce(address, "meet", introduction);
         return undefined;
       } catch (error) {
-        if (error instanceof BasaltError && error.code === "NODE_REMOVED") return error.message;
+        if (error instanceof BasaltError && EXCLUSIONS.includes(error.code)) return error;
         // Another member may answer.
       }
     }
@@ -242,7 +264,7 @@ export class ClusterNetwork {
     const { record } = this;
     const { config, directory, group, level, membership, peerLevels } = this.options;
     const [own] = other.nodes;
-    if (record === undefined || own === undefined) {
+    if (record === undefined) {
       throw new BasaltError("NO_LEADER", `Node ${config.nodeId} belongs to no cluster yet. Try again later.`);
     }
     const { leader, configuration, status } = group;
@@ -255,6 +277,8 @@ export class ClusterNetwork {
     if (!status.leading || !configuration.voters.every((id) => directory.nodes.has(id))) {
       throw new BasaltError("NO_LEADER", "The cluster has no leader that is ready. Try again later.");
     }
+    if (other.repair === "release") return this.released(other);
+    if (own === undefined) throw new BasaltError("MEMBERSHIP_REFUSED", "The node has not told its address.");
     const tooOld = peerLevels.whyNotJoining(own.node, other);
     const event = {
       user: "(node)",
@@ -265,7 +289,8 @@ export class ClusterNetwork {
     } as const;
     try {
       if (tooOld !== undefined) throw new BasaltError("MEMBERSHIP_REFUSED", tooOld);
-      await membership.join({ ...NEW_MEMBER, ...own, becomesVoter: true });
+      const becomesVoter = other.repair !== "return" || directory.nodes.get(own.node)?.becomesVoter !== false;
+      await membership.join({ ...NEW_MEMBER, ...own, becomesVoter });
       void this.options.audit(event);
     } catch (error) {
       void this.options.audit({ ...event, error: errorText(error) });
@@ -277,6 +302,22 @@ export class ClusterNetwork {
       ...messageOf({ node, incarnation, clusterId, isFounded, shards, members: founders }, level),
       nodes,
     };
+  }
+
+  /** A node with damaged files wants to leave all groups. */
+  private async released(other: Introduction): Promise<Introduction> {
+    const { node, incarnation, clusterId } = other;
+    if (clusterId !== this.clusterId)
+      throw new BasaltError("MEMBERSHIP_REFUSED", `Node ${node} belongs to another cluster.`);
+    this.refuseSecondProcess(other);
+    await this.options.release.release(node, incarnation);
+    void this.options.audit({
+      user: "(node)",
+      via: "grpc",
+      action: "node.release",
+      resourceId: String(node),
+    });
+    return other;
   }
 
   /** Passes the introduction of a joining node on to the leader. */
@@ -318,8 +359,13 @@ export class ClusterNetwork {
         `Remove it (basalt raft remove ${from}), and let it join again with an empty directory.`
       );
     }
-    const tooOld = this.options.peerLevels.greeted(from, hello);
-    if (tooOld !== undefined) return tooOld;
+    const caller = { node: from, incarnation, start: hello.start };
+    const refusal =
+      this.starts.whyOutdated(caller) ??
+      this.starts.whyTaken(caller) ??
+      this.options.peerLevels.greeted(from, hello);
+    if (refusal !== undefined) return refusal;
+    this.starts.accept(caller);
     const { isLeaving, becomesVoter } = row ?? NEW_MEMBER;
     directory.tell({
       node: from,

@@ -1,6 +1,5 @@
 // The parts of a node that only a cluster needs. A node that has always been alone, and whose gRPC port is closed, has none.
-import { BasaltError } from "../../base/index";
-import type { ByteString, Tracer } from "../../base/index";
+import type { BasaltError, ByteString, Tracer } from "../../base/index";
 import {
   Backups,
   Balancing,
@@ -19,6 +18,7 @@ import {
   NodeDirectory,
   PeerLevels,
   REMOVAL_SERVICE,
+  Release,
   RemovalChecks,
   ReplicaAdministration,
   ReplicaDigests,
@@ -56,6 +56,7 @@ import { ClusterSpace } from "./cluster-space";
 import { ClusterNetwork } from "./cluster-network";
 import type { ClusterNetworkOptions } from "./cluster-network";
 import type { Links } from "./links";
+import { Standing } from "./standing";
 import { ServerClusterView } from "./cluster-view";
 
 type Given =
@@ -63,6 +64,7 @@ type Given =
   | "group"
   | "memberLogs"
   | "membership"
+  | "release"
   | "administered"
   | "space"
   | "peerLevels"
@@ -94,8 +96,6 @@ export interface ClusterOptions
 }
 
 const WATCH_EVERY_MS = 500;
-/** A node that has not heard of a leader for this long asks whether it was removed. */
-const PATIENCE_MS = 3000;
 
 export class Cluster implements PeerTransport, ClusterBus {
   readonly view: ClusterView;
@@ -114,8 +114,8 @@ export class Cluster implements PeerTransport, ClusterBus {
   private readonly log: ClusterLog;
   private readonly logTimes = new LogTimes();
   private readonly peerLevels: PeerLevels;
+  readonly standing: Standing;
   private cancelWatch: (() => void) | undefined;
-  private isAsking = false;
 
   constructor(private readonly options: ClusterOptions) {
     const { config, storage, scheduler, logger, clock, catalog, replicas } = options;
@@ -271,6 +271,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       group,
       directory,
       membership,
+      release: new Release({ ...options, self, directory, isConnected }),
       memberLogs,
       administered,
       space,
@@ -279,6 +280,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       replication: placed,
     });
     this.network = network;
+    this.standing = new Standing({ ...options, self, directory, network });
     this.periodic = [
       directory,
       upkeep,
@@ -400,14 +402,7 @@ export class Cluster implements PeerTransport, ClusterBus {
     this.peerLevels.refresh();
     this.log.poll();
     if (leader !== leaderBefore) redis.leaderChanged();
-    if ((first.report().lastContactMs ?? 0) > PATIENCE_MS && !this.isAsking) void this.askIfRemoved();
+    this.standing.poll();
     this.cancelWatch = scheduler.after(WATCH_EVERY_MS, () => this.watch(redis, leader));
-  }
-
-  private async askIfRemoved(): Promise<void> {
-    this.isAsking = true;
-    const reason = await this.network.whyRemoved();
-    this.isAsking = false;
-    if (reason !== undefined) this.options.failed(new BasaltError("NODE_REMOVED", reason));
   }
 }

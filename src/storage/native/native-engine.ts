@@ -14,6 +14,10 @@ export interface NativeStorageOptions {
   readonly writeBufferBytes?: number;
   /** The size at which the files of a group snapshot are cut. Default: 64 MiB. */
   readonly snapshotFileBytes?: number;
+  /** The start writes as little as it can. */
+  readonly isDiskFull?: boolean;
+  /** Hears at once of damage that fails the open storage, also if a call throws it. */
+  readonly damaged?: (error: Error) => void;
   /** The path of another build of the addon, for tests. */
   readonly addonPath?: string;
   /** Requires the test build of the addon. */
@@ -42,6 +46,7 @@ export function openEngine(options: NativeStorageOptions, shared: SharedParts): 
     cacheBytes: options.cacheBytes ?? 128 * MIB,
     writeBufferBytes: options.writeBufferBytes ?? 64 * MIB,
     snapshotFileBytes: options.snapshotFileBytes ?? 64 * MIB,
+    isDiskFull: options.isDiskFull ?? false,
     ...(options.testFaults && { faults: options.testFaults }),
   };
   try {

@@ -10,6 +10,8 @@
 // Callbacks never run during a call.
 import { BasaltError, BusyMap, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import { isDamage } from "../damage";
+import type { TableFiles } from "../damage";
 import type { LogBatch } from "../log-batch";
 import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "../../addon/index";
 import type {
@@ -76,7 +78,15 @@ export class NativeStorage implements Storage {
   readonly nodeId: number;
   readonly incarnation: number;
   readonly groupSnapshots: NativeSnapshots;
+  readonly tables: TableFiles = {
+    list: () => (this.phase === "open" ? this.engine.tables() : []),
+    check: (path, done) => {
+      const load = this.addLoad((packed) => done(packed.length === 0 ? undefined : packed.toString()));
+      if (load !== undefined) this.engine.checkTable(load, path);
+    },
+  };
   private readonly engine: NativeEngine;
+  private readonly damaged: NativeStorageOptions["damaged"];
   private readonly getRow: NativeGet;
   private readonly getRowBehind: NativeGetBehind;
   private readonly scratch = Buffer.alloc(SCRATCH_BYTES);
@@ -96,6 +106,7 @@ export class NativeStorage implements Storage {
   constructor(options: NativeStorageOptions) {
     const { scratch, result, events } = this;
     this.engine = openEngine(options, { scratch, result, events, wake: () => this.wake() });
+    this.damaged = options.damaged;
     this.getRow = this.engine.getter();
     this.getRowBehind = this.engine.getterBehind();
     this.nodeId = options.nodeId;
@@ -193,7 +204,7 @@ export class NativeStorage implements Storage {
       const answer = this.getRow(group, key, tier === "memory" ? Tier.memory : Tier.anywhere);
       return typeof answer === "number" ? notInMemory : answer;
     } catch (error) {
-      throw asBasaltError(error);
+      throw this.noted(asBasaltError(error));
     }
   }
 
@@ -208,7 +219,7 @@ export class NativeStorage implements Storage {
         tier === "memory" ? Tier.memory : Tier.anywhere,
       );
     } catch (error) {
-      throw asBasaltError(error);
+      throw this.noted(asBasaltError(error));
     }
   }
 
@@ -372,8 +383,13 @@ export class NativeStorage implements Storage {
     try {
       return call();
     } catch (error) {
-      throw asBasaltError(error);
+      throw this.noted(asBasaltError(error));
     }
+  }
+
+  private noted<T>(error: T): T {
+    if (isDamage(error)) this.damaged?.(error);
+    return error;
   }
 
   private answerBytes(answer: PackedAnswer): Buffer {
@@ -444,7 +460,7 @@ export class NativeStorage implements Storage {
 
   private fail(): void {
     const { code, message } = this.engine.failure();
-    const error = new BasaltError(code, message);
+    const error = this.noted(new BasaltError(code, message));
     this.loads.clear();
     if (this.phase === "open") {
       this.phase = "failed";

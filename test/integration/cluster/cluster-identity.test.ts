@@ -46,10 +46,9 @@ test("a node that comes back with an old copy of its directory, or without one, 
 
     await cluster.stop(3);
     cluster.replaceDirectory(3, copy);
-    await cluster.start(3);
+    await cluster.startRefused(3);
     await bothLog(cluster, [1, 3], "Its data directory is an old copy");
 
-    await cluster.kill(3);
     cluster.replaceDirectory(3);
     await cluster.startRefused(3);
     await bothLog(cluster, [3], "The cluster was founded with another data directory of node 3");

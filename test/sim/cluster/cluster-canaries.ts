@@ -194,6 +194,7 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
         const known = nodes.get(hello.from)?.incarnation ?? network["record"]?.founders.get(hello.from);
         return greeted({
           ...hello,
+          start: undefined,
           incarnation: known ?? hello.incarnation,
           lastIndex: Number.MAX_SAFE_INTEGER,
           otherLogs: hello.otherLogs.map((log) => ({ ...log, lastIndex: Number.MAX_SAFE_INTEGER })),
@@ -207,6 +208,8 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
     sabotage: ({ cluster }) => {
       const { memberLogs } = cluster["network"]["options"];
       assert(memberLogs instanceof MemberLogs, "the process uses the production code");
+      // The marks of starts would find most old copies first.
+      cluster["network"].starts.whyOutdated = () => undefined;
       const endsOf = memberLogs["endsOf"].bind(memberLogs);
       memberLogs["endsOf"] = (replica) => {
         const ends = endsOf(replica);

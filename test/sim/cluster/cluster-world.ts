@@ -294,7 +294,7 @@ export class ClusterWorld extends SimulatedCluster {
     this.refusals.add(text);
     assert(
       this.changes === "nodes" ||
-        /still waiting|disk .* has failed/.test(reason) ||
+        /still waiting|disk .* has failed|Another process/.test(reason) ||
         this.wasLate(nodeId, reason),
       `no member is refused that has its own directory: ${reason}`,
     );

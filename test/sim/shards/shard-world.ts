@@ -261,7 +261,9 @@ export class ShardWorld extends SimulatedCluster {
         admitted: () => undefined,
         refused: (nodeId, by, reason) => {
           // Its log may have grown since it sent its greeting. Then it tries again.
-          const isUsual = /still waiting|disk .* has failed|has acknowledged entry/.test(reason);
+          const isUsual = /still waiting|disk .* has failed|Another process|has acknowledged entry/.test(
+            reason,
+          );
           if (this.replicaOperator?.replacement?.concerns(nodeId, by) === true) return;
           assert(isUsual, `node ${by} admits node ${nodeId}, which has its own directory: ${reason}`);
         },

@@ -75,6 +75,7 @@ describe("defaults", () => {
       hotRowsBytes: undefined,
       maxInFlightBytes: 32 * 2 ** 20,
       minFreeDisk: undefined,
+      scrubRate: 4 * 2 ** 20,
       sweepRate: 20_000,
       maxClients: 10_000,
       outputLimitBytes: 16 * 2 ** 20,

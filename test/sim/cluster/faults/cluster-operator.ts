@@ -4,6 +4,8 @@
 //   the cluster refuses   otherwise the node could vote a second time, or miss entries that it had acknowledged
 //   the operator          removes the node, and lets it join again with an empty directory
 //   the node              gets a snapshot or the log as a learner, and then a vote
+//
+// A node whose files are only damaged needs no operator. It asks for its removal itself.
 import { assert } from "../../../../src/base/index";
 import type { BasaltError, SeededRandom } from "../../../../src/base/index";
 import { decodeLogEnds } from "../../../../src/cluster/nodes/log-ends";
@@ -169,6 +171,7 @@ export class ClusterOperator {
     if (voters.length === 0) return;
     const node = random.pick(nodes.filter(({ nodeId }) => voters.includes(nodeId)));
     if (![...committedIndexes().keys()].every((group) => this.isSafe(group)) || !node.isUp) return;
+    if (random.chance(0.3)) return this.damageFiles(node);
     const [loss, disk] = this.diskAfterLoss(node);
     note(`n${node.nodeId}: loses its disk and comes back with ${loss}`);
     node.crash("powerLoss");
@@ -179,6 +182,22 @@ export class ClusterOperator {
     const awayMs = random.chance(0.5) ? random.between(5, 400) : random.between(...LONG_ABSENCE_MS);
     startLater(node, awayMs);
     agenda.after(awayMs + random.between(100, 5000), () => this.remove(node));
+  }
+
+  private damageFiles(node: ClusterNode): void {
+    const { agenda, note } = this.surroundings;
+    const member = node.process?.cluster.standing.record;
+    if (member === undefined || member.addresses.length === 0) return;
+    note(`n${node.nodeId}: finds its log damaged`);
+    node.crash("kill");
+    node.disk = new MemoryDisk();
+    this.lost = node;
+    this.isRemoving = true;
+    this.counts.replaced++;
+    agenda.begin(async () => {
+      await node.awaitRelease(member);
+      agenda.after(0, () => this.replace(node));
+    });
   }
 
   /** Whether the group survives the loss of a disk. */

@@ -4,6 +4,8 @@ import type { SeededRandom } from "../../../../src/base/index";
 import { serverConfigWith } from "../../../../src/config/index";
 import type { ServerConfig } from "../../../../src/config/index";
 import { createLogger } from "../../../../src/observability/index";
+import { askForRelease } from "../../../../src/cluster/index";
+import type { MemberRecord } from "../../../../src/cluster/index";
 import { clusterStart } from "../../../../src/cluster/start/cluster-start";
 import { MemoryDisk } from "../../../../src/storage/memory/index";
 import { configuredLimits } from "../../node-limits";
@@ -13,9 +15,11 @@ import type { ClusterSurroundings } from "./cluster-process";
 import { NodeClock } from "./node-clock";
 import { hostOfNode, introduce } from "./node-links";
 import { ProcessBasis } from "./process-basis";
+import { ProcessLife } from "./process-life";
 import type { DiskPace } from "./storage-threads";
 
 const SILENT = createLogger("silent");
+const ASK_AGAIN_MS = 250;
 
 export class ClusterNode {
   disk = new MemoryDisk();
@@ -91,6 +95,27 @@ export class ClusterNode {
     } catch (error) {
       if (!(error instanceof BasaltError)) throw error;
       surroundings.expelled(this, error);
+    }
+  }
+
+  /**
+   * The node's files are damaged and do not open. A process without storage asks the others for its release, as `Repair` does. Resolves
+   * when it may empty its directory.
+   */
+  async awaitRelease(member: MemberRecord): Promise<void> {
+    const { nodeId, agenda, clock, surroundings } = this;
+    const life = new ProcessLife(agenda, clock, this.random.fork(), 0, this.timersLateMs, () => undefined);
+    const damage = { stage: "found", reason: "A byte has changed.", stops: 1 } as const;
+    let record: MemberRecord = { ...member, damage };
+    for (;;) {
+      const { kind } = await askForRelease({
+        record,
+        processNumber: 0,
+        introduce: (...call) => introduce({ nodeId, life }, ...call, surroundings.links),
+        willAsk: () => void (record = { ...member, damage: { ...damage, stage: "asked" } }),
+      });
+      if (kind === "released") return life.die();
+      await new Promise<void>((resolve) => void life.after(ASK_AGAIN_MS, resolve));
     }
   }
 

@@ -126,6 +126,7 @@ export class NodeLinks implements Links {
       nodeId,
       secret: "",
       incarnation,
+      start: options.start,
       levels: options.levels,
       greeted,
       get clusterId() {

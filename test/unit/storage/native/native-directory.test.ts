@@ -148,7 +148,7 @@ test("data without their log are refused every time", async () => {
   await node.storage.close();
   rmSync(join(path, "log"), { recursive: true });
   for (let attempt = 0; attempt < 2; attempt++) {
-    expect(expectRefusal("STORAGE_CORRUPT", () => open())).toMatch(/log\/ is empty but data\/ is not/);
+    expect(expectRefusal("LOG_BEHIND_DATA", () => open())).toMatch(/log\/ is empty but data\/ is not/);
   }
 });
 

@@ -1,0 +1,61 @@
+#include "addon/system-calls.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "addon/arguments.h"
+#include "instances/directory.h"
+
+namespace basalt {
+namespace {
+
+/** allocate(descriptor, bytes) */
+Napi::Value AllocateFile(const Napi::CallbackInfo& info) {
+  const Napi::Env env = info.Env();
+  const int error = posix_fallocate(static_cast<int>(ToU32(env, info[0])), 0, static_cast<off_t>(ToU64(env, info[1])));
+  if (error == 0) return env.Undefined();
+  return Napi::Value(env, Throw(env, Outcome("DIR_NOT_WRITABLE", std::strerror(error))));
+}
+
+/** lockDirectory(path): returns the function that unlocks it. */
+Napi::Value LockDirectory(const Napi::CallbackInfo& info) {
+  const Napi::Env env = info.Env();
+  const auto directory = std::make_shared<Directory>();
+  Outcome outcome = directory->Create(info[0].As<Napi::String>().Utf8Value());
+  if (outcome.ok()) outcome = directory->Lock();
+  if (!outcome.ok()) return Napi::Value(env, Throw(env, outcome));
+  return Napi::Function::New(env, [directory](const Napi::CallbackInfo&) { directory->Unlock(); });
+}
+
+/** execute([program, ...arguments]): returns only by an exception. */
+Napi::Value ExecuteProgram(const Napi::CallbackInfo& info) {
+  const Napi::Array given = info[0].As<Napi::Array>();
+  std::vector<std::string> words;
+  for (uint32_t at = 0; at < given.Length(); at++) words.push_back(given.Get(at).As<Napi::String>().Utf8Value());
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  // Node marks the standard streams to be closed by exec.
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) fcntl(stream, F_SETFD, 0);
+  execv(arguments[0], arguments.data());
+  const Outcome failure("RESTART_FAILED", words[0] + " cannot be started (" + std::strerror(errno) + ").");
+  return Napi::Value(info.Env(), Throw(info.Env(), failure));
+}
+
+}  // namespace
+
+Napi::Object DefineSystemCalls(Napi::Env env) {
+  Napi::Object calls = Napi::Object::New(env);
+  calls.Set("allocate", Napi::Function::New(env, AllocateFile));
+  calls.Set("lockDirectory", Napi::Function::New(env, LockDirectory));
+  calls.Set("execute", Napi::Function::New(env, ExecuteProgram));
+  return calls;
+}
+
+}  // namespace basalt

@@ -1,0 +1,121 @@
+// Tells a node's data directory from a copy of it. Both have the same incarnation, but each start adds a random mark to the directory,
+// and the other nodes remember the newest mark that they have seen:
+//
+//   start 7 of node 3 has the mark a      the node stops, and its directory is copied
+//   the original starts: 8 has mark b     the others sync "node 3, start 8, b"
+//   the copy starts: 8 has mark c         refused, now and after further starts, because its start 8 is not b
+//
+// A copy of a running node has all marks. It is refused while the original is connected, and later by `log-ends.ts`.
+import { BasaltError, ByteReader, byteString, bytesOf, putU64 } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import type { ProcessStart } from "../../proto/index";
+import type { Storage } from "../../storage/index";
+
+export interface NodeStartsOptions {
+  readonly storage: Pick<Storage, "readMetadata" | "writeMetadata">;
+  /** A random number of this process. */
+  readonly processNumber: number;
+  readonly isConnected: (node: number) => boolean;
+}
+
+/** A node that connects or asks. Earlier releases tell no start. */
+export interface Caller {
+  readonly node: number;
+  readonly incarnation: number;
+  readonly start?: ProcessStart | undefined;
+}
+
+const OWN = "starts";
+const OTHERS = "starts of others";
+const FORMAT = "\x01";
+const NUMBER_BYTES = 8;
+/** A node that has missed more starts than this cannot judge. */
+const KEPT_MARKS = 32;
+
+export class NodeStarts {
+  readonly own: ProcessStart;
+  private isUsed = false;
+  private readonly seen = new Map<number, { incarnation: number; count: number; mark: number }>();
+  /** The process of each node that was accepted last. */
+  private readonly processes = new Map<number, number>();
+
+  /** Syncs this start. Throws BasaltError CORRUPT_METADATA. */
+  constructor(private readonly options: NodeStartsOptions) {
+    const { storage, processNumber } = options;
+    // Protobuf leaves zeros out.
+    const number = processNumber + 1;
+    const [wasUsed = 1, count = 0, ...marks] = decodeNumbers(storage.readMetadata(OWN));
+    // A copy that a supervisor starts again and again must not outgrow the marks that betray it.
+    this.own =
+      wasUsed === 1
+        ? { number, count: count + 1, marks: [number, ...marks].slice(0, KEPT_MARKS) }
+        : { number, count, marks };
+    if (wasUsed === 1) this.syncOwn();
+    const others = decodeNumbers(storage.readMetadata(OTHERS));
+    for (let at = 0; at + 4 <= others.length; at += 4)
+      this.seen.set(others[at]!, {
+        incarnation: others[at + 1]!,
+        count: others[at + 2]!,
+        mark: others[at + 3]!,
+      });
+  }
+
+  /** The cluster has accepted this process. So the next start gets a mark of its own. */
+  used(): void {
+    if (this.isUsed) return;
+    this.isUsed = true;
+    this.syncOwn();
+  }
+
+  /** A sentence if another directory has been started in the caller's place. That is final. */
+  whyOutdated({ node, incarnation, start }: Caller): string | undefined {
+    const seen = this.seen.get(node);
+    if (start === undefined || seen?.incarnation !== incarnation) return undefined;
+    const laterStarts = start.count - seen.count;
+    if (laterStarts >= 0 && (start.marks[laterStarts] ?? seen.mark) === seen.mark) return undefined;
+    return (
+      `Node ${node} has been started from another copy of this data directory. Its data directory is an old copy, so it may not take part. ` +
+      `Start the other one. If that is lost, remove the node (basalt raft remove ${node}), and let it join again with an empty directory.`
+    );
+  }
+
+  /** A sentence if another process of the node is connected. That may be a dead one, whose connection ends soon. */
+  whyTaken({ node, start }: Caller): string | undefined {
+    const known = this.processes.get(node);
+    if (start === undefined || known === undefined || known === start.number) return undefined;
+    if (!this.options.isConnected(node)) return undefined;
+    return (
+      `Another process is connected as node ${node}. A copy of a data directory cannot be a second node. ` +
+      "To add a node, start it with an empty directory, its own --node-id and --join."
+    );
+  }
+
+  /** The caller may connect. */
+  accept({ node, incarnation, start }: Caller): void {
+    if (start === undefined) return void this.processes.delete(node);
+    this.processes.set(node, start.number);
+    const seen = this.seen.get(node);
+    if (seen?.incarnation === incarnation && seen.count === start.count) return;
+    this.seen.set(node, { incarnation, count: start.count, mark: start.marks[0] ?? 0 });
+    const numbers = [...this.seen].flatMap(([id, each]) => [id, each.incarnation, each.count, each.mark]);
+    this.options.storage.writeMetadata(OTHERS, encodeNumbers(numbers));
+  }
+
+  private syncOwn(): void {
+    const { count, marks } = this.own;
+    this.options.storage.writeMetadata(OWN, encodeNumbers([this.isUsed ? 1 : 0, count, ...marks]));
+  }
+}
+
+function encodeNumbers(numbers: readonly number[]): ByteString {
+  const bytes = Buffer.alloc(numbers.length * NUMBER_BYTES);
+  numbers.forEach((number, at) => putU64(bytes, at * NUMBER_BYTES, number));
+  return FORMAT + byteString(bytes, 0, bytes.length);
+}
+
+function decodeNumbers(record: ByteString = FORMAT): number[] {
+  const reader = new ByteReader(bytesOf(record.slice(FORMAT.length)));
+  const numbers = Array.from({ length: Math.ceil(reader.remaining / NUMBER_BYTES) }, () => reader.u64());
+  if (record.startsWith(FORMAT) && !reader.failed) return numbers;
+  throw new BasaltError("CORRUPT_METADATA", "The record of the nodes' starts cannot be decoded.");
+}

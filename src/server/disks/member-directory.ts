@@ -1,0 +1,68 @@
+// The changes that a repair makes to a data directory, around RocksDB. Each is durable when it returns.
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { decodeMemberRecord, encodeMemberRecord } from "../../cluster/index";
+import type { MemberRecord } from "../../cluster/index";
+
+const RECORD = "member";
+const KEPT_LOG = "damaged";
+/** `log/` and `data/` may be file systems of their own. */
+const FOREIGN = "lost+found";
+
+export class MemberDirectory {
+  constructor(private readonly path: string) {}
+
+  get keptLogPath(): string {
+    return join(this.path, "log", KEPT_LOG);
+  }
+
+  read(): MemberRecord | undefined {
+    const file = join(this.path, RECORD);
+    return existsSync(file) ? decodeMemberRecord(readFileSync(file, "utf8")) : undefined;
+  }
+
+  write(record: MemberRecord): void {
+    const unfinished = join(this.path, `${RECORD}.unfinished`);
+    writeFileSync(unfinished, encodeMemberRecord(record));
+    sync(unfinished);
+    renameSync(unfinished, join(this.path, RECORD));
+    sync(this.path);
+  }
+
+  /** Deletes the log that an earlier repair has kept. */
+  dropKeptLog(): void {
+    rmSync(this.keptLogPath, { recursive: true, force: true });
+  }
+
+  /** Deletes the data, whose space the new copy needs, and moves the log aside. It can be repeated after a crash. */
+  empty(): void {
+    const [log, data] = [join(this.path, "log"), join(this.path, "data")];
+    for (const name of readdirSync(data)) if (name !== FOREIGN) rmSync(join(data, name), { recursive: true });
+    rmSync(join(this.path, "snapshots"), { recursive: true, force: true });
+    mkdirSync(this.keptLogPath, { recursive: true });
+    for (const name of readdirSync(log)) {
+      if (name !== KEPT_LOG && name !== FOREIGN) renameSync(join(log, name), join(this.keptLogPath, name));
+    }
+    for (const folder of [this.keptLogPath, log, data, this.path]) sync(folder);
+  }
+}
+
+function sync(path: string): void {
+  const descriptor = openSync(path, "r");
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
