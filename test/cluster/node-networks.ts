@@ -11,6 +11,7 @@ import { randomInt } from "node:crypto";
 import type { Places } from "./process-cluster";
 
 const TABLE = "basalt";
+const RESET = ["meta", "l4proto", "tcp", "reject", "with", "tcp", "reset"];
 
 /** The reason why this machine cannot do it; undefined if it can. */
 export function whyNoNetworks(): string | undefined {
@@ -46,9 +47,9 @@ export class NodeNetworks implements Places {
     return ["ip", "netns", "exec", this.spaceOf(node)];
   }
 
-  /** Drops everything that `from` sends to `to`. The other direction still works. */
-  cut(from: number, to: number): void {
-    const rule = ["rule", "inet", TABLE, "input", "ip", "saddr", this.hostOf(from), "drop"];
+  /** Drops everything that `from` sends to `to`. The other direction still works. With `reject`, the sender is told. */
+  cut(from: number, to: number, verdict: "drop" | "reject" = "drop"): void {
+    const rule = ["rule", "inet", TABLE, "input", "ip", "saddr", this.hostOf(from), ...(verdict === "drop" ? ["drop"] : RESET)];
     this.within(to, "nft", "add", ...rule);
   }
 
@@ -59,6 +60,12 @@ export class NodeNetworks implements Places {
       this.cut(node, other);
       this.cut(other, node);
     }
+  }
+
+  /** The node sees the test's connections come from its own machine. So all its ports serve them without a password. */
+  showClientsAsLocal(node: number): void {
+    const chain = `chain input { type nat hook input priority 100 ; ip saddr ${this.prefix}.254 snat to 127.0.0.1 ; }`;
+    this.within(node, "nft", `table ip local { ${chain} ; }`);
   }
 
   heal(): void {

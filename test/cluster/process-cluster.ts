@@ -312,6 +312,15 @@ export class ProcessCluster {
     if (code !== expected) throw new Error(`node ${node} ended with ${code ?? signal}, not with ${expected}`);
   }
 
+  /** Returns true if the node has ended because it could not continue. That is no surprise then, and the node is down. */
+  async excuseFailure(node: number): Promise<boolean> {
+    const at = this.surprises.indexOf(`node ${node} ended by itself: ${FAILED_EXIT}`);
+    if (at === -1) return false;
+    this.surprises.splice(at, 1);
+    await this.ended(node, (process) => process.exited);
+    return true;
+  }
+
   /** SIGSTOP. The kernel still accepts connections to the node. */
   pause(node: number): void {
     this.member(node).process?.signal("SIGSTOP");

@@ -8,13 +8,13 @@ import type { BankCalls, Ending, Mutation, ScanWanted } from "./bank";
 import type { Entry } from "./ledger";
 
 const TIMEOUT_MS = 3000;
-/** A node may be killed or paused, and a group may lack a leader. */
-const FAULTS = ["UNAVAILABLE", "UNKNOWN", "DEADLINE_EXCEEDED", "CANCELLED"];
+/** A node may be killed or paused, a group may lack a leader, and a disk may be full. */
+const FAULTS = ["RESOURCE_EXHAUSTED", "UNAVAILABLE", "UNKNOWN", "DEADLINE_EXCEEDED", "CANCELLED"];
 const FUTURE = "The timestamp lies in the future.";
 
 export class GrpcCalls implements BankCalls {
-  /** By port. Each process has its own. */
-  private readonly clients = new Map<number, KvClient>();
+  /** By address. Each process has its own. */
+  private readonly clients = new Map<string, KvClient>();
 
   constructor(
     private readonly cluster: ProcessCluster,
@@ -74,11 +74,13 @@ export class GrpcCalls implements BankCalls {
   /** Throws if a fault cannot explain the status. */
   private async call(name: string, request: object, otherStatus = "OK"): Promise<KvAnswer | undefined> {
     const { cluster, clients } = this;
-    const ports = cluster.running.flatMap((node) => cluster.processOf(node).ports["kv"] ?? []);
-    if (ports.length === 0) return undefined;
-    const port = this.random.pick(ports);
-    if (!clients.has(port)) clients.set(port, new KvClient(port, { timeoutMs: TIMEOUT_MS }));
-    const answer = await clients.get(port)!.call(name, request);
+    const nodes = cluster.running.filter((node) => cluster.endpoint(node) !== undefined);
+    if (nodes.length === 0) return undefined;
+    const node = this.random.pick(nodes);
+    const [{ host }, port] = [cluster.endpoint(node)!, cluster.processOf(node).ports["kv"]!];
+    const address = `${host}:${port}`;
+    if (!clients.has(address)) clients.set(address, new KvClient(port, { host, timeoutMs: TIMEOUT_MS }));
+    const answer = await clients.get(address)!.call(name, request);
     if (answer.status === "OK" || answer.status === otherStatus) return answer;
     if (FAULTS.includes(answer.status) || answer.details === FUTURE) return undefined;
     throw new Error(`${name} answered ${answer.status}: ${answer.details}`);

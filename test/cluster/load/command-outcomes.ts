@@ -7,7 +7,7 @@ import { within } from "../deadlines";
 /** A client that gets no answer for this long gives up its connection. The outcome is then unknown. */
 export const ANSWER_MS = 3000;
 /** Errors which say that the command was certainly not run. */
-const NOT_RUN: ReadonlySet<string> = new Set(["TRYAGAIN", "MOVED", "CLUSTERDOWN", "EXECABORT"]);
+const NOT_RUN: ReadonlySet<string> = new Set(["TRYAGAIN", "MOVED", "CLUSTERDOWN", "EXECABORT", "OOM"]);
 
 export type Outcome =
   | { readonly kind: "answered"; readonly reply: Reply }

@@ -32,6 +32,8 @@ export interface KvClientOptions {
   /** "user:password". */
   readonly login?: string;
   readonly tls?: ChannelCredentials;
+  /** Default: 127.0.0.1. */
+  readonly host?: string;
   readonly timeoutMs?: number;
   readonly traceparent?: string;
   readonly metadata?: Readonly<Record<string, string>>;
@@ -45,11 +47,12 @@ export class KvClient {
     port: number,
     private readonly options: KvClientOptions = {},
   ) {
-    const { login, tls } = options;
-    this.client = new Client(`127.0.0.1:${port}`, tls ?? credentials.createInsecure(), {
+    const { login, tls, host } = options;
+    this.client = new Client(`${host ?? "127.0.0.1"}:${port}`, tls ?? credentials.createInsecure(), {
       "grpc.max_receive_message_length": -1,
       "grpc.use_local_subchannel_pool": 1,
       "grpc.enable_http_proxy": 0,
+      ...(host !== undefined && { "grpc.default_authority": "localhost" }),
       ...(tls && { "grpc.ssl_target_name_override": "localhost" }),
     });
     if (options.traceparent !== undefined) this.metadata.set("traceparent", options.traceparent);
