@@ -9,6 +9,7 @@ export function troublesOf(
   { host, times }: NodeShards,
   cluster: Cluster,
   crashes: CrashCount,
+  isDamaged: boolean,
 ): readonly Trouble[] {
   const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
     values.map((value) => ({ kind, value }));
@@ -20,5 +21,6 @@ export function troublesOf(
     ...each(TroubleKind.relayed, cluster.links.relayedNodes),
     ...each(TroubleKind.unreachable, cluster.unreachableNodes),
     ...unless0(TroubleKind.crashes, crashes.ofLoop),
+    ...each(TroubleKind.repairing, isDamaged ? [0] : []),
   ];
 }

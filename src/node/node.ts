@@ -169,7 +169,12 @@ export class Node {
 
   /** For the report of this node. Only its control plane asks. */
   get troubles(): readonly Trouble[] {
-    return troublesOf(this.shards, (this.cluster ?? this.lone)!, this.crashes);
+    return troublesOf(
+      this.shards,
+      (this.cluster ?? this.lone)!,
+      this.crashes,
+      this.whyDamaged() !== undefined,
+    );
   }
 
   /** Why clients should use another node; undefined if this one is ready. */

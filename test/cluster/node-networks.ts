@@ -49,7 +49,16 @@ export class NodeNetworks implements Places {
 
   /** Drops everything that `from` sends to `to`. The other direction still works. With `reject`, the sender is told. */
   cut(from: number, to: number, verdict: "drop" | "reject" = "drop"): void {
-    const rule = ["rule", "inet", TABLE, "input", "ip", "saddr", this.hostOf(from), ...(verdict === "drop" ? ["drop"] : RESET)];
+    const rule = [
+      "rule",
+      "inet",
+      TABLE,
+      "input",
+      "ip",
+      "saddr",
+      this.hostOf(from),
+      ...(verdict === "drop" ? ["drop"] : RESET),
+    ];
     this.within(to, "nft", "add", ...rule);
   }
 

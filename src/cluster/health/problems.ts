@@ -198,7 +198,7 @@ function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
       withTrouble(TroubleKind.repairing),
       ["is repairing damaged data", "are repairing damaged data"],
       "degraded",
-      "It fetches the data from the other nodes by itself. Check its disk.",
+      "It fetches the data by itself if other nodes have it. Otherwise its log names the next step. Check its disk.",
     ),
   ];
 }

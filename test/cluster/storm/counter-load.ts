@@ -10,7 +10,12 @@ import { ANSWER_MS } from "../load/command-outcomes";
 import type { Outcome } from "../load/command-outcomes";
 import type { ProcessCluster } from "../process-cluster";
 
-export type Post = (port: string, path: string, body: unknown, headers?: object) => Promise<Answer | undefined>;
+export type Post = (
+  port: string,
+  path: string,
+  body: unknown,
+  headers?: object,
+) => Promise<Answer | undefined>;
 
 export interface CounterProtocol {
   readonly name: string;
@@ -47,7 +52,11 @@ export class CounterLoad {
 
   async start(): Promise<void> {
     const { protocol, post } = this;
-    await eventually(WAIT_MS, `${protocol.name} is not ready`, async () => (await protocol.prepare(post)) || undefined);
+    await eventually(
+      WAIT_MS,
+      `${protocol.name} is not ready`,
+      async () => (await protocol.prepare(post)) || undefined,
+    );
     this.clients = Array.from({ length: CLIENTS }, () => this.run());
   }
 
@@ -60,7 +69,10 @@ export class CounterLoad {
   async check(): Promise<void> {
     const { protocol, post } = this;
     for (const pair of this.pairs)
-      this.compare(pair, await eventually(WAIT_MS, `${pair.keys[0]} is not read`, () => protocol.read(post, pair.keys)));
+      this.compare(
+        pair,
+        await eventually(WAIT_MS, `${pair.keys[0]} is not read`, () => protocol.read(post, pair.keys)),
+      );
   }
 
   private async run(): Promise<void> {
@@ -108,7 +120,9 @@ export const ROUTER_COUNTERS: CounterProtocol = {
   name: "router",
   prepare: () => Promise.resolve(true),
   async increment(post, keys) {
-    const answer = await post("router", "/v1/transaction", { queries: keys.map((key) => ({ query: `INCR ${key}` })) });
+    const answer = await post("router", "/v1/transaction", {
+      queries: keys.map((key) => ({ query: `INCR ${key}` })),
+    });
     return answer?.status === 200 ? "answered" : answer?.status === 503 ? "notRun" : "unknown";
   },
   async read(post, keys) {
@@ -142,7 +156,11 @@ export const DYNAMODB_COUNTERS: CounterProtocol = {
     return answer?.status === 200 || String(answer?.["__type"]).endsWith("ResourceInUseException");
   },
   async increment(post, keys) {
-    const addition = { TableName, UpdateExpression: "ADD n :one", ExpressionAttributeValues: { ":one": { N: "1" } } };
+    const addition = {
+      TableName,
+      UpdateExpression: "ADD n :one",
+      ExpressionAttributeValues: { ":one": { N: "1" } },
+    };
     const TransactItems = keys.map((key) => ({ Update: { ...addition, Key: { id: { S: key } } } }));
     const answer = await callDynamoDb(post, "TransactWriteItems", { TransactItems });
     return answer?.status === 200 ? "answered" : answer?.status === 400 ? "notRun" : "unknown";
@@ -151,6 +169,8 @@ export const DYNAMODB_COUNTERS: CounterProtocol = {
     const TransactItems = keys.map((key) => ({ Get: { TableName, Key: { id: { S: key } } } }));
     const answer = await callDynamoDb(post, "TransactGetItems", { TransactItems });
     if (answer?.status !== 200) return undefined;
-    return (answer["Responses"] as { Item?: { n: { N: string } } }[]).map(({ Item }) => Number(Item?.n.N ?? 0));
+    return (answer["Responses"] as { Item?: { n: { N: string } } }[]).map(({ Item }) =>
+      Number(Item?.n.N ?? 0),
+    );
   },
 };

@@ -59,12 +59,19 @@ export class ExpiryLoad {
     const [name, lifeMs, sentMs] = [`expiring:${++this.lastKey}`, random.pick(LIVES_MS), performance.now()];
     const { kind } = await this.outcomes.of(connection.send("SET", name, "value", "PX", lifeMs));
     if (kind !== "answered") return kind;
-    keys.push({ name, earliestMs: sentMs + lifeMs - SLACK_MS, latestMs: performance.now() + lifeMs + SLACK_MS });
+    keys.push({
+      name,
+      earliestMs: sentMs + lifeMs - SLACK_MS,
+      latestMs: performance.now() + lifeMs + SLACK_MS,
+    });
     this.successes++;
     return kind;
   }
 
-  private async read(connection: Visit["connection"], { name, earliestMs, latestMs }: ExpiringKey): Promise<Outcome["kind"]> {
+  private async read(
+    connection: Visit["connection"],
+    { name, earliestMs, latestMs }: ExpiringKey,
+  ): Promise<Outcome["kind"]> {
     const sentMs = performance.now();
     const outcome = await this.outcomes.of(connection.send("PTTL", name));
     if (outcome.kind !== "answered") return outcome.kind;

@@ -11,7 +11,8 @@ function readShift(): void {
 
 const now = (): number => TrueDate.now() + shiftMs;
 globalThis.Date = new Proxy(TrueDate, {
-  construct: (target, given, made): object => Reflect.construct(target, given.length === 0 ? [now()] : given, made) as object,
+  construct: (target, given, made): object =>
+    Reflect.construct(target, given.length === 0 ? [now()] : given, made) as object,
   get: (target, name): unknown => (name === "now" ? now : Reflect.get(target, name)),
 });
 readShift();

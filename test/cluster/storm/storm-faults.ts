@@ -85,13 +85,16 @@ async function fullDisk(strike: Strike): Promise<void> {
 
 async function flip({ cluster, machines, node, random, tell }: Strike): Promise<void> {
   const { path } = machines.diskOf(node);
-  const present = (Object.keys(FILE_KINDS) as FileKind[]).filter((kind) => largestFile(path, kind) !== undefined);
+  const present = (Object.keys(FILE_KINDS) as FileKind[]).filter(
+    (kind) => largestFile(path, kind) !== undefined,
+  );
   const kind = random.pick(present);
   // Only a start reads the other files.
   const restarts = !TABLES.includes(kind) || random.chance(0.3);
   tell(`has a byte flipped in ${kind}${restarts ? ", and restarts" : ""}`);
   const logged = cluster.logOf(node).length;
-  const hasLogged = (text: string): true | undefined => cluster.logOf(node).includes(text, logged) || undefined;
+  const hasLogged = (text: string): true | undefined =>
+    cluster.logOf(node).includes(text, logged) || undefined;
   if (restarts) await cluster.kill(node);
   const file = largestFile(path, kind);
   if (file !== undefined) flipByte(file, random.fraction());

@@ -29,7 +29,14 @@ const FLAGS = [
   ...["--write-buffer-bytes", "4MiB", "--scrub-rate", "1GiB", "--version-retention", "24h"],
 ];
 const ACCOUNTS = { accounts: 100, clients: 2, shards: SHARDS, transfersAcrossShards: 100 };
-const BANK = { accounts: 20, tellers: 2, auditors: 1, transferPauseMs: 300, auditPauseMs: 3000, pageSizes: [10_000] };
+const BANK = {
+  accounts: 20,
+  tellers: 2,
+  auditors: 1,
+  transferPauseMs: 300,
+  auditPauseMs: 3000,
+  pageSizes: [10_000],
+};
 const PROGRESS_MS = 60_000;
 const HEALTHY_MS = 120_000;
 const LOOK_MS = 2000;
@@ -45,7 +52,9 @@ async function healthy(cluster: ProcessCluster): Promise<void> {
     await eventually(HEALTHY_MS, `node ${node} does not call the cluster healthy`, async () => {
       const port = cluster.processOf(node).ports["manager"]!;
       const manager = new RouterClient(port, { host: "localhost" }, cluster.endpoint(node)!.host);
-      const health = await manager.call("/api/v1/health", undefined, AbortSignal.timeout(LOOK_MS)).catch(() => undefined);
+      const health = await manager
+        .call("/api/v1/health", undefined, AbortSignal.timeout(LOOK_MS))
+        .catch(() => undefined);
       // The body has a status of its own, which the client hides.
       summary = String(health?.["summary"]);
       return summary.startsWith("All is well") || undefined;
@@ -73,17 +82,22 @@ async function storm(cluster: ProcessCluster, machines: Machines): Promise<strin
   const strikeAll = async (accounts: AccountsLoad): Promise<void> => {
     const loadsGoOn = async (): Promise<void> => {
       const before = successes();
-      const haveRisen = (): true | undefined => successes().every((count, at) => count > before[at]! + 2) || undefined;
-      await Promise.race([banking, eventually(PROGRESS_MS, "the clients of a protocol have no success", haveRisen)]);
+      const haveRisen = (): true | undefined =>
+        successes().every((count, at) => count > before[at]! + 2) || undefined;
+      await Promise.race([
+        banking,
+        eventually(PROGRESS_MS, "the clients of a protocol have no success", haveRisen),
+      ]);
       await transfersGoOn(accounts);
     };
     const startMs = performance.now();
     const seconds = (): number => Math.round((performance.now() - startMs) / 1000);
-    for (let kinds: string[] = []; seconds() < MINUTES * 60 && broken().length === 0; ) {
+    for (let kinds: string[] = []; seconds() < MINUTES * 60 && broken().length === 0;) {
       await loadsGoOn();
       if (kinds.length === 0) kinds = random.shuffle([...KINDS]);
       const node = random.pick(NODES);
-      const tell = (text: string): void => void process.stdout.write(`${seconds()} s: node ${node} ${text}\n`);
+      const tell = (text: string): void =>
+        void process.stdout.write(`${seconds()} s: node ${node} ${text}\n`);
       await FAULTS[kinds.pop()!]!({ cluster, machines, node, random, tell, loadsGoOn });
       await healthy(cluster);
     }
@@ -99,7 +113,9 @@ async function storm(cluster: ProcessCluster, machines: Machines): Promise<strin
     await healthy(cluster);
     // It fails if the copies of a shard differ.
     await cluster.raft("check", ...SECRET);
-    process.stdout.write(`successes of gRPC, expiring keys, router and DynamoDB: ${successes().join(", ")}\n`);
+    process.stdout.write(
+      `successes of gRPC, expiring keys, router and DynamoDB: ${successes().join(", ")}\n`,
+    );
     return [...transfers, ...broken()];
   } finally {
     bank.close();
@@ -114,9 +130,12 @@ async function storm(cluster: ProcessCluster, machines: Machines): Promise<strin
     expect(Object.keys(FAULTS)).toEqual(expect.arrayContaining(KINDS));
     const machines = await Machines.create(NODES);
     try {
-      await withCluster({ shards: SHARDS, places: machines, entry: SHIFTED_SERVER, flags: FLAGS }, async (cluster) => {
-        expect((await storm(cluster, machines)).slice(0, SHOWN_PROBLEMS)).toEqual([]);
-      });
+      await withCluster(
+        { shards: SHARDS, places: machines, entry: SHIFTED_SERVER, flags: FLAGS },
+        async (cluster) => {
+          expect((await storm(cluster, machines)).slice(0, SHOWN_PROBLEMS)).toEqual([]);
+        },
+      );
     } finally {
       machines.remove();
     }

@@ -1,4 +1,5 @@
 // Tests how the native storage reacts to disk faults, which the test build of the addon injects.
+import { setTimeout as sleep } from "node:timers/promises";
 import { put } from "../log-builder";
 import { GROUP, NativeNode, TEST_ADDON, TemporaryDirectory } from "./native-node";
 
@@ -91,4 +92,36 @@ test("the test build counts file operations", async () => {
   const before = node.storage.fileOperations();
   await node.write(put(KEY, "v"));
   expect(node.storage.fileOperations()).toBeGreaterThan(before);
+});
+
+describe("a disk without room for tables", () => {
+  const NO_TABLES = { fail: "noSpace", pathContains: ".sst" } as const;
+
+  test("a start that is told so writes none, and finds the whole log", async () => {
+    await node.write(put(KEY, "before"));
+    await node.storage.close();
+    const options = { directory: directory.path, nodeId: 1, addonPath: TEST_ADDON, testFaults: NO_TABLES };
+    expect(() => new NativeNode(options)).toThrow(/The disk of .* is full/);
+    node = new NativeNode({ ...options, isDiskFull: true });
+    expect(node.storage.get(GROUP, KEY, "anywhere")).toBe("before");
+    expect(await node.append(node.payload(put(KEY, "after")))).toBe(2);
+  });
+
+  test("a compaction that fails ends nothing, and a later one succeeds", async () => {
+    for (const value of ["first", "second"]) {
+      await node.write(put(KEY, value));
+      await node.flush();
+    }
+    const tables = (): number => node.storage.statistics()["dataLevel0Files"]!;
+    const reclaim = async (): Promise<void> => {
+      node.storage.reclaimSpace();
+      await sleep(50);
+    };
+    node.storage.setFaults(NO_TABLES);
+    for (let attempt = 0; attempt < 5; attempt++) await reclaim();
+    expect([node.failure, tables()]).toEqual([undefined, 2]);
+    node.storage.setFaults({ fail: "none" });
+    while (tables() > 0) await reclaim();
+    expect(node.storage.get(GROUP, KEY, "anywhere")).toBe("second");
+  });
 });
