@@ -39,6 +39,6 @@ export function newAccess(
     scheduler,
     logger,
   });
-  access.audit = audit.record;
+  access.audit = audit;
   return { tokens, audit };
 }

@@ -23,18 +23,31 @@ const commands = Number(process.env["BASALT_COMPAT_COMMANDS"] ?? 10_000);
   afterAll(() => redis.stop());
 
   test("gives the same replies to random commands", async () => {
-    await new CompatRun(redis, { seed, dialect: REDIS_7_4, commands, restarts: 0, mustCover: [], mustTry: [] }).run();
+    await new CompatRun(redis, {
+      seed,
+      dialect: REDIS_7_4,
+      commands,
+      restarts: 0,
+      mustCover: [],
+      mustTry: [],
+    }).run();
   }, 400_000);
 
   test("writes doubles of every size in the same form", async () => {
     const random = new SeededRandom(seed);
     const digits = (): string => `${random.next32()}${random.next32()}`.slice(0, 1 + (random.next32() % 17));
-    const drawn = Array.from({ length: 5000 }, () => formatFloat(Number(`${digits()}e${(random.next32() % 50) - 25}`)));
+    const drawn = Array.from({ length: 5000 }, () =>
+      formatFloat(Number(`${digits()}e${(random.next32() % 50) - 25}`)),
+    );
     const client = await TypedClient.connect(redis.port);
     const texts = [...DOUBLE_TEXTS, ...drawn];
-    const replies = await client.pipeline(texts.map((text) => ["EVAL", "return {double = tonumber(ARGV[1])}", "0", text]));
-    client.close();
-    const others = texts.flatMap((text, at) => (replies[at]!.value === text ? [] : [[text, String(replies[at]!.value)] as const]));
+    const replies = await client.pipeline(
+      texts.map((text) => ["EVAL", "return {double = tonumber(ARGV[1])}", "0", text]),
+    );
+    await client.close();
+    const others = texts.flatMap((text, at) =>
+      replies[at]!.value === text ? [] : [[text, String(replies[at]!.value)] as const],
+    );
     // The difference "shortest-numbers".
     for (const [text, theirs] of others) {
       expect([Number(theirs), DOUBLE_TEXTS.includes(text)]).toEqual([Number(text), false]);

@@ -5,7 +5,7 @@
 import { Level, ONE_ERA, errorText } from "../../base/index";
 import type { Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
 import { outcomeOf } from "../../dispatch/index";
-import type { Operation, OperationRunner } from "../../dispatch/index";
+import type { Operation, OperationRunner, Outcome } from "../../dispatch/index";
 import type { Logger } from "../../observability/index";
 import { LANES, LANE_LIMITS, appendOperation, readAuditPage } from "./audit-rows";
 import type { Appended, AuditEntry, AuditFilter, Lane, StoredEntry } from "./audit-rows";
@@ -49,6 +49,7 @@ export interface AuditLogOptions {
 
 const COLLECT_MS = 1000;
 const WAIT_MS = 2000;
+const SEND_MS = 10_000;
 const TRIM_MS = 10 * 60_000;
 const BATCH_ENTRIES = 200;
 /** For each lane. */
@@ -75,7 +76,9 @@ export class AuditLog {
   /** The waiting entries that equal ones may join. */
   private readonly open = new Map<string, Waiting>();
   private readonly budgets = new Map<Lane, { readonly left: number; readonly atMs: number }>();
-  private sending: Promise<void> | undefined;
+  private isSending = false;
+  /** The callers of `whenDurable`, each with the last entry that it waits for. */
+  private readonly afterSending = new Map<() => void, Waiting>();
   private cancelSend: (() => void) | undefined;
   private cancelTrim: (() => void) | undefined;
   private isStopped = false;
@@ -97,7 +100,7 @@ export class AuditLog {
     if (this.waiting.length > 0) this.sendLater();
     this.cancelTrim = this.options.scheduler.after(TRIM_MS, () => {
       this.start();
-      if (this.options.leadsFirstGroup()) void this.send();
+      if (this.options.leadsFirstGroup()) this.send();
     });
   }
 
@@ -109,34 +112,41 @@ export class AuditLog {
     for (const waiting of this.waiting.splice(0)) if (waiting.isDurable !== true) this.drop(waiting);
   }
 
-  readonly record: Audit = (event) => {
+  readonly record: Audit = (event) => (this.enter(event) ? this.flush() : Promise.resolve());
+
+  /** Returns true for a change that waits to be sent. Then call `whenDurable`. */
+  enter(event: AuditEvent): boolean {
     const lane = laneOf(event, this.options.level.current);
     const entry = this.entryOf(event);
     this.statistics.recordedTotal++;
-    if (DURABLE.includes(lane)) {
-      this.enqueue({ lane, entry });
-      return this.flush();
-    }
+    if (DURABLE.includes(lane)) return this.enqueue({ lane, entry });
     this.collect(lane, entry);
     this.sendLater();
-    return Promise.resolve();
-  };
+    return false;
+  }
 
-  /** Resolves when the waiting entries are stored. If that takes two seconds or fails, the changes among them are kept on this node first. */
   flush(): Promise<void> {
+    return new Promise((resolve) => this.whenDurable(resolve));
+  }
+
+  /**
+   * Calls `done` when the waiting entries are stored. If that takes two seconds or fails, the changes among them are kept on this node first.
+   * It uses no promises, so the simulators can replay commands that wait for it.
+   */
+  whenDurable(done: () => void): void {
     const last = this.waiting.at(-1);
-    if (last === undefined) return Promise.resolve();
-    return new Promise((resolve) => {
-      const { scheduler } = this.options;
-      const end = (): void => {
-        cancel();
-        if (last.isDurable !== true) this.keep();
-        resolve();
-      };
-      const cancel = scheduler.after(WAIT_MS, end);
-      // The caller may be in the middle of an evaluation.
-      scheduler.atTurnEnd("evaluate", () => void this.send().then(end));
-    });
+    if (last === undefined) return done();
+    const { scheduler } = this.options;
+    const end = (): void => {
+      if (!this.afterSending.delete(end)) return;
+      cancel();
+      if (last.isDurable !== true) this.keep();
+      done();
+    };
+    const cancel = scheduler.after(WAIT_MS, end);
+    this.afterSending.set(end, last);
+    // The caller may be in the middle of an evaluation.
+    scheduler.atTurnEnd("evaluate", () => (last.isDurable === true ? end() : this.send()));
   }
 
   private keep(): void {
@@ -234,30 +244,38 @@ export class AuditLog {
     if (this.isStopped) return;
     this.cancelSend ??= this.options.scheduler.after(COLLECT_MS, () => {
       this.cancelSend = undefined;
-      void this.send();
+      this.send();
     });
   }
 
-  private send(): Promise<void> {
-    return (this.sending ??= this.sendAll().finally(() => {
-      this.sending = undefined;
-      if (this.waiting.length > 0) this.sendLater();
-    }));
+  /** A batch whose outcome is unknown is sent again: a double entry does less harm than a missing one. */
+  private send(): void {
+    if (this.isSending) return;
+    const { clock, level, retentionMs, runner, scheduler } = this.options;
+    if (this.isStopped || level.current < Level.management) return this.endSending();
+    this.isSending = true;
+    this.open.clear();
+    const entries = this.waiting.slice(0, BATCH_ENTRIES).map(({ lane, entry }) => [lane, entry] as const);
+    const options = { consistency: "strong", deadlineMs: clock.monotonicMs() + SEND_MS } as const;
+    runner.run(this.append, { entries, retentionMs }, options, (outcome) =>
+      scheduler.atTurnEnd("evaluate", () => this.sent(entries.length, outcome)),
+    );
   }
 
-  /** A batch whose outcome is unknown is sent again: a double entry does less harm than a missing one. */
-  private async sendAll(): Promise<void> {
-    const { level, retentionMs } = this.options;
-    for (let goesOn = true; goesOn && !this.isStopped && level.current >= Level.management;) {
-      this.open.clear();
-      const entries = this.waiting.slice(0, BATCH_ENTRIES).map(({ lane, entry }) => [lane, entry] as const);
-      const outcome = await outcomeOf(this.options, this.append, { entries, retentionMs });
-      if (outcome.kind !== "done") return;
-      for (const stored of this.waiting.splice(0, entries.length)) stored.isDurable = true;
-      if (!this.kept.isEmpty) this.keep();
-      // Refusals that have come meanwhile wait for their second.
-      goesOn = outcome.value || this.waiting.length > this.open.size;
-    }
+  private sent(count: number, outcome: Outcome<boolean>): void {
+    this.isSending = false;
+    if (outcome.kind !== "done") return this.endSending();
+    for (const stored of this.waiting.splice(0, count)) stored.isDurable = true;
+    if (!this.kept.isEmpty) this.keep();
+    // Refusals that have come meanwhile wait for their second.
+    if (!outcome.value && this.waiting.length <= this.open.size) return this.endSending();
+    for (const [end, last] of [...this.afterSending]) if (last.isDurable === true) end();
+    this.send();
+  }
+
+  private endSending(): void {
+    for (const end of [...this.afterSending.keys()]) end();
+    if (this.waiting.length > 0) this.sendLater();
   }
 }
 

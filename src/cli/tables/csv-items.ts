@@ -99,7 +99,7 @@ function itemOf(cells: readonly string[], columns: readonly TypedName[], line: n
     cells.flatMap((cell, at) =>
       cell === "" ? [] : [[columns[at]!.name, valueOf(cell, columns[at]!, line)]],
     ),
-  ) as object;
+  );
 }
 
 function valueOf(cell: string, { name, type }: TypedName, line: number): object {

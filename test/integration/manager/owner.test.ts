@@ -35,7 +35,7 @@ async function ask(port: number, ...commands: (string | string[])[]): Promise<st
     const reply = await client.send(...(Array.isArray(command) ? command : command.split(" ")));
     replies.push(reply instanceof ReplyError ? reply.message : String(reply));
   }
-  client.close();
+  await client.close();
   return replies;
 }
 

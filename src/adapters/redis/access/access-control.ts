@@ -19,8 +19,8 @@ import { encodeUserChanges } from "../cluster/bus-message";
 import type { LiveSettings } from "../parameters/live-settings";
 import { AccessLog } from "./access-log";
 import type {
-  Audit,
   AuditEvent,
+  AuditLog,
   TableCommand,
   UserChanges,
   UserFile,
@@ -65,7 +65,7 @@ export class AccessControl {
   readonly log: AccessLog;
   readonly throttle: LoginThrottle;
   /** The node sets this when it has an audit log. */
-  audit: Audit | undefined;
+  audit: Pick<AuditLog, "enter" | "whenDurable"> | undefined;
   readonly file: UserFile | undefined;
   /** The configured users include a default user with `nopass`. */
   readonly configuresNoPassword: boolean;
@@ -125,7 +125,7 @@ export class AccessControl {
   auditFailedLogin(name: ByteString, via: AuditEvent["via"], ip: string): void {
     const user = this.users.get(name) === undefined ? "" : textOfUtf8(name);
     const error = "The user or the password is wrong, or the user is disabled.";
-    void this.audit?.({ user, via, ip, action: "auth.login", error, isStranger: true });
+    this.audit?.enter({ user, via, ip, action: "auth.login", error, isStranger: true });
   }
 
   /** Users were changed on this node, in a batch that will be committed. */

@@ -38,8 +38,8 @@ export function ipOf({ socket }: Pick<ClientContext, "socket">): string {
 }
 
 export function auditRefused(client: ClientContext, command: Command, error: string): void {
-  if (command.name in ACTIONS) void record(client, describe(client, command, client.args), error);
-  else if (command.name === "exec") void auditExec(client, new ReplyError(error));
+  if (command.name in ACTIONS) record(client, describe(client, command, client.args), error);
+  else if (command.name === "exec") auditExec(client, new ReplyError(error));
 }
 
 export function auditQueued(client: ClientContext, command: Command): void {
@@ -55,8 +55,10 @@ export function scriptAudit(client: ClientContext, command: Command): () => void
   const described = describe(client, command, client.args);
   // Another node does not name a user who may do everything.
   const user = access.users.get(client.user.name) === client.user ? textOfUtf8(client.user.name) : "";
-  return () =>
-    void access.audit?.({ ...described, detail: "in a script", user, via: "redis", ip: ipOf(client) });
+  const event = { ...described, detail: "in a script", user, via: "redis", ip: ipOf(client) } as const;
+  return () => {
+    if (access.audit?.enter(event) === true) access.audit.whenDurable(() => undefined);
+  };
 }
 
 /**
@@ -73,36 +75,37 @@ export function auditAnswered(
   const parser = new ReplyParser();
   if (replyAt >= 0) parser.push(Buffer.from(client.reply.written.subarray(replyAt)));
   const reply = parser.next();
-  const writes =
+  const isChange =
     command.name === "exec"
       ? auditExec(client, reply)
       : record(client, describe(client, command, client.args), errorIn(reply));
-  if (writes.length === 0) return undefined;
+  if (!isChange) return undefined;
   const stored = new Confirmation();
-  void Promise.all(writes).then(() => stored.release());
+  client.server.access.audit?.whenDurable(() => stored.release());
   return stored;
 }
 
-function auditExec(client: ClientContext, reply: Reply | undefined): Promise<void>[] {
+function auditExec(client: ClientContext, reply: Reply | undefined): boolean {
   const queued = [...(queuedOf.get(client) ?? [])];
   queuedOf.delete(client);
-  return queued.flatMap(([at, described]) => {
+  const changes = queued.filter(([at, described]) => {
     const own = Array.isArray(reply) ? reply[at] : reply;
     return record(client, described, reply === null ? "EXECABORT" : errorIn(own));
   });
+  return changes.length > 0;
 }
 
 function errorIn(reply: Reply | undefined): string | undefined {
   return reply instanceof ReplyError ? reply.message : undefined;
 }
 
-/** Returns the write that the reply must wait for. A refusal has none. */
-function record(client: ClientContext, described: Described, error: string | undefined): Promise<void>[] {
+/** Returns true if the entry records a change. */
+function record(client: ClientContext, described: Described, error: string | undefined): boolean {
   const { audit } = client.server.access;
-  if (client.isStandIn || audit === undefined) return [];
+  if (client.isStandIn || audit === undefined) return false;
   const code = error?.split(" ", 1)[0];
   const isStranger = code === "NOAUTH";
-  const stored = audit({
+  return audit.enter({
     ...described,
     ...(code !== undefined && { detail: "" }),
     user: isStranger ? "" : textOfUtf8(client.user.name),
@@ -112,7 +115,6 @@ function record(client: ClientContext, described: Described, error: string | und
     mayHaveRun: code === "UNKNOWN",
     isStranger,
   });
-  return code === undefined || code === "UNKNOWN" ? [stored] : [];
 }
 
 function describe({ server, database }: ClientContext, { name }: Command, args: Arguments): Described {
