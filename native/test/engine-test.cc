@@ -248,7 +248,7 @@ TEST(DataWithoutItsLogIsRefusedAndLeftUnchanged) {
   for (int attempt = 0; attempt < 2; attempt++) {
     std::unique_ptr<Engine> engine;
     const Outcome outcome = Engine::Open(SmallOptions(directory.path()), &engine);
-    CHECK(outcome.code() == "STORAGE_CORRUPT" && outcome.message().find("log/ is empty") != std::string::npos);
+    CHECK(outcome.code() == "LOG_BEHIND_DATA" && outcome.message().find("log/ is empty") != std::string::npos);
   }
 }
 
