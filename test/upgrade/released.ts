@@ -1,9 +1,11 @@
-// The first release of Basalt. Every later one must open its directories, and work beside it in a cluster.
+// The releases of Basalt. Every later one must open their directories, and work beside them in a cluster.
 import { join } from "node:path";
 import { BaseTree } from "../../bench/gate/base-tree";
 import { REPOSITORY } from "../integration/support/basalt-process";
 
-const COMMIT = "aee16c34";
+const FIRST_RELEASE = "aee16c34";
+/** It has cluster level 4. */
+export const SECOND_RELEASE = "ed03675b";
 
 export interface Release {
   /** The program's entry point. */
@@ -12,11 +14,11 @@ export interface Release {
 }
 
 /** Builds the release, which takes a few minutes. BASALT_RELEASED_TREE names a checkout in which it is built already. */
-export async function buildRelease(): Promise<Release> {
+export async function buildRelease(commit = FIRST_RELEASE): Promise<Release> {
   const entryIn = (root: string): string => join(root, "build", "src", "cli", "main.js");
   const built = process.env["BASALT_RELEASED_TREE"];
   if (built !== undefined) return { entry: entryIn(built), remove: () => Promise.resolve() };
   const tree = new BaseTree(REPOSITORY);
-  await tree.build(COMMIT);
+  await tree.build(commit);
   return { entry: entryIn(tree.root), remove: () => tree.stop() };
 }
