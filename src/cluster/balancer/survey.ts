@@ -129,7 +129,11 @@ export class Survey {
       state: isUp ? "up" : silentMs < replaceAfterMs ? "silent" : "lost",
       silentMs: isUp ? 0 : Math.round(silentMs),
       isDraining: member.isLeaving || isDrained,
-      isUnsteady: report === undefined || report.isStopping || report.uptimeSeconds < STEADY_SECONDS || report.troubles?.some(({ kind }) => CANNOT_LEAD.includes(kind)) === true,
+      isUnsteady:
+        report === undefined ||
+        report.isStopping ||
+        report.uptimeSeconds < STEADY_SECONDS ||
+        report.troubles?.some(({ kind }) => CANNOT_LEAD.includes(kind)) === true,
       isShort: report?.isShort ?? false,
       troubles: report?.troubles ?? [],
       diskBytes: report?.diskBytes ?? 0,

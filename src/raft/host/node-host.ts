@@ -272,7 +272,8 @@ export class NodeHost implements StorageListener {
     this.clocks.received(batch);
     this.pulses.heard(batch.from);
     if (batch.snapshot !== undefined) return this.receiveSnapshot(batch.from, batch.snapshot);
-    if (batch.messages.length === 0 && batch.echoMs === 0) {
+    // An echo of the time 0 would look like a probe, and would be answered in turn.
+    if (batch.messages.length === 0 && batch.echoMs === 0 && batch.sentMs !== 0) {
       this.outbox.answerProbe(batch.from);
       this.wake();
     }

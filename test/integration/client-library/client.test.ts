@@ -115,6 +115,7 @@ describe("the manager", () => {
     await manager.deleteAccessKey((await manager.createAccessKey("a/b")).id);
     await manager.deleteUser("a/b");
     await manager.rotateTokenKeys();
+    expect(await manager.resetTime()).toEqual({ shards: [] });
     expect(await manager.audit({ action: "user.create", since: new Date(0) })).toMatchObject([
       { resource_id: "a/b" },
     ]);

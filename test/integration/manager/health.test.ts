@@ -46,20 +46,25 @@ function healthWith(manager: ManagerClient, summary: RegExp): Promise<ClusterHea
 
 test("a crash loop and a read-only shard are red", async () => {
   for (let crash = 0; crash < 2; crash++) await start().then(() => server.kill());
-  expect(await healthWith(await start(), /^Node 1 crashes again and again.$/)).toMatchObject({ status: "unhealthy" });
+  expect(await healthWith(await start(), /^Node 1 crashes again and again.$/)).toMatchObject({
+    status: "unhealthy",
+  });
   await server.stop();
   const manager = await start();
   await healthWith(manager, /^All is well/);
   await manager.ok("PUT", "/shards/1/status", { status: "readonly" });
   expect(await manager.ok("GET", "/health")).toMatchObject({
     status: "unhealthy",
-    problems: [{ status: "unhealthy", text: "Shard 1 is read-only.", next_step: expect.stringContaining('"active"') }],
+    problems: [
+      { status: "unhealthy", text: "Shard 1 is read-only.", next_step: expect.stringContaining('"active"') },
+    ],
     shards: [{ status: "unhealthy", reason: "it is read-only" }],
   });
 });
 
 test("`basalt time reset` lets keys expire again; timestamps rise, and streams and the audit log keep their records", async () => {
-  const putItem = (id: string) => dynamoDbAt(server.ports["dynamodb"]!).putItem({ TableName: "orders", Item: { id: { S: id } } });
+  const putItem = (id: string) =>
+    dynamoDbAt(server.ports["dynamodb"]!).putItem({ TableName: "orders", Item: { id: { S: id } } });
   await start();
   const { TableDescription } = await dynamoDbAt(server.ports["dynamodb"]!).createTable({
     TableName: "orders",
@@ -87,14 +92,18 @@ test("`basalt time reset` lets keys expire again; timestamps rise, and streams a
   const before = await kv.timestamp();
   expect((await healthWith(manager, /far ahead/)).problems![0]!.next_step).toContain("basalt time reset");
 
-  expect(await basalt("time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`)).toContain("these shards: 1.");
+  expect(await basalt("time", "reset", "--endpoint", `http://127.0.0.1:${manager.port}`)).toContain(
+    "these shards: 1.",
+  );
   await healthWith(manager, /^All is well/);
   expect(server.output).toContain("the time of some shards is far ahead");
   expect(await outlives("after")).toBe(0);
   expect(await redis.send("SET", "dated", 1, "PXAT", Date.now() + 60_000)).toBe("OK");
   expect(await redis.send("TTL", "dated")).toBeGreaterThan(30);
   expect(await kv.timestamp()).toBeGreaterThan(before);
-  expect((await manager.audit()).map(({ action }) => action)).toEqual(expect.arrayContaining(["time.reset", "balancer.disable"]));
+  expect((await manager.audit()).map(({ action }) => action)).toEqual(
+    expect.arrayContaining(["time.reset", "balancer.disable"]),
+  );
 
   await putItem("after");
   const { endpoint, region, credentials } = dynamoDbAt(server.ports["dynamodb"]!).config;
@@ -102,9 +111,14 @@ test("`basalt time reset` lets keys expire again; timestamps rise, and streams a
   const StreamArn = TableDescription!.LatestStreamArn!;
   const secondsAgo: Record<string, number> = {};
   for (const { ShardId } of (await streams.describeStream({ StreamArn })).StreamDescription!.Shards!) {
-    const { ShardIterator } = await streams.getShardIterator({ StreamArn, ShardId, ShardIteratorType: "TRIM_HORIZON" });
+    const { ShardIterator } = await streams.getShardIterator({
+      StreamArn,
+      ShardId,
+      ShardIteratorType: "TRIM_HORIZON",
+    });
     for (const { dynamodb } of (await streams.getRecords({ ShardIterator })).Records!)
-      secondsAgo[dynamodb!.Keys!["id"]!.S!] = (Date.now() - dynamodb!.ApproximateCreationDateTime!.getTime()) / 1000;
+      secondsAgo[dynamodb!.Keys!["id"]!.S!] =
+        (Date.now() - dynamodb!.ApproximateCreationDateTime!.getTime()) / 1000;
   }
   expect(secondsAgo["before"]).toBeLessThan(-86_400);
   expect(Math.abs(secondsAgo["after"]!)).toBeLessThan(120);

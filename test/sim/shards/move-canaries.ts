@@ -120,7 +120,11 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
     sabotage: ({ cluster, life }) => {
       const { options } = cluster["backups"] as unknown as { options: CutOptions };
       const { ask } = options;
-      const lock = { lock: (told: Told) => told("locked"), unlock: (told: Told) => told("held"), callOff: () => undefined };
+      const lock = {
+        lock: (told: Told) => told("locked"),
+        unlock: (told: Told) => told("held"),
+        callOff: () => undefined,
+      };
       const askLate = async (...[group, name, ...rest]: Parameters<typeof ask>) => {
         if (name === "pin") await new Promise<void>((resume) => life.post(group * SLOW_PIN_MS, resume));
         return ask(group, name, ...rest);

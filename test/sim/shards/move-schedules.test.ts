@@ -123,9 +123,10 @@ schedule(
 
 schedule("a key that has expired by the source's clock stays expired", /raise its clock/, async (cluster) => {
   cluster.process(2).assembled.shards.groups.expires = false;
-  await cluster.send(2, `SET ${KEY} 1 PX 20000`);
+  await cluster.send(2, `SET ${KEY} 1 PX 6000`);
   const { hlc } = cluster.process(2).replicas[1]!.evaluator;
-  hlc.observe(hlc.nowMs() + 30_000, 0);
+  // A shard that is more than ten seconds ahead gives no keys away.
+  hlc.observe(hlc.nowMs() + 9000, 0);
   // This logs the time, and deletes nothing.
   await cluster.send(2, `SET ${LIST} 1`);
   await cluster.ended(await cluster.move(KEY, 3));

@@ -12,7 +12,8 @@ test("ordinary seeds pass, and together they do enough of everything", async () 
   expect(sum["transactions"]).toBeGreaterThan(30 * SEEDS);
   expect(sum["terms"]).toBeGreaterThan(5 * SEEDS);
   expect(sum["faults"]).toBeGreaterThan(4 * SEEDS);
-  expect(Object.keys(sum).filter((name) => sum[name]! < 4)).toEqual([]);
+  // Few seeds have a cut that lasts long enough for a relay. cut-links.test.ts always has one.
+  expect(Object.keys(sum).filter((name) => sum[name]! < 4 && name !== "relayed pairs")).toEqual([]);
 });
 
 test("a seed replays exactly, and the keys of the clients are spread over all groups", async () => {

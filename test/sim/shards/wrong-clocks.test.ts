@@ -64,7 +64,9 @@ test("a node that starts with a wrong clock takes the time of the majority befor
 
 test("the balancer hands no shard to a node whose clock is wrong", async () => {
   const { cluster, world, leap } = await withSessions();
-  await cluster.until(cluster.process(1).cluster.balancing["settings"].change((before) => ({ ...before, mode: "on" })));
+  await cluster.until(
+    cluster.process(1).cluster.balancing["settings"].change((before) => ({ ...before, mode: "on" })),
+  );
   leap(YEAR_MS, 3);
   await world.runFor(5000);
   const terms = () => cluster.process(1).replicas.map(({ group }) => group.status.term);
