@@ -84,8 +84,11 @@ export function formatFloat(value: number): ByteString {
   const mark = scientific.indexOf("e");
   const exponent = Number(scientific.slice(mark + 1));
   const places = Math.max(0, mark - 2) - exponent;
-  if (places > 0) return places <= MAX_PLACES || Math.abs(exponent) <= MAX_SMALL_EXPONENT ? String(value) : scientific;
-  return -places > MAX_TRAILING_ZEROS ? scientific : scientific.slice(0, mark).replace(".", "") + "0".repeat(-places);
+  if (places > 0)
+    return places <= MAX_PLACES || Math.abs(exponent) <= MAX_SMALL_EXPONENT ? String(value) : scientific;
+  return -places > MAX_TRAILING_ZEROS
+    ? scientific
+    : scientific.slice(0, mark).replace(".", "") + "0".repeat(-places);
 }
 
 /** Formats like C's "%.17g", as Redis 7.0 does. */

@@ -145,7 +145,10 @@ export function isSame(words: readonly ByteString[], redis: TypedReply, basalt: 
 export function withShortestNumbers(redis: TypedReply, basalt: TypedReply | undefined): TypedReply {
   if (basalt?.type !== redis.type) return redis;
   if (Array.isArray(redis.value) && Array.isArray(basalt.value))
-    return new TypedReply(redis.type, itemsOf(redis).map((item, at) => withShortestNumbers(item, itemsOf(basalt)[at])));
+    return new TypedReply(
+      redis.type,
+      itemsOf(redis).map((item, at) => withShortestNumbers(item, itemsOf(basalt)[at])),
+    );
   const value = typeof redis.value === "string" ? floatOf(redis.value) : undefined;
   const isSameDouble = value !== undefined && redis.value === formatSeventeenDigits(value);
   return isSameDouble && basalt.value === formatFloat(value) ? basalt : redis;

@@ -60,7 +60,8 @@ export const REDIS_8: Dialect = {
   command,
   malformed: [["GET"], ["HEXPIRE", "h:0", "1"], ["HTTL", "h:0", "FIELDS", "2", "f0"], ["NOSUCH"]],
   isSame: (words, theirs, mine) =>
-    isSameToday(words, theirs, mine) || (/^(GEO|EVAL|FCALL)/i.test(words[0] ?? "") && withPlainNumbers(theirs) === withPlainNumbers(mine)),
+    isSameToday(words, theirs, mine) ||
+    (/^(GEO|EVAL|FCALL)/i.test(words[0] ?? "") && withPlainNumbers(theirs) === withPlainNumbers(mine)),
 };
 
 /** The version that Basalt announces. Numbers must have its form. */

@@ -1,7 +1,14 @@
 // Tests how floating-point numbers are read and written. If redis-server is installed, it is asked with ZADD and ZSCORE
 // as the reference.
 import { SeededRandom } from "../../../src/base/index";
-import { encodeCommand, floatOf, formatFloat, formatSeventeenDigits, ReplyError, ReplyParser } from "../../../src/resp/index";
+import {
+  encodeCommand,
+  floatOf,
+  formatFloat,
+  formatSeventeenDigits,
+  ReplyError,
+  ReplyParser,
+} from "../../../src/resp/index";
 import { LiveRedis } from "./live-redis";
 import { DOUBLE_TEXTS } from "./double-texts";
 

@@ -2,6 +2,7 @@
 import { CommandRequests, ParsedCommand } from "../../../../../src/adapters/redis/index";
 import type { CommandRequest, RequestOutcome } from "../../../../../src/adapters/redis/index";
 import { SeededRandom, slotOfString } from "../../../../../src/base/index";
+import { TypedReply } from "../../../../../src/resp/index";
 import type { Reply } from "../../../../../src/resp/index";
 import { CommandMaker } from "../../../../compat/command-maker";
 import { rareCommand } from "../../../../compat/random/random-commands";
@@ -16,6 +17,7 @@ function keyOf(group: number, prefix = "key"): string {
 const [A, B, C] = [keyOf(1), keyOf(2), keyOf(3)];
 
 function plain(reply: Reply): unknown {
+  if (reply instanceof TypedReply) return reply.value;
   return Array.isArray(reply) ? reply.map(plain) : Buffer.isBuffer(reply) ? reply.toString() : reply;
 }
 

@@ -46,8 +46,9 @@ test("every encoding of Redis is restored, and DUMP gives a value that is restor
     expect(contentOf(client, "b")).toEqual(content);
     if (kind === "stream") continue;
     const items = typeof content === "string" ? [content] : (content as string[]);
+    // The vectors have the scores as Redis 7.0 prints them.
     const numbers = (texts: readonly string[]): string[] =>
-      texts.map((text) => text.replace(/^1e\+?300$/, "1e300"));
+      texts.map((text) => (kind === "zset" && /^-?\d[\d.e+-]*$/.test(text) ? String(Number(text)) : text));
     expect(numbers([...items]).sort()).toEqual(numbers([...strings]).sort());
   }
 });

@@ -225,7 +225,10 @@ test.each(DOUBLE_TEXTS)("scripts and scores have the same text for %s", (text) =
   const unsigned = text === "-0" ? "0" : text;
   expect(client.call("EVAL", script, 0, text)).toEqual([text, unsigned]);
   client.call("ZADD", "z", unsigned, "a");
-  expect([client.call("ZSCORE", "z", "a"), client.call("ZSCAN", "z", 0)]).toEqual([unsigned, ["0", ["a", unsigned]]]);
+  expect([client.call("ZSCORE", "z", "a"), client.call("ZSCAN", "z", 0)]).toEqual([
+    unsigned,
+    ["0", ["a", unsigned]],
+  ]);
 });
 
 describe("a command of a script that takes several turns returns its reply to the script", () => {
