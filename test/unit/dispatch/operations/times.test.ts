@@ -33,7 +33,7 @@ test("all rows of a write get one time, and later writes get later ones", () => 
 
 test("unlogged read time: after a read at a time, the next leader writes later than that", () => {
   const cluster = new OperationCluster();
-  const time = timeIn(cluster, 60_000);
+  const time = timeIn(cluster, 9000);
   expect(cluster.run(1, scanningAt(1, time))).toEqual([]);
   cluster.handOver(1, 1, 2);
   cluster.run(2, putting({ a: "1" }));
@@ -42,7 +42,7 @@ test("unlogged read time: after a read at a time, the next leader writes later t
 
 test("a read at a closed time logs nothing, and one in the same millisecond but later does", () => {
   const cluster = new OperationCluster();
-  const time = timeIn(cluster, 60_000);
+  const time = timeIn(cluster, 9000);
   cluster.run(1, scanningAt(1, time));
   expect(cluster.start(1, scanningAt(1, time)).outcome?.kind).toBe("done");
   const later = cluster.start(1, scanningAt(1, { ...time, counter: time.counter + 2 }));
@@ -75,7 +75,7 @@ describe.each([
   (_name, lost, changesLeaders) => {
     test.each([1, 2, 3])("the clock of group %i runs ahead when it prepares", (fast) => {
       const cluster = new OperationCluster();
-      const ahead = timeIn(cluster, 60_000);
+      const ahead = timeIn(cluster, 9000);
       const { transactions } = cluster.redis.node(fast);
       const serve = transactions.serve.bind(transactions);
       transactions.serve = (group, request, done) => {
