@@ -1,6 +1,6 @@
 // Names one process of a node, and the earlier starts on its data directory. peer.proto explains the fields.
 import type { Reader, Writer } from "protobufjs/minimal";
-import { putFields, putInteger, readFields, readInteger, readNested, varint } from "./fields";
+import { putFields, readFields, readInteger, readNested, varint } from "./fields";
 
 export interface ProcessStart {
   readonly number: number;
@@ -15,7 +15,8 @@ export function writeProcessStart(writer: Writer, tag: number, start: ProcessSta
   if (start === undefined) return;
   writer.uint32(tag).fork();
   putFields(writer, INTEGERS, {}, start);
-  for (const mark of start.marks) putInteger(writer, MARK, mark);
+  // A zero in a list must not be left out.
+  for (const mark of start.marks) writer.uint32(MARK).uint64(mark);
   writer.ldelim();
 }
 
