@@ -163,7 +163,7 @@ Status Engine::FlushData(bool wait) {
   rocksdb::FlushOptions options;
   options.wait = wait;
   // A flush of only one family would persist rows without the applied index that belongs to them.
-  return instances_.data()->Flush(options, {instances_.key_values, instances_.tombstones});
+  return instances_.data()->Flush(options, {instances_.key_values, instances_.tombstones, instances_.local_rows});
 }
 
 void Engine::Flush() {

@@ -228,12 +228,16 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
   instance.info_log = std::make_shared<InfoLog>(path);
   instance.statistics = data_statistics_ = Counters();
   instance.listeners.push_back(std::make_shared<Listener>("data", std::move(on_error), std::move(on_data_flush)));
+  rocksdb::ColumnFamilyOptions local = SmallFamilyOptions(cache_);
+  // A full memtable flushes every family, so this one must rarely be the first.
+  local.write_buffer_size = options.write_buffer_bytes;
   Outcome outcome = OpenInstance(instance, path,
-                                 {{rocksdb::kDefaultColumnFamilyName, SmallFamilyOptions(cache_)},
+                                 {{rocksdb::kDefaultColumnFamilyName, local},
                                   {"kv_data", KeyValueOptions(options, cache_)},
                                   {"tombstones", TombstoneOptions(cache_)}},
                                  &data_handles_, &data_);
   if (!outcome.ok()) return outcome;
+  local_rows = data_handles_[0];
   key_values = data_handles_[1];
   tombstones = data_handles_[2];
   return Outcome();

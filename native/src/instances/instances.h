@@ -69,6 +69,8 @@ class Instances {
   ColumnFamilyHandle* metadata = nullptr;
   ColumnFamilyHandle* key_values = nullptr;
   ColumnFamilyHandle* tombstones = nullptr;
+  /** The default family of the data: rows that this node keeps for itself. They are never logged or sent. */
+  ColumnFamilyHandle* local_rows = nullptr;
 
   /** The column family that holds a logical key with this space byte. */
   ColumnFamilyHandle* FamilyOfSpace(uint8_t space) const;
