@@ -1,14 +1,11 @@
 #include "engine/engine.h"
 
-#include <sys/statvfs.h>
-
 #include <algorithm>
 #include <chrono>
 
 #include "base/assertion.h"
 #include "reports/engine-figures.h"
 #include "formats/row-format.h"
-#include "rocksdb/experimental.h"
 #include "rocksdb/options.h"
 
 namespace basalt {
@@ -30,6 +27,7 @@ Engine::Engine(const EngineOptions& options)
       log_thread_(&instances_, &synced_mark_, &groups_, &events_, &statistics_, options.sync),
       log_space_(&instances_, &groups_, &statistics_),
       deleted_ranges_(&instances_),
+      reclaimer_(&instances_, &groups_, &deleted_ranges_, &events_, &statistics_, [this] { return FlushData(true); }),
       apply_thread_(&instances_, &log_store_, &groups_, &events_, &statistics_, &deleted_ranges_),
       checkpoints_(&instances_, &groups_, [this] { return FlushData(true); }),
       exported_snapshots_(&instances_),
@@ -171,68 +169,16 @@ void Engine::Flush() {
 }
 
 void Engine::ReclaimSpace() {
+  reclaimer_.ReclaimAll();
   loaders_.Submit([this] {
     TryFlush();
-    if (events_.failed()) return;
-    // This only marks tables, and each compaction moves deletions down by one level. So callers repeat the request. If
-    // RocksDB refuses it, nothing is lost.
-    rocksdb::experimental::SuggestCompactRange(instances_.data(), instances_.key_values, nullptr, nullptr)
-        .PermitUncheckedError();
-    log_space_.Reclaim();
-    CompactLoneLevel0();
+    if (!events_.failed()) log_space_.Reclaim();
   });
 }
 
-// RocksDB follows no suggestion for the lowest level that has tables. In a small database, that is level 0, where deleted rows
-// would then stay. It has a few write buffers at most, so this takes seconds.
-void Engine::CompactLoneLevel0() {
-  rocksdb::ColumnFamilyMetaData family;
-  instances_.data()->GetColumnFamilyMetaData(instances_.key_values, &family);
-  const std::vector<rocksdb::SstFileMetaData>& tables = family.levels.front().files;
-  if (tables.size() < 2 || tables.size() != family.file_count) return;
-  // A compaction that fills the disk would stop the node.
-  struct statvfs disk {};
-  if (statvfs(tables.front().db_path.c_str(), &disk) != 0 || disk.f_bavail * disk.f_frsize < 2 * family.size) return;
-  std::vector<std::string> names;
-  for (const rocksdb::SstFileMetaData& table : tables) names.push_back(table.name);
-  rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;
-  options.output_file_size_limit = instances_.data()->GetOptions(instances_.key_values).target_file_size_base;
-  // It is refused while another compaction has these tables. A failed write is reported as for any compaction.
-  instances_.data()->CompactFiles(options, instances_.key_values, names, family.levels.back().level).PermitUncheckedError();
-}
-
-namespace {
-
-/** Between two calls of ReclaimDeletions. */
-constexpr uint64_t kBusyLogBytes = uint64_t{64} << 20;
-constexpr int kMaxPostponedReclaims = 11;
-
-/** The keys of all groups that this node does not have. Tables may still hold the rows of those that it had. */
-std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
-  std::sort(groups.begin(), groups.end());
-  groups.push_back(UINT32_MAX);
-  std::vector<DeletedRange> ranges;
-  uint32_t next = 1;
-  for (const uint32_t group : groups) {
-    if (next < group) ranges.push_back({GroupPrefix(next), GroupPrefix(group)});
-    next = group + 1;
-  }
-  return ranges;
-}
-
-}  // namespace
-
 void Engine::ReclaimDeletions() {
-  // A move deletes its source piece by piece, and each compaction in between would rewrite the pieces that are left.
-  const uint64_t logged = statistics_.log_bytes;
-  const bool is_busy = logged - std::exchange(logged_at_reclaim_, logged) > kBusyLogBytes;
-  if (is_busy && ++postponed_reclaims_ <= kMaxPostponedReclaims) return;
-  postponed_reclaims_ = 0;
+  if (!reclaimer_.Tick()) return;
   loaders_.Submit([this] {
-    if (deleted_ranges_.empty()) deleted_ranges_.Add(RangesBetween(groups_.groups()));
-    if (deleted_ranges_.RequestCompactions()) TryFlush();
-    if (!events_.failed() && !deleted_ranges_.empty()) CompactLoneLevel0();
     if (!events_.failed()) log_space_.Reclaim();
   });
 }
@@ -323,6 +269,7 @@ void Engine::Shut(bool finish) {
   // The log thread stops first: applying depends on the log, never the reverse.
   log_thread_.Stop(finish);
   apply_thread_.Stop(finish);
+  reclaimer_.Stop();
   loaders_.Stop();
   snapshots_.ReleaseAll();
   if (finish && !events_.failed() && instances_.data() != nullptr) FinishData();

@@ -31,6 +31,7 @@
 #include "reads/reader.h"
 #include "reports/events.h"
 #include "reports/statistics.h"
+#include "space/reclaimer.h"
 #include "transfer/exported-snapshots.h"
 #include "transfer/group-changes.h"
 #include "transfer/received-snapshots.h"
@@ -67,7 +68,7 @@ class Engine {
   void Flush();
   /** Flushes deletions and requests compactions that remove the deleted rows from the disk. */
   void ReclaimSpace();
-  /** The same for large deletions and compacted log entries alone. Does nothing if there are none, and seldom while much is written. */
+  /** The same, but only where it pays, and seldom while much is written. Called every few seconds. */
   void ReclaimDeletions();
   /** Reads entries from memory where they are held, and from the log otherwise. */
   Outcome ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_t max_bytes, std::vector<HeldEntry>* to) const;
@@ -101,7 +102,6 @@ class Engine {
   void FinishData();
   Status FlushData(bool wait);
   void TryFlush();
-  void CompactLoneLevel0();
   /** Reads which applied indexes have reached disk and reports them. Runs on a loader thread. */
   void TellPersisted();
   void DataFlushed();
@@ -119,11 +119,9 @@ class Engine {
   Snapshots snapshots_;
   Reader reader_;
   LogThread log_thread_;
-  /** Only the JavaScript thread uses these two. */
-  uint64_t logged_at_reclaim_ = 0;
-  int postponed_reclaims_ = 0;
   LogSpace log_space_;
   DeletedRanges deleted_ranges_;
+  Reclaimer reclaimer_;
   ApplyThread apply_thread_;
   LoaderPool loaders_;
   Checkpoints checkpoints_;

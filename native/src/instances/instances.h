@@ -59,6 +59,7 @@ class Instances {
 
   rocksdb::DB* log() const { return log_.get(); }
   rocksdb::DB* data() const { return data_.get(); }
+  const std::vector<ColumnFamilyHandle*>& data_families() const { return data_handles_; }
   rocksdb::Cache* cache() const { return cache_.get(); }
   const rocksdb::Statistics& log_statistics() const { return *log_statistics_; }
   const rocksdb::Statistics& data_statistics() const { return *data_statistics_; }

@@ -1,0 +1,70 @@
+// Frees the disk space of rows that were deleted or overwritten.
+//
+// RocksDB frees that space when it compacts, and it compacts when much is written. Deletions write little, and an idle
+// node writes nothing. So the reclaimer estimates the dead bytes in the tables, and compacts when that pays.
+//
+// Threads: the work runs on a thread of its own. One other thread makes all calls.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <thread>
+
+#include "apply/deleted-ranges.h"
+#include "instances/instances.h"
+#include "log/group-table.h"
+#include "reports/events.h"
+#include "reports/statistics.h"
+
+namespace basalt {
+
+class Reclaimer {
+ public:
+  /** `flush` flushes all families of the data, and waits for it. */
+  Reclaimer(const Instances* instances, GroupTable* groups, DeletedRanges* deleted_ranges, EventQueue* events,
+            const Statistics* statistics, std::function<Status()> flush)
+      : instances_(instances),
+        groups_(groups),
+        deleted_ranges_(deleted_ranges),
+        events_(events),
+        statistics_(statistics),
+        flush_(std::move(flush)) {}
+
+  /** Called every few seconds. Returns false if it has put the work off, because much is being written. */
+  bool Tick();
+  /** Requests compactions of all tables, whatever they cost. Each call moves deletions down by one level. */
+  void ReclaimAll() { Request(Work::kAll); }
+  /** Waits for the running compaction. */
+  void Stop();
+
+ private:
+  enum class Work : uint8_t { kNone, kRanges, kRowsUnderLoad, kRows, kAll };
+
+  void Request(Work work);
+  void Run();
+  void ReclaimRanges();
+  void CompactLoneLevel0();
+  bool Flush();
+
+  const Instances* const instances_;
+  GroupTable* const groups_;
+  DeletedRanges* const deleted_ranges_;
+  EventQueue* const events_;
+  const Statistics* const statistics_;
+  const std::function<Status()> flush_;
+
+  /** Only Tick uses these. */
+  uint64_t logged_at_tick_ = 0;
+  int postponed_ticks_ = 0;
+
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  Work requested_ = Work::kNone;
+  std::atomic<bool> stopping_{false};
+  std::thread thread_;
+};
+
+}  // namespace basalt
