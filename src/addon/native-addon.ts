@@ -99,11 +99,23 @@ export interface NativeEngine {
   releaseSnapshot(id: number): void;
   loadMany(load: number, group: number, keys: Uint8Array, count: number, snapshot: number): void;
   loadScan(load: number, ...request: ScanArguments): void;
-  countHeaders(
+  readTallies(group: number, space: number): Buffer;
+  findExpiring(
     load: number,
     group: number,
-    lowerBytes: number,
-    upperBytes: number,
+    database: number,
+    kind: number,
+    afterMs: number,
+    afterKeyBytes: number,
+    untilMs: number,
+    maxRows: number,
+  ): void;
+  countRows(
+    load: number,
+    group: number,
+    space: number,
+    id: number,
+    hiddenSlots: Uint32Array,
     nowMs: number,
     snapshot: number,
   ): void;
@@ -118,14 +130,7 @@ export interface NativeEngine {
     maxRows: number,
     snapshot: number,
   ): void;
-  findGarbage(
-    load: number,
-    group: number,
-    fromBytes: number,
-    maxRows: number,
-    nowMs: number,
-    databases: Uint32Array,
-  ): void;
+  findGarbage(load: number, group: number, fromBytes: number, maxRows: number, databases: Uint32Array): void;
   takeLoad(load: number): Buffer;
 
   // Group snapshots. Each `load` is answered with the packed form that native-snapshots.ts explains.

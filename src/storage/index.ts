@@ -22,7 +22,6 @@ export {
   hashedSubKey,
   headerKey,
   headerKeyOfElement,
-  keyTombstoneKey,
   metaKey,
   parseElementKey,
   slotOfHeaderKey,
@@ -92,6 +91,8 @@ export {
   namedValue,
 } from "./named-rows";
 export { MAX_ROW_KEY_BYTES, mayBeRowKey, rowBound } from "./row-limits";
+export { EXPIRY_KINDS } from "./tallies";
+export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally } from "./tallies";
 export { ABSENT_LENGTH, EntryKind, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
 export type {
   AppliedRecord,

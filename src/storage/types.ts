@@ -15,6 +15,7 @@ import type { AppliedRecord, GroupLogState } from "../addon/index";
 import type { TableFiles } from "./damage";
 import type { GroupSnapshots } from "./group-snapshot";
 import type { LogBatch } from "./log-batch";
+import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "./tallies";
 
 export type { AppliedRecord, GroupLogState, HardStateRecord } from "../addon/index";
 
@@ -70,9 +71,12 @@ export interface ScanPage {
 }
 
 export interface CountRequest {
-  readonly lower: ByteString;
-  readonly upper: ByteString;
-  /** Headers that expire at or before this time are not counted. */
+  /** These two name a tally. */
+  readonly space: number;
+  readonly id: number;
+  /** Rows of these slots are not counted. Rising borders: a range begins at the first, and ends before the second. */
+  readonly hiddenSlots?: readonly number[];
+  /** Headers that expire at or before this time count only with their bytes. */
   readonly nowMs: number;
   readonly snapshot?: Snapshot;
 }
@@ -103,23 +107,16 @@ export interface GarbageRequest {
   readonly from: ByteString | undefined;
   /** The most rows to examine for one answer. */
   readonly maxRows: number;
-  readonly nowMs: number;
   /** The physical ids of all existing databases. Rows with any other id are garbage. */
   readonly databases: readonly number[];
 }
 
 /** Possible garbage. The evaluator checks each item again before it deletes anything. */
 export interface Garbage {
-  /** The header keys of expired keys, and of hashes that may have expired fields. */
-  readonly expired: ByteString[];
   /** The element prefixes of incarnations that no longer have a header. */
   readonly orphans: ByteString[];
   /** The physical ids of deleted databases that still have rows. */
   readonly databases: number[];
-  /**
-   * The next time at which one of the examined keys or their fields may expire, in milliseconds since the epoch. 0 if none will.
-   */
-  readonly nextExpiryMs: number;
   /** Where to continue. undefined at the end of the pass. */
   readonly next: ByteString | undefined;
   readonly rowsExamined: number;
@@ -181,10 +178,10 @@ export interface RowStorage {
   ): void;
   loadScan(group: number, request: ScanRequest, done: (page: ScanPage) => void): void;
   /**
-   * Counts the headers that have not expired. Reads every row, so it can take long. The returned function cancels the
-   * count; `done` is then not called.
+   * Counts rows exactly. It reads only those that are hidden, or have expired and are not deleted yet. The returned function
+   * cancels the count; `done` is then not called.
    */
-  countHeaders(group: number, request: CountRequest, done: (count: number) => void): () => void;
+  countRows(group: number, request: CountRequest, done: (count: RowCount) => void): () => void;
   /**
    * Reads the first headers of each slot that has any, to estimate how many keys each slot has. Costs one seek per
    * slot and the rows read.
@@ -247,6 +244,10 @@ export interface Storage extends RowStorage {
 
   multiGet(group: number, keys: readonly ByteString[], tier: ReadTier): (ByteString | null | NotInMemory)[];
   findGarbage(group: number, request: GarbageRequest, done: (garbage: Garbage) => void): void;
+  /** The tallies that have rows, by rising id. They come from memory, and include expired rows. */
+  readTallies(group: number, space: number): Tally[];
+  /** Finds header keys in the order of their times. */
+  findExpiring(group: number, request: ExpiringRequest, done: (page: ExpiringPage) => void): void;
 
   /**
    * Deletes the group's log, state and rows, and what was received for it. Once begun, a crash does not stop the

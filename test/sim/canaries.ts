@@ -100,12 +100,14 @@ export const CANARIES: readonly Canary[] = [
     sabotage: {
       sweeper: (sweeper, { session }) => {
         let sweeping = false;
-        const evaluate = sweeper["evaluate"].bind(sweeper);
-        sweeper["evaluate"] = (check, attempt): void => {
-          sweeping = true;
-          evaluate(check, attempt);
-          sweeping = false;
-        };
+        for (const checks of [sweeper["checks"], sweeper["expirer"]["checks"]]) {
+          const evaluate = checks.evaluate.bind(checks);
+          checks.evaluate = (check, attempt): void => {
+            sweeping = true;
+            evaluate(check, attempt);
+            sweeping = false;
+          };
+        }
         const meetExpired = session["meetExpired"].bind(session);
         session["meetExpired"] = (database, userKey, row) =>
           sweeping ? meetExpired(database, userKey, row) : null;
@@ -131,7 +133,7 @@ export const CANARIES: readonly Canary[] = [
     withinSeeds: 200,
     sabotage: {
       sweeper: (sweeper, { session }) => {
-        sweeper["expire"] = (key) => {
+        sweeper["expirer"]["expire"] = (key) => {
           session.delete(key);
           return true;
         };
@@ -214,8 +216,9 @@ export const CANARIES: readonly Canary[] = [
           run();
           isBlind = false;
         };
-        const evaluate = sweeper["evaluate"].bind(sweeper);
-        sweeper["evaluate"] = (check, attempt): void => asIfIdle(() => evaluate(check, attempt));
+        const checks = sweeper["checks"];
+        const evaluate = checks.evaluate.bind(checks);
+        checks.evaluate = (check, attempt): void => asIfIdle(() => evaluate(check, attempt));
       },
     },
   },
@@ -243,10 +246,9 @@ export const CANARIES: readonly Canary[] = [
     withinSeeds: 200,
     sabotage: {
       storage: (storage) => {
-        const findGarbage = storage.findGarbage.bind(storage);
-        storage.findGarbage = (group, request, done): void => {
-          findGarbage(group, request, (garbage) => done({ ...garbage, nextExpiryMs: 0 }));
-        };
+        const readTallies = storage.readTallies.bind(storage);
+        storage.readTallies = (group, space) =>
+          readTallies(group, space).map((tally) => ({ ...tally, firstMs: { keys: 0, fields: 0 } }));
       },
     },
   },

@@ -223,32 +223,6 @@ Napi::Value EngineObject::LoadScan(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** countHeaders(load, group, lowerBytes, upperBytes, nowMs, snapshot) */
-Napi::Value EngineObject::CountHeaders(const Info& info) {
-  const napi_env env = info.Env();
-  const uint64_t load = ToU64(env, info[0]);
-  CountRequest request;
-  request.group = ToU32(env, info[1]);
-  const size_t lower_bytes = ToU32(env, info[2]);
-  request.lower = Scratch(0, lower_bytes).ToString();
-  request.upper = Scratch(lower_bytes, ToU32(env, info[3])).ToString();
-  request.now_ms = ToU64(env, info[4]);
-  request.snapshot = SnapshotOf(env, info[5]);
-  engine_->SubmitWalk(load, [this, load, request, count = HeaderCount()](const std::atomic<bool>& stop) mutable {
-    if (!request.snapshot) request.snapshot = engine_->snapshots().Take();
-    const Outcome outcome = basalt::CountHeaders(engine_->instances(), request, stop, &count);
-    if (!outcome.ok()) {
-      engine_->events().Fail(outcome);
-      return false;
-    }
-    if (!count.done) return true;
-    load_results_.Put(load, PackCount(count.live));
-    engine_->events().Loaded(load);
-    return false;
-  });
-  return info.Env().Undefined();
-}
-
 /** cancelCount(load): a result that already exists must still be taken. */
 Napi::Value EngineObject::CancelCount(const Info& info) {
   engine_->CancelWalk(ToU64(info.Env(), info[0]));
@@ -282,7 +256,7 @@ Napi::Value EngineObject::SampleSlots(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** findGarbage(load, group, fromBytes, maxRows, nowMs, databases: Uint32Array) */
+/** findGarbage(load, group, fromBytes, maxRows, databases: Uint32Array) */
 Napi::Value EngineObject::FindGarbage(const Info& info) {
   const napi_env env = info.Env();
   const uint64_t load = ToU64(env, info[0]);
@@ -290,8 +264,7 @@ Napi::Value EngineObject::FindGarbage(const Info& info) {
   request.group = ToU32(env, info[1]);
   request.from = Scratch(0, ToU32(env, info[2])).ToString();
   request.max_rows = ToU64(env, info[3]);
-  request.now_ms = ToU64(env, info[4]);
-  Napi::Uint32Array databases = info[5].As<Napi::Uint32Array>();
+  Napi::Uint32Array databases = info[4].As<Napi::Uint32Array>();
   request.databases.assign(databases.Data(), databases.Data() + databases.ElementLength());
   engine_->SubmitLoad([this, load, request]() mutable {
     request.snapshot = engine_->snapshots().Take();

@@ -73,11 +73,15 @@ class EngineObject : public Napi::ObjectWrap<EngineObject> {
   Value ReleaseSnapshot(const Info& info);
   Value LoadMany(const Info& info);
   Value LoadScan(const Info& info);
-  Value CountHeaders(const Info& info);
   Value CancelCount(const Info& info);
   Value SampleSlots(const Info& info);
   Value FindGarbage(const Info& info);
   Value TakeLoad(const Info& info);
+
+  // Tallies (engine-object-tallies.cc).
+  Value ReadTallies(const Info& info);
+  Value CountRows(const Info& info);
+  Value FindExpiring(const Info& info);
 
   // Group snapshots (engine-object-snapshots.cc).
   Value ExportSnapshot(const Info& info);

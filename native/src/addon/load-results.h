@@ -33,13 +33,11 @@ class LoadResults {
 };
 
 std::string PackPage(const Page& page);
-std::string PackCount(uint64_t count);
 /** Three little-endian u32 words for each slot: its number, the number of rows read, and the hash of the last one. */
 std::string PackSlotSamples(const SlotSamples& samples);
 /**
- * Little-endian u32 words come first: the numbers of expired keys, orphans and databases, the rows examined, the next
- * expiry (low word, high word), and 1 if the search continues. Then follow the database ids, the lengths of all keys
- * (expired, orphans, next), and the bytes of these keys.
+ * Little-endian u32 words come first: the numbers of orphans and databases, the rows examined, and 1 if the search
+ * continues. Then follow the database ids, the lengths of all keys (orphans, next), and the bytes of these keys.
  */
 std::string PackGarbage(const Garbage& garbage);
 

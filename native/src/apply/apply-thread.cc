@@ -36,13 +36,14 @@ constexpr size_t kMaxBytesBeforePause = size_t{1} << 20;
 }  // namespace
 
 ApplyThread::ApplyThread(const Instances* instances, const LogStore* log, GroupTable* groups, EventQueue* events,
-                         Statistics* statistics, DeletedRanges* deleted_ranges)
+                         Statistics* statistics, DeletedRanges* deleted_ranges, Tallies* tallies)
     : instances_(instances),
       log_(log),
       groups_(groups),
       events_(events),
       statistics_(statistics),
-      deleted_ranges_(deleted_ranges) {}
+      deleted_ranges_(deleted_ranges),
+      tallies_(tallies) {}
 
 void ApplyThread::Start() {
   thread_ = std::thread([this] {
@@ -190,6 +191,11 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
   const auto start = std::chrono::steady_clock::now();
   batch_.Clear();
   const size_t written = applier->Pack(*instances_, &batch_);
+  const Status counted = tallies_->Prepare(group, applier->record().index, applier->packed(), &batch_);
+  if (!counted.ok()) {
+    events_->Fail(Outcome(FailureCode(counted), "A read of applied data failed (" + counted.ToString() + "); the node must stop."));
+    return false;
+  }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
   const Status status = instances_->data()->Write(options, &batch_);
@@ -208,6 +214,7 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
   Add(statistics_->apply_bytes, applier->collected_bytes());
   recent_operations_ += applier->collected_operations();
   recent_bytes_ += applier->collected_bytes();
+  tallies_->Written(group);
   groups_->Applied(group, applier->record());
   std::vector<DeletedRange> ranges = applier->TakeDeletedRanges();
   if (!ranges.empty()) deleted_ranges_->Add(std::move(ranges));

@@ -1,5 +1,5 @@
 // Applies committed entries of all groups to the data instance. Several entries go into one atomic RocksDB write,
-// together with the group's applied record and without a write-ahead log.
+// together with the group's applied record and tallies, and without a write-ahead log.
 //
 // Entries come from memory if GroupTable still holds them, otherwise from raft_log (the replay after a start). Only
 // entries that this node's own log has synced are applied. The first failure ends the thread.
@@ -29,13 +29,14 @@
 #include "log/log-store.h"
 #include "reports/events.h"
 #include "reports/statistics.h"
+#include "tallies/tallies.h"
 
 namespace basalt {
 
 class ApplyThread {
  public:
   ApplyThread(const Instances* instances, const LogStore* log, GroupTable* groups, EventQueue* events,
-              Statistics* statistics, DeletedRanges* deleted_ranges);
+              Statistics* statistics, DeletedRanges* deleted_ranges, Tallies* tallies);
   ~ApplyThread() { Stop(false); }
   ApplyThread(const ApplyThread&) = delete;
   ApplyThread& operator=(const ApplyThread&) = delete;
@@ -73,6 +74,7 @@ class ApplyThread {
   EventQueue* const events_;
   Statistics* const statistics_;
   DeletedRanges* const deleted_ranges_;
+  Tallies* const tallies_;
 
   std::mutex mutex_;
   std::condition_variable wake_;

@@ -105,6 +105,7 @@ size_t GroupApplier::Pack(const Instances& instances, rocksdb::WriteBatch* batch
   for (size_t begin = 0; begin < operations_.size();) {
     if (operations_[begin].tag == OperationTag::kDeleteRange) {
       NoteDeletedRange(operations_[begin]);
+      packed_.push_back(&operations_[begin]);
       PackOne(operations_[begin++], instances, batch);
       written++;
       continue;
@@ -147,6 +148,7 @@ size_t GroupApplier::PackSorted(size_t begin, size_t end, const Instances& insta
     const bool overwritten = at + 1 < places_.size() && places_[at].first == places_[at + 1].first &&
                              operations_[places_[at + 1].position].key == operation.key;
     if (overwritten) continue;
+    packed_.push_back(&operation);
     PackOne(operation, instances, batch);
     written++;
   }
@@ -178,6 +180,7 @@ void GroupApplier::PackOne(const Operation& operation, const Instances& instance
 void GroupApplier::Clear() {
   Empty(&operations_);
   Empty(&places_);
+  Empty(&packed_);
   Empty(&blocks_);
   collected_count_ = 0;
   collected_bytes_ = 0;
@@ -186,7 +189,7 @@ void GroupApplier::Clear() {
 size_t GroupApplier::capacity_bytes() const {
   return operations_.capacity() * sizeof(Operation) + places_.capacity() * sizeof(Place) +
          blocks_.capacity() * sizeof(Block) + held_entries_.capacity() * sizeof(HeldEntry) +
-         held_operations_.capacity() * sizeof(Operation);
+         held_operations_.capacity() * sizeof(Operation) + packed_.capacity() * sizeof(void*);
 }
 
 }  // namespace basalt

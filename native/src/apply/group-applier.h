@@ -54,6 +54,8 @@ class GroupApplier {
    * is written, because the memtable inserts neighbouring keys faster.
    */
   size_t Pack(const Instances& instances, rocksdb::WriteBatch* batch);
+  /** The operations that Pack has written, in their order. */
+  const std::vector<const Operation*>& packed() const { return packed_; }
   /** Returns the ranges that the packed operations delete. */
   std::vector<DeletedRange> TakeDeletedRanges() { return std::move(deleted_ranges_); }
   /** Forgets the packed entries, and frees buffers that an unusually large write has grown. */
@@ -84,6 +86,7 @@ class GroupApplier {
   std::vector<Operation> operations_;
   std::vector<DeletedRange> deleted_ranges_;
   std::vector<Place> places_;
+  std::vector<const Operation*> packed_;
   /** The memory that the operations point into. */
   std::vector<Block> blocks_;
   uint64_t collected_count_ = 0;

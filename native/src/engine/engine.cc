@@ -28,11 +28,12 @@ Engine::Engine(const EngineOptions& options)
       log_space_(&instances_, &groups_, &statistics_),
       deleted_ranges_(&instances_),
       reclaimer_(&instances_, &groups_, &deleted_ranges_, &events_, &statistics_, [this] { return FlushData(true); }),
-      apply_thread_(&instances_, &log_store_, &groups_, &events_, &statistics_, &deleted_ranges_),
+      tallies_(&instances_, options),
+      apply_thread_(&instances_, &log_store_, &groups_, &events_, &statistics_, &deleted_ranges_, &tallies_),
       checkpoints_(&instances_, &groups_, [this] { return FlushData(true); }),
       exported_snapshots_(&instances_),
       received_snapshots_(&instances_, &statistics_),
-      group_changes_(&instances_, &synced_mark_, &log_store_, &groups_, &log_thread_, &apply_thread_, &events_,
+      group_changes_(&instances_, &synced_mark_, &log_store_, &groups_, &log_thread_, &apply_thread_, &tallies_, &events_,
                      [this] { return FlushData(true); }) {}
 
 Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engine) {
@@ -43,6 +44,7 @@ Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engi
   if (outcome.ok()) outcome = opened->OpenInstances();
   if (outcome.ok()) outcome = opened->group_changes_.Recover();
   if (outcome.ok()) outcome = opened->LoadGroups();
+  if (outcome.ok()) outcome = opened->tallies_.Open(opened->groups_.groups());
   if (outcome.ok()) outcome = opened->OpenSnapshots();
   // Nothing could report this failure yet. For example, a compaction may start as soon as the data is open, and fail.
   if (outcome.ok() && opened->events_.failed()) outcome = opened->events_.failure();

@@ -53,6 +53,7 @@ class Engine {
   const LogStore& log_store() const { return log_store_; }
   const NodeMetadata& metadata() const { return metadata_; }
   const Instances& instances() const { return instances_; }
+  const Tallies& tallies() const { return tallies_; }
   Snapshots& snapshots() { return snapshots_; }
 
   uint64_t SubmitLog(LogWork work) { return log_thread_.Submit(std::move(work)); }
@@ -122,6 +123,7 @@ class Engine {
   LogSpace log_space_;
   DeletedRanges deleted_ranges_;
   Reclaimer reclaimer_;
+  Tallies tallies_;
   ApplyThread apply_thread_;
   LoaderPool loaders_;
   Checkpoints checkpoints_;

@@ -8,6 +8,7 @@
 #include "instances/info-log.h"
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
+#include "memtable/memtable.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/listener.h"
 #include "wal/log-file-system.h"
@@ -231,6 +232,7 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
   rocksdb::ColumnFamilyOptions local = SmallFamilyOptions(cache_);
   // A full memtable flushes every family, so this one must rarely be the first.
   local.write_buffer_size = options.write_buffer_bytes;
+  local.memtable_factory = IndexedMemtables();
   Outcome outcome = OpenInstance(instance, path,
                                  {{rocksdb::kDefaultColumnFamilyName, local},
                                   {"kv_data", KeyValueOptions(options, cache_)},

@@ -12,12 +12,9 @@ namespace {
 using rocksdb::Iterator;
 using rocksdb::ReadOptions;
 
-enum TombstoneKind : uint8_t { kCollection = 1, kDatabase = 2, kKey = 3 };
+enum TombstoneKind : uint8_t { kCollection = 1, kDatabase = 2 };
 
 constexpr size_t kHeaderKeyPrefixBytes = 11;
-/** Rows in one part of a count. They take about ten milliseconds. */
-constexpr uint64_t kCountedRows = 65536;
-constexpr uint64_t kRowsBetweenLooks = 1024;
 /** Slots in one part of a sample. */
 constexpr size_t kSampledSlots = 2048;
 constexpr size_t kSlotsBetweenLooks = 64;
@@ -52,10 +49,6 @@ uint32_t SlotOf(Slice row_key) {
   return static_cast<uint32_t>(static_cast<uint8_t>(row_key[kSlotAt])) << 8 | static_cast<uint8_t>(row_key[kSlotAt + 1]);
 }
 
-bool IsExpired(const ValueHeader& header, uint64_t now_ms) {
-  return header.expiry_ms != 0 && header.expiry_ms <= now_ms;
-}
-
 /** The smallest key above all keys that begin with `prefix`. The first byte must be below 0xff. */
 std::string PrefixEnd(std::string prefix) {
   while (static_cast<uint8_t>(prefix.back()) == 0xff) prefix.pop_back();
@@ -88,7 +81,7 @@ class GarbageSearch {
   /** Walks one key space from `position`. Sets `full_` when the limit of rows is reached. */
   Outcome WalkSpace(uint8_t space, const std::string& position);
   /** Records the garbage that this row reveals. Sets `skip_to_` if the walk can skip rows that follow. */
-  Outcome Examine(uint8_t space, Slice key, Slice value);
+  Outcome Examine(uint8_t space, Slice key);
   Outcome ExamineTombstone(Slice key);
   Outcome ExamineElement(Slice key);
   /**
@@ -142,7 +135,7 @@ Outcome GarbageSearch::WalkSpace(uint8_t space, const std::string& position) {
     }
     garbage_->rows_examined++;
     skip_to_.clear();
-    Outcome outcome = Examine(space, key, rows->value());
+    Outcome outcome = Examine(space, key);
     if (!outcome.ok()) return outcome;
     if (skip_to_.empty()) {
       rows->Next();
@@ -153,22 +146,11 @@ Outcome GarbageSearch::WalkSpace(uint8_t space, const std::string& position) {
   return rows->status().ok() ? Outcome() : ReadFailed(rows->status());
 }
 
-Outcome GarbageSearch::Examine(uint8_t space, Slice key, Slice value) {
+Outcome GarbageSearch::Examine(uint8_t space, Slice key) {
   if (space == space::kTombstone) return ExamineTombstone(key);
   if (key.size() < kHeaderKeyPrefixBytes) return Outcome();
-  if (IsDatabaseGone(GetU32(key.data() + 1))) {
-    skip_to_ = PrefixEnd(std::string(key.data(), 1 + kDatabaseBytes));
-    return Outcome();
-  }
-  if (space == space::kElement) return ExamineElement(key);
-  ValueHeader header;
-  if (!ReadValueHeader(value, &header)) return DamagedHeader();
-  if (header.first_expiry_ms == 0) return Outcome();
-  if (header.first_expiry_ms <= request_.now_ms) {
-    garbage_->expired.push_back(key.ToString());
-  } else if (garbage_->next_expiry_ms == 0 || header.first_expiry_ms < garbage_->next_expiry_ms) {
-    garbage_->next_expiry_ms = header.first_expiry_ms;
-  }
+  if (!IsDatabaseGone(GetU32(key.data() + 1)) && space == space::kElement) return ExamineElement(key);
+  skip_to_ = PrefixEnd(std::string(key.data(), 1 + kDatabaseBytes));
   return Outcome();
 }
 
@@ -196,13 +178,6 @@ Outcome GarbageSearch::ExamineTombstone(Slice key) {
     if (!ParseElementKey(prefix, &parts) || parts.prefix_bytes != prefix.size()) return Outcome();
     Outcome outcome = IsOrphan(parts, &orphan);
     if (orphan) garbage_->orphans.push_back(prefix);
-    return outcome;
-  } else if (kind == kKey) {
-    const std::string header_key = std::string(1, static_cast<char>(space::kHeader)) + rest.ToString();
-    bool found = false;
-    ValueHeader header;
-    Outcome outcome = ReadHeader(header_key, &found, &header);
-    if (found && IsExpired(header, request_.now_ms)) garbage_->expired.push_back(header_key);
     return outcome;
   }
   return Outcome();
@@ -250,30 +225,6 @@ bool GarbageSearch::IsDatabaseGone(uint32_t database) {
 }
 
 }  // namespace
-
-Outcome CountHeaders(const Instances& instances, const CountRequest& request, const std::atomic<bool>& stop,
-                     HeaderCount* count) {
-  ReadOptions options = WalkOptions(request.snapshot);
-  const std::string lower = count->next.empty() ? GroupPrefix(request.group) + request.lower : count->next;
-  const std::string upper = GroupPrefix(request.group) + request.upper;
-  const Slice upper_bound(upper);
-  options.iterate_upper_bound = &upper_bound;
-  options.readahead_size = size_t{1} << 20;
-  std::unique_ptr<Iterator> rows(instances.data()->NewIterator(options, instances.key_values));
-  uint64_t left = kCountedRows;
-  for (rows->Seek(lower); rows->Valid(); rows->Next()) {
-    if (left-- == 0) {
-      count->next = rows->key().ToString();
-      return Outcome();
-    }
-    if (left % kRowsBetweenLooks == 0 && stop) return Outcome();
-    ValueHeader header;
-    if (!ReadValueHeader(rows->value(), &header)) return DamagedHeader();
-    if (!IsExpired(header, request.now_ms)) count->live++;
-  }
-  count->done = true;
-  return rows->status().ok() ? Outcome() : ReadFailed(rows->status());
-}
 
 Outcome SampleSlots(const Instances& instances, const SlotSampleRequest& request, const std::atomic<bool>& stop,
                     SlotSamples* samples) {

@@ -1,12 +1,10 @@
-// Long reads over a group's data, which run on loader threads: the count of live headers, the sample of how many rows
-// each slot has, and the search for garbage that the sweeper may reclaim. src/storage/memory/row-reads.ts must give the
-// same answers.
+// Long reads over a group's data, which run on loader threads: the sample of how many rows each slot has, and the search
+// for garbage that the sweeper may reclaim. src/storage/memory/row-reads.ts must give the same answers.
 //
-// Counts and samples run in parts, because they take as long as there are rows. All of them read a snapshot and leave
-// the block cache as it is.
+// Samples run in parts. Both read a snapshot and leave the block cache as it is.
 //
-// The search for garbage visits tombstones (0x40), then headers (0x10), then elements (0x11). It reads only the first
-// row of each element prefix, and of each space of a dropped database. One seek skips the rest. A live hash of a
+// The search for garbage visits tombstones (0x40), then headers (0x10), then elements (0x11). It reads only the first header
+// of each database, and the first row of each element prefix or dropped database. One seek skips the rest. A live hash of a
 // million fields therefore costs one row.
 //
 // Every function may run on any thread. A request and its result belong to one thread at a time.
@@ -22,28 +20,6 @@
 #include "instances/snapshots.h"
 
 namespace basalt {
-
-struct CountRequest {
-  uint32_t group = 0;
-  std::string lower;
-  std::string upper;
-  uint64_t now_ms = 0;
-  SnapshotHandle snapshot;
-};
-
-/** The progress of a count. */
-struct HeaderCount {
-  uint64_t live = 0;
-  /** Start of the next part. Empty before the first part. */
-  std::string next;
-  bool done = false;
-};
-
-/**
- * Counts the next part, some ten thousand rows. Once `stop` is set it returns early, and the count is then meaningless.
- */
-Outcome CountHeaders(const Instances& instances, const CountRequest& request, const std::atomic<bool>& stop,
-                     HeaderCount* count);
 
 struct SlotSampleRequest {
   uint32_t group = 0;
@@ -79,18 +55,14 @@ struct GarbageRequest {
   /** Where to continue. Empty starts a new pass. */
   std::string from;
   uint64_t max_rows = 0;
-  uint64_t now_ms = 0;
   /** Physical ids of the databases that exist. */
   std::vector<uint32_t> databases;
   SnapshotHandle snapshot;
 };
 
 struct Garbage {
-  std::vector<std::string> expired;
   std::vector<std::string> orphans;
   std::vector<uint32_t> databases;
-  /** The earliest future expiry among the headers examined, or 0. */
-  uint64_t next_expiry_ms = 0;
   /** Where the next call continues. Empty at the end of the pass. */
   std::string next;
   uint64_t rows_examined = 0;

@@ -63,6 +63,7 @@ bool GroupChanges::Restore(const ReceivedSnapshot& snapshot, const GroupChange& 
   if (stopping_) return false;
   if (!Check(WriteRecord(group, change), "A write to the raft log")) return false;
   if (!Check(Ingest(snapshot), "Ingesting the files of a snapshot")) return false;
+  if (!Check(tallies_->Reopen(group), "Counting the rows of a snapshot")) return false;
   const LogBounds log = groups_->log_bounds(group);
   if (!Check(ReplaceLog(group, log, change), "A write to the raft log")) return false;
   const Truncation truncated{change.applied.index, change.applied.term};
@@ -137,6 +138,7 @@ bool GroupChanges::Remove(uint32_t group) {
   change.kind = GroupChange::kRemove;
   if (!Check(WriteRecord(group, change), "A write to the raft log")) return false;
   if (!Check(DeleteRows(group), "Deleting the rows of a group")) return false;
+  if (!Check(tallies_->Reopen(group), "Deleting the tallies of a group")) return false;
   if (!Check(DeleteLog(group), "A write to the raft log")) return false;
   groups_->Erase(group);
   return true;

@@ -41,13 +41,14 @@ class GroupChanges {
   using FlushData = std::function<Status()>;
 
   GroupChanges(const Instances* instances, SyncedMark* mark, const LogStore* log, GroupTable* groups,
-               LogThread* log_thread, ApplyThread* apply_thread, EventQueue* events, FlushData flush_data)
+               LogThread* log_thread, ApplyThread* apply_thread, Tallies* tallies, EventQueue* events, FlushData flush_data)
       : instances_(instances),
         mark_(mark),
         log_(log),
         groups_(groups),
         log_thread_(log_thread),
         apply_thread_(apply_thread),
+        tallies_(tallies),
         events_(events),
         flush_data_(std::move(flush_data)) {}
 
@@ -87,6 +88,7 @@ class GroupChanges {
   GroupTable* const groups_;
   LogThread* const log_thread_;
   ApplyThread* const apply_thread_;
+  Tallies* const tallies_;
   EventQueue* const events_;
   const FlushData flush_data_;
   std::atomic<bool> stopping_{false};

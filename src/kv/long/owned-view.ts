@@ -87,18 +87,11 @@ export class OwnedView implements ReadView {
   }
 
   count(logical: number, which: "live" | "lasting", done: (count: number) => void): void {
-    const ranges = this.shown.slotRanges;
-    // With all slots hidden, an empty range is counted, so that the answer comes on a later turn.
-    if (ranges.length === 0) ranges.push([0, 0]);
-    let [sum, open] = [0, ranges.length];
-    const counted = (count: number): void => {
-      sum += count;
-      if (--open === 0) done(sum);
-    };
-    for (const slots of ranges) {
-      if (which === "live") this.view.countKeys(logical, counted, slots);
-      else this.view.countLasting(logical, counted, slots);
-    }
+    const hiddenSlots = KeySet.ALL.without(this.shown).slots;
+    this.view.count(
+      { space: Space.header, id: this.databases[logical]!, hiddenSlots },
+      ({ rows, expiring }) => done(which === "live" ? rows : rows - expiring),
+    );
   }
 
   sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void {

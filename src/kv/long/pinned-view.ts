@@ -2,18 +2,18 @@
 //
 // Every read runs on a storage thread and answers later, so it never blocks the event loop. The view holds a snapshot
 // of RocksDB until `release`.
-import { SLOT_COUNT, assert, bytesOf, getU64 } from "../../base/index";
+import { assert, bytesOf, getU64 } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import {
-  MetaField,
-  decodeValueHeader,
-  headerKey,
-  metaKey,
-  notInMemory,
-  rowBound,
-  slotPrefix,
+import { MetaField, decodeValueHeader, headerKey, metaKey, notInMemory, rowBound } from "../../storage/index";
+import type {
+  CountRequest,
+  RowCount,
+  RowStorage,
+  ScanPage,
+  SlotSample,
+  Snapshot,
+  ValueHeader,
 } from "../../storage/index";
-import type { RowStorage, ScanPage, SlotSample, Snapshot, ValueHeader } from "../../storage/index";
 import { Databases } from "../databases";
 import { decodeOwnership } from "../ownership/ownership-row";
 import type { OwnershipRow } from "../ownership/ownership-row";
@@ -23,11 +23,11 @@ import type { ScanLimits } from "../rows/scan";
 /** The offset of the log index in the applied record, after the format byte (src/storage/README.md, "Key spaces"). */
 const APPLIED_INDEX_OFFSET = 1;
 
-const ALL_SLOTS: readonly [start: number, end: number] = [0, SLOT_COUNT];
+const NO_ROWS: RowCount = { rows: 0, expiring: 0, bytes: 0 };
 
 interface Count {
   readonly cancel: () => void;
-  readonly done: (count: number) => void;
+  readonly done: (count: RowCount) => void;
 }
 
 /** The views of a group share the ownership row that was decoded last, because decoding takes longer than a short read. */
@@ -108,12 +108,15 @@ export class PinnedView {
     });
   }
 
-  countKeys(logical: number, done: (count: number) => void, slots = ALL_SLOTS): void {
-    this.count(logical, slots, this.nowMs, done);
-  }
-
-  countLasting(logical: number, done: (count: number) => void, slots = ALL_SLOTS): void {
-    this.count(logical, slots, Number.MAX_SAFE_INTEGER, done);
+  count(rows: Omit<CountRequest, "nowMs" | "snapshot">, done: (count: RowCount) => void): void {
+    if (this.calledOff) return done(NO_ROWS);
+    const { nowMs, snapshot } = this;
+    const cancel = this.storage.countRows(this.group, { ...rows, nowMs, snapshot }, (counted) => {
+      this.counts.delete(count);
+      done(counted);
+    });
+    const count = { cancel, done };
+    this.counts.add(count);
   }
 
   sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void {
@@ -125,29 +128,11 @@ export class PinnedView {
     for (const count of [...this.counts]) {
       this.counts.delete(count);
       count.cancel();
-      count.done(0);
+      count.done(NO_ROWS);
     }
   }
 
   release(): void {
     this.snapshot.release();
-  }
-
-  private count(
-    logical: number,
-    [start, end]: typeof ALL_SLOTS,
-    nowMs: number,
-    done: (count: number) => void,
-  ): void {
-    if (this.calledOff) return done(0);
-    const database = this.database(logical);
-    const range = { lower: slotPrefix(database, start), upper: slotPrefix(database, end) };
-    const { snapshot } = this;
-    const cancel = this.storage.countHeaders(this.group, { ...range, nowMs, snapshot }, (counted) => {
-      this.counts.delete(count);
-      done(counted);
-    });
-    const count = { cancel, done };
-    this.counts.add(count);
   }
 }

@@ -1,11 +1,10 @@
 // Remembers one pass of the sweeper, so that an idle server does not repeat a pass that would find nothing.
 //
-// The candidates that storage finds depend on three things only:
+// The candidates that storage finds depend on two things only:
 // 1. the rows, which change only when an entry is applied,
-// 2. the list of existing databases,
-// 3. the time, up to the next expiry.
+// 2. the list of existing databases.
 //
-// If a whole pass found no candidate and none of the three has changed since it began, another pass would find none
+// If a whole pass found no candidate and neither has changed since it began, another pass would find none
 // either. A new leader needs no special rule, because it has applied an entry of its own term.
 //
 // A pass that found any candidate has to be repeated, whether that candidate was deleted, was still alive or was
@@ -22,8 +21,6 @@ export class GarbagePass {
   private readonly databases: readonly number[];
   private isOver = false;
   private hasCandidates = false;
-  /** The earliest future expiry that the pass has seen. 0 if there was none. */
-  private nextExpiryMs = 0;
 
   constructor(appliedIndex: number, databases: readonly number[]) {
     this.appliedIndex = appliedIndex;
@@ -31,17 +28,14 @@ export class GarbagePass {
   }
 
   /** Adds one answer of storage. The last answer of a pass has no `next`. */
-  met({ expired, orphans, databases, nextExpiryMs, next }: Garbage): void {
-    if (expired.length > 0 || orphans.length > 0 || databases.length > 0) this.hasCandidates = true;
-    if (nextExpiryMs !== 0 && (this.nextExpiryMs === 0 || nextExpiryMs < this.nextExpiryMs))
-      this.nextExpiryMs = nextExpiryMs;
+  met({ orphans, databases, next }: Garbage): void {
+    if (orphans.length > 0 || databases.length > 0) this.hasCandidates = true;
     this.isOver = next === undefined;
   }
 
   /** Whether another pass would find nothing under the given conditions. */
-  suffices(appliedIndex: number, databases: readonly number[], nowMs: number): boolean {
+  suffices(appliedIndex: number, databases: readonly number[]): boolean {
     if (!this.isOver || this.hasCandidates) return false;
-    if (appliedIndex !== this.appliedIndex || databases !== this.databases) return false;
-    return this.nextExpiryMs === 0 || nowMs < this.nextExpiryMs;
+    return appliedIndex === this.appliedIndex && databases === this.databases;
   }
 }

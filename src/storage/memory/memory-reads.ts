@@ -4,6 +4,7 @@ import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { u32String } from "../keys";
 import { checkRange, checkRowKey } from "../row-limits";
+import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
 import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../types";
 import type {
   CountRequest,
@@ -20,7 +21,8 @@ import type {
 import type { MemoryDriver } from "./memory-driver";
 import type { RowImage } from "./ordered-map";
 import { PendingLoads } from "./pending-loads";
-import { GROUP_PREFIX_BYTES, countLiveHeaders, sampleHeaders, scanRows, searchGarbage } from "./row-reads";
+import { GROUP_PREFIX_BYTES, sampleHeaders, scanRows, searchGarbage } from "./row-reads";
+import { countShownRows, expiringRows, talliesOf } from "./row-tallies";
 
 class PinnedImage implements Snapshot {
   isReleased = false;
@@ -116,8 +118,17 @@ export abstract class MemoryReads {
     this.load(request.snapshot, (image) => scanRows(image, u32String(group), request), done);
   }
 
-  countHeaders(group: number, request: CountRequest, done: (count: number) => void): () => void {
-    return this.load(request.snapshot, (image) => countLiveHeaders(image, u32String(group), request), done);
+  readTallies(group: number, space: number): Tally[] {
+    this.checkUsable();
+    return talliesOf(this.image, u32String(group), space);
+  }
+
+  findExpiring(group: number, request: ExpiringRequest, done: (page: ExpiringPage) => void): void {
+    this.load(undefined, (image) => expiringRows(image, u32String(group), request), done);
+  }
+
+  countRows(group: number, request: CountRequest, done: (count: RowCount) => void): () => void {
+    return this.load(request.snapshot, (image) => countShownRows(image, u32String(group), request), done);
   }
 
   sampleSlots(group: number, request: SlotSampleRequest, done: (samples: SlotSample[]) => void): void {

@@ -1,9 +1,9 @@
-// Reads from an image of the rows: pages of a scan, counts and samples of headers, and the search for garbage. The
+// Reads from an image of the rows: pages of a scan, samples of headers, and the search for garbage. The
 // addon returns exactly the same answers.
 //
 // The search for garbage visits the spaces of a group in this order: tombstones (0x40), headers (0x10), elements
 // (0x11). `next` is the first key that was not examined. To save time, the search examines only the first element of
-// each incarnation. In a deleted database, it examines only the first row of each space.
+// each incarnation. Of the headers of a database, and of the elements of a deleted one, it examines only the first.
 import { assert, prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import {
@@ -20,18 +20,10 @@ import {
   slotPrefix,
 } from "../keys";
 import { checkRange } from "../row-limits";
-import type {
-  CountRequest,
-  Garbage,
-  GarbageRequest,
-  ScanPage,
-  ScanRequest,
-  SlotSample,
-  SlotSampleRequest,
-} from "../types";
+import type { Garbage, GarbageRequest, ScanPage, ScanRequest, SlotSample, SlotSampleRequest } from "../types";
 import { decodeValueHeader, versionBytes } from "../value-header";
 import type { RowImage } from "./ordered-map";
-import { firstExpiryOf, owningVersion } from "../field-times";
+import { owningVersion } from "../field-times";
 
 /** Length of the group (u32) that precedes each logical key. */
 export const GROUP_PREFIX_BYTES = 4;
@@ -60,17 +52,6 @@ export function scanRows(image: RowImage, prefix: ByteString, request: ScanReque
   return { keys, values, done };
 }
 
-export function countLiveHeaders(image: RowImage, prefix: ByteString, request: CountRequest): number {
-  checkRange(request.lower, request.upper);
-  let count = 0;
-  image.walk(prefix + request.lower, prefix + request.upper, false, (_, value) => {
-    const { expiryMs } = decodeValueHeader(value);
-    if (expiryMs === 0 || expiryMs > request.nowMs) count++;
-    return true;
-  });
-  return count;
-}
-
 export function sampleHeaders(
   image: RowImage,
   prefix: ByteString,
@@ -96,10 +77,8 @@ const spacesOfAPass: readonly number[] = [Space.tombstone, Space.header, Space.e
 
 /** Collects one answer to `findGarbage`. */
 class GarbageSearch {
-  readonly expired: ByteString[] = [];
   readonly orphans: ByteString[] = [];
   readonly databases: number[] = [];
-  nextExpiryMs = 0;
 
   constructor(
     private readonly image: RowImage,
@@ -129,28 +108,21 @@ class GarbageSearch {
         break;
       }
       rowsExamined++;
-      position = this.examine(space, key, row.value);
+      position = this.examine(space, key);
     }
-    const { expired, orphans, databases, nextExpiryMs } = this;
-    return { expired, orphans, databases, nextExpiryMs, next, rowsExamined };
+    const { orphans, databases } = this;
+    return { orphans, databases, next, rowsExamined };
   }
 
   /** Records the garbage that this row shows, and returns the key at which the search continues. */
-  private examine(space: number, key: ByteString, value: ByteString): ByteString {
+  private examine(space: number, key: ByteString): ByteString {
     if (space === Space.tombstone) {
       this.examineTombstone(key);
       return key + "\0";
     }
     if (key.length < HEADER_KEY_PREFIX_BYTES) return key + "\0";
     const db = databaseOfKey(key);
-    if (this.isDatabaseGone(db)) return databaseRange(space, db).upper;
-    if (space === Space.header) {
-      const expiryMs = firstExpiryOf(decodeValueHeader(value));
-      if (expiryMs !== 0 && expiryMs <= this.request.nowMs) this.expired.push(key);
-      else if (expiryMs !== 0 && (this.nextExpiryMs === 0 || expiryMs < this.nextExpiryMs))
-        this.nextExpiryMs = expiryMs;
-      return key + "\0";
-    }
+    if (this.isDatabaseGone(db) || space === Space.header) return databaseRange(space, db).upper;
     if (!parseElementKey(key)) return key + "\0";
     const userKeyBytes = getU32String(key, HEADER_KEY_PREFIX_BYTES);
     const elements = key.slice(0, ELEMENT_KEY_PREFIX_BYTES + userKeyBytes + VERSION_BYTES);
@@ -170,11 +142,6 @@ class GarbageSearch {
       if (parseElementKey(elements)?.subKey === "" && this.isOrphan(elements)) this.orphans.push(elements);
     } else if (kind === TombstoneKind.database && rest.length >= 4) {
       this.isDatabaseGone(databaseOfKey("\0" + rest));
-    } else if (kind === TombstoneKind.key) {
-      const header = String.fromCharCode(Space.header) + rest;
-      const value = this.image.get(this.prefix + header);
-      const expiryMs = value === undefined ? 0 : decodeValueHeader(value).expiryMs;
-      if (expiryMs !== 0 && expiryMs <= this.request.nowMs) this.expired.push(header);
     }
   }
 

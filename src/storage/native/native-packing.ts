@@ -1,9 +1,11 @@
 // Encodes and decodes the buffers that are exchanged with the addon: keys on the way in; pages, log entries and
 // garbage on the way out.
 //
-// All integers are little-endian u32. The layouts are private to this folder and native/src/addon. Results are copied
+// Numbers are little-endian: u32, or doubles in tallies. The layouts are private to this folder and native/src/addon. Results are copied
 // out of the packed bytes, except entry payloads, which are views of a Buffer of their own.
+import { bytesOf, getU64 } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import type { ExpiringPage, RowCount, Tally } from "../tallies";
 import type { Garbage, ScanPage, SlotSample, StoredEntry } from "../types";
 
 /** Special lengths, for values that do not exist or are not in memory. */
@@ -87,15 +89,13 @@ export function unpackSlotSamples(packed: Buffer): SlotSample[] {
 export function unpackGarbage(packed: Buffer): Garbage {
   let word = 0;
   const nextWord = (): number => packed.readUInt32LE(4 * word++);
-  const expiredCount = nextWord();
   const orphanCount = nextWord();
   const databaseCount = nextWord();
   const rowsExamined = nextWord();
-  const nextExpiryMs = nextWord() + nextWord() * 2 ** 32;
   const hasNext = nextWord() === 1;
   const databases: number[] = [];
   for (let database = 0; database < databaseCount; database++) databases.push(nextWord());
-  const keyCount = expiredCount + orphanCount + (hasNext ? 1 : 0);
+  const keyCount = orphanCount + (hasNext ? 1 : 0);
   let at = 4 * (word + keyCount);
   const keys: ByteString[] = [];
   for (let key = 0; key < keyCount; key++) {
@@ -103,12 +103,29 @@ export function unpackGarbage(packed: Buffer): Garbage {
     keys.push(packed.toString("latin1", at, end));
     at = end;
   }
+  return { orphans: keys.slice(0, orphanCount), databases, next: keys[orphanCount], rowsExamined };
+}
+
+export function unpackCount(packed: Buffer, at = 0): RowCount {
   return {
-    expired: keys.slice(0, expiredCount),
-    orphans: keys.slice(expiredCount, expiredCount + orphanCount),
-    databases,
-    nextExpiryMs,
-    next: keys[expiredCount + orphanCount],
-    rowsExamined,
+    rows: packed.readDoubleLE(at),
+    expiring: packed.readDoubleLE(at + 8),
+    bytes: packed.readDoubleLE(at + 16),
   };
+}
+
+export function unpackTallies(packed: Buffer): Tally[] {
+  const tallies: Tally[] = [];
+  for (let at = 0; at < packed.length; at += 48) {
+    const { rows, expiring, bytes } = unpackCount(packed, at);
+    const firstMs = { keys: packed.readDoubleLE(at + 32), fields: packed.readDoubleLE(at + 40) };
+    tallies.push({ id: packed.readDoubleLE(at + 24), rows, expiring, bytes, firstMs });
+  }
+  return tallies;
+}
+
+/** The values of the page are big-endian times. */
+export function unpackExpiring(packed: Buffer): ExpiringPage {
+  const { keys, values, done } = unpackPage(packed);
+  return { rows: keys.map((key, at) => ({ ms: getU64(bytesOf(values[at]!), 0), key })), done };
 }

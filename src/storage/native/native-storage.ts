@@ -28,15 +28,20 @@ import type { NativeStorageOptions } from "./native-engine";
 import {
   ABSENT,
   packKeys,
+  unpackCount,
   unpackEntries,
+  unpackExpiring,
   unpackGarbage,
   unpackPage,
   unpackSlotSamples,
+  unpackTallies,
   unpackValues,
 } from "./native-packing";
 import { NativeSnapshots } from "./native-snapshots";
 import { PinnedSnapshot } from "./pinned-snapshot";
 import { MAX_ROW_KEY_BYTES, checkRange, checkRowKey } from "../row-limits";
+import { EXPIRY_KINDS } from "../tallies";
+import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
 import { notInMemory } from "../types";
 import type {
   AppliedRecord,
@@ -262,12 +267,25 @@ export class NativeStorage implements Storage {
     if (load !== undefined) this.engine.loadScan(load, ...this.scanArguments(group, request));
   }
 
-  countHeaders(group: number, request: CountRequest, done: (count: number) => void): () => void {
-    const load = this.addLoad((packed) => done(packed.readDoubleLE(0)));
+  readTallies(group: number, space: number): Tally[] {
+    this.checkUsable();
+    return unpackTallies(this.engine.readTallies(group, space));
+  }
+
+  findExpiring(group: number, request: ExpiringRequest, done: (page: ExpiringPage) => void): void {
+    const load = this.addLoad((packed) => done(unpackExpiring(packed)));
+    if (load === undefined) return;
+    const { database, after = { ms: 0, key: "" }, untilMs, maxRows } = request;
+    const kind = EXPIRY_KINDS.indexOf(request.kind);
+    this.scratch.write(after.key, 0, "latin1");
+    this.engine.findExpiring(load, group, database, kind, after.ms, after.key.length, untilMs, maxRows);
+  }
+
+  countRows(group: number, request: CountRequest, done: (count: RowCount) => void): () => void {
+    const load = this.addLoad((packed) => done(unpackCount(packed)));
     if (load === undefined) return () => undefined;
-    const { lower, upper, nowMs, snapshot } = request;
-    this.writeBounds(lower, upper);
-    this.engine.countHeaders(load, group, lower.length, upper.length, nowMs, snapshot?.id ?? 0);
+    const { space, id, hiddenSlots = [], nowMs, snapshot } = request;
+    this.engine.countRows(load, group, space, id, Uint32Array.from(hiddenSlots), nowMs, snapshot?.id ?? 0);
     return () => {
       if (this.loads.delete(load)) this.engine.cancelCount(load);
     };
@@ -283,12 +301,12 @@ export class NativeStorage implements Storage {
 
   findGarbage(group: number, request: GarbageRequest, done: (garbage: Garbage) => void): void {
     const load = this.addLoad((packed) => done(unpackGarbage(packed)));
-    const { from = "", maxRows, nowMs, databases } = request;
+    const { from = "", maxRows, databases } = request;
     if (load === undefined) return;
     assert(maxRows >= 1, "a search for garbage examines at least one row");
     assert(from.length <= SCRATCH_BYTES, "a search for garbage continues at a valid key");
     this.scratch.write(from, 0, "latin1");
-    this.engine.findGarbage(load, group, from.length, maxRows, nowMs, Uint32Array.from(databases));
+    this.engine.findGarbage(load, group, from.length, maxRows, Uint32Array.from(databases));
   }
 
   removeGroup(group: number, done: () => void): void {

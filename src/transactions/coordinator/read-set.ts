@@ -244,7 +244,7 @@ export class ReadSet implements RowStorage {
     return { id: 0, release: () => undefined };
   }
 
-  countHeaders(): () => void {
+  countRows(): () => void {
     assert(false, "a command over whole databases is not evaluated over a read set");
   }
 

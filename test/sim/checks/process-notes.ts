@@ -34,8 +34,9 @@ export function noteSweeps(
   const noteWrite = (database: number, userKey: string): void => {
     if (evaluator.session.hasWritten) note(database, userKey);
   };
-  const expire = sweeper["expire"].bind(sweeper);
-  sweeper["expire"] = (key) => {
+  const expirer = sweeper["expirer"];
+  const expire = expirer["expire"].bind(expirer);
+  expirer["expire"] = (key) => {
     const outcome = expire(key);
     if (outcome === true) noteWrite(databaseOfKey(key), userKeyOfHeader(key));
     return outcome;

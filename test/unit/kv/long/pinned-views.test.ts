@@ -76,7 +76,7 @@ describe("pinned views", () => {
     node.clock.wall += 10;
     const pinned = pin(node);
     let count = -1;
-    pinned.view!.countKeys(0, (keys) => (count = keys));
+    pinned.view!.count({ space: Space.header, id: pinned.view!.database(0) }, ({ rows }) => (count = rows));
     node.loadAll();
     expect(count).toBe(1);
     pinned.view!.release();
@@ -85,7 +85,7 @@ describe("pinned views", () => {
     const flushed = pin(node);
     node.settle();
     expect(flushed.view!.database(0)).toBe(16);
-    flushed.view!.countKeys(0, (keys) => (count = keys));
+    flushed.view!.count({ space: Space.header, id: flushed.view!.database(0) }, ({ rows }) => (count = rows));
     node.loadAll();
     expect(count).toBe(0);
     flushed.view!.release();

@@ -1,6 +1,6 @@
 // Tests when the sweeper rests. It skips passes that would find nothing, but new garbage must be reclaimed as if it
 // never rested: within a second plus the length of a pass.
-import type { Garbage } from "../../../../src/storage/index";
+import type { ExpiringPage } from "../../../../src/storage/index";
 import { PACKED_MAX_BYTES } from "../../../../src/storage/index";
 import { SweptNode } from "./swept-node";
 
@@ -31,7 +31,7 @@ test("a resting sweeper examines no rows for up to a minute and then makes a sin
   node.live(RESTS_AT_MOST_MS - 5000);
   expect(figures(node)).toEqual(before);
   node.live(5000 + SOON_MS);
-  expect(figures(node)).toEqual({ passes: before.passes + 1, rows: before.rows + 102 });
+  expect(figures(node)).toEqual({ passes: before.passes + 1, rows: before.rows + 2 });
   // The next rest ends in the same way.
   node.live(RESTS_AT_MOST_MS - 5000);
   expect(figures(node).passes).toBe(before.passes + 1);
@@ -41,33 +41,41 @@ test("a resting sweeper examines no rows for up to a minute and then makes a sin
 
 test("a pass that takes several steps also allows a rest", () => {
   const node = new SweptNode({ rowsPerSecond: 50 });
-  node.ask(...Array.from({ length: 60 }, (_, i) => `SET k${i} 1 PX 100000000`));
+  node.ask(...Array.from({ length: 60 }, (_, i) => `HSET k${i} a ${LONG}`));
   node.live(600);
   expect([node.sweeper.isResting, figures(node).passes]).toEqual([false, 0]);
   node.live(2400);
-  expect(figures(node)).toEqual({ passes: 1, rows: 60 });
+  expect(figures(node)).toEqual({ passes: 1, rows: 61 });
   node.live(RESTS_AT_MOST_MS - 10_000);
-  expect(figures(node)).toEqual({ passes: 1, rows: 60 });
+  expect(figures(node)).toEqual({ passes: 1, rows: 61 });
 });
 
-test("resting does not delay the removal of keys that expire", () => {
-  for (const rowsPerSecond of [10_000, 500]) {
-    const node = resting({ rowsPerSecond });
-    const expiries = [20_000, 5000, 35_000, 10_000];
-    node.ask(...expiries.map((ms, i) => `SET expiring${i} 1 PX ${ms}`));
-    const headers = node.spaces.headers;
-    let livedMs = 0;
-    for (const [gone, ms] of expiries.toSorted((a, b) => a - b).entries()) {
-      node.live(ms - livedMs - 1000);
-      expect(node.spaces.headers).toBe(headers - gone);
-      const { passes } = figures(node);
-      node.live(1000 + SOON_MS + (102 * 1000) / rowsPerSecond);
-      expect(node.spaces.headers).toBe(headers - gone - 1);
-      // One pass found the key, and another one found nothing more.
-      expect(figures(node).passes).toBeGreaterThan(passes);
-      livedMs = ms + SOON_MS + (102 * 1000) / rowsPerSecond;
-    }
-  }
+test("keys and fields go at their time, and other keys are not examined", () => {
+  const node = resting({ rowsPerSecond: 10 });
+  node.ask(...Array.from({ length: 500 }, (_, i) => `SET long${i} 1 EX 86400`));
+  node.ask(
+    "SET first 1 PX 2000",
+    "SET renewed 1 PX 2000",
+    "PEXPIRE renewed 4000",
+    "HPEXPIRE h 3000 FIELDS 1 b",
+  );
+  const before = node.spaces;
+  node.live(1900);
+  expect(node.spaces).toEqual(before);
+  node.live(200);
+  expect(node.spaces).toEqual({ ...before, headers: before.headers - 1 });
+  node.live(1000);
+  expect(node.spaces).toMatchObject({ headers: before.headers - 1, elements: 1 });
+  node.live(1000);
+  expect(node.spaces.headers).toBe(before.headers - 2);
+  expect(figures(node).rows).toBeLessThan(50);
+});
+
+test("the sweep rate does not limit expiry", () => {
+  const node = resting({ rowsPerSecond: 10 });
+  node.ask(...Array.from({ length: 2500 }, (_, i) => `SET short${i} 1 PX 1000`));
+  node.live(1400);
+  expect([node.spaces.headers, node.sweeper.statistics.expiredTotal]).toEqual([101, 2500]);
 });
 
 test("a key that gets its expiry during a rest is removed as soon as it expires", () => {
@@ -124,14 +132,14 @@ test("a flush ends the rest before it is applied", () => {
 
 test("a pass does not allow a rest if an entry was applied meanwhile, because it may have missed garbage", () => {
   const node = new SweptNode({ rowsPerSecond: 50 });
-  node.ask(...Array.from({ length: 60 }, (_, i) => `SET k${i} 1`));
+  node.ask(...Array.from({ length: 60 }, (_, i) => `HSET k${i} a ${LONG}`));
   node.live(800);
   expect(figures(node).passes).toBe(0);
-  node.ask(`PEXPIRE ${node.firstKey} 200`);
+  node.ask(`SET ${node.firstKey} blind`);
   node.live(600);
-  expect([figures(node).passes, node.spaces.headers]).toEqual([1, 60]);
+  expect([figures(node).passes, node.spaces.elements]).toEqual([1, 60]);
   node.live(SOON_MS + 1200);
-  expect(node.spaces.headers).toBe(59);
+  expect(node.spaces.elements).toBe(59);
 });
 
 describe("an expired key that the sweeper could not delete", () => {
@@ -141,19 +149,19 @@ describe("an expired key that the sweeper could not delete", () => {
     node.ask("SET gone 1 PX 1000");
     node.live(900);
     node.clock.wall += 100;
-    let garbage: Garbage | undefined;
+    let page: ExpiringPage | undefined;
     const { storage } = node;
-    const findGarbage = storage.findGarbage.bind(storage);
-    storage.findGarbage = (group, request, done): void => {
-      findGarbage(group, request, (answer) => {
-        garbage = answer;
+    const findExpiring = storage.findExpiring.bind(storage);
+    storage.findExpiring = (group, request, done): void => {
+      findExpiring(group, request, (answer) => {
+        page = answer;
         before(node);
         done(answer);
       });
     };
-    for (let tenth = 0; tenth < 20 && garbage === undefined; tenth++) node.live(100);
-    storage.findGarbage = findGarbage;
-    expect(garbage?.expired).toHaveLength(1);
+    for (let tenth = 0; tenth < 20 && page === undefined; tenth++) node.live(100);
+    storage.findExpiring = findExpiring;
+    expect(page?.rows).toHaveLength(1);
     expect(node.spaces.headers).toBe(102);
     return node;
   }

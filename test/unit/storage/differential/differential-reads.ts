@@ -5,6 +5,8 @@ import { deepStrictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import type { ByteString, SeededRandom } from "../../../../src/base/index";
 import type { MemoryStorage } from "../../../../src/storage/memory/index";
+import { EXPIRY_KINDS, Space } from "../../../../src/storage/index";
+import type { Expiring, ExpiringPage, RowCount } from "../../../../src/storage/index";
 import { notInMemory } from "../../../../src/storage/types";
 import type {
   Garbage,
@@ -16,6 +18,7 @@ import type {
   Storage,
 } from "../../../../src/storage/types";
 import {
+  DATABASES,
   GROUPS,
   LIVE_DATABASES,
   MARKER_GROUP,
@@ -105,9 +108,7 @@ export class PairReader {
       for (const database of LIVE_DATABASES) {
         await this.slots(group, { database, fromSlot: 0, toSlot: 16_384, maxRows: random.between(1, 5) });
       }
-      await this.load("headers", (storage, done: (count: number) => void) => {
-        storage.countHeaders(group, { lower: "\x10", upper: "\x11", nowMs: NOW_MS }, done);
-      });
+      await this.count(group, random);
     }
   }
 
@@ -204,15 +205,27 @@ export class PairReader {
   }
 
   private async count(group: number, random: SeededRandom): Promise<void> {
-    const [lower, upper] = random.chance(0.5)
-      ? (["\x10", "\x11"] as const)
-      : ["\x10\0\0\0\x01", "\x10\0\0\0\x05\x80"];
+    const hiddenSlots = random.pick([[], [], [0, 1, 5000, 5001, 15_000, 16_384], [1, 15_500]]);
     const nowMs = random.pick([0, NOW_MS, 2 ** 53 - 1]);
     const snapshot = random.chance(0.3) ? this.pinned[0] : undefined;
-    await this.load("countHeaders", (storage, done: (count: number) => void) => {
-      const pinned = snapshot && (storage === this.twin ? snapshot.twin : snapshot.native);
-      storage.countHeaders(group, { lower, upper, nowMs, ...(pinned ? { snapshot: pinned } : {}) }, done);
-    });
+    const id = random.pick(DATABASES);
+    for (const space of [Space.header, Space.element, Space.item, Space.globalIndex]) {
+      this.equal("tallies", this.native.readTallies(group, space), this.twin.readTallies(group, space));
+      await this.load("countRows", (storage, done: (count: RowCount) => void) => {
+        const pinned = snapshot && { snapshot: storage === this.twin ? snapshot.twin : snapshot.native };
+        storage.countRows(group, { space, id, hiddenSlots, nowMs, ...pinned }, done);
+      });
+    }
+    for (const kind of EXPIRY_KINDS) {
+      let after: Expiring | undefined;
+      do {
+        const request = { database: id, kind, untilMs: nowMs, after, maxRows: random.between(1, 5) };
+        const page = await this.load("findExpiring", (storage, done: (page: ExpiringPage) => void) => {
+          storage.findExpiring(group, request, done);
+        });
+        after = page.done ? undefined : page.rows.at(-1);
+      } while (after !== undefined);
+    }
   }
 
   private async slots(group: number, request: SlotSampleRequest): Promise<SlotSample[]> {
@@ -225,7 +238,7 @@ export class PairReader {
   private async garbage(group: number, maxRows: number, databases: readonly number[]): Promise<void> {
     let from: ByteString | undefined;
     do {
-      const request = { from, maxRows, nowMs: NOW_MS, databases };
+      const request = { from, maxRows, databases };
       const page = await this.load("findGarbage", (storage, done: (garbage: Garbage) => void) => {
         storage.findGarbage(group, request, done);
       });

@@ -13,9 +13,10 @@ import {
   elementPrefix,
   hashedSubKey,
   headerKey,
-  keyTombstoneKey,
   metaKey,
+  u16String,
 } from "../../../../src/storage/keys";
+import { packedHash } from "../../../../src/storage/field-times";
 import { LogBatch } from "../../../../src/storage/log-batch";
 import { encodeValueHeader, tombstoneValue, versionBytes } from "../../../../src/storage/value-header";
 import { payloadOf, put, remove, removeRange } from "../log-builder";
@@ -25,7 +26,7 @@ export const GROUPS: readonly number[] = [0, 1, 258, 0xffff_ffff];
 /** A group whose hard state shows which log batches survived a kill. Its vote is the number of the last batch. */
 export const MARKER_GROUP = 77;
 export const NOW_MS = 1_700_000_000_000;
-const DATABASES: readonly number[] = [0, 1, 5, 0xffff_ffff];
+export const DATABASES: readonly number[] = [0, 1, 5, 0xffff_ffff];
 export const LIVE_DATABASES: readonly number[] = [0, 5];
 const USER_KEYS: readonly ByteString[] = [
   "",
@@ -286,7 +287,10 @@ export function randomKey(random: SeededRandom): ByteString {
   const prefix = elementPrefix(db, userKey, randomVersion(random));
   if (draw < 13) return prefix + hashedSubKey(`f${random.below(6)}`);
   if (draw < 14) return collectionTombstoneKey(prefix);
-  if (draw < 15) return keyTombstoneKey(headerKey(db, userKey));
+  if (draw < 15) {
+    const { lower } = databaseRange(random.pick([Space.item, Space.globalIndex]), db);
+    return lower + u16String(random.below(4) * 5000) + u16String(random.below(4) * 5000);
+  }
   if (draw < 16) return databaseTombstoneKey(db);
   if (draw < 17) return metaKey(random.between(2, 4));
   const space = random.pick([0x20, 0x30, 0x3f]);
@@ -297,14 +301,16 @@ function randomValue(random: SeededRandom, key: ByteString): ByteString {
   const space = key.charCodeAt(0);
   if (space === Space.tombstone) return tombstoneValue(random.below(100), random.below(100));
   if (space !== Space.header) return String.fromCharCode(random.below(256)).repeat(randomLength(random));
+  const time = (): number => random.pick([0, 1, NOW_MS - 1, NOW_MS, NOW_MS + 1, 2 ** 53 - 1]);
   return encodeValueHeader({
     type: random.between(1, 6),
     encoding: random.below(3),
-    expiryMs: random.pick([0, 1, NOW_MS - 1, NOW_MS, NOW_MS + 1, 2 ** 53 - 1]),
+    expiryMs: time(),
     versionMs: random.between(1, 3),
     versionCounter: random.below(2),
     length: random.pick([0, 127, 128, 2 ** 40]),
     rest: "r".repeat(randomLength(random)),
+    ...(random.chance(0.2) && packedHash("", [time(), time()], time())),
   });
 }
 
@@ -321,6 +327,8 @@ export function randomRange(random: SeededRandom): [lower: ByteString, upper: By
     Space.header,
     Space.element,
     Space.element,
+    Space.item,
+    Space.globalIndex,
     0x20,
     0x3f,
     Space.tombstone,

@@ -7,11 +7,10 @@ import {
   databaseTombstoneKey,
   elementPrefix,
   headerKey,
-  keyTombstoneKey,
 } from "../../../../src/storage/keys";
 import { OrderedMap } from "../../../../src/storage/memory/ordered-map";
 import type { RowImage } from "../../../../src/storage/memory/ordered-map";
-import { countLiveHeaders, searchGarbage } from "../../../../src/storage/memory/row-reads";
+import { searchGarbage } from "../../../../src/storage/memory/row-reads";
 import type { Garbage, GarbageRequest } from "../../../../src/storage/types";
 import { encodeValueHeader, versionBytes } from "../../../../src/storage/value-header";
 
@@ -110,28 +109,24 @@ class Rows {
   }
 
   search(request: Partial<GarbageRequest> = {}): Garbage {
-    const whole = { from: undefined, maxRows: 1000, nowMs: NOW, databases: [0], ...request };
+    const whole = { from: undefined, maxRows: 1000, databases: [0], ...request };
     return searchGarbage(this.map.image(), PREFIX, whole);
   }
 
   /** Makes a whole pass in pages of `maxRows`. */
   pass(maxRows: number): Omit<Garbage, "next"> {
-    const expiries: number[] = [];
     const all = {
-      expired: [] as string[],
       orphans: [] as string[],
       databases: [] as number[],
       rowsExamined: 0,
     };
     for (let from: string | undefined; ;) {
       const page = this.search({ from, maxRows });
-      all.expired.push(...page.expired);
       all.orphans.push(...page.orphans);
       for (const db of page.databases) if (!all.databases.includes(db)) all.databases.push(db);
       expect(page.rowsExamined).toBeLessThanOrEqual(maxRows);
       all.rowsExamined += page.rowsExamined;
-      if (page.nextExpiryMs !== 0) expiries.push(page.nextExpiryMs);
-      if (page.next === undefined) return { ...all, nextExpiryMs: expiries.sort((a, b) => a - b)[0] ?? 0 };
+      if (page.next === undefined) return all;
       from = page.next;
     }
   }
@@ -146,45 +141,18 @@ describe("garbage", () => {
     const rows = new Rows();
     rows.map.put("\0\0\0\x02" + elements(0, "other", 1), "v");
     expect(rows.search()).toEqual({
-      expired: [],
       orphans: [],
       databases: [],
-      nextExpiryMs: 0,
       next: undefined,
       rowsExamined: 0,
     });
-  });
-
-  test("a header counts as expired from its expiry time on", () => {
-    const rows = new Rows()
-      .header(0, "never", 1)
-      .header(0, "past", 1, NOW - 1)
-      .header(0, "now", 1, NOW);
-    rows.header(0, "later", 1, NOW + 1).header(0, "much later", 1, 2 ** 53 - 1);
-    const expected = [headerKey(0, "past"), headerKey(0, "now")].sort();
-    expect(rows.search()).toMatchObject({ expired: expected, orphans: [], rowsExamined: 5 });
-  });
-
-  test("the search returns the next expiry among the headers it examined, without those of removed databases", () => {
-    const rows = new Rows().header(0, "past", 1, NOW).header(0, "never", 1);
-    expect(rows.search().nextExpiryMs).toBe(0);
-    rows.header(0, "far", 1, 2 ** 53 - 1).header(7, "gone", 1, NOW + 1);
-    rows.put(keyTombstoneKey(headerKey(0, "far")));
-    expect(rows.search().nextExpiryMs).toBe(2 ** 53 - 1);
-    rows
-      .header(0, "near", 1, NOW + 2 ** 32)
-      .header(0, "nearer", 1, NOW + 2)
-      .header(0, "next", 1, NOW + 3);
-    expect(rows.search().nextExpiryMs).toBe(NOW + 2);
-    expect(rows.search({ maxRows: 1 }).nextExpiryMs).toBe(0);
-    expect(rows.search({ nowMs: NOW + 2 }).nextExpiryMs).toBe(NOW + 3);
   });
 
   test("elements whose header is missing or has another version are orphans, and each prefix counts as one row", () => {
     const rows = new Rows().header(0, "live", 7).elements(0, "live", 7, 50).elements(0, "live", 6, 50);
     rows.elements(0, "gone", 3, 50);
     const expected = [elements(0, "live", 6), elements(0, "gone", 3)].sort();
-    expect(rows.search()).toMatchObject({ orphans: expected, expired: [], rowsExamined: 4 });
+    expect(rows.search()).toMatchObject({ orphans: expected, rowsExamined: 4 });
   });
 
   test("a database that no longer exists is named once, whatever it holds", () => {
@@ -194,10 +162,8 @@ describe("garbage", () => {
       .put(databaseTombstoneKey(9), "\x01")
       .put(databaseTombstoneKey(0), "\x01");
     expect(rows.search()).toEqual({
-      expired: [],
       orphans: [],
       databases: [9, 3, 0xffff_ffff],
-      nextExpiryMs: 0,
       next: undefined,
       rowsExamined: 6,
     });
@@ -209,11 +175,9 @@ describe("garbage", () => {
       .put(collectionTombstoneKey(elements(0, "live", 6)))
       .put(collectionTombstoneKey(elements(0, "live", 7)));
     rows.put(collectionTombstoneKey(elements(0, "empty", 1)));
-    rows.put(keyTombstoneKey(headerKey(0, "old"))).put(keyTombstoneKey(headerKey(0, "live")));
-    const { orphans, expired } = rows.search({ maxRows: 5 });
+    const { orphans } = rows.search({ maxRows: 3 });
     expect(orphans.toSorted()).toEqual([elements(0, "live", 6), elements(0, "empty", 1)].sort());
-    expect(expired).toEqual([headerKey(0, "old")]);
-    expect(rows.search({ maxRows: 5 }).next!.charCodeAt(0)).toBe(Space.header);
+    expect(rows.search({ maxRows: 3 }).next!.charCodeAt(0)).toBe(Space.header);
   });
 
   test("pages of any size add up to the same result as a single pass", () => {
@@ -230,22 +194,7 @@ describe("garbage", () => {
     }
     const whole = rows.pass(100_000);
     expect(whole.orphans.length).toBeGreaterThan(10);
-    expect(whole.expired.length).toBeGreaterThan(3);
     expect(whole.databases.toSorted()).toEqual([1, 2]);
-    expect(whole.nextExpiryMs).toBe(NOW + 1);
     for (const maxRows of [1, 2, 7, 50]) expect(rows.pass(maxRows)).toEqual(whole);
   });
-});
-
-test("only live headers are counted", () => {
-  const rows = new Rows()
-    .header(0, "a", 1)
-    .header(0, "b", 1, NOW)
-    .header(0, "c", 1, NOW + 1)
-    .header(1, "d", 1);
-  const count = (lower: string, upper: string): number => {
-    return countLiveHeaders(rows.map.image(), PREFIX, { lower, upper, nowMs: NOW });
-  };
-  expect(count("\x10", "\x11")).toBe(3);
-  expect(count("\x10\0\0\0\x01", "\x10\0\0\0\x02")).toBe(1);
 });

@@ -1,5 +1,6 @@
 // Tests the in-memory twin alone: its steps and reports, crashes, fragments, refusals, loads and snapshots. The
 // differential test compares its answers with RocksDB.
+import { elementPrefix, headerKey, versionBytes } from "../../../../src/storage/index";
 import { SeededRandom } from "../../../../src/base/index";
 import { metaKey } from "../../../../src/storage/keys";
 import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
@@ -267,19 +268,16 @@ describe("reads", () => {
     expect(() => node.storage.scan(GROUP, { ...request, snapshot }, "memory")).toThrow("after its release");
   });
 
-  test("headers are counted by a load, and a header that cannot be decoded ends the node", () => {
+  test("a header that a load cannot decode ends the node", () => {
     const node = filled();
+    node.write(put(headerKey(0, "k"), "damaged"), put(elementPrefix(0, "k", versionBytes(1, 0)), ""));
+    node.apply();
     const answers: unknown[] = [];
-    const range = { lower: "\x11", upper: "\x12", nowMs: 1 };
-    node.storage.countHeaders(GROUP, range, (count) => answers.push(count));
-    const request = { from: undefined, maxRows: 10, nowMs: 1, databases: [0] };
-    node.storage.runAll();
-    expect(answers).toEqual([0]);
-    node.storage.countHeaders(GROUP, { ...range, lower: "\x10" }, (count) => answers.push(count));
+    const request = { from: undefined, maxRows: 100, databases: [0] };
     node.storage.findGarbage(GROUP, request, (garbage) => answers.push(garbage));
     node.storage.runAll();
     expect(node.takeEvents().join()).toContain("failed A stored row cannot be decoded");
-    expect(answers).toHaveLength(1);
+    expect(answers).toEqual([]);
   });
 
   test("a load is not answered after a crash or a close", async () => {
@@ -319,9 +317,9 @@ describe("the end of a storage", () => {
     const answered = jest.fn();
     node.storage.loadMany(GROUP, ["\x10a"], answered);
     // The returned functions cancel a count. That must be harmless now, but a count that nobody cancels gets no answer, too.
-    const range = { lower: "\x10", upper: "\x11", nowMs: 0 };
-    node.storage.countHeaders(GROUP, range, answered);
-    node.storage.countHeaders(GROUP, range, answered)();
+    const range = { space: 0x10, id: 0, nowMs: 0 };
+    node.storage.countRows(GROUP, range, answered);
+    node.storage.countRows(GROUP, range, answered)();
     node.storage.runAll();
     expect(node.storage.statistics()["logQueueBatches"]).toBe(0);
     await node.storage.close();
@@ -333,7 +331,7 @@ describe("the end of a storage", () => {
 test("a cancelled count gets no answer", () => {
   const node = new MemoryNode(new MemoryDisk());
   const answered = jest.fn();
-  node.storage.countHeaders(GROUP, { lower: "\x10", upper: "\x11", nowMs: 0 }, answered)();
+  node.storage.countRows(GROUP, { space: 0x10, id: 0, nowMs: 0 }, answered)();
   node.storage.runAll();
   expect(answered).not.toHaveBeenCalled();
 });

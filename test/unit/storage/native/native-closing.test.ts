@@ -8,7 +8,9 @@ let directory: TemporaryDirectory;
 let node: NativeNode;
 
 const KEY = "\u0010k";
-const RANGE = { lower: "\u0010", upper: "\u0011", nowMs: 1 };
+const RANGE = { lower: "\u0010", upper: "\u0011" };
+/** With so many slots hidden, the count reads all rows of `writeHeaders`. */
+const COUNT = { space: 0x10, id: 0x30303030, hiddenSlots: [0, 0x3000], nowMs: 1 };
 
 function open(testFaults?: TestFaults): NativeNode {
   const options = { directory: directory.path, nodeId: 1, addonPath: TEST_ADDON };
@@ -120,9 +122,9 @@ test("a failed read ends the storage: loads get no answer, statistics still work
   await expect(node.until(() => false)).rejects.toMatchObject({ code: "STORAGE_FAILED" });
   node.storage.loadMany(GROUP, [`${KEY}8`], answered);
   node.storage.loadScan(GROUP, { ...RANGE, maxRows: 1, maxBytes: 1 }, answered);
-  node.storage.countHeaders(GROUP, RANGE, answered);
-  node.storage.countHeaders(GROUP, RANGE, answered)();
-  node.storage.findGarbage(GROUP, { from: undefined, maxRows: 1, nowMs: 1, databases: [0] }, answered);
+  node.storage.countRows(GROUP, COUNT, answered);
+  node.storage.countRows(GROUP, COUNT, answered)();
+  node.storage.findGarbage(GROUP, { from: undefined, maxRows: 1, databases: [0] }, answered);
   expect(node.storage.statistics()["logSyncsTotal"]).toBe(0);
   expect(() => node.storage.get(GROUP, KEY, "memory")).toThrow(/has failed/);
   await node.storage.close();
@@ -139,9 +141,9 @@ test("counts read one moment, can be cancelled, and do not hold up a load", asyn
     { length: 4 },
     (_, at) =>
       new Promise<number>((resolve) => {
-        const callOff = node.storage.countHeaders(GROUP, { ...RANGE, snapshot }, (count) => {
+        const callOff = node.storage.countRows(GROUP, { ...COUNT, snapshot }, (count) => {
           answers.push(`count ${at}`);
-          resolve(count);
+          resolve(count.rows);
         });
         if (at === 1) {
           callOff();
@@ -159,7 +161,7 @@ test("counts read one moment, can be cancelled, and do not hold up a load", asyn
   expect(await Promise.all(counting)).toEqual([150_000, -1, 150_000, 150_000]);
   expect(answers[0]).toBe("load");
   snapshot.release();
-  const callOff = node.storage.countHeaders(GROUP, RANGE, () => answers.push("called off"));
+  const callOff = node.storage.countRows(GROUP, COUNT, () => answers.push("called off"));
   await node.storage.close();
   callOff();
   expect(answers).not.toContain("called off");

@@ -1,4 +1,4 @@
-// Tests the native storage's searches over whole groups: garbage, counts of headers, and samples of slots.
+// Tests the native storage's searches over whole groups: garbage, and samples of slots.
 import type { ByteString } from "../../../../src/base/index";
 import {
   Space,
@@ -11,7 +11,6 @@ import {
   getU32String,
   hashedSubKey,
   headerKey,
-  keyTombstoneKey,
   tombstoneValue,
   versionBytes,
 } from "../../../../src/storage/index";
@@ -57,42 +56,35 @@ const element = (db: number, key: string, versionMs: number, field: string): Tes
   put(prefixOf(db, key, versionMs) + hashedSubKey(field), "value");
 
 function find(from: ByteString | undefined, maxRows: number, databases: readonly number[]): Promise<Garbage> {
-  return new Promise((resolve) =>
-    node.storage.findGarbage(GROUP, { from, maxRows, nowMs: NOW, databases }, resolve),
-  );
+  return new Promise((resolve) => node.storage.findGarbage(GROUP, { from, maxRows, databases }, resolve));
 }
 
 /** Makes a whole pass in pages of `maxRows`. */
 async function pass(maxRows: number, databases: readonly number[]): Promise<Garbage> {
-  const all = { expired: [] as ByteString[], orphans: [] as ByteString[], databases: [] as number[] };
-  const expiries: number[] = [];
+  const all = { orphans: [] as ByteString[], databases: [] as number[] };
   let rowsExamined = 0;
   let next: ByteString | undefined;
   do {
     const part = await find(next, maxRows, databases);
     expect(part.rowsExamined).toBeLessThanOrEqual(maxRows);
-    all.expired.push(...part.expired);
     all.orphans.push(...part.orphans);
     all.databases.push(...part.databases.filter((id) => !all.databases.includes(id)));
     rowsExamined += part.rowsExamined;
-    if (part.nextExpiryMs !== 0) expiries.push(part.nextExpiryMs);
     next = part.next;
   } while (next !== undefined);
-  return { ...all, nextExpiryMs: expiries.sort((a, b) => a - b)[0] ?? 0, next, rowsExamined };
+  return { ...all, next, rowsExamined };
 }
 
 test("a group without rows has no garbage", async () => {
   expect(await find(undefined, 10, [0])).toEqual({
-    expired: [],
     orphans: [],
     databases: [],
-    nextExpiryMs: 0,
     next: undefined,
     rowsExamined: 0,
   });
 });
 
-test("expired headers, orphaned elements and removed databases are found with pages of any size", async () => {
+test("orphaned elements and removed databases are found with pages of any size", async () => {
   const rows: TestOperation[] = [
     header(0, "live", 5),
     header(0, "late", 6, NOW + 1),
@@ -106,12 +98,10 @@ test("expired headers, orphaned elements and removed databases are found with pa
   await node.write(...rows);
   for (const maxRows of [1, 2, 3, 100]) {
     const found = await pass(maxRows, [0, 1]);
-    expect(found.expired).toEqual([headerKey(0, "expired")]);
     expect([...found.orphans].sort()).toEqual([prefixOf(0, "gone", 3), prefixOf(0, "live", 4)].sort());
     expect(found.databases).toEqual([9]);
-    expect(found.nextExpiryMs).toBe(NOW + 1);
-    // Rows examined: three headers and one row of database 9, then three element prefixes and one row of database 9.
-    expect(found.rowsExamined).toBe(8);
+    // Rows examined: one header of each database, then three element prefixes and one row of database 9.
+    expect(found.rowsExamined).toBe(6);
   }
 });
 
@@ -144,19 +134,6 @@ test("orphans are found among many headers, even if elements and headers are sor
     expect([...(await pass(maxRows, [0])).orphans].sort()).toEqual([...orphans].sort());
 });
 
-test("the search returns the next expiry among the headers it examined, without those of removed databases", async () => {
-  await node.write(header(0, "past", 1, NOW), header(0, "never", 2), header(7, "gone", 3, NOW + 1));
-  expect((await find(undefined, 100, [0])).nextExpiryMs).toBe(0);
-  const far = header(0, "far", 4, 2 ** 53 - 1);
-  await node.write(far, put(keyTombstoneKey(headerKey(0, "far")), tombstoneValue(1, 0)));
-  expect((await find(undefined, 100, [0])).nextExpiryMs).toBe(2 ** 53 - 1);
-  await node.write(header(0, "near", 5, NOW + 2 ** 32 + 1));
-  expect((await find(undefined, 100, [0])).nextExpiryMs).toBe(NOW + 2 ** 32 + 1);
-  await node.write(header(0, "next", 6, NOW + 2), header(0, "behind", 7, NOW + 3));
-  expect((await find(undefined, 100, [0])).nextExpiryMs).toBe(NOW + 2);
-  expect((await find(undefined, 1, [0])).nextExpiryMs).toBe(0);
-});
-
 test("tombstones are examined first and lead to garbage", async () => {
   await node.write(
     header(0, "expired", 7, NOW),
@@ -165,26 +142,11 @@ test("tombstones are examined first and lead to garbage", async () => {
     put(collectionTombstoneKey(prefixOf(0, "live", 4)), tombstoneValue(1, 0)),
     put(collectionTombstoneKey(prefixOf(0, "live", 5)), tombstoneValue(1, 0)),
     put(databaseTombstoneKey(33), tombstoneValue(1, 0)),
-    put(keyTombstoneKey(headerKey(0, "expired")), tombstoneValue(1, 0)),
-    put(keyTombstoneKey(headerKey(0, "live")), tombstoneValue(1, 0)),
   );
-  const first = await find(undefined, 5, [0]);
+  const first = await find(undefined, 3, [0]);
   expect(first.orphans).toEqual([prefixOf(0, "live", 4)]);
   expect(first.databases).toEqual([33]);
-  expect(first.expired).toEqual([headerKey(0, "expired")]);
   expect(first.next?.charCodeAt(0)).toBe(Space.header);
-});
-
-test("only headers that have not expired are counted", async () => {
-  const rows = Array.from({ length: 300 }, (_, at) => header(0, `k${at}`, at + 1, at % 3 === 0 ? NOW : 0));
-  await node.write(...rows, header(1, "other", 1));
-  const count = (lower: ByteString, upper: ByteString, nowMs: number): Promise<number> =>
-    new Promise((resolve) => node.storage.countHeaders(GROUP, { lower, upper, nowMs }, resolve));
-  const first = headerKey(0, "").slice(0, 5);
-  const second = headerKey(1, "").slice(0, 5);
-  expect(await count(first, second, NOW)).toBe(200);
-  expect(await count(first, second, NOW - 1)).toBe(300);
-  expect(await count(first, "\u0011", NOW)).toBe(201);
 });
 
 test("the first headers of every slot are sampled, over any number of slots", async () => {

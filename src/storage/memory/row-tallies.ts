@@ -1,0 +1,94 @@
+// The twin's tallies and expiry index. It keeps none, and reads the rows for each answer. So it shares no mistake with the addon,
+// which the tests compare with it.
+import { BasaltError, prefixEnd } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { earlierOf, firstExpiryOf } from "../field-times";
+import { Space, getU32String, u32String } from "../keys";
+import { slotOfRow } from "../plain-rows";
+import { EXPIRING_PAGE_BYTES } from "../tallies";
+import type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
+import type { CountRequest } from "../types";
+import { decodeValueHeader } from "../value-header";
+import type { RowImage } from "./ordered-map";
+
+/** Of space ‖ id, and of an item's format ‖ size. */
+const HEAD_BYTES = 5;
+const SLOT_BYTES = 2;
+const NEVER = { keys: 0, fields: 0 } as const;
+
+interface RowFacts {
+  readonly key: ByteString;
+  readonly bytes: number;
+  readonly ms: Tally["firstMs"];
+}
+
+function timesOf(value: ByteString): RowFacts["ms"] {
+  try {
+    const header = decodeValueHeader(value);
+    const firstMs = firstExpiryOf(header);
+    return { keys: header.expiryMs, fields: firstMs === header.expiryMs ? 0 : firstMs };
+  } catch (error) {
+    // As in the addon, a damaged header is left to its readers.
+    if (error instanceof BasaltError && error.code === "CORRUPT_ROW") return NEVER;
+    throw error;
+  }
+}
+
+function factsOf(image: RowImage, group: ByteString, space: number, id?: number): RowFacts[] {
+  const lower = group + String.fromCharCode(space) + (id === undefined ? "" : u32String(id));
+  const facts: RowFacts[] = [];
+  image.walk(lower, prefixEnd(lower)!, false, (row, value) => {
+    const key = row.slice(group.length);
+    const itemBytes = value.length < HEAD_BYTES ? 0 : getU32String(value, 1);
+    const bytes = space < Space.item ? key.length + value.length : itemBytes;
+    if (key.length >= HEAD_BYTES)
+      facts.push({ key, bytes, ms: space === Space.header ? timesOf(value) : NEVER });
+    return true;
+  });
+  return facts;
+}
+
+function countOf(facts: readonly RowFacts[], nowMs: number): RowCount {
+  const count = { rows: 0, expiring: 0, bytes: 0 };
+  for (const { ms, bytes } of facts) {
+    if (ms.keys === 0 || ms.keys > nowMs) count.rows++;
+    if (ms.keys > nowMs) count.expiring++;
+    count.bytes += bytes;
+  }
+  return count;
+}
+
+export function talliesOf(image: RowImage, group: ByteString, space: number): Tally[] {
+  const byId = new Map<number, RowFacts[]>();
+  for (const row of factsOf(image, group, space)) {
+    const id = getU32String(row.key, 1);
+    if (!byId.has(id)) byId.set(id, []);
+    byId.get(id)!.push(row);
+  }
+  return [...byId].map(([id, facts]) => {
+    const keys = facts.reduce((first, { ms }) => earlierOf(first, ms.keys), 0);
+    const fields = facts.reduce((first, { ms }) => earlierOf(first, ms.fields), 0);
+    return { ...countOf(facts, 0), id, firstMs: { keys, fields } };
+  });
+}
+
+export function countShownRows(image: RowImage, group: ByteString, request: CountRequest): RowCount {
+  const { space, id, hiddenSlots = [], nowMs } = request;
+  const isShown = ({ key }: RowFacts): boolean => {
+    const slot = key.length < HEAD_BYTES + SLOT_BYTES ? -1 : slotOfRow(key)!;
+    return hiddenSlots.findIndex((border) => border > slot) % 2 !== 1;
+  };
+  return countOf(factsOf(image, group, space, id).filter(isShown), nowMs);
+}
+
+export function expiringRows(image: RowImage, group: ByteString, request: ExpiringRequest): ExpiringPage {
+  const { database, kind, untilMs, after = { ms: 1, key: "" }, maxRows } = request;
+  const all = factsOf(image, group, Space.header, database)
+    .map(({ key, ms }): Expiring => ({ ms: ms[kind], key }))
+    .filter(({ ms, key }) => ms <= untilMs && (ms > after.ms || (ms === after.ms && key > after.key)))
+    .sort((a, b) => a.ms - b.ms);
+  let count = 0;
+  for (let bytes = 0; count < Math.min(all.length, maxRows) && bytes < EXPIRING_PAGE_BYTES; count++)
+    bytes += all[count]!.key.length;
+  return { rows: all.slice(0, count), done: count === all.length };
+}
