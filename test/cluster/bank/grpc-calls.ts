@@ -8,6 +8,7 @@ import type { BankCalls, Ending, Mutation, ScanWanted } from "./bank";
 import type { Entry } from "./ledger";
 
 const TIMEOUT_MS = 3000;
+const RETURN_CHANCE = 0.1;
 /** A node may be killed or paused, a group may lack a leader, and a disk may be full. */
 const FAULTS = ["RESOURCE_EXHAUSTED", "UNAVAILABLE", "UNKNOWN", "DEADLINE_EXCEEDED", "CANCELLED"];
 const FUTURE = "The timestamp lies in the future.";
@@ -15,6 +16,8 @@ const FUTURE = "The timestamp lies in the future.";
 export class GrpcCalls implements BankCalls {
   /** By address. Each process has its own. */
   private readonly clients = new Map<string, KvClient>();
+  /** The last node that failed a call. It gets few calls, or hardly any transfer would pass while it is cut off. */
+  private silent: number | undefined;
 
   constructor(
     private readonly cluster: ProcessCluster,
@@ -76,11 +79,14 @@ export class GrpcCalls implements BankCalls {
     const { cluster, clients } = this;
     const nodes = cluster.running.filter((node) => cluster.endpoint(node) !== undefined);
     if (nodes.length === 0) return undefined;
-    const node = this.random.pick(nodes);
+    const others = nodes.filter((node) => node !== this.silent);
+    const node = this.random.pick(others.length === 0 || this.random.chance(RETURN_CHANCE) ? nodes : others);
     const [{ host }, port] = [cluster.endpoint(node)!, cluster.processOf(node).ports["kv"]!];
     const address = `${host}:${port}`;
     if (!clients.has(address)) clients.set(address, new KvClient(port, { host, timeoutMs: TIMEOUT_MS }));
     const answer = await clients.get(address)!.call(name, request);
+    if (FAULTS.includes(answer.status)) this.silent = node;
+    else if (node === this.silent) this.silent = undefined;
     if (answer.status === "OK" || answer.status === otherStatus) return answer;
     if (FAULTS.includes(answer.status) || answer.details === FUTURE) return undefined;
     throw new Error(`${name} answered ${answer.status}: ${answer.details}`);

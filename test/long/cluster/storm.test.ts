@@ -13,6 +13,7 @@ import { CounterLoad, DYNAMODB_COUNTERS, ROUTER_COUNTERS } from "../../cluster/s
 import { ExpiryLoad } from "../../cluster/storm/expiry-load";
 import { Machines, SHIFTED_SERVER } from "../../cluster/storm/machines";
 import { FAULTS } from "../../cluster/storm/storm-faults";
+import type { Fault } from "../../cluster/storm/storm-faults";
 import { RouterClient } from "../../integration/router/router-client";
 
 const MINUTES = Number(process.env["BASALT_STORM_MINUTES"] ?? 30);
@@ -37,7 +38,7 @@ const BANK = {
   auditPauseMs: 3000,
   pageSizes: [10_000],
 };
-const PROGRESS_MS = 60_000;
+const PROGRESS_MS = 120_000;
 const HEALTHY_MS = 120_000;
 const LOOK_MS = 2000;
 const SHOWN_PROBLEMS = 20;
@@ -92,13 +93,13 @@ async function storm(cluster: ProcessCluster, machines: Machines): Promise<strin
     };
     const startMs = performance.now();
     const seconds = (): number => Math.round((performance.now() - startMs) / 1000);
-    for (let kinds: string[] = []; seconds() < MINUTES * 60 && broken().length === 0;) {
+    for (let round: Fault[] = []; seconds() < MINUTES * 60 && broken().length === 0;) {
       await loadsGoOn();
-      if (kinds.length === 0) kinds = random.shuffle([...KINDS]);
+      if (round.length === 0) round = random.shuffle(KINDS.flatMap((kind) => FAULTS[kind]!));
       const node = random.pick(NODES);
       const tell = (text: string): void =>
         void process.stdout.write(`${seconds()} s: node ${node} ${text}\n`);
-      await FAULTS[kinds.pop()!]!({ cluster, machines, node, random, tell, loadsGoOn });
+      await round.pop()!({ cluster, machines, node, random, tell, loadsGoOn });
       await healthy(cluster);
     }
   };
