@@ -3,4 +3,4 @@ export { assembleNode } from "./assemble-node";
 export type { CreateLinks, Links, LinksOptions } from "./cluster/links";
 export type { DiskReading } from "./disk-space-monitor";
 export type { Node } from "./node";
-export type { NodeDisk, NodeNetwork, NodeOptions, NodeTuning } from "./node-options";
+export type { DamageState, NodeDisk, NodeNetwork, NodeOptions, NodeTuning } from "./node-options";

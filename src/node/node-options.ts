@@ -52,9 +52,11 @@ export interface NodeDisk {
   readonly readSpace?: () => Promise<DiskReading>;
   /** Gets each reading. */
   readonly keepReserve?: (reading: DiskReading) => void;
-  /** A sentence for the operator while this node has damaged files, or copies its data again. */
-  readonly whyDamaged?: () => string | undefined;
+  /** undefined while the files are whole. */
+  readonly damage?: () => DamageState | undefined;
 }
+
+export type DamageState = "repairing" | "unrepairable";
 
 export interface NodeNetwork {
   /** The port on which other nodes connect. */

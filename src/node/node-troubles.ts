@@ -3,13 +3,14 @@ import { TroubleKind } from "../cluster/index";
 import type { Trouble } from "../cluster/index";
 import type { Cluster } from "./cluster/cluster";
 import type { CrashCount } from "./crash-count";
+import type { DamageState } from "./node-options";
 import type { NodeShards } from "./node-shards";
 
 export function troublesOf(
   { host, times }: NodeShards,
   cluster: Cluster,
   crashes: CrashCount,
-  isDamaged: boolean,
+  damage: DamageState | undefined,
 ): readonly Trouble[] {
   const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
     values.map((value) => ({ kind, value }));
@@ -21,6 +22,6 @@ export function troublesOf(
     ...each(TroubleKind.relayed, cluster.links.relayedNodes),
     ...each(TroubleKind.unreachable, cluster.unreachableNodes),
     ...unless0(TroubleKind.crashes, crashes.ofLoop),
-    ...each(TroubleKind.repairing, isDamaged ? [0] : []),
+    ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
   ];
 }

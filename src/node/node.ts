@@ -169,12 +169,7 @@ export class Node {
 
   /** For the report of this node. Only its control plane asks. */
   get troubles(): readonly Trouble[] {
-    return troublesOf(
-      this.shards,
-      (this.cluster ?? this.lone)!,
-      this.crashes,
-      this.whyDamaged() !== undefined,
-    );
+    return troublesOf(this.shards, (this.cluster ?? this.lone)!, this.crashes, this.options.disk.damage?.());
   }
 
   /** Why clients should use another node; undefined if this one is ready. */
@@ -185,9 +180,8 @@ export class Node {
     return whyNotReady(first.evaluator, this.cluster?.view) ?? whyOneIsLeaderless(placement.all);
   }
 
-  /** A sentence for the operator while this node has damaged files, or copies its data again. */
-  whyDamaged(): string | undefined {
-    return this.options.disk.whyDamaged?.();
+  get isDamaged(): boolean {
+    return this.options.disk.damage?.() !== undefined;
   }
 
   /** The Raft host calls this. All groups have stopped by then. */

@@ -266,7 +266,7 @@ async function diskOf(
   const start = await clusterStart(config, { ...surroundings, storage, level, loadAskToJoin, returning });
   const readSpace = (): Promise<DiskReading> => readDisk(config.dataDir);
   const keepReserve = (reading: DiskReading): void => reserve.adjust(reading, storage.memory().memtableBytes);
-  return { storage, level, start, readSpace, keepReserve, whyDamaged: () => repair.whyDamaged };
+  return { storage, level, start, readSpace, keepReserve, damage: () => repair.state };
 }
 
 /** Reads the disk that holds `directory`. A thread of Node's pool waits for it, not the JavaScript thread. */
@@ -286,7 +286,7 @@ function listenForMetrics(
   const metrics = nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations });
   if (cluster !== undefined) addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
   addMirrorMetrics(metrics, mirror);
-  addDamageMetrics(metrics, scrubber.statistics, () => node.whyDamaged() !== undefined);
+  addDamageMetrics(metrics, scrubber.statistics, () => node.isDamaged);
   addApiMetrics(metrics, apis, node.ordered);
   return startMetricsServer({
     ...listener,

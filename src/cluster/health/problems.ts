@@ -198,7 +198,15 @@ function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
       withTrouble(TroubleKind.repairing),
       ["is repairing damaged data", "are repairing damaged data"],
       "degraded",
-      "It fetches the data by itself if other nodes have it. Otherwise its log names the next step. Check its disk.",
+      "It fetches the data from the other nodes by itself. Check its disk.",
+    ),
+    ...about(
+      "node",
+      withTrouble(TroubleKind.unrepairable),
+      ["has damaged data that cannot be repaired", "have damaged data that cannot be repaired"],
+      "unhealthy",
+      "Start all other nodes. If a shard has no other copy, save what can be read (basalt export), or restore a backup (basalt restore). " +
+        "The node's log names the file.",
     ),
   ];
 }

@@ -16,6 +16,8 @@ export enum TroubleKind {
   crashes = 6,
   /** The node has found damaged data, and is fetching it again. */
   repairing = 7,
+  /** The node has damaged data, and no other nodes can replace it now. */
+  unrepairable = 8,
 }
 
 export interface Trouble {

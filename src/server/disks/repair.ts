@@ -12,7 +12,7 @@ import type {
   StartSurroundings,
 } from "../../cluster/index";
 import type { ServerConfig } from "../../config/index";
-import type { Node } from "../../node/index";
+import type { DamageState, Node } from "../../node/index";
 import type { Logger } from "../../observability/index";
 import { isDamage } from "../../storage/index";
 import type { Storage } from "../../storage/index";
@@ -52,12 +52,16 @@ export class Repair {
     this.directory = new MemberDirectory(options.config.dataDir);
   }
 
-  /** A sentence for the operator while this node has damaged files, or copies its data again. */
-  get whyDamaged(): string | undefined {
+  /** undefined while the files are whole. */
+  get state(): DamageState | undefined {
+    if (this.lasting !== undefined || (this.mayAsk && this.refusal !== undefined)) return "unrepairable";
+    return this.stage === undefined ? undefined : "repairing";
+  }
+
+  /** For the log. */
+  private get whyDamaged(): string | undefined {
     const damage = this.record?.damage;
-    if (damage === undefined) return this.lasting;
-    if (damage.stage === "joining")
-      return "This node had damaged files, and copies its data from the other nodes.";
+    if (damage === undefined || !this.mayAsk) return this.lasting;
     if (this.refusal === undefined)
       return `${damage.reason} This node is about to copy its data from the other nodes.`;
     return `${damage.reason} It cannot be repaired yet: ${this.refusal} Start all other nodes. If a shard has no other copy, ${RESTORE}.`;

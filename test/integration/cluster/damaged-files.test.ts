@@ -11,9 +11,10 @@ const WAIT_MS = 60_000;
 const KEYS = Array.from({ length: 3000 }, (_, at) => `key:${at}`);
 const VALUES = KEYS.map((key) => `value of ${key}`);
 const COMPLETE = "the repair is complete";
+const DAMAGE_AT = 0.3;
 const NO_CHECK = ["--scrub-rate", "0"];
 
-jest.setTimeout(180_000);
+jest.setTimeout(360_000);
 
 async function fill(cluster: ProcessCluster): Promise<void> {
   const client = await cluster.connect(1);
@@ -30,7 +31,7 @@ async function fill(cluster: ProcessCluster): Promise<void> {
 
 function damage(cluster: ProcessCluster, node: number, kind: FileKind): string {
   const file = largestFile(cluster.directoryOf(node), kind)!;
-  flipByte(file, 0.3);
+  flipByte(file, DAMAGE_AT);
   return file;
 }
 
@@ -100,9 +101,19 @@ test("a node keeps its files and its vote while a shard needs them", async () =>
     await cluster.kill(2);
     const file = damage(cluster, 3, "a table of the data");
     await cluster.start(3);
+    await logs(cluster, 3, "is damaged");
+    // Each read of the damaged block restarts the node, and any key may lie there. So the byte returns, as after a disk's passing fault.
+    flipByte(file, DAMAGE_AT);
     await logs(cluster, 3, "has no majority without node 3");
     await cluster.caughtUp(3);
-    expect(existsSync(file)).toBe(true);
+    expect(await ownValues(cluster, 3)).toEqual(VALUES);
+    await eventually(WAIT_MS, "health does not show the damage", async () => {
+      const health = await cluster
+        .administer("nodes", "health")
+        .catch(({ stdout }: { stdout?: string }) => stdout);
+      return health?.includes("3 has damaged data that cannot be repaired") === true || undefined;
+    });
+    expect(cluster.logOf(3)).not.toContain("joins again");
     await cluster.start(2);
     await expectWhole(cluster, 3);
   });
@@ -147,14 +158,13 @@ test("among more nodes than copies, the shards of the damaged node lose nothing"
   await withCluster({ shards: 4, flags: ["--replicas", "3"] }, async (cluster) => {
     await cluster.join(4);
     await cluster.votes(4);
-    const client = await cluster.connect(1);
-    await Promise.all(KEYS.map((key, at) => client.send("SET", key, VALUES[at]!)));
+    await fill(cluster);
     await cluster.stop(2);
     damage(cluster, 2, "the write-ahead log");
     await cluster.start(2);
     await logs(cluster, 2, COMPLETE);
     const reader = await cluster.connect(2);
     expect(await reader.send("MGET", ...KEYS)).toEqual(VALUES);
-    await Promise.all([client.close(), reader.close()]);
+    await reader.close();
   });
 });

@@ -35,6 +35,7 @@ test.each<[string, Parameters<typeof judge>, string, RegExp]>([
   ["a shard without space", [{}, { refusal: "noSpace" }], "unhealthy", /enlarge/],
   ["two nodes without a way", [{ 2: troubled(TroubleKind.unreachable, 1) }], "unhealthy", /1 and 2/],
   ["a repair", [{ 2: troubled(TroubleKind.repairing) }], "degraded", /its disk/],
+  ["damage without another copy", [{ 2: troubled(TroubleKind.unrepairable) }], "unhealthy", /restore/],
 ])("%s", (_, given, state, steps) => {
   expect(judge(...given)).toEqual({ state, steps: expect.stringMatching(steps) });
 });
