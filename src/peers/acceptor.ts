@@ -1,7 +1,8 @@
 // The gRPC server of a node. It limits strangers, and passes the streams and trunks of other nodes to `admission.ts`.
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
-import { Server } from "@grpc/grpc-js";
+import { Server, status } from "@grpc/grpc-js";
+import { callerAddress } from "../access/index";
 import { BasaltError, errorText } from "../base/index";
 import { SECRET_HEADER, isSameSecret } from "./admin/cluster-secret";
 import type { PortService } from "./admin/unary-service";
@@ -30,6 +31,21 @@ export interface AcceptorOptions {
   /** Further services on the same port. */
   readonly services: readonly PortService[];
   readonly tls: TlsFiles | undefined;
+}
+
+const LOOPBACK = "127.0.0.1";
+
+/** Without a secret or TLS, the port serves only its own machine. A proxy there must not open it to others. */
+function refuseProxied(stream: ServerHttp2Stream): void {
+  const message = "A proxy has passed this call on. That needs a cluster with --cluster-secret or TLS.";
+  const headers = {
+    "content-type": "application/grpc",
+    "grpc-status": status.PERMISSION_DENIED,
+    "grpc-message": encodeURI(message),
+  };
+  // The caller may be gone already, which means nothing on this side.
+  stream.on("error", () => undefined);
+  if (!stream.closed && !stream.destroyed) stream.respond(headers, { endStream: true });
 }
 
 export class Acceptor {
@@ -81,13 +97,15 @@ export class Acceptor {
 
   private route(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, leaveToGrpc: () => void): void {
     const address = callerOf(stream.session?.socket);
+    const { secret } = this.options.identity;
+    if (secret === "" && this.options.tls === undefined && callerAddress(LOOPBACK, headers) !== LOOPBACK)
+      return this.strangers.called(stream, headers, () => refuseProxied(stream));
     if (headers[":path"] === CONNECT_PATH) {
       const open: OpenCall = (listener, ended) => acceptCall(stream, listener, ended);
       return this.strangers.called(stream, headers, () =>
         this.options.admission.acceptCall(open, this.callerAt(address)),
       );
     }
-    const { secret } = this.options.identity;
     if (secret === "" || isSameSecret(String(headers[SECRET_HEADER] ?? ""), secret))
       this.strangers.admit(address);
     this.strangers.called(stream, headers, leaveToGrpc);

@@ -111,3 +111,19 @@ test("a node that joins with the secret may wait longer than a stranger", async 
   };
   expect(await two.links.introduce(one.address, "join", introduction)).toMatchObject({ node: 2 });
 });
+
+test.each([CONNECT_PATH, PEER_SERVICE.join.path])(
+  "without a secret, %s refuses a call that a proxy has passed on",
+  async (path) => {
+    const session = sessionTo(await startNode(1, {}, { secret: "" }));
+    for (const headers of [
+      { "x-forwarded-for": "192.0.2.7" },
+      { forwarded: "for=192.0.2.7" },
+      { via: "2 proxy" },
+    ]) {
+      const [response] = (await once(unfinished(session, path, 0, headers), "response")) as unknown[];
+      expect(response).toMatchObject({ "grpc-status": "7" });
+    }
+    session.destroy();
+  },
+);
