@@ -23,7 +23,7 @@ export class UserRules {
   isEnabled = false;
   /** Every password is accepted. */
   needsNoPassword = false;
-  /** The switch of `sanitize-payload`. Basalt always checks what RESTORE gets. */
+  /** The switch of `sanitize-payload`, if a rule has set it. Basalt always checks what RESTORE gets. */
   sanitizes: boolean | undefined;
   /** SHA-256 digests in hexadecimal digits. */
   passwords: readonly string[] = [];
@@ -169,24 +169,25 @@ export class UserRules {
     return [
       isEnabled ? "on" : "off",
       ...(needsNoPassword ? ["nopass"] : []),
-      ...(sanitizes === undefined ? [] : [sanitizes ? "sanitize-payload" : "skip-sanitize-payload"]),
+      sanitizes !== false ? "sanitize-payload" : "skip-sanitize-payload",
     ];
   }
 
   /** Rules that make equal rules out of those of a new user. */
   describe(): ByteString {
-    this.description ??= this.describeWith((selector) => selector.describe());
+    this.description ??= this.describeWith(this.flags, (selector) => selector.describe());
     return this.description;
   }
 
   describeForStorage(): ByteString {
-    return this.describeWith((selector) => selector.describeForStorage());
+    const flags = this.flags.filter((flag) => this.sanitizes !== undefined || flag !== "sanitize-payload");
+    return this.describeWith(flags, (selector) => selector.describeForStorage());
   }
 
-  private describeWith(describe: (selector: Selector) => ByteString): ByteString {
+  private describeWith(flags: readonly string[], describe: (selector: Selector) => ByteString): ByteString {
     const [root, ...others] = this.selectors.map(describe);
     const passwords = this.passwords.map((hash) => `#${hash}`);
-    return [...this.flags, ...passwords, root, ...others.map((selector) => `(${selector})`)].join(" ");
+    return [...flags, ...passwords, root, ...others.map((selector) => `(${selector})`)].join(" ");
   }
 }
 

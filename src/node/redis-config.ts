@@ -42,6 +42,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   verbose: "debug",
   notice: "info",
   warning: "warn",
+  nothing: "silent",
 };
 const LOG_LEVELS: readonly string[] = ["trace", "debug", "info", "warn", "error", "fatal", "silent"];
 /** Options that `adapters/redis/` already exposes as parameters, and secrets, which no client may read. */

@@ -4,6 +4,7 @@ import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
 import { TestedServer } from "../cluster/tested-server";
 import { TypedClient, render } from "./typed-client";
+import { inSharedWords } from "./older-words";
 import { ReferenceServer } from "./reference-server";
 
 const SEED = Number(process.env["BASALT_TEST_SEED"] ?? 3);
@@ -114,8 +115,8 @@ function administration(random: SeededRandom): ByteString[] {
  * Basalt has some commands that redis-server 7.0 does not know. Redis lists single commands in the order of a hash table. This sorts each run of them, and leaves everything else in its
  * place.
  */
-function comparable(frame: string): string {
-  const shared = frame.replace(
+function comparableWithOlder(frame: string): string {
+  const shared = inSharedWords(frame).replace(
     / [+-](?:client\|(?:setinfo|no-touch)|cluster\|myshardid|waitaof|sentinel[|a-z-]*)/g,
     "",
   );
@@ -124,16 +125,28 @@ function comparable(frame: string): string {
   );
 }
 
-class Pair {
-  private constructor(private readonly ends: readonly [TypedClient, TypedClient]) {}
+/** The difference "shortest-rules". */
+function withoutCommandRules(frame: string): string {
+  return frame.replace(/([+-]@all)(?: [+-][^\s")]+)+/g, "$1");
+}
 
-  static async connect(ports: readonly [number, number]): Promise<Pair> {
-    return new Pair([await TypedClient.connect(ports[0]), await TypedClient.connect(ports[1])]);
+class Pair {
+  private constructor(
+    private readonly ends: readonly [TypedClient, TypedClient],
+    private readonly comparable: (frame: string) => string,
+  ) {}
+
+  static async connect(redis: ReferenceServer, port: number): Promise<Pair> {
+    return new Pair(
+      [await TypedClient.connect(redis.port), await TypedClient.connect(port)],
+      redis.isOlder ? comparableWithOlder : withoutCommandRules,
+    );
   }
 
   /** Sends a command to both servers, which must reply the same. Returns the reply. */
   async call(...words: readonly ByteString[]): Promise<string> {
     const [redis, basalt] = await Promise.all(this.ends.map((end) => end.call(...words)));
+    const { comparable } = this;
     const expected = comparable(render(redis!));
     expect(`${words.join(" ")} => ${comparable(render(basalt!))}`).toBe(`${words.join(" ")} => ${expected}`);
     return expected;
@@ -150,19 +163,19 @@ class Pair {
 }
 
 test(`users have the same rights as in redis-server (seed ${SEED})`, async () => {
-  const reference = await ReferenceServer.start();
+  const reference = await ReferenceServer.startClosest();
   if (reference === undefined) return;
   const basalt = await TestedServer.start();
-  const ports = [reference.port, basalt.redisPort] as const;
+  const connect = (): Promise<Pair> => Pair.connect(reference, basalt.redisPort);
   const pairs: Pair[] = [];
   const replies = new Set<string>();
   try {
     const random = new SeededRandom(SEED);
-    const root = await Pair.connect(ports);
+    const root = await connect();
     pairs.push(root);
     await root.call("ACL", "SETUSER", "root", "on", "nopass", "+@all", "~*", "&*");
     await root.call("AUTH", "root", "x");
-    const users = [await Pair.connect(ports), await Pair.connect(ports)];
+    const users = [await connect(), await connect()];
     pairs.push(...users);
     await users[0]!.useResp3();
     await root.useResp3();
@@ -179,7 +192,7 @@ test(`users have the same rights as in redis-server (seed ${SEED})`, async () =>
   }
   // The run must have met every kind of denial, and commands that were allowed.
   const all = [...replies].join("\n");
-  for (const part of ["permissions to run", "one of the keys", "one of the channels", "OK"]) {
+  for (const part of ["permissions to run", "access a key", "access a channel", "OK"]) {
     expect(all).toContain(part);
   }
 }, 120_000);

@@ -13,6 +13,7 @@ import {
   sameOptions,
 } from "./introspection-replies";
 import { withoutTimes } from "./stream-replies";
+import { inSharedWords } from "./older-words";
 import { fieldsOf, isError, itemsOf, render } from "./typed-client";
 
 export interface Rule {
@@ -131,7 +132,7 @@ export function ruleFor(words: readonly ByteString[]): Rule | undefined {
 export function isSame(words: readonly ByteString[], redis: TypedReply, basalt: TypedReply): boolean {
   if (render(redis) === render(basalt)) return true;
   if (WRITES_DOUBLES.test(words[0] ?? "")) redis = withShortestNumbers(redis, basalt);
-  if (render(redis) === render(basalt)) return true;
+  if (inSharedWords(render(redis)) === inSharedWords(render(basalt))) return true;
   const rule = ruleFor(words);
   if (rule === undefined) return false;
   if (rule.difference !== "client-setinfo" && (isError(redis) || isError(basalt))) return false;

@@ -26,6 +26,7 @@ import { VALUE_ERRORS } from "./error-texts/strings";
 import { IS_CLUSTER, TestedServer } from "../cluster/tested-server";
 import { REPOSITORY } from "../integration/support/basalt-process";
 import { ADDED_COMMANDS } from "./newer-commands";
+import { inSharedWords } from "./older-words";
 import { ReferenceServer } from "./reference-server";
 import { itemsOf } from "./typed-client";
 
@@ -131,7 +132,7 @@ let reference: ReferenceServer | undefined;
 
 beforeAll(async () => {
   basalt = await TestedServer.start();
-  reference = await ReferenceServer.start(["--enable-debug-command", "yes"]);
+  reference = await ReferenceServer.startClosest(["--enable-debug-command", "yes"]);
   if (reference === undefined) console.log("redis-server is not installed: nothing is compared with it");
 });
 
@@ -153,14 +154,20 @@ test("redis-server gives the same errors, except for the differences that differ
   if (reference === undefined) return;
   const file = join(REPOSITORY, "test", "compat", "differences.json");
   const ids = new Set((JSON.parse(readFileSync(file, "utf8")) as { id: string }[]).map(({ id }) => id));
+  const { isOlder } = reference;
+  const comparable = (text?: string): string | undefined =>
+    isOlder && text !== undefined ? inSharedWords(text) : text;
   const server = await populate(reference.port, false);
   const answers: Record<string, string | undefined> = {};
   const wanted: Record<string, string | undefined> = {};
   for (const each of ALL) {
     const tooFew = /^ERR wrong number of arguments for '(.*)' command$/.exec(each.text)?.[1] ?? "";
     if (CURRENT_ERRORS.includes(each) || ADDED_COMMANDS.includes(tooFew)) continue;
-    answers[shown(each)] = await provoke(server, each);
-    wanted[shown(each)] = each.difference === undefined ? each.text : each.redisText;
+    const answer = await provoke(server, each);
+    // Many differences exist only with Redis 7.0.
+    const agrees = each.difference === undefined || (!isOlder && answer === each.text);
+    answers[shown(each)] = comparable(answer);
+    wanted[shown(each)] = comparable(agrees ? each.text : each.redisText);
     if (each.difference !== undefined) expect(ids).toContain(each.difference);
   }
   server.admin.close();

@@ -4,6 +4,7 @@ import { SeededRandom } from "../../src/base/index";
 import type { ByteString } from "../../src/base/index";
 import { TestedServer } from "../cluster/tested-server";
 import { FrameClient } from "./frame-client";
+import { inSharedWords } from "./older-words";
 import { ReferenceServer } from "./reference-server";
 
 const CHANNELS = ["news", "news:1", "news:2", "a", "b\r\n\x00", "n*"];
@@ -265,7 +266,7 @@ test("a client that changes its state or sends wrong commands gets the same repl
           const shown = frames
             .filter((frame) => !/^\+"\d+\.\d+ \[/.test(frame))
             .map((frame) => frame.replace(/\$"7\.\d+\.\d+"/, "VERSION").replace(/\$"id" :\d+/, "ID"));
-          answer.push(`${command} -> ${shown.join(" ")}`);
+          answer.push(`${command} -> ${inSharedWords(shown.join(" "))}`);
         }
         client.close();
         answers.push(answer);

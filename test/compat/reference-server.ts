@@ -5,6 +5,7 @@ import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { connect, createServer } from "node:net";
 import { temporaryDirectory } from "../integration/support/basalt-process";
+import { presentChecker } from "../long/installation/programs";
 
 export class ReferenceServer {
   private readonly child: ChildProcess;
@@ -17,6 +18,16 @@ export class ReferenceServer {
     this.port = port;
     this.version = version;
     this.removeDirectory = removeDirectory;
+  }
+
+  /** Debian's version, which words some replies differently (older-words.ts). */
+  get isOlder(): boolean {
+    return this.version.startsWith("7.0.");
+  }
+
+  /** Redis 7.4 if it is installed or has been fetched, and otherwise redis-server. */
+  static startClosest(more: readonly string[] = []): Promise<ReferenceServer | undefined> {
+    return ReferenceServer.start(more, presentChecker("redis-7.4"));
   }
 
   static async start(

@@ -81,7 +81,7 @@ void RedisTable::Push(lua_State* lua, const std::string& version) {
   SetFunction(lua, "breakpoint", Nothing);
   SetFunction(lua, "debug", Nothing);
   SetFunction(lua, "set_repl", [](lua_State* l) -> int {
-    if (lua_gettop(l) != 1) return Fail(l, "ERR redis.set_repl() requires two arguments.");
+    if (lua_gettop(l) != 1) return Fail(l, "ERR redis.set_repl() requires one argument.");
     const int flags = static_cast<int>(lua_tonumber(l, 1));
     if ((flags & ~3) != 0) {
       return Fail(l, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
@@ -156,7 +156,7 @@ int RedisTable::Log(lua_State* lua) {
   if (count < 2) return Fail(lua, "ERR redis.log() requires two arguments or more.");
   if (!lua_isnumber(lua, 1)) return Fail(lua, "ERR First argument must be a number (log level).");
   const int level = static_cast<int>(lua_tonumber(lua, 1));
-  if (level < 0 || level > 3) return Fail(lua, "ERR Invalid debug level.");
+  if (level < 0 || level > 3) return Fail(lua, "ERR Invalid log level.");
   for (int i = 2; i <= count; i++) {
     if (lua_isstring(lua, i)) continue;
     lua_pushstring(lua, "");

@@ -131,7 +131,6 @@ export const ERR_STREAM_ID_ZERO = "ERR The ID specified in XADD must be greater 
 export const ERR_STREAM_ID_NOT_ABOVE =
   "ERR The ID specified in XADD is equal or smaller than the target stream top item";
 export const ERR_STREAM_FULL = "ERR The stream has exhausted the last possible ID, unable to add more items";
-export const ERR_STREAM_ENTRY_TOO_LARGE = "ERR Elements are too large to be stored";
 export const ERR_STREAM_RANGE_START = "ERR invalid start ID for the interval";
 export const ERR_STREAM_RANGE_END = "ERR invalid end ID for the interval";
 export const ERR_STREAM_SETID_BELOW_TOP =
@@ -151,7 +150,9 @@ export const ERR_LIMIT_NEEDS_STRATEGY =
 export const ERR_LIMIT_NEEDS_APPROXIMATION =
   "ERR syntax error, LIMIT cannot be used without the special ~ option";
 export const ERR_XREAD_UNBALANCED =
-  "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
+  "ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.";
+export const ERR_XREADGROUP_UNBALANCED =
+  "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.";
 export const ERR_GREATER_WITHOUT_GROUP =
   "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 export const ERR_GROUP_MISSING = "ERR Missing GROUP option for XREADGROUP";

@@ -43,15 +43,19 @@ const RESTRICTED = {
 } as const;
 
 const DENIED: readonly ErrorText[] = [
-  { request: "SET a 1", text: "NOPERM this user has no permissions to run the 'set' command", ...RESTRICTED },
+  {
+    request: "SET a 1",
+    text: "NOPERM User guest has no permissions to run the 'set' command",
+    ...RESTRICTED,
+  },
   {
     request: "GET b",
-    text: "NOPERM this user has no permissions to access one of the keys used as arguments",
+    text: "NOPERM No permissions to access a key",
     ...RESTRICTED,
   },
   {
     request: "PUBLISH other x",
-    text: "NOPERM this user has no permissions to access one of the channels used as arguments",
+    text: "NOPERM No permissions to access a channel",
     ...RESTRICTED,
   },
   {

@@ -37,7 +37,10 @@ const PARAMETERS: readonly ErrorText[] = [
   refused("timeout -1", "argument must be between 0 and 2147483647 inclusive"),
   refused("hll-sparse-max-bytes x", "argument must be a memory value"),
   refused("latency-tracking 1", "argument must be 'yes' or 'no'"),
-  refused("loglevel foo", "argument(s) must be one of the following: debug, verbose, notice, warning"),
+  refused(
+    "loglevel foo",
+    "argument(s) must be one of the following: debug, verbose, notice, warning, nothing",
+  ),
   refused("notify-keyspace-events Q", "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."),
   refused(`${BUFFERS} "normal 1"`, "Wrong number of arguments in buffer limit configuration."),
   refused(`${BUFFERS} "foo 1 1 1"`, "Invalid client class specified in buffer limit configuration."),

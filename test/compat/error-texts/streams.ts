@@ -101,7 +101,14 @@ export const STREAM_ERRORS: readonly ErrorText[] = [
     "XADD x 5-0 a b",
     "XADD x 4-* a b",
   ),
-  ...each("ERR Elements are too large to be stored", "XADD highest 7-* a b"),
+  ...each(
+    "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.",
+    "XREADGROUP GROUP g c STREAMS x y >",
+  ),
+  ...each(
+    "ERR The ID specified in XADD is equal or smaller than the target stream top item",
+    "XADD highest 7-* a b",
+  ),
   ...each(
     "ERR The stream has exhausted the last possible ID, unable to add more items",
     "XADD full * a b",
@@ -133,7 +140,7 @@ export const STREAM_ERRORS: readonly ErrorText[] = [
     "XSETID x 9 ENTRIESADDED 0",
   ),
   ...each(
-    "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
+    "ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.",
     "XREAD STREAMS x y 0",
   ),
   ...each(

@@ -21,7 +21,7 @@ test("users of a file count until one is changed, and changed users survive a cr
   expect(await ask(first, "AUTH ada pw", "GET key", "SET key 1")).toEqual([
     '+"OK"',
     "$null",
-    "-NOPERM this user has no permissions to run the 'set' command",
+    "-NOPERM User ada has no permissions to run the 'set' command",
   ]);
   expect(await ask(first, "ACL SETUSER bob on nopass +@all ~*", "ACL SAVE")).toEqual(['+"OK"', '+"OK"']);
   expect(readFileSync(file, "latin1")).toMatch(/^user ada .*\nuser bob .*\nuser default .*\n$/);

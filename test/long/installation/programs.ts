@@ -81,10 +81,15 @@ function isOnPath(name: string): boolean {
   return spawnSync("sh", ["-c", `command -v '${name}'`]).status === 0;
 }
 
+/** The path of a checker; undefined if it would have to be fetched. */
+export function presentChecker(name: keyof typeof SOURCES): string | undefined {
+  const fetched = join(TOOLS, SOURCES[name].path);
+  return isOnPath(name) ? name : existsSync(fetched) ? fetched : undefined;
+}
+
 /** Whether a checker is here already, or the program that fetches it is. */
 export function isObtainable(name: keyof typeof SOURCES): boolean {
-  const { path, fetch } = SOURCES[name];
-  return isOnPath(name) || existsSync(join(TOOLS, path)) || isOnPath(fetch.split(" ")[0]!);
+  return presentChecker(name) !== undefined || isOnPath(SOURCES[name].fetch.split(" ")[0]!);
 }
 
 /** The path of a checker. It is fetched unless it is on the PATH. */

@@ -1,9 +1,15 @@
 // The errors for commands that a user may not run, in Redis's words.
 import type { Denial } from "./permission";
 
-export function deniedCommand({ kind, object }: Denial): string {
-  if (kind === "command") return `NOPERM this user has no permissions to run the '${object}' command`;
-  return `NOPERM this user has no permissions to access one of the ${kind}s used as arguments`;
+/** Keys and channels are not named, because errors end up in logs. */
+function reasonOf(user: string, denial: Denial): string {
+  return denial.kind === "command"
+    ? deniedInDryRun(user, denial)
+    : `No permissions to access a ${denial.kind}`;
+}
+
+export function deniedCommand(user: string, denial: Denial): string {
+  return `NOPERM ${reasonOf(user, denial)}`;
 }
 
 /** For a queued command that its user may not run any more at EXEC. */
@@ -17,14 +23,10 @@ export function deniedAtExec({ kind }: Denial): string {
 }
 
 /** For a command that a script calls. */
-export function deniedInScript({ kind }: Denial): string {
-  if (kind === "command") return "ERR The user executing the script can't run this command or subcommand";
-  if (kind === "channel")
-    return "ERR The user executing the script can't publish to the channel mentioned in the command";
-  return "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments";
+export function deniedInScript(user: string, denial: Denial): string {
+  return `ERR ACL failure in script: ${reasonOf(user, denial)}`;
 }
 
-export function deniedInDryRun({ kind, object }: Denial): string {
-  if (kind === "command") return `This user has no permissions to run the '${object}' command`;
-  return `This user has no permissions to access the '${object}' ${kind}`;
+export function deniedInDryRun(user: string, { kind, object }: Denial): string {
+  return `User ${user} has no permissions to ${kind === "command" ? "run" : "access"} the '${object}' ${kind}`;
 }

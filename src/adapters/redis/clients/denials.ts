@@ -11,13 +11,13 @@ export function denialText({ user }: ClientContext, command: Command, args: Argu
   // A container only answers that it has no such subcommand.
   if (command.subcommands.length > 0 && args.count > 1) return undefined;
   const denial = denialOf(user, command, args);
-  return denial === undefined ? undefined : deniedCommand(denial);
+  return denial === undefined ? undefined : deniedCommand(user.name, denial);
 }
 
 /** Logs the refusal of a command if `error` comes from `denialText`. */
 export function noteRefusal(client: ClientContext, command: Command, args: Arguments, error: string): void {
   const denial = denialOf(client.user, command, args);
-  if (denial === undefined || deniedCommand(denial) !== error) return;
+  if (denial === undefined || deniedCommand(client.user.name, denial) !== error) return;
   const context = client.transaction.isOpen ? "multi" : "toplevel";
   note(client, { reason: denial.kind, context, object: denial.object });
 }
@@ -42,7 +42,7 @@ export function innerDenial(
   if (denial === undefined) return undefined;
   const context = within === "exec" ? "multi" : "lua";
   client.session.announce(() => note(client, { reason: denial.kind, context, object: denial.object }));
-  return within === "exec" ? deniedAtExec(denial) : deniedInScript(denial);
+  return within === "exec" ? deniedAtExec(denial) : deniedInScript(client.user.name, denial);
 }
 
 function note(

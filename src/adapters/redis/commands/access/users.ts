@@ -180,5 +180,5 @@ export function dryrun({ args, reply, server }: CommandContext): void {
   if (arity >= 0 ? wordCount !== arity : wordCount < -arity) return reply.error(wrongArity(command.name));
   const denial = denialOf(user, command, args, COMMAND_AT);
   if (denial === undefined) reply.ok();
-  else reply.bulk(deniedInDryRun(denial));
+  else reply.bulk(deniedInDryRun(user.name, denial));
 }

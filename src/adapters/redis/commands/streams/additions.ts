@@ -4,13 +4,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { packString } from "../../../../storage/index";
-import {
-  ERR_STREAM_ENTRY_TOO_LARGE,
-  ERR_STREAM_FULL,
-  ERR_STREAM_ID,
-  ERR_STREAM_ID_NOT_ABOVE,
-  ERR_STREAM_ID_ZERO,
-} from "../../errors";
+import { ERR_STREAM_FULL, ERR_STREAM_ID, ERR_STREAM_ID_NOT_ABOVE, ERR_STREAM_ID_ZERO } from "../../errors";
 import { wrongArity } from "../../dispatch-errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { NotificationClass, notify } from "../key-events";
@@ -82,7 +76,7 @@ function newId({ id, isWithoutNumber }: Addition, lastId: StreamId, nowMs: numbe
   if (id === undefined) return { id: idAfter(lastId) };
   if (!isWithoutNumber || !isSameMillisecond(lastId, id)) return { error: ERR_STREAM_ID_NOT_ABOVE };
   const next = nextInMillisecond(lastId);
-  return next === undefined ? { error: ERR_STREAM_ENTRY_TOO_LARGE } : { id: next };
+  return next === undefined ? { error: ERR_STREAM_ID_NOT_ABOVE } : { id: next };
 }
 
 /** XADD key [NOMKSTREAM] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */

@@ -10,6 +10,7 @@ import {
   ERR_TIMEOUT_NEGATIVE,
   ERR_TIMEOUT_NOT_INTEGER,
   ERR_TIMEOUT_TOO_LONG,
+  ERR_XREADGROUP_UNBALANCED,
   ERR_XREAD_UNBALANCED,
   onlyInReadGroup,
 } from "../../errors";
@@ -50,7 +51,7 @@ export function readOptionsOf(args: Arguments, isGroupRead: boolean): ReadOption
       if (wanted === undefined) return ERR_NOT_INTEGER;
       count = wanted > 0 ? wanted : Infinity;
     } else if (args.isWord(at, "STREAMS") && left > 0) {
-      if (left % 2 === 1) return ERR_XREAD_UNBALANCED;
+      if (left % 2 === 1) return isGroupRead ? ERR_XREADGROUP_UNBALANCED : ERR_XREAD_UNBALANCED;
       if (isGroupRead && groupAt === 0) return ERR_GROUP_MISSING;
       const group = groupAt === 0 ? "" : args.string(groupAt);
       const consumer = groupAt === 0 ? "" : args.string(groupAt + 1);

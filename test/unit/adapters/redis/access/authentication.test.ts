@@ -158,11 +158,11 @@ test("ACL shows a single user who may do everything", () => {
   expect(node.ask("ACL WHOAMI", "ACL USERS", "ACL LIST", "ACL CAT nosuch", "ACL CAT pubsub")).toEqual([
     "default",
     ["default"],
-    ["user default on nopass ~* &* +@all"],
+    ["user default on nopass sanitize-payload ~* &* +@all"],
     "-ERR Unknown category 'nosuch'",
     expect.arrayContaining(["publish", "pubsub|channels"]),
   ]);
   expect(new ConnectionNode(password).ask("AUTH pw", "ACL LIST")[1]).toEqual([
-    "user default on #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* &* +@all",
+    "user default on sanitize-payload #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* &* +@all",
   ]);
 });

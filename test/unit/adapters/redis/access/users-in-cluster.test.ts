@@ -1,7 +1,7 @@
 // Tests users in a cluster: a change on any node applies to all, and survives a change of leadership.
 import { RedisCluster } from "../redis-cluster";
 
-const DENIED = "NOPERM this user has no permissions to run the 'set' command";
+const DENIED = "NOPERM User ada has no permissions to run the 'set' command";
 
 test("a user that was created on one node can log in on every other", () => {
   const cluster = new RedisCluster();
@@ -50,9 +50,9 @@ test("a leader that has lost its term forgets changes that were not committed", 
   cluster.node(1).server.access.refresh();
   for (const node of [1, 2, 3]) {
     expect(cluster.connect(node).call("ACL", "LIST")).toEqual([
-      "user ada on resetchannels -@all",
-      "user default on nopass ~* &* +@all",
-      "user eve on resetchannels -@all",
+      "user ada on sanitize-payload resetchannels -@all",
+      "user default on nopass sanitize-payload ~* &* +@all",
+      "user eve on sanitize-payload resetchannels -@all",
     ]);
   }
 });

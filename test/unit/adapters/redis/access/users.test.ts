@@ -9,7 +9,7 @@ import { RedisNode } from "../redis-node";
 
 const ALL = ["on", "nopass", "~*", "&*", "+@all"];
 const deniedCommand = (name: string): string =>
-  `NOPERM this user has no permissions to run the '${name}' command`;
+  `NOPERM User ada has no permissions to run the '${name}' command`;
 
 test("a change applies to the next command of the same pipeline", () => {
   const client = new RedisNode().connect();
@@ -25,7 +25,7 @@ test("a change applies to the next command of the same pipeline", () => {
 test("two changes of a user in one transaction add up", () => {
   const client = new RedisNode().connect();
   client.pipeline(["MULTI"], ["ACL", "SETUSER", "ada", "+get"], ["ACL", "SETUSER", "ada", "+set"], ["EXEC"]);
-  expect(client.call("ACL", "LIST")).toContain("user ada off resetchannels -@all +get +set");
+  expect(client.call("ACL", "LIST")).toContain("user ada off sanitize-payload resetchannels -@all +get +set");
 });
 
 test("EXEC does not run a command that its user has lost since it was queued", () => {
@@ -142,8 +142,8 @@ test("a server that starts over stored users knows them", () => {
   node.turn();
   const again = node.restarted().connect();
   expect(again.call("ACL", "LIST")).toEqual([
-    "user ada on #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* %R~a resetchannels -@all +@read +select|0 (~b resetchannels -@all +get)",
-    "user default on nopass ~* &* +@all",
+    "user ada on sanitize-payload #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* %R~a resetchannels -@all +@read +select|0 (~b resetchannels -@all +get)",
+    "user default on nopass sanitize-payload ~* &* +@all",
   ]);
   expect(again.call("AUTH", "ada", "pw")).toBe("OK");
 });
@@ -174,7 +174,9 @@ describe("the file of users", () => {
     const client = new RedisNode({ userFile }).connect();
     client.call("ACL", "SETUSER", "ada", "+get");
     expect(client.call("ACL", "SAVE")).toBe("OK");
-    expect(userFile.text).toBe("user ada off resetchannels -@all +get\nuser default on nopass ~* &* +@all\n");
+    expect(userFile.text).toBe(
+      "user ada off sanitize-payload resetchannels -@all +get\nuser default on nopass sanitize-payload ~* &* +@all\n",
+    );
     userFile.text = "user bob on\n";
     expect(client.pipeline(["ACL", "LOAD"], ["ACL", "USERS"])).toEqual(["OK", ["bob", "default"]]);
   });
@@ -193,11 +195,11 @@ describe("the file of users", () => {
 
 test("a script learns why its user may not run a command", () => {
   expect(
-    (["command", "key", "channel"] as const).map((kind) => deniedInScript({ kind, object: "x" })),
+    (["command", "key", "channel"] as const).map((kind) => deniedInScript("ada", { kind, object: "set" })),
   ).toEqual([
-    "ERR The user executing the script can't run this command or subcommand",
-    "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments",
-    "ERR The user executing the script can't publish to the channel mentioned in the command",
+    "ERR ACL failure in script: User ada has no permissions to run the 'set' command",
+    "ERR ACL failure in script: No permissions to access a key",
+    "ERR ACL failure in script: No permissions to access a channel",
   ]);
 });
 
@@ -228,6 +230,6 @@ test("the format of stored users is the documented one", () => {
   }
   // A later version may know more commands.
   const rules = decodeUser("\x01\x00on resetchannels -@all +get +later", catalog, "");
-  expect(rules.describe()).toBe("on resetchannels -@all +get");
+  expect(rules.describe()).toBe("on sanitize-payload resetchannels -@all +get");
   expect(() => decodeUser("\x02\x00on", catalog, "")).toThrow("cannot be decoded");
 });
