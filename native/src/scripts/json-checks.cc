@@ -20,6 +20,8 @@ constexpr double kBytesPerNull = 5;
 /** A value that is less deep, or has fewer holes, is measured without a look at the module's settings. */
 constexpr int kShallowDepth = 16;
 constexpr double kFewHoles = 1000;
+/** Such a text is decoded with pauses. `CountBytes` of it always notices that the script was killed. */
+constexpr size_t kLongTextBytes = 1536 * 1024;
 
 /** The upvalues of `Encode`. cjson's own functions expect their settings in the first one. */
 enum Upvalue { kSettings = 1, kEncode, kMaxDepth, kSparseArray, kKeepBuffer };
@@ -116,6 +118,30 @@ int Encode(lua_State* lua) {
   return luaL_error(lua, "%s", lua_tostring(lua, -1));
 }
 
+/** Its upvalues are the settings and cjson's own function. */
+int Decode(lua_State* lua) {
+  const int original = lua_upvalueindex(2);
+  const size_t bytes = lua_gettop(lua) == 1 && lua_type(lua, 1) == LUA_TSTRING ? lua_objlen(lua, 1) : 0;
+  ScriptState* const state = ScriptState::Of(lua);
+  state->CountBytes(lua, bytes);
+  if (bytes < kLongTextBytes) return lua_tocfunction(lua, original)(lua);
+  lua_pushvalue(lua, original);
+  lua_insert(lua, 1);
+  state->PauseInAllocations(true);
+  const int status = lua_pcall(lua, 1, 1, 0);
+  state->PauseInAllocations(false);
+  state->CountBytes(lua, bytes);
+  if (status == 0) return 1;
+  return luaL_error(lua, "%s", lua_tostring(lua, -1));
+}
+
+/** Pushes the settings of the module, and then its function. */
+void PushWithSettings(lua_State* lua, int module, const char* name) {
+  lua_getfield(lua, module, name);
+  if (lua_getupvalue(lua, -1, 1) == nullptr) lua_pushnil(lua);
+  lua_insert(lua, -2);
+}
+
 int NewModule(lua_State* lua) {
   lua_pushvalue(lua, lua_upvalueindex(1));
   lua_call(lua, 0, 1);
@@ -127,9 +153,10 @@ int NewModule(lua_State* lua) {
 
 void InstallJsonChecks(lua_State* lua) {
   const int module = lua_gettop(lua);
-  lua_getfield(lua, module, "encode");
-  if (lua_getupvalue(lua, -1, 1) == nullptr) lua_pushnil(lua);
-  lua_insert(lua, -2);
+  PushWithSettings(lua, module, "decode");
+  lua_pushcclosure(lua, Decode, 2);
+  lua_setfield(lua, module, "decode");
+  PushWithSettings(lua, module, "encode");
   for (const char* name : {"encode_max_depth", "encode_sparse_array", "encode_keep_buffer"}) lua_getfield(lua, module, name);
   lua_pushcclosure(lua, Encode, kKeepBuffer);
   lua_setfield(lua, module, "encode");

@@ -78,6 +78,10 @@ void* ScriptState::Allocate(void* state, void* block, size_t old_bytes, size_t n
   if (self.is_limited_ && self.is_running_ && new_bytes > old_bytes && (self.new_bytes_ += new_bytes) > kNewBytesAtOnce) {
     lua_sethook(self.lua_, ScriptEnvironment::Pause, LUA_MASKCOUNT, 1);
     self.new_bytes_ = 0;
+    if (self.pauses_in_allocations_ && self.killed_.empty()) {
+      self.request_ = kPause;
+      self.stack_.Suspend();
+    }
   }
   void* const moved = std::realloc(block, new_bytes);
   if (moved != nullptr) self.used_bytes_ += new_bytes - old_bytes;

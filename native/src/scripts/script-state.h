@@ -88,6 +88,12 @@ class ScriptState {
   /** The same for a pass over a string. */
   void CountBytes(lua_State* lua, size_t bytes) { CountWork(lua, 1 + static_cast<int>(bytes / kBytesPerUnit)); }
 
+  /**
+   * For foreign C code that builds many values and cannot call `CountWork`: the script pauses inside its allocations. That raises no error,
+   * so call `CountWork` afterwards.
+   */
+  void PauseInAllocations(bool pauses) { pauses_in_allocations_ = pauses; }
+
  private:
   friend class RedisTable;
   friend class ScriptEnvironment;
@@ -127,6 +133,7 @@ class ScriptState {
   bool is_running_ = false;
   /** The memory limit holds. It does not while a result or an error is written, which must work in a full state. */
   bool is_limited_ = false;
+  bool pauses_in_allocations_ = false;
   bool is_new_library_ = false;
   bool shows_library_globals_ = false;
   int work_ = 0;

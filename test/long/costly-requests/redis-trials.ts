@@ -85,6 +85,26 @@ export const REDIS_TRIALS: Readonly<Record<string, readonly Trial[]>> = {
     command("XINFO STREAM stream FULL COUNT 0", /^\*18\r/),
     command("XRANGE stream - +", /^\*300\r/),
     command("XREAD STREAMS stream 0", /^\*1\r/),
+    command("DUMP stream", /^\$\d+\r/),
+  ],
+  "huge entries": [
+    filling("XADD of 600 MiB", 40, () => ["XADD", "stream", "*", "field", as(15 * MiB)]),
+    command("DUMP stream", /^\$\d+\r/),
+  ],
+  "large sorted sets": [
+    redis("ZADD of short members", () => ["ZADD", "sorted", ...times(200, (at) => [-1, at]).flat()], /^:200/),
+    filling("ZADD of 600 MiB", 300, (at) => ["ZADD", "sorted", at, at + as(2 * MiB)]),
+    command("ZRANGE sorted 0 -1", /^\*500\r/),
+    command("ZRANGE sorted 0 -1 REV WITHSCORES", /^\*1000\r/),
+    command("ZRANDMEMBER sorted 499", /^\*499\r/),
+    command("ZUNION 1 sorted", /^-ERR.*memory/),
+    command("ZINTERCARD 2 sorted sorted", /^:500/),
+    command("DUMP sorted", /^\$\d+\r/),
+  ],
+  "large sets": [
+    filling("SADD of 600 MiB", 300, (at) => ["SADD", "set", at + as(2 * MiB)]),
+    command("ZUNION 1 set", /^-ERR.*memory/),
+    command("ZDIFF 2 set set", NONE),
   ],
   "large hashes": [
     filling("HSET of 600 MiB", 300, (at) => ["HSET", `hash:${at}`, "field", as(2 * MiB)]),

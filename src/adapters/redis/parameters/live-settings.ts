@@ -3,6 +3,7 @@
 //
 // Read a setting at the moment of use. Only the parameters of CONFIG write settings, after checking the value. The
 // values below are Redis's defaults.
+import { getHeapStatistics } from "node:v8";
 import type { ByteString } from "../../../base/index";
 import { DEFAULT_LIMITS } from "../../../resp/index";
 
@@ -17,6 +18,8 @@ export interface OutputBufferLimit {
 export type ClientClass = "normal" | "replica" | "pubsub";
 
 const MiB = 2 ** 20;
+/** Node gives itself a small heap on a small machine. */
+const MAX_RESULT_BYTES = Math.min(512, Math.floor(getHeapStatistics().heap_size_limit / 4 / MiB)) * MiB;
 
 export class LiveSettings {
   maxClients = 10_000;
@@ -29,7 +32,7 @@ export class LiveSettings {
   /** When more reply bytes than this wait for a client, its next commands have to wait. */
   outputLimitBytes = 16 * MiB;
   /** The most memory that the result of a command such as ZUNION may take, because it is sorted in memory. */
-  maxResultBytes = 512 * MiB;
+  maxResultBytes = MAX_RESULT_BYTES;
   /** The longest reply that is not sent in parts. It is held in one buffer, and a buffer has at most 4 GiB. */
   maxHeldReplyBytes = 2048 * MiB;
   readonly outputBufferLimits: Record<ClientClass, OutputBufferLimit> = {

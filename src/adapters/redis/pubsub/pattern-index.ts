@@ -20,6 +20,8 @@ interface Entry<Subscriber> {
   readonly subscribers: Set<Subscriber>;
 }
 
+/** A message reaches its subscribers in one turn, and each pattern with several stars may search its whole channel. */
+export const MAX_SEARCHED_BYTES = 16 * 1024 * 1024;
 const SPECIAL = /[*?[\\]/;
 
 function literalBeginning(pattern: ByteString): ByteString {
@@ -87,12 +89,14 @@ export class PatternIndex<Subscriber> {
     channel: ByteString,
     found: (pattern: ByteString, subscribers: ReadonlySet<Subscriber>) => void,
   ): void {
+    // PUBLISH refuses such a channel, but the event of a key cannot be refused.
+    const maySearch = this.searching * channel.length <= MAX_SEARCHED_BYTES;
     for (const length of this.lengths.keys()) {
       if (length > channel.length) continue;
       const same = this.byBeginning.get(channel.slice(0, length));
       if (same === undefined) continue;
       for (const { pattern, glob, subscribers } of same.values()) {
-        if (glob.matches(channel)) found(pattern, subscribers);
+        if ((maySearch || !glob.searches) && glob.matches(channel)) found(pattern, subscribers);
       }
     }
   }

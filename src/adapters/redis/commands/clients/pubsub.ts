@@ -17,6 +17,7 @@ import {
   wrongSubcommandWords,
 } from "../../errors";
 import { LONG_NAME_BYTES, MAX_LONG_NAMES } from "../../long-name-limit";
+import { MAX_SEARCHED_BYTES } from "../../pubsub/pattern-index";
 import type { SubscriptionKind } from "../../pubsub/subscriptions";
 import { containerOf, helpOf } from "../introspection/containers";
 import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps } from "../many-arguments";
@@ -26,8 +27,6 @@ import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 /** The prefix of each kind in the names of commands and messages: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE. */
 const PREFIX: Readonly<Record<SubscriptionKind, string>> = { channel: "", pattern: "p", shard: "s" };
 
-/** A message reaches its subscribers in one turn, and each pattern with several stars may search its whole channel. */
-const MAX_SEARCHED_BYTES = 16 * 1024 * 1024;
 /** Matching a byte may cost as much as copying this many. */
 const MATCHING_COST = 16;
 

@@ -8,7 +8,7 @@ import { positionsAt } from "../../table/command-keys";
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import { withResultSize } from "../sorted-sets/result-size";
 import type { ResultSize } from "../sorted-sets/result-size";
-import { sorted, sortedElements } from "../sorted-sets/result-order";
+import { sorted, eachSorted } from "../sorted-sets/result-order";
 import { memberOf, scoreOf, storedScore } from "../sorted-sets/scores";
 import { storeSortedSet } from "../sorted-sets/sorted-set-builder";
 import { ELEMENTS_A_TURN, readSortedSet } from "../sorted-sets/sorted-set-view";
@@ -119,13 +119,9 @@ function* storePlaces(
     member,
     score: storesDistances ? distanceM / metersPerUnit : score,
   }));
-  const elements = yield* sortedElements(members, storedScore);
-  yield* storeSortedSet(context, target, event, function* (builder) {
-    for (let i = 0; i < elements.length; i++) {
-      builder.add(elements[i]!);
-      if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
-    }
-  });
+  yield* storeSortedSet(context, target, event, (builder) =>
+    eachSorted(members, storedScore, (element) => builder.add(element)),
+  );
 }
 
 const READS = {

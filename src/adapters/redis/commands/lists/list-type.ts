@@ -5,6 +5,7 @@ import { notReady } from "../../../../kv/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import { treeRows } from "../collections/collection-type";
 import type { CollectionType } from "../collections/collection-type";
+import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
 import { viewOf } from "./list-view";
 
 /** The limits that the values -1 to -5 of list-max-listpack-size stand for. */
@@ -37,12 +38,6 @@ function listpackBytes(element: ByteString): number {
   return bytes + backwards;
 }
 
-function isListpack(elements: readonly ByteString[], maxBytes: number): boolean {
-  let bytes = LISTPACK_FRAME_BYTES;
-  for (const element of elements) bytes += listpackBytes(element);
-  return bytes <= maxBytes;
-}
-
 export const LIST_TYPE: CollectionType = {
   isOrdered: true,
 
@@ -60,8 +55,12 @@ export const LIST_TYPE: CollectionType = {
     const maxBytes = listMaxListpackSize >= 0 ? COUNTED_MAX_BYTES : BYTE_LIMITS[-listMaxListpackSize - 1]!;
     const maxElements = listMaxListpackSize >= 0 ? listMaxListpackSize : maxBytes / SHORTEST_ENTRY;
     if (list.length > maxElements) return "quicklist";
-    const elements = list.slice(0, list.length);
-    if (elements === notReady) return notReady;
-    return isListpack(elements, maxBytes) ? "listpack" : "quicklist";
+    for (let from = 0, bytes = LISTPACK_FRAME_BYTES; from < list.length; from += MAX_HEAVY_ROWS) {
+      const elements = list.slice(from, Math.min(list.length, from + MAX_HEAVY_ROWS));
+      if (elements === notReady) return notReady;
+      for (const element of elements) bytes += listpackBytes(element);
+      if (bytes > maxBytes) return "quicklist";
+    }
+    return "listpack";
   },
 };

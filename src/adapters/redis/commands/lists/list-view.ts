@@ -105,6 +105,15 @@ export class ListView<Tree extends CountedTree = CountedTree> {
     return first.concat(middle, elementsBetween(back, from - backAt, to - backAt));
   }
 
+  /** See `CountedTree.isLight`. */
+  isLight(from: number, to: number, maxRows: number): boolean | NotReady {
+    const { front, backAt } = this;
+    return (
+      !this.isLong ||
+      this.tree.isLight(Math.max(0, from - front.count), Math.min(to, backAt) - front.count, maxRows)
+    );
+  }
+
   /**
    * Writes the elements from index `from` up to, but not including, `to` to the reply, without a string for each. Writes
    * nothing if it returns `notReady`.
@@ -127,7 +136,7 @@ export class ListView<Tree extends CountedTree = CountedTree> {
    */
   *eachPage(from: number, to: number, isReversed: boolean, visit: PageVisitor): Steps {
     if (this.isLong) {
-      return yield* eachSlice((start, end) => this.slice(start, end), from, to, isReversed, visit);
+      return yield* eachSlice(this, from, to, isReversed, visit);
     }
     const elements = elementsBetween(this.front, from, to);
     visit(isReversed ? elements.reverse() : elements);

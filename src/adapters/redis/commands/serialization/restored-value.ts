@@ -6,23 +6,16 @@ import { HashBuilder, eachPage } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import { LzfDecoder, elementPages, hasFieldExpiries, kindOf } from "../../../../rdb/index";
 import type { ElementPage, RdbInput } from "../../../../rdb/index";
-import {
-  INLINE_STRING_MAX_BYTES,
-  MEMBER_ROWS,
-  ValueEncoding,
-  ValueType,
-  isLongName,
-} from "../../../../storage/index";
+import { INLINE_STRING_MAX_BYTES, MEMBER_ROWS, ValueEncoding, ValueType } from "../../../../storage/index";
 import { ERR_BAD_DATA, resultTooLarge } from "../../errors";
-import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { NamedBuilder } from "../collections/named-builder";
 import { ListBuilder } from "../lists/list-builder";
 import { STEP_BYTES } from "../pace";
-import { sortedElements } from "../sorted-sets/result-order";
+import { eachSorted } from "../sorted-sets/result-order";
 import { ResultSize } from "../sorted-sets/result-size";
 import type { ScoredMember } from "../sorted-sets/member-source";
 import { storedScore } from "../sorted-sets/scores";
-import { SortedSetBuilder } from "../sorted-sets/sorted-set-builder";
+import { SortedSetBuilder, staged } from "../sorted-sets/sorted-set-builder";
 import type { RestoreTarget, RestoredValue } from "./restore-target";
 import { restoredStream } from "./restored-stream";
 import { putChunks } from "../strings/long-strings";
@@ -156,10 +149,7 @@ function* restoredSortedSet(target: RestoreTarget, pages: Pages): Steps<Restored
     }
   }
   const builder = new SortedSetBuilder(session, prefix);
-  for (const element of yield* sortedElements(members, storedScore)) {
-    builder.add(element);
-    if (builder.length % ELEMENTS_A_TURN === 0 || isLongName(element.length)) yield "stage";
-  }
+  yield* staged(eachSorted(members, storedScore, (element) => builder.add(element)));
   const { length } = builder;
   if (length === 0 || !(yield* names.areAllDistinct(session, prefix + MEMBER_ROWS))) return ERR_BAD_DATA;
   return { type: ValueType.sortedSet, length, ...builder.finish() };

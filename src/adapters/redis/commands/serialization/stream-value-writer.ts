@@ -13,6 +13,7 @@ import {
 import type { RdbOutput } from "../../../../rdb/index";
 import { unpackStrings } from "../../../../storage/index";
 import type { StoredValue } from "../collections/collection-type";
+import { Pace } from "../pace";
 import { groupsOf } from "../streams/groups/group-view";
 import type { GroupView } from "../streams/groups/group-view";
 import type { Consumer } from "../streams/groups/group-rows";
@@ -20,7 +21,14 @@ import { ID_BYTES, LOWEST_ID, idAfter } from "../streams/stream-ids";
 import { StreamView, idOfEntry } from "../streams/stream-view";
 
 const IDS_A_PAGE = 1000;
-const PARTS_A_STEP = 30;
+const PARTS_A_STEP = 300;
+/** A part is built in one piece, so it has few entries if they may be long. */
+const HEAVY_PART_ENTRIES = 4;
+
+function* endOfPart(stream: StreamView, from: number): Steps<number> {
+  const to = Math.min(stream.length, from + STREAM_PART_ENTRIES);
+  return (yield* loaded(() => stream.isLight(from, to, HEAVY_PART_ENTRIES))) ? to : from + HEAVY_PART_ENTRIES;
+}
 
 export function* writeStream(
   reader: Reader,
@@ -30,20 +38,25 @@ export function* writeStream(
 ): Steps {
   const stream = new StreamView(reader, value);
   const { facts, length } = stream;
-  const parts = Math.ceil(length / STREAM_PART_ENTRIES);
+  const pace = new Pace();
+  // The number of parts precedes them.
+  let parts = 0;
+  for (let from = 0; from < length; from = yield* endOfPart(stream, from)) {
+    if (++parts % PARTS_A_STEP === 0) yield "pause";
+  }
   output.length(parts);
   let firstId = LOWEST_ID;
-  for (let part = 0; part < parts; part++) {
-    const from = part * STREAM_PART_ENTRIES;
-    const to = Math.min(length, from + STREAM_PART_ENTRIES);
+  for (let from = 0; from < length;) {
+    const to: number = yield* endOfPart(stream, from);
     const entries = yield* loaded(() => stream.slice(from, to));
-    if (part === 0) firstId = idOfEntry(entries[0]!);
+    if (from === 0) firstId = idOfEntry(entries[0]!);
     writeStreamPart(
       output,
       entries.map((entry) => ({ id: idOfEntry(entry), fields: unpackStrings(entry.slice(ID_BYTES)) })),
     );
     flush();
-    if ((part + 1) % PARTS_A_STEP === 0) yield "pause";
+    for (const entry of entries) if (pace.isSpentByItem(entry.length)) yield "pause";
+    from = to;
   }
   const groups = yield* groupsOf(reader, value);
   writeStreamState(output, { ...facts, length }, firstId, groups.length);

@@ -21,7 +21,7 @@ import { isPauseDue } from "../many-arguments";
 import { NO_MEMBERS, sourceOf } from "./member-source";
 import type { MemberSource, ScoredMember } from "./member-source";
 import { replyCount, replyElements } from "./ranges";
-import { MemberPace, sortedElements } from "./result-order";
+import { MemberPace, eachSorted } from "./result-order";
 import { withResultSize } from "./result-size";
 import type { ResultSize } from "./result-size";
 import { scoreBytes, storedScore } from "./scores";
@@ -241,12 +241,9 @@ function* replyWithCount(
   reply.integer(count);
 }
 
-function* replyWith({ reply }: CommandContext, elements: readonly ByteString[], withScores: boolean): Steps {
-  replyCount(reply, elements.length, withScores);
-  for (let from = 0; from < elements.length; from += ELEMENTS_A_TURN) {
-    if (from > 0) yield "pause";
-    replyElements(reply, elements.slice(from, from + ELEMENTS_A_TURN), withScores);
-  }
+function replyWith({ reply }: CommandContext, result: readonly ScoredMember[], withScores: boolean): Steps {
+  replyCount(reply, result.length, withScores);
+  return eachSorted(result, scoreBytes, (element) => replyElements(reply, [element], withScores));
 }
 
 /** The work that decides whether the command takes several turns. */
@@ -279,14 +276,10 @@ function combination(name: string, operation: Operation, outcome: Outcome): Comm
       yield* withResultSize(context.server, function* (size) {
         const result = yield* resultOf(operation, inputs, options, size);
         if (result === undefined) return reply.error(size.error);
-        const elements = yield* sortedElements(result, outcome === "store" ? storedScore : scoreBytes);
-        if (outcome === "reply") return yield* replyWith(context, elements, options.withScores);
-        yield* storeSortedSet(context, args.string(1), name, function* (builder) {
-          for (let i = 0; i < elements.length; i++) {
-            builder.add(elements[i]!);
-            if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
-          }
-        });
+        if (outcome === "reply") return yield* replyWith(context, result, options.withScores);
+        yield* storeSortedSet(context, args.string(1), name, (builder) =>
+          eachSorted(result, storedScore, (element) => builder.add(element)),
+        );
       });
     },
   };

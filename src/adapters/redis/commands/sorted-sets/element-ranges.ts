@@ -13,6 +13,7 @@ import { floatOf, isDecimal } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_NOT_INTEGER, ERR_RANGE_MEMBER, ERR_RANGE_SCORE } from "../../errors";
 import { integerWithin } from "../integer-arguments";
+import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
 import { SCORE_BYTES, bytesAfter, memberOf, storedScore } from "./scores";
 import type { SortedSetView } from "./sorted-set-view";
 
@@ -107,7 +108,9 @@ function memberRange(
     if (first === notReady || last === notReady) return notReady;
     const score = first[0]!.slice(0, SCORE_BYTES);
     const isOneScore = last[0]!.startsWith(score);
-    if (!isOneScore && set.length <= WALKED_ELEMENTS) return walkedRanks(set, min, max, isReversed);
+    const walks = !isOneScore && set.length <= WALKED_ELEMENTS && set.isLight(0, set.length, MAX_HEAVY_ROWS);
+    if (walks === notReady) return notReady;
+    if (walks) return walkedRanks(set, min, max, isReversed);
     const below = (bound: MemberBound, withBound: boolean): number | NotReady =>
       isOneScore ? countBelow(set, score, bound, withBound) : searchBelow(set, bound, withBound);
     const from = below(min, min.isExclusive);

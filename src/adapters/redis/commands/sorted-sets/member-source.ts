@@ -1,16 +1,14 @@
 // The inputs of ZUNION, ZINTER and ZDIFF: sorted sets, and sets whose members count as having the score 1.
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
+import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import { PackedCursor, ValueEncoding, ValueType, nameSubKey } from "../../../../storage/index";
 import type { StoredValue } from "../collections/collection-type";
-import { collectionTypeOf } from "../collections/collection-types";
+import { eachSlice } from "../collections/counted-tree/counted-tree";
+import { eachPageOfNames } from "../collections/named-elements";
 import { elementsOf } from "../strings/string-values";
 import { memberOf, scoreOf } from "./scores";
 import { viewOf } from "./sorted-set-view";
-
-/** Members are read in pages of this size, because each may be long. */
-const PAGE_MEMBERS = 100;
 
 export interface ScoredMember {
   readonly member: ByteString;
@@ -47,14 +45,10 @@ function sortedSetSource(reader: Reader, value: StoredValue): MemberSource {
       const score = set.scoreOf(member);
       return score === notReady || score === null ? score : scoreOf(score);
     },
-    *eachPage(visit) {
-      for (let from = 0; from < length; from += PAGE_MEMBERS) {
-        const to = Math.min(length, from + PAGE_MEMBERS);
-        const elements = yield* loaded(() => set.slice(from, to));
-        const members = elements.map((element) => ({ member: memberOf(element), score: scoreOf(element) }));
-        if (!(yield* visit(members))) return;
-      }
-    },
+    eachPage: (visit) =>
+      eachSlice(set, 0, length, false, (elements) =>
+        visit(elements.map((element) => ({ member: memberOf(element), score: scoreOf(element) }))),
+      ),
   };
 }
 
@@ -70,15 +64,8 @@ function setSource(reader: Reader, value: StoredValue): MemberSource {
       const row = reader.get(prefix + nameSubKey(member));
       return row === notReady || row === null ? row : 1;
     },
-    *eachPage(visit) {
-      const members: ScoredMember[] = [];
-      yield* collectionTypeOf(ValueType.set).eachElement(reader, value, (member) => {
-        members.push({ member, score: 1 });
-      });
-      for (let from = 0; from < length; from += PAGE_MEMBERS) {
-        if (!(yield* visit(members.slice(from, from + PAGE_MEMBERS)))) return;
-      }
-    },
+    eachPage: (visit) =>
+      eachPageOfNames(reader, value, (names) => visit(names.map((member) => ({ member, score: 1 })))),
   };
 }
 

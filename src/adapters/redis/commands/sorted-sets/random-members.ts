@@ -9,6 +9,7 @@ import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { Pace } from "../pace";
+import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
 import { replyCount, replyElements } from "./ranges";
 import { memberOf } from "./scores";
 import { ELEMENTS_A_TURN, readSortedSet } from "./sorted-set-view";
@@ -93,17 +94,17 @@ function* eachAt(set: SortedSetView, ranks: readonly number[], visit: Visitor): 
 function elementsAt(set: SortedSetView, ranks: readonly number[]): ByteString[] | NotReady {
   const elements: ByteString[] = [];
   const pace = new Pace();
-  let isReady = true;
+  let missing = 0;
   for (const rank of ranks) {
     const found = set.slice(rank, rank + 1);
     if (found === notReady) {
-      isReady = false;
+      if (++missing === MAX_HEAVY_ROWS) break;
       continue;
     }
     elements.push(found[0]!);
     if (pace.isSpent(found[0]!.length)) break;
   }
-  return isReady ? elements : notReady;
+  return missing === 0 ? elements : notReady;
 }
 
 /** Draws a large part of the set: takes each element with the probability that gives `count` in the end. */

@@ -8,6 +8,7 @@ import { ERR_BYLEX_SCORES, ERR_NOT_INTEGER, ERR_RANK_LIMIT, ERR_SYNTAX } from ".
 import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import { replyWithPart } from "../collections/packed-part";
 import { integerWithin } from "../integer-arguments";
+import { FIRST_PAGE_ELEMENTS } from "../collections/counted-tree/counted-tree";
 import { rangeOf } from "./element-ranges";
 import type { ElementRange, RangeKind, Ranks } from "./element-ranges";
 import { SCORE_BYTES, memberOf, scoreOf } from "./scores";
@@ -133,7 +134,9 @@ function range(form: Form): CommandFunction {
       if (ranks === notReady) return notReady;
       const { from, to } = ranks;
       const { isReversed, withScores } = selection;
-      if (to - from > ELEMENTS_A_TURN) return replyLong(context, set, ranks, selection);
+      const isShort = to - from <= ELEMENTS_A_TURN && set.isLight(from, to, FIRST_PAGE_ELEMENTS);
+      if (isShort === notReady) return notReady;
+      if (!isShort) return replyInPages(context, set, ranks, selection);
       if (!isReversed && !withScores) return replyMembers(reply, set, ranks);
       const elements = set.slice(from, to);
       if (elements === notReady) return notReady;
@@ -143,13 +146,13 @@ function range(form: Form): CommandFunction {
   };
 }
 
-function* replyLong(
+function* replyInPages(
   { reply }: CommandContext,
   set: SortedSetView,
   { from, to }: Ranks,
   { isReversed, withScores }: Selection,
 ): Steps {
-  yield "long";
+  if (to - from > ELEMENTS_A_TURN) yield "long";
   replyCount(reply, to - from, withScores);
   yield* set.eachPage(from, to, isReversed, (elements) => replyElements(reply, elements, withScores));
 }

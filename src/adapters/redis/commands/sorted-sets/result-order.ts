@@ -2,6 +2,7 @@
 // items, then each two neighbouring runs are merged, and so on.
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
+import { Pace } from "../pace";
 import type { ScoredMember } from "./member-source";
 import { ELEMENTS_A_TURN } from "./sorted-set-view";
 
@@ -23,17 +24,20 @@ function compare(a: ScoredMember, b: ScoredMember): number {
   return a.score - b.score || (a.member < b.member ? -1 : 1);
 }
 
-/** The elements of a sorted set with these members, each as score ‖ member. */
-export function* sortedElements(
+/**
+ * Visits the elements of a sorted set with these members, each as score ‖ member. They are not collected, because that would double the
+ * memory of the result.
+ */
+export function* eachSorted(
   members: readonly ScoredMember[],
   bytesOf: (score: number) => ByteString,
-): Steps<ByteString[]> {
-  const elements: ByteString[] = [];
+  visit: (element: ByteString) => void,
+): Steps {
+  const pace = new Pace();
   for (const { member, score } of yield* sorted(members, compare)) {
-    elements.push(bytesOf(score) + member);
-    if (elements.length % ELEMENTS_A_TURN === 0) yield "pause";
+    visit(bytesOf(score) + member);
+    if (pace.isSpentByItem(member.length)) yield "pause";
   }
-  return elements;
 }
 
 /** Equal items keep their order. */

@@ -109,9 +109,14 @@ export class SortedSetView<Tree extends CountedTree = CountedTree> {
     return this.tree.parts(from, to);
   }
 
+  /** See `CountedTree.isLight`. */
+  isLight(from: number, to: number, maxRows: number): boolean | NotReady {
+    return this.tree?.isLight(from, to, maxRows) ?? true;
+  }
+
   /** Visits the elements with the ranks [from, to), the last one first if `isReversed`. */
   eachPage(from: number, to: number, isReversed: boolean, visit: PageVisitor): Steps {
-    return eachSlice((start, end) => this.slice(start, end), from, to, isReversed, visit);
+    return eachSlice(this, from, to, isReversed, visit);
   }
 }
 

@@ -233,3 +233,16 @@ describe("PFSELFTEST fails", () => {
     expect(answer()).toBe("TESTFAILED 1000 elements are 0");
   });
 });
+
+test("the event of a long key skips thousands of patterns that would search it", () => {
+  const node = new RedisNode();
+  const [listener, client] = [node.connect(), node.connect()];
+  listener.send(["PSUBSCRIBE", "__keyspace@*", ...Array.from({ length: 1000 }, (_, at) => `*<${at}>*`)]);
+  client.call("CONFIG", "SET", "notify-keyspace-events", "KA");
+  const messagesFor = (bytes: number): number => {
+    listener.taken();
+    client.call("SET", "<7>".padEnd(bytes), "");
+    return listener.taken().length;
+  };
+  expect([messagesFor(16_000), messagesFor(17_000)]).toEqual([2, 1]);
+});

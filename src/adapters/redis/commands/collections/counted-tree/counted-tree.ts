@@ -74,7 +74,12 @@ interface Descent {
 /** The bytes of elements that a step of a long read may hold, and their number. */
 const PAGE_BYTES = 256 * 1024;
 const PAGE_ELEMENTS = 1000;
-const FIRST_PAGE_ELEMENTS = 16;
+export const FIRST_PAGE_ELEMENTS = 16;
+/** The most rows that a command reads at once if each may have 16 MiB. */
+export const MAX_HEAVY_ROWS = 64;
+
+/** A tree, or a collection that may have one. */
+export type Sliceable = Pick<CountedTree, "slice" | "isLight">;
 
 export class CountedTree {
   protected readonly rows: Pick<Reader, "get">;
@@ -171,9 +176,35 @@ export class CountedTree {
     return visit(ROOT, this.root.height, this.root.counts, 0) ? leaves : notReady;
   }
 
+  /**
+   * Whether the ranks [from, to) lie in at most `maxRows` rows that may be long. No leaf is read for this: a long element has a leaf of its
+   * own, so the counts show where one can be. Inner nodes count, too, because of their separators.
+   */
+  isLight(from: number, to: number, maxRows: number): boolean | NotReady {
+    if (to - from <= maxRows) return true;
+    let [left, isReady] = [maxRows + this.root.height - 1, true];
+    const visit = (node: number, level: number, counts: ByteString, before: number): void => {
+      const children = level > 1 ? this.row(childrenRow(node)) : "";
+      if (children === notReady) return void (isReady = false);
+      const cursor = new CountCursor(counts);
+      for (let child = 0, rank = before; rank < to && left >= 0 && cursor.next(); child++) {
+        rank += cursor.count;
+        if (rank <= from) continue;
+        if (level > 1 || cursor.count === 1) left--;
+        if (level === 1) continue;
+        const below = childNode(children, child);
+        const belowCounts = this.row(countsRow(below));
+        if (belowCounts === notReady) isReady = false;
+        else visit(below, level - 1, belowCounts, rank - cursor.count);
+      }
+    };
+    visit(ROOT, this.root.height, this.root.counts, 0);
+    return isReady ? left >= 0 : notReady;
+  }
+
   /** Visits the elements with the ranks [from, to). See `eachSlice`. */
   eachPage(from: number, to: number, isReversed: boolean, visit: PageVisitor): Steps {
-    return eachSlice((start, end) => this.slice(start, end), from, to, isReversed, visit);
+    return eachSlice(this, from, to, isReversed, visit);
   }
 
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -228,15 +259,15 @@ export class CountedTree {
 }
 
 /**
- * Visits the elements with the ranks [from, to) in pages that `slice` reads, backwards if `isReversed`. Pauses after about
- * 1,000 elements, so a command that visits more yields "long" first.
+ * Visits the elements with the ranks [from, to) in pages, backwards if `isReversed`. Pauses after about
+ * 1,000 elements, so a command that visits more yields "long" first. `visit` may return steps, too.
  */
 export function* eachSlice(
-  slice: (from: number, to: number) => ByteString[] | NotReady,
+  source: Sliceable,
   from: number,
   to: number,
   isReversed: boolean,
-  visit: PageVisitor,
+  visit: PageVisitor | ((elements: readonly ByteString[]) => Steps<boolean>),
 ): Steps {
   // The first page is small, because elements may be long.
   let size = FIRST_PAGE_ELEMENTS;
@@ -244,9 +275,17 @@ export function* eachSlice(
   for (let done = 0; from + done < to;) {
     const taken = Math.min(size, to - from - done);
     const start = isReversed ? to - done - taken : from + done;
-    const page: ByteString[] = yield* loaded(() => slice(start, start + taken));
+    if (
+      taken > MAX_HEAVY_ROWS &&
+      !(yield* loaded(() => source.isLight(start, start + taken, MAX_HEAVY_ROWS)))
+    ) {
+      size = MAX_HEAVY_ROWS;
+      continue;
+    }
+    const page: ByteString[] = yield* loaded(() => source.slice(start, start + taken));
     if (isReversed) page.reverse();
-    if (visit(page) === false) return;
+    const answer = visit(page);
+    if ((typeof answer === "object" ? yield* answer : answer) === false) return;
     done += taken;
     let pageBytes = 1;
     for (const element of page) pageBytes += element.length;

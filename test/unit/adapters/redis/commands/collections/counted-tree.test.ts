@@ -295,3 +295,21 @@ test("a tree is read from its frozen bytes, with any limits", () => {
     0, 1, 2, 131, 132,
   ]);
 });
+
+test.each([false, true])(
+  "a page has few long elements, also after many short ones (reversed: %s)",
+  (isReversed) => {
+    const rows = new MapRows(new SeededRandom(1), 0.01);
+    const builder = new TreeBuilder(rows, PREFIX, false);
+    const elements = Array.from({ length: 5000 }, (_, at) =>
+      String(at).padEnd(at >= 2000 && at < 3000 ? 600 : 0),
+    );
+    for (const element of elements) builder.add(element);
+    const tree = new CountedTree(rows, PREFIX, builder.finish());
+    const pages: (readonly ByteString[])[] = [];
+    run(tree.eachPage(0, elements.length, isReversed, (page) => void pages.push(page)));
+    expect(pages.flat()).toEqual(isReversed ? elements.reverse() : elements);
+    expect(Math.max(...pages.map((page) => page.filter(({ length }) => length === 600).length))).toBe(64);
+    expect(Math.max(...pages.map(({ length }) => length))).toBe(1000);
+  },
+);

@@ -174,3 +174,10 @@ test("SYNC sends a dump file to programs that copy the data, and refuses replica
 function hex(text: string): string {
   return Buffer.from(text, "hex").toString("latin1");
 }
+
+test("a stream of short and long entries survives DUMP and RESTORE", () => {
+  const client = new RedisNode().connect();
+  for (let id = 1; id <= 200; id++) client.call("XADD", "x", id, "f", "v".repeat(id % 100 < 50 ? 1 : 30_000));
+  expect(client.call("RESTORE", "y", 0, client.call("DUMP", "x") as string)).toBe("OK");
+  expect(client.call("XRANGE", "y", "-", "+")).toEqual(client.call("XRANGE", "x", "-", "+"));
+});

@@ -255,3 +255,11 @@ describe("a command of a script that takes several turns returns its reply to th
     expect(replies).toEqual(["before", "OK", RESULT, "PONG"]);
   });
 });
+
+test("cjson.decode of a text that needs pauses has the usual result and errors", () => {
+  const client = new RedisNode().connect();
+  const decode = (count: number, end: string): unknown =>
+    client.call("EVAL", "return #cjson.decode('[' .. ('{},'):rep(ARGV[1]) .. ARGV[2])", 0, count, end);
+  expect(decode(600_000, "1]")).toBe(600_001);
+  expect(decode(600_000, "]")).toBe(String(decode(1, "]")).replace("character 5", "character 1800002"));
+});
