@@ -55,6 +55,12 @@ export class EncodedJson {
   constructor(readonly bytes: ByteString) {}
 }
 
+export function encodedObject(fields: readonly (readonly [name: string, value: EncodedJson])[]): EncodedJson {
+  return new EncodedJson(
+    `{${fields.map(([name, { bytes }]) => `${utf8Bytes(JSON.stringify(name))}:${bytes}`).join(",")}}`,
+  );
+}
+
 /** Fields that are undefined are left out. */
 export function encodeReply(reply: Json): ByteString {
   let fields = "";

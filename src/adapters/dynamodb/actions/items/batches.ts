@@ -1,12 +1,14 @@
 // BatchGetItem and BatchWriteItem. Each item is an operation of its own. Those that have not run are returned as unprocessed.
+import type { ByteString } from "../../../../base/index";
 import type { Outcome } from "../../../../dispatch/index";
 import { LEGACY_PARAMETERS, PARAMETERS, compile } from "../../expressions/compile";
+import { EncodedJson, encodedObject } from "../../requests/body";
 import { checkedItem } from "../../requests/items";
 import { checkedTableName } from "../../requests/names";
 import { checked, flag, json, list, map, required, struct, violated, violation } from "../../requests/shapes";
 import type { Json } from "../../requests/shapes";
 import { Image, STALE, errorOfOutcome, invalid, notFound } from "../../store/index";
-import type { Flow, Item } from "../../store/index";
+import type { Flow } from "../../store/index";
 import { StaleTable, unlessStale } from "../call";
 import type { Call } from "../call";
 import {
@@ -25,6 +27,8 @@ const MAX_WRITES = 25;
 const MAX_REPLY_BYTES = 16 * 1024 * 1024;
 /** Reading stops at the limit of the reply, so not all keys are read at once. */
 const READS_PER_ROUND = 25;
+/** Parsing such an item may take milliseconds. */
+const LARGE_ITEM_BYTES = 32 * 1024;
 const DUPLICATES = "Provided list of item keys contains duplicates";
 
 const GET = struct({
@@ -98,7 +102,7 @@ export function* batchGetItem(call: Call, body: Json): Flow<Json> {
     DUPLICATES,
   );
 
-  const responses = new Map(entries.map(([given]): [string, Item[]] => [given, []]));
+  const responses = new Map(entries.map(([given]): [string, ByteString[]] => [given, []]));
   const capacity = new ConsumedCapacity(request.ReturnConsumedCapacity);
   const unprocessed = new Set(wanted);
   let bytes = 0;
@@ -120,12 +124,18 @@ export function* batchGetItem(call: Call, body: Json): Flow<Json> {
       if (bytes > MAX_REPLY_BYTES) break;
       unprocessed.delete(round[at]!);
       capacity.add(read.table.name, readUnits(image?.size ?? 0, entry.ConsistentRead));
-      if (image !== undefined) responses.get(given)!.push(shownItem(image, projection));
+      if (image === undefined) continue;
+      const shown = projection === undefined ? image : Image.of(shownItem(image, projection));
+      responses.get(given)!.push(shown.json);
+      if (shown !== image && image.size > LARGE_ITEM_BYTES) yield* call.pause(0);
     }
   }
   if (unprocessed.size === wanted.length) throw errorOfFirst(first!);
+  const lists = [...responses].map(
+    ([given, items]) => [given, new EncodedJson(`[${items.join(",")}]`)] as const,
+  );
   return {
-    Responses: Object.fromEntries(responses),
+    Responses: encodedObject(lists),
     UnprocessedKeys: byTable([...unprocessed], (reads) => {
       const { entry } = reads[0]!;
       const names = entry.ExpressionAttributeNames && Object.fromEntries(entry.ExpressionAttributeNames);

@@ -22,10 +22,29 @@ const MAX_ELEMENTS = 205_000;
 
 export const UPDATE_TOO_LARGE = "Item size to update has exceeded the maximum allowed size";
 
+/** Copies the maps and lists through which the paths lead, and shares all other values. */
+function copyAlong(value: AttributeValue, paths: readonly (readonly Path[number][])[]): AttributeValue {
+  const { M, L } = value;
+  if (M === undefined && L === undefined) return value;
+  const copy = M === undefined ? { L: [...L!] } : { M: { ...M } };
+  const deeper = paths.filter(({ length }) => length > 1);
+  for (const step of new Set(deeper.map((path) => path[0]!))) {
+    const child = childOf(value, step);
+    const rests = deeper.filter((path) => path[0] === step).map((path) => path.slice(1));
+    if (child !== undefined) Reflect.set(copy.M ?? copy.L, step, copyAlong(child, rests));
+  }
+  return copy;
+}
+
 /** `before` stays as it is. Throws a DynamoError if the update does not fit the item. */
 export function updated(before: Item, update: Update): Item {
   const isFlat = update.every(({ path }) => path.length === 1);
-  const after = isFlat ? { ...before } : (JSON.parse(JSON.stringify(before)) as Item);
+  const after = isFlat
+    ? { ...before }
+    : copyAlong(
+        { M: before },
+        update.map(({ path }) => path),
+      ).M!;
   let bytes = 0;
   // Parents are found first, because a removal shifts the elements of a list.
   const edits = update.map((action) => {
