@@ -77,7 +77,10 @@ function decodeRules(row: ByteString, catalog: CommandCatalog, password: ByteStr
     if (refused.reason !== RULE_UNKNOWN) throw corruptRow();
     isKnown = false;
   }
-  if (isKnown) user.description = text.replaceAll(/%RW~\*(?= |$)/g, "~*");
+  // Only a flag that a rule has set is stored.
+  const shown =
+    user.sanitizes === undefined ? text.replace(/^(?:on|off)(?: nopass)?/, "$& sanitize-payload") : text;
+  if (isKnown) user.description = shown.replaceAll(/%RW~\*(?= |$)/g, "~*");
   if (row[FORMAT.length] === SERVER_PASSWORD) user.useServerPassword(password);
   return user;
 }

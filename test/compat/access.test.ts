@@ -74,7 +74,7 @@ function command(random: SeededRandom): ByteString[] {
     () => ["XREADGROUP", "GROUP", "g", "c", "STREAMS", key(), key(), ">", ">"],
     () => ["XGROUP", "CREATE", key(), "g", "$"],
     () => ["XLEN", key()],
-    () => ["DUMP", key()],
+    () => ["STRLEN", key()],
     () => ["BLPOP", key(), key(), "0.001"],
     () => ["LMOVE", key(), key(), "LEFT", "LEFT"],
     () => ["GEORADIUS", key(), "1", "1", "1", "km", "STORE", key()],

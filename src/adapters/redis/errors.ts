@@ -272,7 +272,7 @@ export const ERR_SAVE_RUNS = "ERR Background save already in progress";
 export const ERR_SAVE_LAGS =
   "TRYAGAIN This node cannot catch up with the leaders, so its checkpoint would lack acknowledged writes. Use another node, or send READONLY first to save what this node has";
 export const ERR_SHUTDOWN = "ERR Errors trying to SHUTDOWN. Check logs.";
-export const ERR_WAITAOF_LOCAL = "ERR value is out of range, must be between 0 and 1";
+export const ERR_WAITAOF_LOCAL = "ERR value is out of range, value must between 0 and 1";
 export const ERR_NOT_POSITIVE = "ERR value is out of range, must be positive";
 export const ERR_SLOWLOG_COUNT = "ERR count should be greater than or equal to -1";
 

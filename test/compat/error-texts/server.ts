@@ -97,7 +97,7 @@ const SERVER: readonly ErrorText[] = [
   ...(
     [
       ["WAITAOF x 0 0", NOT_INTEGER],
-      ["WAITAOF 2 0 0", "ERR value is out of range, must be between 0 and 1"],
+      ["WAITAOF 2 0 0", "ERR value is out of range, value must between 0 and 1"],
       ["WAITAOF 0 -1 0", "ERR value is out of range, must be positive"],
       ["WAITAOF 0 0 x", TIMEOUT_NOT_INTEGER],
       ["WAITAOF 0 0 -1", "ERR timeout is negative"],

@@ -8,8 +8,8 @@ import type { UserFile } from "../../../../../src/access/index";
 import { RedisNode } from "../redis-node";
 
 const ALL = ["on", "nopass", "~*", "&*", "+@all"];
-const deniedCommand = (name: string): string =>
-  `NOPERM User ada has no permissions to run the '${name}' command`;
+const deniedCommand = (name: string, user = "ada"): string =>
+  `NOPERM User ${user} has no permissions to run the '${name}' command`;
 
 test("a change applies to the next command of the same pipeline", () => {
   const client = new RedisNode().connect();
@@ -19,7 +19,7 @@ test("a change applies to the next command of the same pipeline", () => {
     ["ACL", "SETUSER", "default", "+get"],
     ["GET", "key"],
   );
-  expect(replies).toEqual(["OK", deniedCommand("get"), "OK", null]);
+  expect(replies).toEqual(["OK", deniedCommand("get", "default"), "OK", null]);
 });
 
 test("two changes of a user in one transaction add up", () => {

@@ -87,7 +87,7 @@ test("WAIT and WAITAOF answer when the earlier writes are durable", () => {
   expect(client.taken()).toEqual([]);
   node.turn();
   expect(client.taken()).toEqual(["OK", 0, [1, 0]]);
-  expect(client.call("WAITAOF", 2, 0, 0)).toBe("ERR value is out of range, must be between 0 and 1");
+  expect(client.call("WAITAOF", 2, 0, 0)).toBe("ERR value is out of range, value must between 0 and 1");
   expect(client.call("WAITAOF", 1, -1, 0)).toBe("ERR value is out of range, must be positive");
   expect(client.call("WAITAOF", 1, 0, -1)).toBe("ERR timeout is negative");
   expect(client.call("WAIT", 1, -1)).toBe("ERR timeout is negative");
