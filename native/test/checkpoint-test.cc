@@ -70,7 +70,8 @@ TEST(ACheckpointFlushesTheDataOnlyThroughTheEngine) {
   SampleEngine engine(SmallOptions(directory.path()));
   const Instances& instances = engine.engine().instances();
   CHECK(engine.Write({Put(Key(1), "flushed")}));
-  Checkpoints checkpoints(&instances, &engine.engine().groups(), [&] {
+  WriteAheadLog log(&instances, 1 << 20);
+  Checkpoints checkpoints(&instances, &log, &engine.engine().groups(), [&] {
     const Status status = instances.data()->Flush(rocksdb::FlushOptions(), {instances.key_values, instances.tombstones});
     CHECK(engine.Write({Put(Key(1), "later"), Put("\x40t", "later")}));
     return status;

@@ -35,7 +35,7 @@ TEST(ChecksumsMatchTheVectors) {
 TEST(ChecksumsOfInstructionAndTableAreEqual) {
   std::mt19937_64 random(Seed("checksums"));
   for (int round = 0; round < 2000; round++) {
-    const std::string data = RandomBytes(&random, 300);
+    const std::string data = RandomBytes(&random, round % 2 == 0 ? 300 : 5000);
     const size_t skip = data.empty() ? 0 : random() % data.size();
     const uint32_t start = static_cast<uint32_t>(random());
     CHECK(Crc32c(start, data.data() + skip, data.size() - skip) ==

@@ -8,7 +8,7 @@
 #include "faults/fault-file-system.h"
 #include "harness/harness.h"
 #include "harness/sample-engine.h"
-#include "instances/instances.h"
+#include "instances/table-check.h"
 #include "rocksdb/write_batch.h"
 
 using namespace basalt;
@@ -30,13 +30,24 @@ Shared* MakeShared() {
   return new (memory) Shared();
 }
 
+/** Most pages are overwritten soon, but some stay for long. So segments are emptied, moved and reused. */
+std::string PageKey(uint64_t number) { return "\x10page" + std::to_string(number % 5 == 0 ? 100 + number % 997 : number % 7); }
+std::string PageValue(uint64_t number) { return std::to_string(number) + std::string(1000 + number * 37 % 3000, static_cast<char>(number)); }
+
+void CheckPages(SampleEngine* engine, uint64_t applied) {
+  std::map<std::string, uint64_t> latest;
+  for (uint64_t number = 1; number <= applied; number++) latest[PageKey(number)] = number;
+  for (const auto& [key, number] : latest) CHECK(engine->Read(key) == PageValue(number));
+}
+
 /**
  * Each entry writes its number to a counter, to a row of its own and to the tombstones. A reader must see all three or
  * none.
  */
 std::vector<SampleOperation> OperationsOf(uint64_t number) {
   const std::string text = std::to_string(number);
-  return {Put("\x10" "counter", text), Put("\x11row" + text, std::string(300, 'r')), Put("\x40" "counter", text)};
+  return {Put("\x10" "counter", text), Put("\x11row" + text, std::string(300, 'r')), Put("\x40" "counter", text),
+          Put(PageKey(number), PageValue(number))};
 }
 
 EngineOptions WithFaults(const std::string& directory, std::shared_ptr<FaultFileSystem>* faults, uint64_t seed,
@@ -44,6 +55,8 @@ EngineOptions WithFaults(const std::string& directory, std::shared_ptr<FaultFile
   *faults = std::make_shared<FaultFileSystem>(FaultOptions{directory, seed, operation});
   EngineOptions options = SmallOptions(directory);
   options.write_buffer_bytes = size_t{64} << 10;
+  options.segment_bytes = 16 << 10;
+  options.collector_tick_ms = 1;
   options.file_system = *faults;
   return options;
 }
@@ -71,12 +84,14 @@ void WriteUntilPowerLoss(SampleEngine* engine, Shared* shared, std::mt19937_64* 
 }
 
 void CheckDirectory(const std::string& directory, const Shared& shared) {
-  SampleEngine engine(SmallOptions(directory));
+  SampleEngine engine(SmallOptions(directory), LogKind::kReleased);
   Engine& core = engine.engine();
   const LogBounds bounds = core.groups().log_bounds(kGroup);
   CHECK(bounds.last_index >= shared.synced_index);
   const uint64_t applied = core.groups().applied(kGroup).index;
   CHECK(applied >= shared.persisted_index && applied >= bounds.truncated.index && applied <= bounds.last_index);
+  CheckPages(&engine, applied);
+  for (const LiveTable& file : LiveTables(core.instances())) CHECK(CheckTable(core.instances(), file.path).ok());
   if (applied > 0) {
     CHECK(engine.Read("\x10" "counter") == std::to_string(applied));
     CHECK(engine.Read("\x40" "counter") == std::to_string(applied));
@@ -86,24 +101,26 @@ void CheckDirectory(const std::string& directory, const Shared& shared) {
     core.SubmitApply(kGroup, bounds.last_index);
     CHECK(applied == bounds.last_index || engine.WaitApplied(bounds.last_index));
     CHECK(engine.Read("\x10" "counter") == std::to_string(bounds.last_index));
+    CheckPages(&engine, bounds.last_index);
     for (uint64_t index = 1; index <= bounds.last_index; index += 1 + bounds.last_index / 50) {
       CHECK(engine.Read("\x11row" + std::to_string(index)).size() == 300);
     }
   }
 }
 
-/** Repeats writes, a power loss and a check, all on one directory. */
+/** Repeats writes, a power loss and a check, all on one directory. It changes to segments on the way. */
 void RunRounds(uint64_t seed, uint64_t rounds) {
   std::mt19937_64 random(seed);
   TemporaryDirectory directory;
   Shared* shared = MakeShared();
   for (uint64_t round = 0; round < rounds; round++) {
     // Half of the losses come early, while an instance is being created or recovered.
-    const uint64_t operation = 1 + random() % (random() % 2 == 0 ? 120 : 1500);
+    const uint64_t operation = 1 + random() % (random() % 2 == 0 ? 200 : 3000);
     const uint64_t child_seed = random();
     const int status = RunInChild([&] {
       std::shared_ptr<FaultFileSystem> faults;
-      SampleEngine engine(WithFaults(directory.path(), &faults, child_seed, operation));
+      SampleEngine engine(WithFaults(directory.path(), &faults, child_seed, operation),
+                          round < 2 ? LogKind::kReleased : LogKind::kSegments);
       std::mt19937_64 child_random(child_seed);
       const uint64_t last = engine.next_index() - 1;
       if (last > engine.engine().groups().applied(kGroup).index) engine.engine().SubmitApply(kGroup, last);
@@ -128,6 +145,8 @@ bool LosesSomethingWithoutSyncs(uint64_t seed) {
       std::shared_ptr<FaultFileSystem> faults;
       EngineOptions options = WithFaults(directory.path(), &faults, child_seed, 200 + child_random() % 200);
       options.sync = false;
+      // A full segment is always synced.
+      options.segment_bytes = 8 << 20;
       SampleEngine engine(options);
       WriteUntilPowerLoss(&engine, shared, &child_random);
     });

@@ -16,9 +16,9 @@ using namespace basalt_test;
 namespace {
 
 /** Writes and syncs entries, then kills the process. */
-void WriteAndDie(const std::string& directory, int entries) {
+void WriteAndDie(const std::string& directory, int entries, LogKind kind = LogKind::kSegments) {
   CHECK(RunInChild([&] {
-          SampleEngine engine(SmallOptions(directory));
+          SampleEngine engine(SmallOptions(directory), kind);
           for (int at = 0; at < entries; at++) {
             engine.Submit({Put("\x10key", std::string(50, 'v'))});
             CHECK(engine.WaitSynced());
@@ -38,7 +38,7 @@ std::string Run(const std::string& command) {
   return output;
 }
 
-std::string WalOf(const std::string& directory) { return Run("ls '" + directory + "'/log/*.log | tail -1"); }
+std::string WalOf(const std::string& directory) { return Run("find '" + directory + "'/log -size +0 | grep -E '[.](log|wal)$' | sort | head -1"); }
 
 /** Flips a bit at `place`, a fraction of the file's length without the zeros at its end. */
 void FlipByte(const std::string& path, double place) {
@@ -69,9 +69,9 @@ void CheckOpens(const std::string& directory) {
 }  // namespace
 
 TEST(DamageInTheSyncedLogIsRefused) {
-  for (const double place : {0.01, 0.5, 0.9}) {
+  for (int round = 0; const double place : {0.01, 0.01, 0.5, 0.5, 0.9, 0.9}) {
     TemporaryDirectory directory;
-    WriteAndDie(directory.path(), 100);
+    WriteAndDie(directory.path(), 100, round++ % 2 == 0 ? LogKind::kSegments : LogKind::kReleased);
     FlipByte(WalOf(directory.path()), place);
     // A second attempt must be refused as well.
     for (int attempt = 0; attempt < 2; attempt++) {
@@ -86,7 +86,7 @@ TEST(AnIntactLogOpensWithOrWithoutItsMark) {
   TemporaryDirectory directory;
   WriteAndDie(directory.path(), 20);
   CheckOpens(directory.path());
-  const std::string mark = directory.path() + "/log/synced";
+  const std::string mark = directory.path() + "/log" + kAddressMark;
   CHECK(unlink(mark.c_str()) == 0);
   CheckOpens(directory.path());
   WriteAndDie(directory.path(), 20);
@@ -101,15 +101,15 @@ TEST(TheSyncedMarkOnlyRises) {
   TemporaryDirectory directory;
   {
     SyncedMark mark;
-    CHECK(mark.Open(directory.path(), 0).ok());
+    CHECK(mark.Open(directory.path() + kSequenceMark, 0).ok());
     CHECK(mark.Raise(300).ok() && mark.Raise(200).ok());
   }
   {
     SyncedMark mark;
-    CHECK(mark.Open(directory.path(), 299).code() == "STORAGE_CORRUPT");
+    CHECK(mark.Open(directory.path() + kSequenceMark, 299).code() == "STORAGE_CORRUPT");
   }
   SyncedMark mark;
-  CHECK(mark.Open(directory.path(), 300).ok());
+  CHECK(mark.Open(directory.path() + kSequenceMark, 300).ok());
   std::ifstream file(directory.path() + "/synced", std::ios::binary);
   const std::string bytes((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   CHECK(bytes == FromHex("01000000000000012c31876792"));

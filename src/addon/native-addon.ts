@@ -65,6 +65,7 @@ export type NativeGetBehind = (
   keyStart: number,
   keyEnd: number,
   tier: number,
+  valueAt: number,
 ) => number;
 
 export interface NativeEngine {

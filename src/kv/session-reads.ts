@@ -1,7 +1,8 @@
 // What a session reads, in one of its two views (session.ts explains them).
-import { assert, textOf } from "../base/index";
+import { assert, textOf, writeText } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
+  GROUP_PREFIX_BYTES,
   MAX_KEY_BYTES,
   Space,
   headerKey,
@@ -167,6 +168,17 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     // A write that finds no row usually adds one, and then the absence is not asked for again.
     if (value !== null || this.committed) this.overlay.cache.elements.keep(key, value);
     return value;
+  }
+
+  /**
+   * Copies the value of an element from storage to `target`, and returns its length. A negative result leaves the row to `get`.
+   * From `at` on, `target` needs room for the value, and for the key with its group.
+   */
+  copyStored(key: ByteString, target: Buffer, at: number): number {
+    if (this.overlay.knows(key)) return -1;
+    const keyAt = at + GROUP_PREFIX_BYTES;
+    writeText(key, target, keyAt);
+    return this.scope.storage.getBehind(this.scope.group, target, keyAt, keyAt + key.length, this.tier, at);
   }
 
   /** Makes the reply wait for everything that was evaluated before, not only for the rows that were read. */

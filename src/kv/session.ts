@@ -352,10 +352,11 @@ export class Session extends SessionReads<SessionScope> {
   /**
    * Puts any other row. If the value or the key exceeds its limit, the whole evaluation ends as too large.
    */
-  put(key: ByteString, value: ByteString): void {
+  put(key: ByteString, value: ByteString | Uint8Array): void {
     const maxBytes = isPlainRow(key) ? PLAIN_ROW_MAX_BYTES : ELEMENT_MAX_BYTES;
     if (value.length > maxBytes || !mayBeRowKey(key)) return this.refuseAsTooLarge();
-    this.batch.put(key, value);
+    if (typeof value === "string") this.batch.put(key, value);
+    else this.batch.putBytes(key, value);
     this.wrote();
   }
 

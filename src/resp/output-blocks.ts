@@ -6,7 +6,7 @@ import { assert } from "../base/index";
 import type { ViewedBytes } from "../base/index";
 
 /** The smallest size fits most replies of one turn. A writer that needs more room moves to a larger block. */
-const BLOCK_SIZES = [4 * 1024, 32 * 1024, 256 * 1024] as const;
+const BLOCK_SIZES = [4 * 1024, 32 * 1024, 256 * 1024, 1280 * 1024] as const;
 const UNPOOLED = BLOCK_SIZES.length;
 
 export class OutputBlock implements ViewedBytes {

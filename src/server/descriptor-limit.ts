@@ -5,6 +5,7 @@
 // gained here.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { SEGMENT_FILE } from "../storage/index";
 
 /**
  * For log files, the tables of the Raft log (128), the metrics port with its connections, pipes, and future data
@@ -24,10 +25,14 @@ export function openFilesLimit(limits: () => string = readOwnLimits): number | u
   }
 }
 
-/** The number of table files in the data directory. */
+/** The number of tables and segments in the data directory. */
 export function tablesIn(dataDirectory: string): number {
+  return filesIn(join(dataDirectory, "data"), /\.sst$/) + filesIn(join(dataDirectory, "log"), SEGMENT_FILE);
+}
+
+function filesIn(folder: string, pattern: RegExp): number {
   try {
-    return readdirSync(join(dataDirectory, "data")).filter((name) => name.endsWith(".sst")).length;
+    return readdirSync(folder).filter((name) => pattern.test(name)).length;
   } catch {
     return 0;
   }

@@ -1,13 +1,16 @@
 // Damaged files: the errors that they cause, and the check that finds them early.
 import { BasaltError } from "../base/index";
 
+/** The files in `log/` that hold entries and large values. Their names sort by age. */
+export const SEGMENT_FILE = /^\d+\.(wal|values)$/;
+
 export interface TableFile {
   readonly path: string;
   readonly bytes: number;
 }
 
 export interface TableFiles {
-  /** The table files of log and data. None after a failure. */
+  /** The tables and segments. None after a failure. */
   list(): TableFile[];
   /** Compares all blocks with their checksums, on another thread. Damage does not fail the storage. A deleted file is intact. */
   check(path: string, done: (problem: string | undefined) => void): void;

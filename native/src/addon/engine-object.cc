@@ -343,7 +343,7 @@ Napi::Value EngineObject::ReleaseMemory(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** measureGroup(load, group): the load's result is the size of the group's rows in tables, as a decimal number. */
+/** measureGroup(load, group): the load's result is the size of the group's rows on disk, as a decimal number. */
 Napi::Value EngineObject::MeasureGroup(const Info& info) {
   const uint64_t load = ToU64(info.Env(), info[0]);
   const uint32_t group = ToU32(info.Env(), info[1]);
@@ -356,7 +356,7 @@ Napi::Value EngineObject::MeasureGroup(const Info& info) {
     uint64_t bytes = 0;
     const rocksdb::Status status =
         instances.data()->GetApproximateSizes(rocksdb::SizeApproximationOptions(), instances.key_values, &rows, 1, &bytes);
-    load_results_.Put(load, std::to_string(status.ok() ? bytes : 0));
+    load_results_.Put(load, std::to_string((status.ok() ? bytes : 0) + engine_->collector().ValueBytes(group)));
     engine_->events().Loaded(load);
   });
   return info.Env().Undefined();
@@ -378,7 +378,7 @@ Napi::Value EngineObject::Tables(const Info& info) {
 Napi::Value EngineObject::CheckTable(const Info& info) {
   const uint64_t load = ToU64(info.Env(), info[0]);
   engine_->SubmitLoad([this, load, path = info[1].As<Napi::String>().Utf8Value()] {
-    const Status status = basalt::CheckTable(path);
+    const Status status = basalt::CheckTable(engine_->instances(), path);
     Answer(load, status.ok() ? std::string() : status.ToString());
   });
   return info.Env().Undefined();

@@ -198,7 +198,9 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
   }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
+  std::unique_lock<std::mutex> changing(instances_->row_changes);
   const Status status = instances_->data()->Write(options, &batch_);
+  changing.unlock();
   if (!status.ok()) {
     events_->Fail(Outcome("STORAGE_FAILED", "A write of applied data failed (" + status.ToString() +
                                                 "); no later entry was applied, and the node must stop."));

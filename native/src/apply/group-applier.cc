@@ -54,7 +54,12 @@ const char* GroupApplier::AddPayload(HeldEntry entry) {
   std::vector<Operation>* operations = header.is_fragment() ? &held_operations_ : &operations_;
   OperationReader reader(entry.payload, header);
   Operation operation;
-  while (reader.Next(&operation)) operations->push_back(operation);
+  operation.payload_address = entry.address;
+  while (reader.Next(&operation)) {
+    const bool stays = entry.address != 0 && IsLargeValue(operation.key, operation.value.size());
+    operation.value_address = stays ? entry.address + static_cast<uint64_t>(operation.value.data() - entry.payload.data()) : 0;
+    operations->push_back(operation);
+  }
   if (reader.damage()) return reader.damage();
   if (waits) {
     held_term_ = entry.term;
@@ -115,6 +120,7 @@ size_t GroupApplier::Pack(const Instances& instances, rocksdb::WriteBatch* batch
     written += PackSorted(begin, end, instances, batch);
     begin = end;
   }
+  references_.Finish(instances, batch);
   char record[kAppliedRecordBytes];
   PutAppliedRecord(record, record_);
   PackOne(Operation{OperationTag::kPut, AppliedKey(), Slice(record, kAppliedRecordBytes)}, instances, batch);
@@ -155,7 +161,7 @@ size_t GroupApplier::PackSorted(size_t begin, size_t end, const Instances& insta
   return written;
 }
 
-void GroupApplier::PackOne(const Operation& operation, const Instances& instances, rocksdb::WriteBatch* batch) const {
+void GroupApplier::PackOne(const Operation& operation, const Instances& instances, rocksdb::WriteBatch* batch) {
   char prefix[kGroupBytes];
   PutU32(prefix, group_);
   const Slice key[2] = {Slice(prefix, kGroupBytes), operation.key};
@@ -163,6 +169,10 @@ void GroupApplier::PackOne(const Operation& operation, const Instances& instance
   Status status;
   switch (operation.tag) {
     case OperationTag::kPut:
+      if (operation.value_address != 0 && instances.keeps_values_in_log) {
+        return references_.Put(instances, GroupPrefix(group_).append(operation.key.ToStringView()), operation.value,
+                               operation.value_address, operation.payload_address, batch);
+      }
       status = batch->Put(family, SliceParts(key, 2), SliceParts(&operation.value, 1));
       break;
     case OperationTag::kDelete:

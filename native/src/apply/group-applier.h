@@ -26,6 +26,7 @@
 #include "instances/instances.h"
 #include "log/held-entries.h"
 #include "rocksdb/write_batch.h"
+#include "values/value-owners.h"
 
 namespace basalt {
 
@@ -78,13 +79,14 @@ class GroupApplier {
   };
   void NoteDeletedRange(const Operation& operation);
   size_t PackSorted(size_t begin, size_t end, const Instances& instances, rocksdb::WriteBatch* batch);
-  void PackOne(const Operation& operation, const Instances& instances, rocksdb::WriteBatch* batch) const;
+  void PackOne(const Operation& operation, const Instances& instances, rocksdb::WriteBatch* batch);
 
   const uint32_t group_;
   AppliedRecord record_;
 
   std::vector<Operation> operations_;
   std::vector<DeletedRange> deleted_ranges_;
+  ReferenceWriter references_;
   std::vector<Place> places_;
   std::vector<const Operation*> packed_;
   /** The memory that the operations point into. */

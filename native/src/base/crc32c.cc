@@ -26,13 +26,45 @@ constexpr std::array<uint32_t, 256> kTable = MakeTable();
 
 #if defined(__x86_64__)
 
+// The instruction takes three cycles, but a new one can start in each. So long inputs are summed in three lanes.
+constexpr size_t kLaneBytes = 336;
+
+/** For each byte of a sum, its effect after kLaneBytes further bytes. */
+constexpr std::array<std::array<uint32_t, 256>, 4> MakeLaneTables() {
+  std::array<std::array<uint32_t, 256>, 4> tables{};
+  for (uint32_t bit = 0; bit < 32; bit++) {
+    uint32_t crc = uint32_t{1} << bit;
+    for (size_t at = 0; at < kLaneBytes; at++) crc = (crc >> 8) ^ kTable[crc & 0xff];
+    for (uint32_t byte = 0; byte < 256; byte++) {
+      if (byte >> (bit % 8) & 1) tables[bit / 8][byte] ^= crc;
+    }
+  }
+  return tables;
+}
+
+uint32_t AfterLane(uint64_t crc) {
+  static constexpr auto kTables = MakeLaneTables();
+  return kTables[0][crc & 0xff] ^ kTables[1][crc >> 8 & 0xff] ^ kTables[2][crc >> 16 & 0xff] ^ kTables[3][crc >> 24];
+}
+
+uint64_t WordAt(const char* data) {
+  uint64_t word;
+  std::memcpy(&word, data, 8);
+  return word;
+}
+
 __attribute__((target("sse4.2"))) uint32_t ByInstruction(uint32_t start, const char* data, size_t length) {
   uint64_t crc = ~start;
-  for (; length >= 8; data += 8, length -= 8) {
-    uint64_t word;
-    std::memcpy(&word, data, 8);
-    crc = __builtin_ia32_crc32di(crc, word);
+  for (; length >= 3 * kLaneBytes; data += 3 * kLaneBytes, length -= 3 * kLaneBytes) {
+    uint64_t second = 0, third = 0;
+    for (size_t at = 0; at < kLaneBytes; at += 8) {
+      crc = __builtin_ia32_crc32di(crc, WordAt(data + at));
+      second = __builtin_ia32_crc32di(second, WordAt(data + kLaneBytes + at));
+      third = __builtin_ia32_crc32di(third, WordAt(data + 2 * kLaneBytes + at));
+    }
+    crc = AfterLane(AfterLane(crc) ^ second) ^ third;
   }
+  for (; length >= 8; data += 8, length -= 8) crc = __builtin_ia32_crc32di(crc, WordAt(data));
   uint32_t low = static_cast<uint32_t>(crc);
   for (; length > 0; data++, length--) low = __builtin_ia32_crc32qi(low, static_cast<unsigned char>(*data));
   return ~low;

@@ -23,14 +23,13 @@ Outcome Failed(const std::string& what, const Status& status) {
 }
 
 /** RocksDB flushes before a checkpoint if the write-ahead log has at least this size. */
-constexpr uint64_t kAlwaysFlush = 0;
 constexpr uint64_t kNeverFlush = UINT64_MAX;
 
-Status CopyInstance(rocksdb::DB* instance, const std::string& to, uint64_t flush_from_bytes) {
+Status CopyInstance(rocksdb::DB* instance, const std::string& to) {
   rocksdb::Checkpoint* made = nullptr;
   Status status = rocksdb::Checkpoint::Create(instance, &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-  if (status.ok()) status = checkpoint->CreateCheckpoint(to, flush_from_bytes);
+  if (status.ok()) status = checkpoint->CreateCheckpoint(to, kNeverFlush);
   return status;
 }
 
@@ -91,9 +90,11 @@ Outcome Checkpoints::Copy(const std::string& to) {
   }
   // Before RocksDB 8.1, a checkpoint's own flush chooses the column families before it stops writes. It leaves out a family
   // that is empty then, and so may persist half of a later write (RocksDB's pull request 11148). Our flush names both.
-  status = CopyInstance(instances_->data(), to + "/data", kNeverFlush);
+  status = CopyInstance(instances_->data(), to + "/data");
   if (!status.ok()) return Failed("The data cannot be copied", status);
-  status = CopyInstance(instances_->log(), to + "/log", kAlwaysFlush);
+  status = log_->Flush();
+  if (status.ok()) status = CopyInstance(instances_->log(), to + "/log");
+  if (status.ok()) status = log_->CopySegments(to + "/log");
   if (status.ok()) status = NodeMetadata::MarkCheckpoint(env(), to + "/log");
   if (!status.ok()) return Failed("The raft log cannot be copied", status);
   return CheckLogs(groups, applied);

@@ -1,5 +1,6 @@
 // Makes checkpoints: consistent copies of both instances under the data directory. A copy can be opened as a data
-// directory of its own. Tables are hard links, so a checkpoint costs one flush and a copy of the logs.
+// directory of its own. Tables and closed segments are hard links, so a checkpoint costs two flushes and a copy of the open
+// segments.
 //
 // A checkpoint appears complete, by a rename of its directory, or not at all.
 //
@@ -16,7 +17,7 @@
 #include <vector>
 
 #include "base/outcome.h"
-#include "instances/instances.h"
+#include "instances/write-ahead-log.h"
 #include "log/group-table.h"
 
 namespace basalt {
@@ -26,8 +27,8 @@ class Checkpoints {
   /** Flushes both column families of the data and waits for the end. */
   using FlushData = std::function<Status()>;
 
-  Checkpoints(const Instances* instances, const GroupTable* groups, FlushData flush_data)
-      : instances_(instances), groups_(groups), flush_data_(std::move(flush_data)) {}
+  Checkpoints(const Instances* instances, WriteAheadLog* log, const GroupTable* groups, FlushData flush_data)
+      : instances_(instances), log_(log), groups_(groups), flush_data_(std::move(flush_data)) {}
 
   /**
    * Makes the checkpoint `data_directory`/checkpoints/`name`. Then removes the oldest ones, in the order of their
@@ -41,6 +42,7 @@ class Checkpoints {
   rocksdb::Env* env() const { return instances_->data()->GetEnv(); }
 
   const Instances* const instances_;
+  WriteAheadLog* const log_;
   const GroupTable* const groups_;
   const FlushData flush_data_;
 };

@@ -4,37 +4,33 @@
 #include <chrono>
 
 #include "base/assertion.h"
+#include "base/elapsed.h"
 #include "reports/engine-figures.h"
 #include "formats/row-format.h"
 #include "rocksdb/options.h"
 
 namespace basalt {
-namespace {
-
-uint64_t MicrosSince(std::chrono::steady_clock::time_point start) {
-  const auto passed = std::chrono::steady_clock::now() - start;
-  return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(passed).count());
-}
-
-}  // namespace
 
 Engine::Engine(const EngineOptions& options)
     : options_(options),
-      metadata_(&instances_, &synced_mark_),
+      wal_(&instances_, options.segment_bytes),
+      metadata_(&instances_, &wal_),
       log_store_(&instances_),
       snapshots_(&instances_),
       reader_(&instances_, &events_, &statistics_),
-      log_thread_(&instances_, &synced_mark_, &groups_, &events_, &statistics_, options.sync),
+      log_thread_(&instances_, &wal_, &groups_, &events_, &statistics_, options.sync),
       log_space_(&instances_, &groups_, &statistics_),
       deleted_ranges_(&instances_),
       reclaimer_(&instances_, &groups_, &deleted_ranges_, &events_, &statistics_, [this] { return FlushData(true); }),
       tallies_(&instances_, options),
       apply_thread_(&instances_, &log_store_, &groups_, &events_, &statistics_, &deleted_ranges_, &tallies_),
-      checkpoints_(&instances_, &groups_, [this] { return FlushData(true); }),
+      checkpoints_(&instances_, &wal_, &groups_, [this] { return FlushData(true); }),
       exported_snapshots_(&instances_),
       received_snapshots_(&instances_, &statistics_),
-      group_changes_(&instances_, &synced_mark_, &log_store_, &groups_, &log_thread_, &apply_thread_, &tallies_, &events_,
-                     [this] { return FlushData(true); }) {}
+      group_changes_(&instances_, &wal_, &log_store_, &groups_, &log_thread_, &apply_thread_, &tallies_, &events_,
+                     [this] { return FlushData(true); }),
+      collector_(options, &instances_, &wal_, &groups_, &events_, &statistics_, &group_changes_.mutex(),
+                 [this] { return FlushData(true); }) {}
 
 Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engine) {
   std::unique_ptr<Engine> opened(new Engine(options));
@@ -52,17 +48,19 @@ Outcome Engine::Open(const EngineOptions& options, std::unique_ptr<Engine>* engi
   opened->loaders_.Start(options.loader_threads);
   opened->log_thread_.Start();
   opened->apply_thread_.Start();
+  opened->collector_.Start();
   *engine = std::move(opened);
   return Outcome();
 }
 
-// A recovery deletes the write-ahead log, also the records after a damaged one. So it runs only if it would lose nothing.
+// RocksDB's recovery deletes its write-ahead log, also the records after a damaged one. So it runs only if it would lose nothing.
 Outcome Engine::CheckLogEnd() {
-  const uint64_t synced = SyncedMark::Read(directory_.log_path());
+  const std::string mark = directory_.log_path() + kSequenceMark;
+  const uint64_t synced = SyncedMark::Read(mark);
   if (synced == 0) return Outcome();
   uint64_t sequence = 0;
   Outcome outcome = instances_.ReadLogEnd(options_, directory_.log_path(), &sequence);
-  return outcome.ok() ? SyncedMark::Check(directory_.log_path(), synced, sequence) : outcome;
+  return outcome.ok() ? SyncedMark::Check(mark, synced, sequence) : outcome;
 }
 
 Outcome Engine::OpenInstances() {
@@ -70,9 +68,7 @@ Outcome Engine::OpenInstances() {
     events_.Fail(Outcome(FailureCode(status), what + " No later write was acknowledged, and the node must stop."));
   };
   Outcome outcome = instances_.OpenLog(options_, directory_.log_path(), on_error);
-  if (outcome.ok()) {
-    outcome = synced_mark_.Open(directory_.log_path(), instances_.log()->GetLatestSequenceNumber());
-  }
+  if (outcome.ok()) outcome = wal_.Open();
   bool is_new = false;
   if (outcome.ok()) outcome = metadata_.Check(directory_.path(), options_.node_id, &is_new);
   if (outcome.ok()) outcome = metadata_.LeaveCheckpoint(directory_.log_path());
@@ -80,7 +76,7 @@ Outcome Engine::OpenInstances() {
     outcome = instances_.OpenData(options_, directory_.data_path(), on_error, [this] { DataFlushed(); });
   }
   if (outcome.ok() && is_new) outcome = metadata_.Mark(directory_.path(), options_.node_id);
-  return outcome;
+  return outcome.ok() ? metadata_.FollowLevel() : outcome;
 }
 
 Outcome Engine::OpenSnapshots() {
@@ -268,6 +264,7 @@ void Engine::Shut(bool finish) {
   shut_ = true;
   finish = finish && !events_.failed();
   group_changes_.Stop();
+  collector_.Stop();
   // The log thread stops first: applying depends on the log, never the reverse.
   log_thread_.Stop(finish);
   apply_thread_.Stop(finish);
@@ -276,14 +273,13 @@ void Engine::Shut(bool finish) {
   snapshots_.ReleaseAll();
   if (finish && !events_.failed() && instances_.data() != nullptr) FinishData();
   instances_.Close();
-  synced_mark_.Close();
   directory_.Unlock();
 }
 
 void Engine::FinishData() {
   // Data that is ahead of its log is refused at the next start. If the log thread does not sync, the log must be synced
   // here before the data is flushed.
-  Status status = options_.sync ? Status::OK() : instances_.log()->SyncWAL();
+  Status status = options_.sync ? Status::OK() : wal_.WriteSynced(rocksdb::WriteBatch());
   if (status.ok()) status = FlushData(true);
   if (status.ok()) return;
   events_.Fail(Outcome("STORAGE_FAILED", "The final flush of applied data failed (" + status.ToString() + ")."));

@@ -36,7 +36,7 @@
 #include "transfer/group-changes.h"
 #include "transfer/received-snapshots.h"
 #include "transfer/snapshot-export.h"
-#include "wal/synced-mark.h"
+#include "values/segment-collector.h"
 
 namespace basalt {
 
@@ -54,6 +54,7 @@ class Engine {
   const NodeMetadata& metadata() const { return metadata_; }
   const Instances& instances() const { return instances_; }
   const Tallies& tallies() const { return tallies_; }
+  const SegmentCollector& collector() const { return collector_; }
   Snapshots& snapshots() { return snapshots_; }
 
   uint64_t SubmitLog(LogWork work) { return log_thread_.Submit(std::move(work)); }
@@ -114,7 +115,7 @@ class Engine {
   Statistics statistics_;
   GroupTable groups_;
   Instances instances_;
-  SyncedMark synced_mark_;
+  WriteAheadLog wal_;
   NodeMetadata metadata_;
   LogStore log_store_;
   Snapshots snapshots_;
@@ -130,6 +131,7 @@ class Engine {
   ExportedSnapshots exported_snapshots_;
   ReceivedSnapshots received_snapshots_;
   GroupChanges group_changes_;
+  SegmentCollector collector_;
   std::atomic<bool> persisted_check_queued_{false};
   std::atomic<bool> flush_is_wanted_{false};
   bool shut_ = false;

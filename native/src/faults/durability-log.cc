@@ -12,7 +12,6 @@ namespace basalt {
 namespace {
 
 constexpr uint64_t kSectorBytes = 512;
-constexpr uint64_t kPageBytes = 4096;
 
 std::string Normal(const std::string& path) {
   std::string normal;
@@ -96,16 +95,9 @@ FileDurabilityHandle DurabilityLog::Reopen(const std::string& given, uint64_t by
   return file;
 }
 
-FileDurabilityHandle DurabilityLog::Find(const std::string& path) {
+void DurabilityLog::Overwrite(const FileDurabilityHandle& file, FileDurability::Overwrite overwrite) {
   std::lock_guard<std::mutex> lock(mutex_);
-  const auto found = files_.find(Normal(path));
-  return found == files_.end() ? nullptr : found->second;
-}
-
-bool DurabilityLog::WriteZeros(const FileDurabilityHandle& file, uint64_t begin, uint64_t end) {
-  std::lock_guard<std::mutex> lock(mutex_);
-  file->zeros_end = std::max(file->zeros_end, end);
-  return begin >= file->written_bytes;
+  file->overwrites.push_back(std::move(overwrite));
 }
 
 void DurabilityLog::Append(const FileDurabilityHandle& file, uint64_t bytes) {
@@ -127,6 +119,7 @@ uint64_t DurabilityLog::BeginSync(const FileDurabilityHandle& file) {
 void DurabilityLog::Synced(const FileDurabilityHandle& file, uint64_t bytes) {
   std::lock_guard<std::mutex> lock(mutex_);
   file->synced_bytes = std::max(file->synced_bytes, std::min(bytes, file->written_bytes));
+  file->overwrites.clear();
 }
 
 bool DurabilityLog::Delete(const std::string& given) {
@@ -222,17 +215,13 @@ void DurabilityLog::LosePower() {
 }
 
 void DurabilityLog::Tear(const std::string& path, const FileDurability& file) {
-  const bool has_zeros = file.zeros_end > file.written_bytes;
-  if (file.written_bytes <= file.synced_bytes && !has_zeros) return;
+  if (!file.overwrites.empty()) return LoseOverwrites(path, file);
+  if (file.written_bytes <= file.synced_bytes) return;
   const bool keeps_some = Below(3) != 0;
   const uint64_t unsynced = file.written_bytes - file.synced_bytes;
   const uint64_t end = file.synced_bytes + (keeps_some ? Below(unsynced + 1) : 0);
   if (truncate(path.c_str(), static_cast<off_t>(end)) != 0) return;
   Garble(path, file, end);
-  if (!has_zeros) return;
-  LosePages(path, file.synced_bytes, end);
-  const uint64_t zeros = Below(3) == 0 ? 0 : Below(file.zeros_end - end + 1);
-  if (truncate(path.c_str(), static_cast<off_t>(end + zeros)) != 0) std::perror("basalt: a file could not be torn");
 }
 
 void DurabilityLog::Garble(const std::string& path, const FileDurability& file, uint64_t end) {
@@ -249,13 +238,17 @@ void DurabilityLog::Garble(const std::string& path, const FileDurability& file, 
   WriteAt(path, sector, start);
 }
 
-/** Overwrites some pages of [begin, end) with zeros, as if they were never written back over the zeros on disk. */
-void DurabilityLog::LosePages(const std::string& path, uint64_t begin, uint64_t end) {
-  while (begin < end) {
-    const uint64_t next = std::min(end, (begin / kPageBytes + 1) * kPageBytes);
-    if (Below(4) == 0) WriteAt(path, std::string(next - begin, '\0'), begin);
-    begin = next;
+void DurabilityLog::LoseOverwrites(const std::string& path, const FileDurability& file) {
+  // All sectors are lost, or many, or hardly any.
+  const uint64_t one_in = uint64_t{1} << (3 * Below(3));
+  for (auto each = file.overwrites.rbegin(); each != file.overwrites.rend(); ++each) {
+    for (uint64_t at = 0, length = 0; at < each->old_bytes.size(); at += length) {
+      length = kSectorBytes - (each->offset + at) % kSectorBytes;
+      if (Below(one_in) == 0) WriteAt(path, each->old_bytes.substr(at, length), each->offset + at);
+    }
   }
+  const off_t size = static_cast<off_t>(file.overwrites[Below(file.overwrites.size())].old_file_bytes);
+  if (Below(2) == 0 && truncate(path.c_str(), size) != 0) std::perror("basalt: a file could not be torn");
 }
 
 }  // namespace basalt

@@ -10,7 +10,7 @@
 // - Directory changes are undone from a random point on, in half of all cases completely. "c" may be called "b" again.
 // - Unsynced bytes disappear, or a random prefix of them stays, possibly with its last sector garbled or zeroed. "a"
 //   has 1,000 to 4,000 bytes.
-// - Where zeros were written ahead, unsynced pages can be missing in any order, and some of the zeros end the file.
+// - In a file that is written at any offset, each unsynced sector has its old or its new bytes, and the file may not have grown.
 //
 // Files that existed before are considered durable. Only in the test build. Safe on every thread: one lock guards
 // everything.
@@ -30,8 +30,14 @@ namespace basalt {
 struct FileDurability {
   uint64_t written_bytes = 0;
   uint64_t synced_bytes = 0;
-  /** The highest end of zeros ever written ahead of the appended bytes. */
-  uint64_t zeros_end = 0;
+  struct Overwrite {
+    uint64_t offset;
+    /** Zeros beyond the old end of the file. */
+    std::string old_bytes;
+    uint64_t old_file_bytes;
+  };
+  /** Since the last sync, oldest first. */
+  std::vector<Overwrite> overwrites;
 };
 using FileDurabilityHandle = std::shared_ptr<FileDurability>;
 
@@ -45,11 +51,9 @@ class DurabilityLog {
   FileDurabilityHandle Create(const std::string& path);
   /** Registers an existing file that will be appended to. */
   FileDurabilityHandle Reopen(const std::string& path, uint64_t bytes);
-  /** Returns nullptr if the file is not tracked. */
-  FileDurabilityHandle Find(const std::string& path);
   void Append(const FileDurabilityHandle& file, uint64_t bytes);
-  /** Records zeros in [begin, end). Returns false if they overlap appended bytes. */
-  bool WriteZeros(const FileDurabilityHandle& file, uint64_t begin, uint64_t end);
+  /** Must precede a write at an offset. */
+  void Overwrite(const FileDurabilityHandle& file, FileDurability::Overwrite overwrite);
   void Truncate(const FileDurabilityHandle& file, uint64_t bytes);
   /** Returns the length that a sync starting now makes durable. The caller passes it to Synced after the sync. */
   uint64_t BeginSync(const FileDurabilityHandle& file);
@@ -86,7 +90,7 @@ class DurabilityLog {
   void Undo(const Change& change);
   void Tear(const std::string& path, const FileDurability& file);
   void Garble(const std::string& path, const FileDurability& file, uint64_t end);
-  void LosePages(const std::string& path, uint64_t begin, uint64_t end);
+  void LoseOverwrites(const std::string& path, const FileDurability& file);
   uint64_t Below(uint64_t bound);
 
   std::mutex mutex_;

@@ -91,12 +91,12 @@ class FaultWritableFile : public rocksdb::FSWritableFileOwnerWrapper {
   const FileDurabilityHandle file_;
 };
 
-/** Accepts only zeros ahead of the appended bytes of the same file. Anything else aborts, so that tests notice it. */
-class FaultZerosFile : public rocksdb::FSRandomRWFileOwnerWrapper {
+/** Only one thread at a time may write or sync it. */
+class FaultRandomFile : public rocksdb::FSRandomRWFileOwnerWrapper {
  public:
   using Base = rocksdb::FSRandomRWFileOwnerWrapper;
 
-  FaultZerosFile(std::unique_ptr<rocksdb::FSRandomRWFile>&& target, FaultFileSystem* system, std::string path,
+  FaultRandomFile(std::unique_ptr<rocksdb::FSRandomRWFile>&& target, FaultFileSystem* system, std::string path,
                  FileDurabilityHandle file)
       : Base(std::move(target)), system_(system), path_(std::move(path)), file_(std::move(file)) {}
 
@@ -105,19 +105,21 @@ class FaultZerosFile : public rocksdb::FSRandomRWFileOwnerWrapper {
     IOStatus fault = system_->Begin(path_);
     if (!fault.ok()) return fault;
     std::shared_lock<std::shared_mutex> power(system_->power());
-    const bool is_ahead = system_->durability().WriteZeros(file_, offset, offset + data.size());
-    const bool is_zero = data.size() > 0 && data[0] == 0 && std::memcmp(data.data(), data.data() + 1, data.size() - 1) == 0;
-    if (!is_ahead || !is_zero) {
-      std::fprintf(stderr, "basalt: %s was written at offset %llu, but not with zeros past its end\n", path_.c_str(),
-                   static_cast<unsigned long long>(offset));
-      std::abort();
-    }
+    FileDurability::Overwrite overwrite{offset, std::string(data.size(), '\0'), 0};
+    Slice read;
+    IOStatus status = Base::Read(offset, data.size(), options, &read, overwrite.old_bytes.data(), debug);
+    if (status.ok()) status = system_->target()->GetFileSize(path_, options, &overwrite.old_file_bytes, debug);
+    if (!status.ok()) return status;
+    system_->durability().Overwrite(file_, std::move(overwrite));
     return Base::Write(offset, data, options, debug);
   }
   IOStatus Sync(const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug) override {
-    IOStatus fault = system_->Begin(path_);
+    system_->DelaySync();
+    IOStatus status = system_->Begin(path_);
     std::shared_lock<std::shared_mutex> power(system_->power());
-    return fault.ok() ? Base::Sync(options, debug) : fault;
+    if (status.ok()) status = Base::Sync(options, debug);
+    if (status.ok()) system_->durability().Synced(file_, 0);
+    return status;
   }
 
  private:
@@ -313,11 +315,10 @@ IOStatus FaultFileSystem::ReuseWritableFile(const std::string&, const std::strin
 IOStatus FaultFileSystem::NewRandomRWFile(const std::string& path, const FileOptions& options,
                                           std::unique_ptr<rocksdb::FSRandomRWFile>* file, IODebugContext* debug) {
   std::shared_lock<std::shared_mutex> power(power_);
-  FileDurabilityHandle durability = durability_.Find(path);
-  if (!durability) return IOStatus::NotSupported("only new files can be written at any offset");
+  FileDurabilityHandle durability = durability_.Reopen(path, 0);
   std::unique_ptr<rocksdb::FSRandomRWFile> target;
   IOStatus status = FileSystemWrapper::NewRandomRWFile(path, options, &target, debug);
-  if (status.ok()) file->reset(new FaultZerosFile(std::move(target), this, path, durability));
+  if (status.ok()) file->reset(new FaultRandomFile(std::move(target), this, path, durability));
   return status;
 }
 

@@ -38,6 +38,9 @@ struct Operation {
   Slice key;
   /** The value of a put, or the end of a delete-range. Empty for a delete. */
   Slice value;
+  /** For the applier: where the payload and the value lie in a segment, or 0. */
+  uint64_t payload_address = 0;
+  uint64_t value_address = 0;
 };
 
 /** Iterates over the operations after a decoded header, and refuses operations that must not be applied. */

@@ -23,6 +23,10 @@ struct EngineOptions {
   size_t write_buffer_bytes = size_t{64} << 20;
   /** The size at which the files of a group snapshot are cut. */
   size_t snapshot_file_bytes = size_t{64} << 20;
+  /** The smallest size at which a segment is full. */
+  uint64_t segment_bytes = uint64_t{8} << 20;
+  /** The unit of the segment collector's pauses. */
+  int collector_tick_ms = 20;
   /** As many reads of the disk can run at once. */
   size_t loader_threads = 32;
   /** The test build's fault file system. Unset means the real one. */

@@ -1,5 +1,6 @@
 #include "instances/file-trees.h"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
@@ -39,6 +40,20 @@ Status WriteFileSynced(Env* env, const std::string& path, const rocksdb::Slice& 
   if (status.ok()) status = file->Append(content);
   if (status.ok()) status = file->Sync();
   return status.ok() ? file->Close() : status;
+}
+
+Status CopyFileSynced(Env* env, const std::string& from, const std::string& to, uint64_t bytes) {
+  std::unique_ptr<rocksdb::SequentialFile> source;
+  std::unique_ptr<rocksdb::WritableFile> target;
+  Status status = env->NewSequentialFile(from, &source, rocksdb::EnvOptions());
+  if (status.ok()) status = env->NewWritableFile(to, &target, rocksdb::EnvOptions());
+  std::string buffer(size_t{1} << 20, '\0');
+  for (rocksdb::Slice read; status.ok() && bytes > 0; bytes -= read.size()) {
+    status = source->Read(std::min<uint64_t>(bytes, buffer.size()), &read, buffer.data());
+    if (status.ok()) status = read.empty() ? Status::Corruption("a file is too short", from) : target->Append(read);
+  }
+  if (status.ok()) status = target->Sync();
+  return status.ok() ? target->Close() : status;
 }
 
 }  // namespace basalt

@@ -17,5 +17,7 @@ rocksdb::Status RemoveTreeIfAny(rocksdb::Env* env, const std::string& path);
 rocksdb::Status SyncDirectory(rocksdb::Env* env, const std::string& path);
 /** Writes a small file and syncs it, but not its directory. */
 rocksdb::Status WriteFileSynced(rocksdb::Env* env, const std::string& path, const rocksdb::Slice& content);
+/** The same for a copy of the first bytes of another file. */
+rocksdb::Status CopyFileSynced(rocksdb::Env* env, const std::string& from, const std::string& to, uint64_t bytes);
 
 }  // namespace basalt

@@ -72,6 +72,8 @@ DBOptions LogInstanceOptions() {
   // therefore keeps everything before the first damage and stops there. Acknowledged writes were synced, so they lie
   // before it. The stricter mode would refuse to start with such a tail.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
+  // The end of the last record must reach the disk together with the rows before it.
+  options.atomic_flush = true;
   options.max_total_wal_size = 128 * kMiB;
   options.max_background_jobs = 2;
   options.max_open_files = 128;

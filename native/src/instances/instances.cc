@@ -1,5 +1,7 @@
 #include "instances/instances.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -11,7 +13,6 @@
 #include "memtable/memtable.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/listener.h"
-#include "wal/log-file-system.h"
 
 namespace basalt {
 namespace {
@@ -59,19 +60,6 @@ class Listener : public rocksdb::EventListener {
   const Instances::ErrorCallback on_error_;
   const Instances::FlushCallback on_flush_;
 };
-
-Outcome OpenFailed(const std::string& path, const Status& status) {
-  // A file is missing if CURRENT or the manifest names a wrong one.
-  if (status.IsCorruption() || status.IsPathNotFound()) {
-    return Outcome("STORAGE_CORRUPT", "The files in " + path + " are damaged (" + status.ToString() + ").");
-  }
-  if (status.IsNoSpace()) {
-    return Outcome("STORAGE_OPEN_FAILED", "The disk of " + path + " is full (" + status.ToString() +
-                                              "). Nothing was started; free some space on it, or enlarge it.");
-  }
-  return Outcome("STORAGE_OPEN_FAILED", "The files in " + path + " cannot be opened (" + status.ToString() +
-                                            "). Nothing was started.");
-}
 
 using Families = std::vector<rocksdb::ColumnFamilyDescriptor>;
 using Handles = std::vector<ColumnFamilyHandle*>;
@@ -155,7 +143,25 @@ void CloseInstance(std::unique_ptr<rocksdb::DB>* database, std::vector<ColumnFam
   database->reset();
 }
 
+bool AreOnOneFileSystem(const std::string& one, const std::string& other) {
+  struct stat first {}, second {};
+  return stat(one.c_str(), &first) == 0 && stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev;
+}
+
 }  // namespace
+
+Outcome OpenFailed(const std::string& path, const Status& status) {
+  // A file is missing if CURRENT or the manifest names a wrong one.
+  if (status.IsCorruption() || status.IsPathNotFound()) {
+    return Outcome("STORAGE_CORRUPT", "The files in " + path + " are damaged (" + status.ToString() + ").");
+  }
+  if (status.IsNoSpace()) {
+    return Outcome("STORAGE_OPEN_FAILED", "The disk of " + path + " is full (" + status.ToString() +
+                                              "). Nothing was started; free some space on it, or enlarge it.");
+  }
+  return Outcome("STORAGE_OPEN_FAILED", "The files in " + path + " cannot be opened (" + status.ToString() +
+                                            "). Nothing was started.");
+}
 
 rocksdb::Env* Instances::EnvironmentOf(const EngineOptions& options) {
   rocksdb::Env* base = rocksdb::Env::Default();
@@ -166,16 +172,6 @@ rocksdb::Env* Instances::EnvironmentOf(const EngineOptions& options) {
   if (!options.file_system) return base;
   if (!environment_) environment_ = rocksdb::NewCompositeEnv(options.file_system);
   return environment_.get();
-}
-
-rocksdb::Env* Instances::LogEnvironmentOf(const EngineOptions& options) {
-  rocksdb::Env* base = EnvironmentOf(options);
-  // Zeros ahead of the log speed up only its syncs.
-  if (!options.sync) return base;
-  if (!log_environment_) {
-    log_environment_ = rocksdb::NewCompositeEnv(std::make_shared<LogFileSystem>(base->GetFileSystem()));
-  }
-  return log_environment_.get();
 }
 
 rocksdb::Env* Instances::DataEnvironmentOf(const EngineOptions& options) {
@@ -208,18 +204,20 @@ Outcome Instances::ReadLogEnd(const EngineOptions& options, const std::string& p
 Outcome Instances::OpenLog(const EngineOptions& options, const std::string& path, ErrorCallback on_error) {
   if (!cache_) cache_ = BlockCache(options.cache_bytes);
   rocksdb::DBOptions instance = LogInstanceOptions();
-  instance.env = LogEnvironmentOf(options);
+  instance.env = EnvironmentOf(options);
   instance.statistics = log_statistics_ = Counters();
   instance.listeners.push_back(std::make_shared<Listener>("log", std::move(on_error), nullptr));
   instance.info_log = std::make_shared<InfoLog>(path);
   instance.avoid_flush_during_recovery = options.is_disk_full;
   Outcome outcome = OpenInstance(instance, path, LogFamilies(cache_), &log_handles_, &log_);
   if (!outcome.ok()) return outcome;
+  segment_rows = log_handles_[0];
   raft_log = log_handles_[1];
   raft_state = log_handles_[2];
   snapshots = log_handles_[3];
   metadata = log_handles_[4];
-  return Outcome();
+  const Status status = segments.Open(DataEnvironmentOf(options)->GetFileSystem(), path);
+  return status.ok() ? Outcome() : OpenFailed(path, status);
 }
 
 Outcome Instances::OpenData(const EngineOptions& options, const std::string& path, ErrorCallback on_error,
@@ -239,6 +237,7 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
                                   {"tombstones", TombstoneOptions(cache_)}},
                                  &data_handles_, &data_);
   if (!outcome.ok()) return outcome;
+  keeps_values_in_log = AreOnOneFileSystem(path, segments.directory());
   local_rows = data_handles_[0];
   key_values = data_handles_[1];
   tombstones = data_handles_[2];

@@ -1,6 +1,6 @@
 // The two RocksDB instances and their column families.
 //
-// - `log/` holds the Raft log. It has a write-ahead log, which the log thread syncs.
+// - `log/` holds the Raft log. Its writes go through instances/write-ahead-log.h.
 // - `data/` holds the applied data. It has no write-ahead log. Its column families are flushed atomically.
 //
 // A background error of either instance calls `on_error`, which ends the engine. The exception is a compaction that
@@ -13,6 +13,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@
 #include "rocksdb/db.h"
 #include "rocksdb/env.h"
 #include "rocksdb/statistics.h"
+#include "wal/segments.h"
 
 namespace basalt {
 
@@ -35,6 +37,8 @@ using rocksdb::Status;
 inline const char* FailureCode(const Status& status) {
   return status.IsCorruption() ? "STORAGE_CORRUPT" : "STORAGE_FAILED";
 }
+
+Outcome OpenFailed(const std::string& path, const Status& status);
 
 class Instances {
  public:
@@ -57,6 +61,9 @@ class Instances {
   /** Waits for running background work but flushes nothing: unflushed data is lost. */
   void Close();
 
+  /** Flushes all families of the log instance together, and waits. */
+  Status FlushLog() const { return log_->Flush(rocksdb::FlushOptions(), log_handles_); }
+
   rocksdb::DB* log() const { return log_.get(); }
   rocksdb::DB* data() const { return data_.get(); }
   const std::vector<ColumnFamilyHandle*>& data_families() const { return data_handles_; }
@@ -64,6 +71,14 @@ class Instances {
   const rocksdb::Statistics& log_statistics() const { return *log_statistics_; }
   const rocksdb::Statistics& data_statistics() const { return *data_statistics_; }
 
+  mutable Segments segments;
+  /** False if log/ is a file system of its own. It may be too small for the values, so they are copied to the tables. */
+  bool keeps_values_in_log = false;
+  /** Held while entries are applied, and by other threads that change a row after they have read it. */
+  mutable std::mutex row_changes;
+
+  /** The default family of the log instance (instances/segment-rows.h). */
+  ColumnFamilyHandle* segment_rows = nullptr;
   ColumnFamilyHandle* raft_log = nullptr;
   ColumnFamilyHandle* raft_state = nullptr;
   ColumnFamilyHandle* snapshots = nullptr;
@@ -78,11 +93,9 @@ class Instances {
 
  private:
   rocksdb::Env* EnvironmentOf(const EngineOptions& options);
-  rocksdb::Env* LogEnvironmentOf(const EngineOptions& options);
   rocksdb::Env* DataEnvironmentOf(const EngineOptions& options);
 
   std::unique_ptr<rocksdb::Env> environment_;
-  std::unique_ptr<rocksdb::Env> log_environment_;
   std::unique_ptr<rocksdb::Env> data_environment_;
   std::shared_ptr<rocksdb::Cache> cache_;
   /** Counters only. Timers and histograms would read the clock for each operation. */

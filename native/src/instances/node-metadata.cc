@@ -14,6 +14,9 @@ namespace {
 constexpr char kFormatVersion[] = "format-version";
 /** The server changes a directory to this format when its level rises above 1 (src/cluster/level/README.md). */
 constexpr uint32_t kFormatWithLevels = 2;
+/** Begins with format u8 ‖ promised level u32. */
+constexpr char kLevels[] = "level";
+constexpr uint32_t kLevelOfSegments = 5;
 constexpr char kNodeId[] = "node-id";
 constexpr char kIncarnation[] = "incarnation";
 /** An empty file in the log directory of a checkpoint that was never opened. */
@@ -34,6 +37,11 @@ std::string U64Bytes(uint64_t value) {
 Outcome DamagedMetadata(const std::string& directory) {
   return Outcome("STORAGE_CORRUPT", "The metadata in the data directory " + directory +
                                         " is damaged.");
+}
+
+Outcome NotWritten(const Status& status) {
+  return Outcome("STORAGE_FAILED",
+                 "The node's metadata cannot be written (" + status.ToString() + "); the node must stop.");
 }
 
 /** Whether one of the families has a row. An unreadable family counts as having one. */
@@ -62,12 +70,18 @@ Outcome NodeMetadata::Write(const std::vector<std::pair<std::string, std::string
   for (const auto& each : values) {
     if (status.ok()) status = batch.Put(instances_->metadata, each.first, each.second);
   }
-  if (status.ok()) status = instances_->log()->Write(rocksdb::WriteOptions(), &batch);
-  const uint64_t sequence = instances_->log()->GetLatestSequenceNumber();
-  if (status.ok()) status = instances_->log()->SyncWAL();
-  if (status.ok()) return mark_->Raise(sequence);
-  return Outcome("STORAGE_FAILED",
-                 "The node's metadata cannot be written (" + status.ToString() + "); the node must stop.");
+  if (status.ok()) status = log_->WriteSynced(batch);
+  return status.ok() ? FollowLevel() : NotWritten(status);
+}
+
+Outcome NodeMetadata::FollowLevel() const {
+  std::string levels;
+  bool found = false;
+  Outcome outcome = Read(kLevels, &found, &levels);
+  ByteReader fields(levels);
+  if (!found || fields.U8() != 1 || fields.U32() < kLevelOfSegments) return outcome;
+  const Status status = log_->BeginSegments();
+  return status.ok() ? outcome : NotWritten(status);
 }
 
 Outcome NodeMetadata::Check(const std::string& directory, uint64_t node_id, bool* is_new) {

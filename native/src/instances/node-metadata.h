@@ -12,13 +12,13 @@
 
 #include "base/outcome.h"
 #include "instances/instances.h"
-#include "wal/synced-mark.h"
+#include "instances/write-ahead-log.h"
 
 namespace basalt {
 
 class NodeMetadata {
  public:
-  NodeMetadata(const Instances* instances, SyncedMark* mark) : instances_(instances), mark_(mark) {}
+  NodeMetadata(const Instances* instances, WriteAheadLog* log) : instances_(instances), log_(log) {}
 
   /**
    * Checks, before the data is opened, that the directory has this format and belongs to this node. Sets `is_new` if
@@ -34,6 +34,8 @@ class NodeMetadata {
    * does not pass for the original. Codes: STORAGE_FAILED, DIR_NOT_WRITABLE.
    */
   Outcome LeaveCheckpoint(const std::string& log_path);
+  /** Begins to use segments once the directory has promised a level that has them. Write does this, too. */
+  Outcome FollowLevel() const;
   uint64_t incarnation() const { return incarnation_; }
 
   Outcome Read(const std::string& name, bool* found, std::string* value) const;
@@ -41,7 +43,7 @@ class NodeMetadata {
 
  private:
   const Instances* instances_;
-  SyncedMark* mark_;
+  WriteAheadLog* log_;
   uint64_t incarnation_ = 0;
 };
 

@@ -4,8 +4,10 @@ namespace basalt {
 
 SnapshotHandle Snapshots::Take() const {
   rocksdb::DB* database = instances_->data();
-  return SnapshotHandle(database->GetSnapshot(),
-                        [database](const rocksdb::Snapshot* snapshot) { database->ReleaseSnapshot(snapshot); });
+  const auto pin = std::make_shared<SegmentPin>(&instances_->segments);
+  const rocksdb::Snapshot* taken = database->GetSnapshot();
+  pin->LimitToExisting();
+  return SnapshotHandle(taken, [database, pin](const rocksdb::Snapshot* snapshot) { database->ReleaseSnapshot(snapshot); });
 }
 
 uint64_t Snapshots::Pin() {

@@ -1,4 +1,4 @@
-// Compares the blocks of table files with their checksums, for the background check. Safe on every thread.
+// Compares the blocks of tables and the records of segments with their checksums, for the background check. Safe on every thread.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@ struct LiveTable {
   uint64_t bytes;
 };
 
-/** The tables that both instances use now. */
+/** The tables and segments that are in use now. */
 std::vector<LiveTable> LiveTables(const Instances& instances);
 
-/** Reads the whole file. A table that a compaction has deleted meanwhile counts as intact. */
-Status CheckTable(const std::string& path);
+/** Reads the whole file. One that was deleted or reused meanwhile counts as intact. */
+Status CheckTable(const Instances& instances, const std::string& path);
 
 }  // namespace basalt

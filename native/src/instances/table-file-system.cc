@@ -9,6 +9,8 @@
 #include <cstring>
 #include <utility>
 
+#include "wal/segments.h"
+
 namespace basalt {
 namespace {
 
@@ -107,12 +109,6 @@ class UncachedTableFile : public rocksdb::FSRandomAccessFileOwnerWrapper {
   }
 };
 
-bool IsTable(const std::string& path) {
-  constexpr char kEnding[] = ".sst";
-  constexpr size_t kLength = sizeof(kEnding) - 1;
-  return path.size() > kLength && path.compare(path.size() - kLength, kLength, kEnding) == 0;
-}
-
 }  // namespace
 
 ReadWithoutWaiting::ReadWithoutWaiting() {
@@ -125,7 +121,8 @@ bool ReadWithoutWaiting::refused() const { return was_refused; }
 IOStatus TableFileSystem::NewRandomAccessFile(const std::string& path, const rocksdb::FileOptions& options,
                                               std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
                                               IODebugContext* debug) {
-  const int descriptor = has_page_cache_ && IsTable(path) ? open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
+  const bool has_rows = path.ends_with(".sst") || IsSegmentPath(path);
+  const int descriptor = has_page_cache_ && has_rows ? open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1;
   if (descriptor >= 0) {
     file->reset(new TableFile(path, descriptor));
     return IOStatus::OK();

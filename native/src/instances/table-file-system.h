@@ -1,4 +1,4 @@
-// The file system of the data instance. It can read tables without ever waiting for the disk.
+// The file system of the data instance and the segments. It can read without ever waiting for the disk.
 //
 // Rows that are neither in a memtable nor in the block cache are often still in the system's page cache. A read from there
 // takes microseconds, so it needs no thread of its own. `preadv2` with RWF_NOWAIT does exactly this: it returns an error

@@ -131,6 +131,9 @@ void GroupTable::Synced(const LogWork& work) {
   std::lock_guard<std::mutex> lock(mutex_);
   for (const LogChange& change : work.changes) {
     Group& group = groups_[change.group];
+    if (change.address != 0) {
+      group.held.SetAddress(change.index, change.bytes + kLogEntryHeadBytes, change.address + kLogEntryHeadBytes);
+    }
     while (!group.unsynced_ends.empty() && group.unsynced_ends.front().first <= work.submission) {
       group.synced_index = group.unsynced_ends.front().second;
       group.unsynced_ends.pop_front();

@@ -24,6 +24,8 @@ struct HeldEntry {
   /** Points into `block`. */
   Slice payload;
   Block block;
+  /** The address of the payload in a segment, once it is synced. 0 if it lies in no segment. */
+  uint64_t address = 0;
 };
 
 class HeldEntries {
@@ -54,6 +56,11 @@ class HeldEntries {
   const HeldEntry* Find(uint64_t index) const {
     if (entries_.empty() || index < entries_.front().index || index > entries_.back().index) return nullptr;
     return &entries_[index - entries_.front().index];
+  }
+  /** Does nothing if another entry has taken the place of the one with this payload. */
+  void SetAddress(uint64_t index, const char* payload, uint64_t address) {
+    const HeldEntry* entry = Find(index);
+    if (entry && entry->payload.data() == payload) entries_[index - first_index()].address = address;
   }
   bool empty() const { return entries_.empty(); }
   uint64_t first_index() const { return entries_.empty() ? 0 : entries_.front().index; }

@@ -32,13 +32,18 @@ void LogSpace::Reclaim() {
 
   // A failed write reaches the engine as a background error. If RocksDB only refuses, nothing is lost.
   rocksdb::DB* const log = instances_->log();
-  // The write-ahead log goes only when all families are flushed.
-  log->Flush(rocksdb::FlushOptions(),
-             {instances_->raft_log, instances_->raft_state, instances_->snapshots, instances_->metadata})
-      .PermitUncheckedError();
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;
-  log->CompactRange(options, instances_->raft_log, nullptr, nullptr).PermitUncheckedError();
+  instances_->FlushLog().PermitUncheckedError();
+  // CompactRange would flush again, and before RocksDB 8.1 that flush can leave out a column family.
+  rocksdb::ColumnFamilyMetaData family;
+  log->GetColumnFamilyMetaData(instances_->raft_log, &family);
+  std::vector<std::string> names;
+  for (const rocksdb::LevelMetaData& level : family.levels) {
+    for (const rocksdb::SstFileMetaData& table : level.files) names.push_back(table.name);
+  }
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kNoCompression;
+  options.output_file_size_limit = log->GetOptions(instances_->raft_log).target_file_size_base;
+  if (!log->CompactFiles(options, instances_->raft_log, names, family.levels.back().level).ok()) examined_writes_ = UINT64_MAX;
 }
 
 bool LogSpace::IsWorthRewriting() const {

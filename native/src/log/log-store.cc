@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "formats/log-entry.h"
+#include "wal/references.h"
 
 namespace basalt {
 namespace {
@@ -25,6 +26,26 @@ ReadOptions ScanOptions() {
   ReadOptions options;
   options.fill_cache = false;
   return options;
+}
+
+size_t EntryBytes(Slice row) {
+  const std::optional<Extent> extent = DecodeEntryReference(row);
+  return extent ? extent->length : row.size();
+}
+
+/** Copies the entry from its row, or from the segment that the row refers to. */
+Outcome ReadEntry(const Segments& segments, uint32_t group, uint64_t index, Slice row, HeldEntry* entry) {
+  const std::optional<Extent> extent = DecodeEntryReference(row);
+  const size_t bytes = EntryBytes(row);
+  const Block block = MakeBlock(bytes);
+  if (!extent) std::memcpy(block.get(), row.data(), bytes);
+  const Status status = extent ? segments.Read(extent->address, bytes, block.get()) : Status::OK();
+  if (!status.ok()) return Unreadable(status);
+  LogEntryView view;
+  const char* damage = DecodeLogEntry(group, index, Slice(block.get(), bytes), &view);
+  if (damage) return Outcome("STORAGE_CORRUPT", DamagedEntryMessage(group, index, damage));
+  *entry = HeldEntry{index, view.term, view.type, view.payload, block, extent ? extent->address + kLogEntryHeadBytes : 0};
+  return Outcome();
 }
 
 }  // namespace
@@ -70,6 +91,7 @@ Outcome LogStore::ReadBounds(uint32_t group, LogBounds* bounds) const {
   bounds->last_index = bounds->truncated.index;
   bounds->last_term = bounds->truncated.term;
 
+  const SegmentPin pin(&instances_->segments);
   ReadOptions options = ScanOptions();
   const std::string lower = GroupPrefix(group);
   const std::string first = LogKey(group, bounds->truncated.index + 1);
@@ -88,12 +110,11 @@ Outcome LogStore::ReadBounds(uint32_t group, LogBounds* bounds) const {
   if (rows->key() != Slice(first)) return Damaged(group, "its beginning is missing");
   rows->SeekToLast();
   if (!rows->Valid() || rows->key().size() != kLogKeyBytes) return Damaged(group, "its end cannot be read");
-  LogEntryView last;
+  HeldEntry last;
   bounds->last_index = GetU64(rows->key().data() + kGroupBytes);
-  const char* damage = DecodeLogEntry(group, bounds->last_index, rows->value(), &last);
-  if (damage) return Outcome("STORAGE_CORRUPT", DamagedEntryMessage(group, bounds->last_index, damage));
+  outcome = ReadEntry(instances_->segments, group, bounds->last_index, rows->value(), &last);
   bounds->last_term = last.term;
-  return Outcome();
+  return outcome;
 }
 
 Outcome LogStore::ReadHardState(uint32_t group, HardState* state) const {
@@ -111,6 +132,7 @@ Outcome LogStore::ReadConfiguration(uint32_t group, bool* found, std::string* co
 
 Outcome LogStore::ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_t max_bytes,
                               std::vector<HeldEntry>* to) const {
+  const SegmentPin pin(&instances_->segments);
   ReadOptions options = ScanOptions();
   const std::string upper = LogKey(group, high);
   const Slice upper_bound(upper);
@@ -120,14 +142,12 @@ Outcome LogStore::ReadEntries(uint32_t group, uint64_t low, uint64_t high, size_
   uint64_t index = low;
   for (rows->Seek(LogKey(group, low)); rows->Valid() && index < high; rows->Next(), index++) {
     if (rows->key() != Slice(LogKey(group, index))) break;
-    LogEntryView view;
-    const char* damage = DecodeLogEntry(group, index, rows->value(), &view);
-    if (damage) return Outcome("STORAGE_CORRUPT", DamagedEntryMessage(group, index, damage));
-    bytes += view.payload.size();
+    bytes += EntryBytes(rows->value()) - kLogEntryHeadBytes - kLogEntryTailBytes;
     if (bytes > max_bytes && index > low) return Outcome();
-    Block block = MakeBlock(view.payload.size());
-    std::memcpy(block.get(), view.payload.data(), view.payload.size());
-    to->push_back(HeldEntry{index, view.term, view.type, Slice(block.get(), view.payload.size()), block});
+    HeldEntry entry;
+    Outcome outcome = ReadEntry(instances_->segments, group, index, rows->value(), &entry);
+    if (!outcome.ok()) return outcome;
+    to->push_back(std::move(entry));
   }
   if (!rows->status().ok()) return Unreadable(rows->status());
   if (index < high) return Outcome("STORAGE_CORRUPT", DamagedEntryMessage(group, index, "it is missing"));

@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "base/assertion.h"
+#include "base/elapsed.h"
 #include "base/thread-urgency.h"
 #include "formats/log-entry.h"
 #include "rocksdb/options.h"
@@ -14,15 +15,8 @@ namespace basalt {
 namespace {
 
 constexpr size_t kMaxWriteBytes = size_t{8} << 20;
-/** A single log batch is written in one piece, however large. A larger buffer than this is freed afterwards. */
-constexpr size_t kMaxKeptBytes = 2 * kMaxWriteBytes;
 /** The most deletes of compacted entries that one write carries. They take about a millisecond. */
 constexpr uint64_t kMaxTrimmedEntries = 2048;
-
-uint64_t MicrosSince(std::chrono::steady_clock::time_point start) {
-  const auto passed = std::chrono::steady_clock::now() - start;
-  return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(passed).count());
-}
 
 /** Whether the work leaves no compacted entries behind, which only the log thread may delete. */
 bool IsPlain(const LogWork& work) {
@@ -34,9 +28,9 @@ bool IsPlain(const LogWork& work) {
 
 }  // namespace
 
-LogThread::LogThread(const Instances* instances, SyncedMark* mark, GroupTable* groups, EventQueue* events,
+LogThread::LogThread(const Instances* instances, WriteAheadLog* log, GroupTable* groups, EventQueue* events,
                      Statistics* statistics, bool sync)
-    : instances_(instances), mark_(mark), groups_(groups), events_(events), statistics_(statistics), sync_(sync) {}
+    : instances_(instances), log_(log), groups_(groups), events_(events), statistics_(statistics), sync_(sync) {}
 
 void LogThread::Start() {
   thread_ = std::thread([this] {
@@ -82,9 +76,7 @@ bool LogThread::SubmitInPlace(LogWork work) {
     return false;
   }
   groups_->Submit(&work);
-  batch_.Clear();
-  AddChanges(work);
-  if (events_->failed() || !WriteAndSync(1)) return false;
+  if (events_->failed() || !WriteAndSync({&work, 1}, 0)) return false;
   groups_->Synced(work);
   if (sync_) Add(statistics_->log_syncs_in_place, 1);
   std::lock_guard<std::mutex> lock(mutex_);
@@ -129,10 +121,7 @@ void LogThread::Run() {
   while (TakeBatches(&batches)) {
     {
       std::lock_guard<std::mutex> writing(writing_);
-      batch_.Clear();
-      for (const LogWork& work : batches) AddChanges(work);
-      AddTrims();
-      if (events_->failed() || !WriteAndSync(batches.size())) return;
+      if (events_->failed() || !WriteAndSync(batches, kMaxTrimmedEntries)) return;
     }
     if (batches.empty()) continue;
     for (const LogWork& work : batches) groups_->Synced(work);
@@ -144,17 +133,18 @@ void LogThread::Run() {
   }
 }
 
-bool LogThread::WriteAndSync(size_t batches) {
-  auto start = std::chrono::steady_clock::now();
-  Status status = instances_->log()->Write(rocksdb::WriteOptions(), &batch_);
-  Add(statistics_->log_write_micros, MicrosSince(start));
-  if (batch_.GetDataSize() > kMaxKeptBytes) batch_ = rocksdb::WriteBatch();
-  if (status.ok() && sync_ && batches > 0) {
-    start = std::chrono::steady_clock::now();
-    status = Sync();
-    statistics_->AddSync(MicrosSince(start));
+bool LogThread::WriteAndSync(std::span<LogWork> batches, uint64_t max_trimmed) {
+  const auto start = std::chrono::steady_clock::now();
+  WriteAheadLog::Write write(log_);
+  for (LogWork& work : batches) {
+    for (LogChange& change : work.changes) AddChange(change, &write);
+    Add(statistics_->log_bytes, work.bytes);
   }
-  Add(statistics_->log_batches, batches);
+  AddTrims(max_trimmed, write.rows());
+  const Status status = write.Commit(sync_);
+  Add(statistics_->log_write_micros, MicrosSince(start) - write.sync_micros());
+  if (sync_) statistics_->AddSync(write.sync_micros());
+  Add(statistics_->log_batches, batches.size());
   Add(statistics_->log_writes, 1);
   if (status.ok()) return true;
   events_->Fail(Outcome("STORAGE_FAILED", "A write to the raft log failed (" + status.ToString() +
@@ -162,65 +152,49 @@ bool LogThread::WriteAndSync(size_t batches) {
   return false;
 }
 
-Status LogThread::Sync() {
-  // Read the sequence before the sync, which may not cover later writes of other threads.
-  const uint64_t sequence = instances_->log()->GetLatestSequenceNumber();
-  const Status status = instances_->log()->SyncWAL();
-  if (!status.ok()) return status;
-  const Outcome raised = mark_->Raise(sequence);
-  return raised.ok() ? status : Status::IOError(raised.message());
-}
-
-void LogThread::AddChanges(const LogWork& work) {
-  for (const LogChange& change : work.changes) AddChange(change);
-  Add(statistics_->log_bytes, work.bytes);
-}
-
-void LogThread::AddChange(const LogChange& change) {
+void LogThread::AddChange(LogChange& change, WriteAheadLog::Write* write) {
+  rocksdb::WriteBatch* rows = write->rows();
   Status status;
   switch (change.kind) {
     case LogChange::kAppend: {
       SealLogEntry(change.group, change.index, change.term, change.entry_type, change.bytes, change.length);
-      char key[kLogKeyBytes];
-      PutLogKey(key, change.group, change.index);
-      status = batch_.Put(instances_->raft_log, Slice(key, kLogKeyBytes), Slice(change.bytes, change.length));
+      change.address = write->AddEntry(change.group, change.index, Slice(change.bytes, change.length));
       Add(statistics_->log_entries, 1);
       break;
     }
     case LogChange::kHardState:
-      status = batch_.Put(instances_->raft_state, StateKey(change.group, StateField::kHardState),
+      status = rows->Put(instances_->raft_state, StateKey(change.group, StateField::kHardState),
                           EncodeHardState(change.hard_state));
       break;
     case LogChange::kCutSuffix:
-      for (uint64_t index = change.first_removed; index <= change.last_removed; index++) AddDelete(change.group, index);
+      for (uint64_t index = change.first_removed; index <= change.last_removed; index++) AddDelete(change.group, index, rows);
       break;
     case LogChange::kCompact:
-      status = batch_.Put(instances_->raft_state, StateKey(change.group, StateField::kTruncation),
+      status = rows->Put(instances_->raft_state, StateKey(change.group, StateField::kTruncation),
                           EncodeTruncation(Truncation{change.index, change.term}));
       if (change.first_removed <= change.last_removed) {
         trims_.push_back(Trim{change.group, change.first_removed, change.last_removed});
       }
       break;
     case LogChange::kConfiguration:
-      status = batch_.Put(instances_->raft_state, StateKey(change.group, StateField::kConfiguration),
+      status = rows->Put(instances_->raft_state, StateKey(change.group, StateField::kConfiguration),
                           Slice(change.bytes, change.length));
       break;
   }
   BASALT_ASSERT(status.ok(), "a log change can be added to a write batch");
 }
 
-void LogThread::AddDelete(uint32_t group, uint64_t index) {
+void LogThread::AddDelete(uint32_t group, uint64_t index, rocksdb::WriteBatch* rows) {
   char key[kLogKeyBytes];
   PutLogKey(key, group, index);
-  const Status status = batch_.Delete(instances_->raft_log, Slice(key, kLogKeyBytes));
+  const Status status = rows->Delete(instances_->raft_log, Slice(key, kLogKeyBytes));
   BASALT_ASSERT(status.ok(), "a delete can be added to a write batch");
 }
 
-void LogThread::AddTrims() {
-  uint64_t left = kMaxTrimmedEntries;
+void LogThread::AddTrims(uint64_t left, rocksdb::WriteBatch* rows) {
   while (!trims_.empty() && left > 0) {
     Trim& trim = trims_.front();
-    for (; trim.first <= trim.last && left > 0; left--) AddDelete(trim.group, trim.first++);
+    for (; trim.first <= trim.last && left > 0; left--) AddDelete(trim.group, trim.first++, rows);
     if (trim.first > trim.last) trims_.pop_front();
   }
 }

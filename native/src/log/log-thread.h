@@ -8,9 +8,7 @@
 //
 // Log batches that arrive during a sync share the next one. A report of ticket 4 also covers tickets 2 and 3.
 //
-// The write and the sync are separate calls (`Write`, then `SyncWAL`), because a synced write would block RocksDB's
-// write queue during the sync. Each sync also raises the SyncedMark. After the first failure nothing more is written,
-// synced or reported.
+// After the first failure nothing more is written, synced or reported.
 //
 // Syncs in place: SubmitInPlace runs the same steps on the calling thread. This saves two thread wake-ups for a caller
 // that would only wait. It works only when all earlier log batches are reported and the log thread is not writing.
@@ -29,22 +27,21 @@
 #include <cstdint>
 #include <deque>
 #include <mutex>
+#include <span>
 #include <thread>
 #include <vector>
 
-#include "instances/instances.h"
+#include "instances/write-ahead-log.h"
 #include "log/group-table.h"
 #include "log/log-work.h"
 #include "reports/events.h"
 #include "reports/statistics.h"
-#include "rocksdb/write_batch.h"
-#include "wal/synced-mark.h"
 
 namespace basalt {
 
 class LogThread {
  public:
-  LogThread(const Instances* instances, SyncedMark* mark, GroupTable* groups, EventQueue* events,
+  LogThread(const Instances* instances, WriteAheadLog* log, GroupTable* groups, EventQueue* events,
             Statistics* statistics, bool sync);
   ~LogThread() { Stop(false); }
   LogThread(const LogThread&) = delete;
@@ -72,21 +69,14 @@ class LogThread {
    * none if only compacted entries are left to delete. Returns false when the thread must end.
    */
   bool TakeBatches(std::vector<LogWork>* taken);
-  /**
-   * Writes `batch_` and syncs it. `batches` is the number of log batches in it. With 0 it holds only deletes of
-   * compacted entries, which need no sync.
-   */
-  bool WriteAndSync(size_t batches);
-  Status Sync();
-  /** Adds the rows that the work changes to `batch_`. */
-  void AddChanges(const LogWork& work);
-  void AddChange(const LogChange& change);
-  void AddDelete(uint32_t group, uint64_t index);
-  /** Adds some deletes of compacted entries to `batch_`. */
-  void AddTrims();
+  /** Writes the log batches as one, with up to `max_trimmed` deletes of compacted entries. */
+  bool WriteAndSync(std::span<LogWork> batches, uint64_t max_trimmed);
+  void AddChange(LogChange& change, WriteAheadLog::Write* write);
+  void AddDelete(uint32_t group, uint64_t index, rocksdb::WriteBatch* rows);
+  void AddTrims(uint64_t left, rocksdb::WriteBatch* rows);
 
   const Instances* const instances_;
-  SyncedMark* const mark_;
+  WriteAheadLog* const log_;
   GroupTable* const groups_;
   EventQueue* const events_;
   Statistics* const statistics_;
@@ -114,7 +104,6 @@ class LogThread {
 
   /** Held by the thread that writes: the log thread, or a caller of SubmitInPlace. Always taken before `mutex_`. */
   std::mutex writing_;
-  rocksdb::WriteBatch batch_;
   std::thread thread_;
 };
 

@@ -33,6 +33,8 @@ struct LogChange {
   size_t length = 0;
   /** The memory that `bytes` points into. */
   Block block;
+  /** Where an append was written, if in a segment. */
+  uint64_t address = 0;
 };
 
 struct LogWork {

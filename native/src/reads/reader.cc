@@ -6,6 +6,7 @@
 #include "formats/row-format.h"
 #include "instances/table-file-system.h"
 #include "rocksdb/options.h"
+#include "wal/references.h"
 
 namespace basalt {
 namespace {
@@ -18,14 +19,6 @@ constexpr uint64_t kReadAheadThresholdBytes = uint64_t{256} << 10;
 constexpr size_t kMaxReadAheadBytes = size_t{2} << 20;
 /** Each table of level 0 holds only a part of a page. What is read beyond that part is read again for the next page. */
 constexpr size_t kBulkReadAheadBytes = size_t{64} << 10;
-
-/** With Tier::kMemory, the status is Busy if the row is only on disk. */
-Status GetRow(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* family, Slice row_key, Tier tier,
-              PinnableSlice* value) {
-  if (tier == Tier::kAnywhere) return database->Get(ReadOptions(), family, row_key, value);
-  const ReadWithoutWaiting guard;
-  return database->Get(ReadOptions(), family, row_key, value);
-}
 
 }  // namespace
 
@@ -42,15 +35,41 @@ ReadResult Reader::Failed(const Status& status) const {
   return ReadResult::kFailed;
 }
 
-ReadResult Reader::Get(Slice row_key, Tier tier, PinnableSlice* value) const {
+template <typename Take>
+ReadResult Reader::GetRow(Slice row_key, Tier tier, PinnableSlice* row, Take take) const {
   Add(statistics_->gets, 1);
   rocksdb::ColumnFamilyHandle* family = instances_->FamilyOfSpace(static_cast<uint8_t>(row_key[kGroupBytes]));
-  const Status status = GetRow(instances_->data(), family, row_key, tier, value);
+  const SegmentPin pin(&instances_->segments);
+  std::optional<ReadWithoutWaiting> guard;
+  if (tier == Tier::kMemory) guard.emplace();
+  Status status = instances_->data()->Get(ReadOptions(), family, row_key, row);
+  if (status.ok()) status = take(DecodeValueReference(instances_->segments, *row));
   if (status.ok()) return ReadResult::kFound;
   if (status.IsNotFound()) return ReadResult::kAbsent;
   if (!status.IsBusy()) return Failed(status);
   Add(statistics_->gets_not_in_memory, 1);
   return ReadResult::kNotInMemory;
+}
+
+ReadResult Reader::Get(Slice row_key, Tier tier, PinnableSlice* value) const {
+  return GetRow(row_key, tier, value, [&](const std::optional<ValueReference>& reference) {
+    if (!reference) return Status::OK();
+    value->Reset();
+    value->GetSelf()->resize(reference->length);
+    value->PinSelf();
+    return ReadValue(instances_->segments, *reference, value->GetSelf()->data());
+  });
+}
+
+ReadResult Reader::GetInto(Slice row_key, Tier tier, std::span<char> room, size_t* value_bytes) const {
+  PinnableSlice row;
+  return GetRow(row_key, tier, &row, [&](const std::optional<ValueReference>& reference) {
+    *value_bytes = reference ? reference->length : row.size();
+    if (*value_bytes > room.size()) return Status::OK();
+    if (reference) return ReadValue(instances_->segments, *reference, room.data());
+    std::memcpy(room.data(), row.data(), row.size());
+    return Status::OK();
+  });
 }
 
 bool Reader::MultiGet(uint32_t group, const std::vector<Slice>& keys, Tier tier, Page* page) const {
@@ -99,10 +118,14 @@ bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, const S
   std::vector<Status> statuses(count);
   ReadOptions options;
   options.snapshot = snapshot.get();
+  const SegmentPin pin(&instances_->segments);
+  std::string buffer;
   instances_->data()->MultiGet(options, count, families.data(), slices.data(), values.data(), statuses.data());
   for (size_t at = 0; at < count; at++) {
+    Slice value = values[at];
+    if (statuses[at].ok()) statuses[at] = ResolveValue(instances_->segments, &value, &buffer);
     if (statuses[at].ok()) {
-      page->AddRow(Slice(), values[at]);
+      page->AddRow(Slice(), value);
     } else if (statuses[at].IsNotFound()) {
       page->AddMissing(kAbsentLength);
     } else {
@@ -115,6 +138,7 @@ bool Reader::GetTogether(uint32_t group, const std::vector<Slice>& keys, const S
 
 ReadResult Reader::Scan(const ScanRequest& request, Tier tier, Page* page) const {
   Add(statistics_->scans, 1);
+  const SegmentPin pin(&instances_->segments);
   if (tier == Tier::kAnywhere) return Walk(request, tier, page);
   const ReadWithoutWaiting guard;
   const ReadResult result = Walk(request, tier, page);
@@ -150,6 +174,11 @@ ReadResult Reader::Walk(const ScanRequest& request, Tier tier, Page* page) const
     Slice key = rows->key();
     key.remove_prefix(kGroupBytes);
     Slice value = rows->value();
+    std::string buffer;
+    if (request.value_prefix_bytes > kValueHeadBytes) {
+      const Status status = ResolveValue(instances_->segments, &value, &buffer);
+      if (!status.ok()) return status.IsBusy() ? ReadResult::kNotInMemory : Failed(status);
+    }
     if (value.size() > request.value_prefix_bytes) value = Slice(value.data(), request.value_prefix_bytes);
     page->AddRow(key, value);
     if (request.reverse) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,8 @@ class Reader {
 
   /** `row_key` is the complete key: the group, then the logical key. */
   ReadResult Get(Slice row_key, Tier tier, rocksdb::PinnableSlice* value) const;
+  /** The same, but writes the value to `room` if it fits there. `room` may overlap the key. */
+  ReadResult GetInto(Slice row_key, Tier tier, std::span<char> room, size_t* value_bytes) const;
   /**
    * Adds one row with an empty key for each of `keys`, in their order. Returns false after a failure, which is already
    * reported.
@@ -87,6 +90,9 @@ class Reader {
   ReadResult Failed(const Status& status) const;
 
  private:
+  /** Reads the row as RocksDB holds it. Then `take` gets its reference, if it is one, and may read the value. */
+  template <typename Take>
+  ReadResult GetRow(Slice row_key, Tier tier, rocksdb::PinnableSlice* row, Take take) const;
   bool GetEach(uint32_t group, const std::vector<Slice>& keys, Page* page) const;
   ReadResult Walk(const ScanRequest& request, Tier tier, Page* page) const;
 

@@ -27,7 +27,7 @@ uint64_t FilesAtLevel0(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* famil
   return known ? std::strtoull(count.c_str(), nullptr, 10) : 0;
 }
 
-/** Total size of the write-ahead log files, which are named NUMBER.log. */
+/** Total size of RocksDB's own write-ahead log files, which are named NUMBER.log. */
 uint64_t WalBytes(const std::string& path) {
   DIR* directory = opendir(path.c_str());
   if (!directory) return 0;
@@ -73,7 +73,7 @@ void AppendInstanceFigures(const Instances& instances, const std::string& log_pa
   AppendInstance(instances.log(), instances.raft_log, instances.log_statistics(), "log", figures);
   figures->emplace_back("estimatedRows", static_cast<double>(Property(instances.data(), instances.key_values,
                                                                       rocksdb::DB::Properties::kEstimateNumKeys)));
-  figures->emplace_back("walBytes", static_cast<double>(WalBytes(log_path)));
+  figures->emplace_back("walBytes", static_cast<double>(WalBytes(log_path) + instances.segments.FileBytes()));
   const auto counter = [&](const char* what, uint32_t ticker) {
     figures->emplace_back(what, static_cast<double>(instances.data_statistics().getTickerCount(ticker) +
                                                     instances.log_statistics().getTickerCount(ticker)));

@@ -47,6 +47,7 @@ void AppendCounters(const Statistics& statistics, Figures* figures) {
   put("loadsTotal", statistics.loads);
   put("loadTimeMicrosTotal", statistics.load_micros);
   put("dataFlushesTotal", statistics.data_flushes);
+  put("segmentMovedBytesTotal", statistics.segment_moved_bytes);
   put("snapshotExportedBytesTotal", statistics.exported_bytes);
   put("snapshotReceivedBytesTotal", statistics.received_bytes);
 }

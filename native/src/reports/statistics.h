@@ -54,6 +54,7 @@ struct Statistics {
   Counter load_micros{0};
 
   Counter data_flushes{0};
+  Counter segment_moved_bytes{0};
 
   // Group snapshots.
   Counter exported_bytes{0};

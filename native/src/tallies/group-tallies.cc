@@ -56,7 +56,7 @@ Status GroupTallies::Rebuild(uint64_t applied_index) {
   if (!status.ok()) return status;
   const auto add = [this, &batch, &write](Slice row_key, Slice value) {
     const Slice key = WithoutPrefix(row_key, kGroupBytes);
-    if (IsTallied(key)) Change(key, RowFacts(), FactsOfStored(key, value), &batch);
+    if (IsTallied(key)) Change(key, RowFacts(), FactsOfStored(instances_->segments, key, value), &batch);
     return batch.GetDataSize() < kRebuildBatchBytes || write();
   };
   const std::string prefix = GroupPrefix(group_);

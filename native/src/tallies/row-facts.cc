@@ -21,6 +21,8 @@ RowFacts FactsOf(Slice key, Slice head, size_t value_bytes) {
   return facts;
 }
 
-RowFacts FactsOfStored(Slice key, Slice stored) { return FactsOf(key, stored, stored.size()); }
+RowFacts FactsOfStored(const Segments& segments, Slice key, Slice stored) {
+  return FactsOf(key, stored, ValueLength(segments, stored));
+}
 
 }  // namespace basalt

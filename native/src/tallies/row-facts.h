@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/bytes.h"
+#include "wal/references.h"
 
 namespace basalt {
 
@@ -38,6 +39,6 @@ struct RowFacts {
 /** `head` has at least the first 64 bytes of the value. A header that cannot be decoded never expires: its readers report it. */
 RowFacts FactsOf(Slice key, Slice head, size_t value_bytes);
 /** The same for a value as RocksDB holds it. */
-RowFacts FactsOfStored(Slice key, Slice stored);
+RowFacts FactsOfStored(const Segments& segments, Slice key, Slice stored);
 
 }  // namespace basalt

@@ -61,7 +61,7 @@ Status RowCount::Plan() {
 void RowCount::CountRow(Slice key, Slice value) {
   if (IsInSlots(key, request_.hidden_slots) != subtracts_) return;
   const auto count = [this](uint64_t* sum, uint64_t amount) { *sum = subtracts_ ? *sum - amount : *sum + amount; };
-  const RowFacts facts = FactsOfStored(key, value);
+  const RowFacts facts = FactsOfStored(instances_->segments, key, value);
   const uint64_t expiry_ms = facts.expiry_ms[kKeyExpiry];
   count(&result_.bytes, facts.bytes);
   if (expiry_ms == 0 || expiry_ms > request_.now_ms) count(&result_.rows, 1);

@@ -41,19 +41,10 @@ bool GroupChanges::WaitUntilQuiet(uint32_t group) {
   return apply_thread_->Release(group);
 }
 
-Status GroupChanges::WriteSynced(rocksdb::WriteBatch* batch) const {
-  Status status = instances_->log()->Write(rocksdb::WriteOptions(), batch);
-  const uint64_t sequence = instances_->log()->GetLatestSequenceNumber();
-  if (status.ok()) status = instances_->log()->SyncWAL();
-  if (!status.ok()) return status;
-  const Outcome raised = mark_->Raise(sequence);
-  return raised.ok() ? status : Status::IOError(raised.message());
-}
-
 Status GroupChanges::WriteRecord(uint32_t group, const GroupChange& change) const {
   rocksdb::WriteBatch batch;
   const Status status = batch.Put(instances_->snapshots, GroupPrefix(group), EncodeGroupChange(change));
-  return status.ok() ? WriteSynced(&batch) : status;
+  return status.ok() ? wal_->WriteSynced(batch) : status;
 }
 
 bool GroupChanges::Restore(const ReceivedSnapshot& snapshot, const GroupChange& change) {
@@ -112,7 +103,7 @@ Status GroupChanges::ReplaceLog(uint32_t group, const LogBounds& log, const Grou
     status = batch.Delete(instances_->raft_log, LogKey(group, index));
   }
   if (status.ok()) status = batch.Delete(instances_->snapshots, GroupPrefix(group));
-  if (status.ok()) status = WriteSynced(&batch);
+  if (status.ok()) status = wal_->WriteSynced(batch);
   // The others do no harm. If a crash leaves some, the next start deletes them.
   const uint64_t last_before = std::min(log.last_index, truncated.index);
   return status.ok() ? DeleteEntries(group, log.truncated.index + 1, last_before) : status;
@@ -125,7 +116,7 @@ Status GroupChanges::DeleteEntries(uint32_t group, uint64_t first, uint64_t last
     for (uint64_t left = kDeletesPerWrite; status.ok() && first <= last && left > 0; left--) {
       status = batch.Delete(instances_->raft_log, LogKey(group, first++));
     }
-    if (status.ok()) status = instances_->log()->Write(rocksdb::WriteOptions(), &batch);
+    if (status.ok()) status = wal_->WriteSynced(batch);
   }
   return status;
 }
@@ -186,7 +177,7 @@ Status GroupChanges::DeleteLog(uint32_t group) const {
     if (status.ok()) status = batch.Delete(instances_->raft_state, StateKey(group, field));
   }
   if (status.ok()) status = batch.Delete(instances_->snapshots, GroupPrefix(group));
-  return status.ok() ? WriteSynced(&batch) : status;
+  return status.ok() ? wal_->WriteSynced(batch) : status;
 }
 
 Outcome GroupChanges::Recover() {
@@ -233,7 +224,7 @@ Outcome GroupChanges::RecoverOne(uint32_t group, const GroupChange& change) {
     } else if (status.ok()) {
       rocksdb::WriteBatch batch;
       status = batch.Delete(instances_->snapshots, GroupPrefix(group));
-      if (status.ok()) status = WriteSynced(&batch);
+      if (status.ok()) status = wal_->WriteSynced(batch);
     }
   }
   if (status.ok()) return Outcome();

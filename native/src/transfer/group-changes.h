@@ -32,7 +32,6 @@
 #include "reports/events.h"
 #include "rocksdb/write_batch.h"
 #include "transfer/received-snapshots.h"
-#include "wal/synced-mark.h"
 
 namespace basalt {
 
@@ -40,10 +39,10 @@ class GroupChanges {
  public:
   using FlushData = std::function<Status()>;
 
-  GroupChanges(const Instances* instances, SyncedMark* mark, const LogStore* log, GroupTable* groups,
+  GroupChanges(const Instances* instances, WriteAheadLog* wal, const LogStore* log, GroupTable* groups,
                LogThread* log_thread, ApplyThread* apply_thread, Tallies* tallies, EventQueue* events, FlushData flush_data)
       : instances_(instances),
-        mark_(mark),
+        wal_(wal),
         log_(log),
         groups_(groups),
         log_thread_(log_thread),
@@ -64,26 +63,24 @@ class GroupChanges {
 
   /** Makes waiting changes give up. */
   void Stop() { stopping_ = true; }
-  /** Held while a group changes. Whoever copies both instances holds it, too. */
+  /** Held while a group changes. Checkpoints and the segment collector hold it, too. */
   std::mutex& mutex() { return mutex_; }
 
  private:
   bool WaitUntilQuiet(uint32_t group);
-  /** Writes to the log instance and syncs. */
-  Status WriteSynced(rocksdb::WriteBatch* batch) const;
   Status WriteRecord(uint32_t group, const GroupChange& change) const;
   Status Ingest(const ReceivedSnapshot& snapshot) const;
   Status DeleteRows(uint32_t group) const;
   /** The last step of a restore. `log` describes the group's old log. */
   Status ReplaceLog(uint32_t group, const LogBounds& log, const GroupChange& change) const;
   Status DeleteLog(uint32_t group) const;
-  /** Deletes entries [first, last] in small writes that are not synced. */
+  /** Deletes entries [first, last] in small writes. */
   Status DeleteEntries(uint32_t group, uint64_t first, uint64_t last) const;
   Outcome RecoverOne(uint32_t group, const GroupChange& change);
   bool Check(const Status& status, const char* what);
 
   const Instances* const instances_;
-  SyncedMark* const mark_;
+  WriteAheadLog* const wal_;
   const LogStore* const log_;
   GroupTable* const groups_;
   LogThread* const log_thread_;

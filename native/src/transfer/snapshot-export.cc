@@ -5,6 +5,7 @@
 
 #include "rocksdb/file_checksum.h"
 #include "rocksdb/version.h"
+#include "wal/references.h"
 
 namespace basalt {
 namespace {
@@ -91,19 +92,24 @@ Status SnapshotExport::WritePart(const std::atomic<bool>& stop) {
   Status status = writer_ ? Status::OK() : OpenFile();
   bool file_is_full = false;
   uint64_t bytes = 0;
+  std::string buffer;
+  Status read;
   for (rows->Seek(next_key_); status.ok() && rows->Valid() && bytes < kPartBytes && !stop; rows->Next()) {
     file_is_full = writer_->FileSize() >= limits_.file_bytes;
     if (file_is_full) break;
-    status = writer_->Put(rows->key(), rows->value());
-    bytes += rows->key().size() + rows->value().size();
+    Slice value = rows->value();
+    read = ResolveValue(instances_->segments, &value, &buffer);
+    if (!read.ok()) break;
+    status = writer_->Put(rows->key(), value);
+    bytes += rows->key().size() + value.size();
   }
   written_bytes_ += bytes;
   if (!status.ok() || stop) return status;
   const bool is_done = !rows->Valid();
-  if (!rows->status().ok()) {
-    events_->Fail(Outcome(FailureCode(rows->status()), "Rows for a snapshot cannot be read (" + rows->status().ToString() +
-                                                "); the node must stop."));
-    return rows->status();
+  if (read.ok()) read = rows->status();
+  if (!read.ok()) {
+    events_->Fail(Outcome(FailureCode(read), "Rows for a snapshot cannot be read (" + read.ToString() + "); the node must stop."));
+    return read;
   }
   next_key_ = is_done ? family_end : rows->key().ToString();
   status = CheckReadable(part_begin, next_key_);

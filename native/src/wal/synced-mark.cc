@@ -32,27 +32,28 @@ uint64_t ReadMark(int file) {
 
 }  // namespace
 
-uint64_t SyncedMark::Read(const std::string& log_path) {
-  const int file = open((log_path + "/synced").c_str(), O_RDONLY | O_CLOEXEC);
+uint64_t SyncedMark::Read(const std::string& path) {
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return 0;
   const uint64_t synced = ReadMark(file);
   close(file);
   return synced;
 }
 
-Outcome SyncedMark::Check(const std::string& log_path, uint64_t synced, uint64_t sequence) {
+Outcome SyncedMark::Check(const std::string& path, uint64_t synced, uint64_t sequence) {
   if (sequence >= synced) return Outcome();
-  return Outcome("STORAGE_CORRUPT", "The raft log in " + log_path + " is damaged before its synced end (" +
+  return Outcome("STORAGE_CORRUPT", "The raft log in " + path.substr(0, path.rfind('/')) + " is damaged before its synced end (" +
                                         std::to_string(sequence) + " of " + std::to_string(synced) +
                                         " writes can be read): acknowledged writes are missing.");
 }
 
-Outcome SyncedMark::Open(const std::string& log_path, uint64_t sequence) {
-  path_ = log_path + "/synced";
+Outcome SyncedMark::Open(const std::string& path, uint64_t sequence) {
+  Close();
+  path_ = path;
   file_ = open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
   if (file_ < 0) return NotWritable(path_, errno);
   const uint64_t synced = ReadMark(file_);
-  Outcome outcome = Check(log_path, synced, sequence);
+  Outcome outcome = Check(path, synced, sequence);
   if (!outcome.ok()) return outcome;
   sequence_ = synced;
   // Write the mark even if it is unchanged. A file that is not writable should fail the start, not a running node.

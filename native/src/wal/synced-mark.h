@@ -1,7 +1,7 @@
-// Remembers how much of the write-ahead log was synced, in the file log/synced. The mark is the highest RocksDB
-// sequence number that a sync has covered. src/storage/README.md defines the file.
+// Remembers how much of the write-ahead log was synced, in a small file. The mark is an address in the segments, or in a
+// directory without segments a sequence number of RocksDB. src/storage/README.md defines the file.
 //
-// RocksDB's recovery ends at the first damaged record. It cannot tell a tail torn by a power loss from damage to
+// A recovery ends at the first damaged record. It cannot tell a tail torn by a power loss from damage to
 // acknowledged writes. The mark can: a log that ends before it has lost acknowledged writes and is refused.
 //
 // The file is written after each sync but never synced itself. It therefore survives a crash of the process, and after
@@ -18,6 +18,10 @@
 
 namespace basalt {
 
+/** The names of the two marks in log/. */
+constexpr char kAddressMark[] = "/synced-address";
+constexpr char kSequenceMark[] = "/synced";
+
 class SyncedMark {
  public:
   SyncedMark() = default;
@@ -25,12 +29,12 @@ class SyncedMark {
   SyncedMark(const SyncedMark&) = delete;
   SyncedMark& operator=(const SyncedMark&) = delete;
 
-  /** The mark in `log_path`. 0 if the file is missing or damaged: it then proves nothing. */
-  static uint64_t Read(const std::string& log_path);
+  /** 0 if the file is missing or damaged: it then proves nothing. */
+  static uint64_t Read(const std::string& path);
   /** `sequence` is the end of the log. Codes: STORAGE_CORRUPT if `synced` is higher. */
-  static Outcome Check(const std::string& log_path, uint64_t synced, uint64_t sequence);
+  static Outcome Check(const std::string& path, uint64_t synced, uint64_t sequence);
   /** Checks the recovered log, and creates the file if necessary. Codes: STORAGE_CORRUPT, DIR_NOT_WRITABLE. */
-  Outcome Open(const std::string& log_path, uint64_t sequence);
+  Outcome Open(const std::string& path, uint64_t sequence);
   /** Records that a sync has covered everything up to `sequence`. Codes: STORAGE_FAILED. */
   Outcome Raise(uint64_t sequence);
   void Close();

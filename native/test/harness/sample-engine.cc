@@ -15,10 +15,13 @@ EngineOptions SmallOptions(const std::string& directory) {
   return options;
 }
 
-SampleEngine::SampleEngine(const EngineOptions& options) {
+SampleEngine::SampleEngine(const EngineOptions& options, LogKind kind) {
   const Outcome outcome = Engine::Open(options, &engine_);
   if (!outcome.ok()) std::fprintf(stderr, "\n%s: %s\n", outcome.code().c_str(), outcome.message().c_str());
   CHECK(outcome.ok());
+  if (kind == LogKind::kSegments && engine_->instances().segments.secret == 0) {
+    CHECK(engine_->metadata().Write({{"level", FromHex("010000000500000005")}}).ok());
+  }
   const LogBounds bounds = engine_->groups().log_bounds(kGroup);
   const AppliedRecord applied = engine_->groups().applied(kGroup);
   next_index_ = bounds.last_index + 1;

@@ -15,10 +15,13 @@ namespace basalt_test {
 
 constexpr uint32_t kGroup = 7;
 
+/** kReleased leaves the directory as earlier releases can open it. */
+enum class LogKind { kSegments, kReleased };
+
 class SampleEngine {
  public:
   /** Fails the test if the engine does not open. */
-  explicit SampleEngine(const basalt::EngineOptions& options);
+  explicit SampleEngine(const basalt::EngineOptions& options, LogKind kind = LogKind::kSegments);
   ~SampleEngine();
 
   basalt::Engine& engine() { return *engine_; }

@@ -138,6 +138,14 @@ export class Batch implements ViewedBytes {
     this.operationCount++;
   }
 
+  putBytes(key: ByteString, value: Uint8Array): void {
+    this.reserve(key.length + value.length + OPERATION_OVERHEAD_MAX_BYTES);
+    const at = putVarint(this.bytes, this.putKeyed(OperationTag.put, key), value.length);
+    this.bytes.set(value, at);
+    this.length = at + value.length;
+    this.operationCount++;
+  }
+
   delete(key: ByteString): void {
     this.reserve(key.length + TAG_BYTES + VARINT_MAX_BYTES);
     this.length = this.putKeyed(OperationTag.delete, key);

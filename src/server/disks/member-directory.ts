@@ -14,7 +14,10 @@ import {
 import { join } from "node:path";
 import { decodeMemberRecord, encodeMemberRecord } from "../../cluster/index";
 import type { MemberRecord } from "../../cluster/index";
+import { SEGMENT_FILE } from "../../storage/index";
 
+/** Older segments hold little else than values of the data. */
+const KEPT_SEGMENTS = 32;
 const RECORD = "member";
 const KEPT_LOG = "damaged";
 /** `log/` and `data/` may be file systems of their own. */
@@ -50,6 +53,8 @@ export class MemberDirectory {
     const [log, data] = [join(this.path, "log"), join(this.path, "data")];
     for (const name of readdirSync(data)) if (name !== FOREIGN) rmSync(join(data, name), { recursive: true });
     rmSync(join(this.path, "snapshots"), { recursive: true, force: true });
+    const segments = readdirSync(log).filter((name) => SEGMENT_FILE.test(name));
+    for (const name of segments.sort().slice(0, -KEPT_SEGMENTS)) rmSync(join(log, name));
     mkdirSync(this.keptLogPath, { recursive: true });
     for (const name of readdirSync(log)) {
       if (name !== KEPT_LOG && name !== FOREIGN) renameSync(join(log, name), join(this.keptLogPath, name));

@@ -213,7 +213,14 @@ export class NativeStorage implements Storage {
     }
   }
 
-  getBehind(group: number, buffer: Buffer, keyStart: number, keyEnd: number, tier: ReadTier): number {
+  getBehind(
+    group: number,
+    buffer: Buffer,
+    keyStart: number,
+    keyEnd: number,
+    tier: ReadTier,
+    valueAt = keyEnd,
+  ): number {
     this.checkUsable();
     try {
       return this.getRowBehind(
@@ -222,6 +229,7 @@ export class NativeStorage implements Storage {
         keyStart,
         keyEnd,
         tier === "memory" ? Tier.memory : Tier.anywhere,
+        valueAt,
       );
     } catch (error) {
       throw this.noted(asBasaltError(error));

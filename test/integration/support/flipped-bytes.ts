@@ -7,7 +7,7 @@ export const FILE_KINDS = {
   "a table of the log": ["log", /\.sst$/],
   "the manifest of the data": ["data", /^MANIFEST/],
   "the manifest of the log": ["log", /^MANIFEST/],
-  "the write-ahead log": ["log", /\.log$/],
+  "the write-ahead log": ["log", /\.wal$/],
   "the name of the manifest": ["data", /^CURRENT$/],
 } as const;
 export type FileKind = keyof typeof FILE_KINDS;

@@ -36,7 +36,7 @@ test.each([
       const run = operation.run.bind(operation);
       operation.run = (rows, input) => {
         const change: Rows["put"] = rows[method].bind(rows);
-        rows[method] = (key: string, value?: string) =>
+        rows[method] = (key: string, value?: string | Uint8Array) =>
           void (key.charCodeAt(0) === space && ++calls % 5 !== 0 ? undefined : change(key, value ?? ""));
         return run(rows, input);
       };

@@ -28,6 +28,7 @@ export function* putArgument(
 ): Steps {
   const name = args.string(key);
   if (args.length(value) <= STEP_BYTES) {
+    if (args.length(value) > CHUNK_BYTES) yield* loaded(() => deleteFewChunks(session, database, name));
     yield* loaded(() => session.beforePut(database, name));
     putShortArgument(session, database, args, key, value, expiryMs);
     return;
@@ -43,6 +44,16 @@ export function* putArgument(
   );
   yield* loaded(() => session.beforePut(database, name));
   session.putHeader(database, name, header);
+}
+
+/** A string in chunks usually replaces another one. Left to the sweeper, the old chunks of busy keys would fill the disk. */
+function deleteFewChunks(session: Session, database: number, key: ByteString): void | NotReady {
+  const header = session.header(database, key);
+  if (header === notReady) return notReady;
+  if (header?.encoding !== ValueEncoding.chunked || header.length > STEP_BYTES) return;
+  const prefix = elementsOf(database, key, header);
+  for (let at = 0; at < header.length; at += CHUNK_BYTES)
+    session.delete(prefix + u32String(at / CHUNK_BYTES));
 }
 
 export function putShortArgument(
@@ -193,7 +204,7 @@ export function* putChunks(
   const pace = new Pace();
   let chunk = 0;
   for (let at = from; at < to; at += CHUNK_BYTES) {
-    session.put(prefix + u32String(chunk++), source.toString("latin1", at, Math.min(to, at + CHUNK_BYTES)));
+    session.put(prefix + u32String(chunk++), source.subarray(at, Math.min(to, at + CHUNK_BYTES)));
     if (pace.isSpent(CHUNK_BYTES)) yield "stage";
   }
 }

@@ -1,7 +1,7 @@
 // Walks through the bytes of a string. Every command that reads a long string uses this one loop.
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Page, Reader, Steps } from "../../../../kv/index";
+import type { NotReady, Page, Reader, Session, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ValueEncoding, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
@@ -11,8 +11,10 @@ import { CHUNK_BYTES, CHUNK_PAGE, chunkNumber, elementsOf } from "./string-value
 /** A command that needs more bytes than this of a string takes several turns. */
 export const LONG_STRING_BYTES = 1024 * 1024;
 
-/** Up to this many chunks are read as single rows, which stay in the hot rows. */
+/** Up to this many chunks are read as single rows. */
 const FEW_CHUNKS = LONG_STRING_BYTES / CHUNK_BYTES;
+/** The group before the prefix of a chunk's key, and the number after it. */
+const ROW_KEY_EXTRA_BYTES = 8;
 const ZEROS = "\0".repeat(CHUNK_BYTES);
 
 /** A string and the place where it is stored. */
@@ -83,6 +85,29 @@ function readChunks(reader: Reader, prefix: ByteString, from: number, to: number
     else chunks.push(chunk ?? "");
   }
   return isReady ? chunks : notReady;
+}
+
+/** Replies with a string of a few chunks, which storage copies straight into the reply. Returns false, without a reply, if it cannot. */
+export function replyFromStorage(
+  session: Session,
+  reply: ReplyWriter,
+  { database, key, header }: StoredString,
+): boolean {
+  const { length } = header;
+  if (length > LONG_STRING_BYTES) return false;
+  const prefix = elementsOf(database, key, header);
+  const mark = reply.length;
+  reply.raw(`$${length}\r\n`);
+  reply.makeRoom(length + prefix.length + ROW_KEY_EXTRA_BYTES);
+  for (let start = 0; start < length; start += CHUNK_BYTES) {
+    const bytes = Math.min(CHUNK_BYTES, length - start);
+    const at = reply.reserve(bytes);
+    if (session.copyStored(prefix + u32String(start / CHUNK_BYTES), reply.memory, at) === bytes) continue;
+    reply.rollback(mark);
+    return false;
+  }
+  reply.raw("\r\n");
+  return true;
 }
 
 /** Replies with the bytes [from, to) of a string. */

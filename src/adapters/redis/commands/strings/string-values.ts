@@ -99,7 +99,7 @@ export function putString(
   const prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
   for (let at = 0; at < length; at += CHUNK_BYTES) {
     const end = Math.min(valueEnd, valueStart + at + CHUNK_BYTES);
-    session.put(prefix + u32String(at / CHUNK_BYTES), source.toString("latin1", valueStart + at, end));
+    session.put(prefix + u32String(at / CHUNK_BYTES), source.subarray(valueStart + at, end));
   }
 }
 

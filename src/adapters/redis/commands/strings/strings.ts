@@ -10,9 +10,9 @@ import { useSteps } from "../../table/context";
 import type { CommandContext, CommandSpec, UseSteps } from "../../table/context";
 import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType } from "../lookup";
-import { Pace, STEP_BYTES } from "../pace";
+import { Pace } from "../pace";
 import { putArgument, putShortArgument } from "./long-strings";
-import { LONG_STRING_BYTES, eachChunk, replyWithString } from "./string-chunks";
+import { LONG_STRING_BYTES, eachChunk, replyFromStorage, replyWithString } from "./string-chunks";
 import type { StoredString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import type { StringOptions } from "./string-options";
@@ -27,7 +27,7 @@ const BULK_FRAME_BYTES = 14;
 
 // ── GET, MGET ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** GET of a string in the header row. It creates no text of the key or the value. */
+/** GET of a string up to 1 MiB. It creates no text of the value. */
 function getShort(context: CommandContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
@@ -36,8 +36,9 @@ function getShort(context: CommandContext): void | NotReady | UseSteps {
   if (header === null) {
     reply.null();
   } else if (!isWrongType(context, header, ValueType.string)) {
-    if (header.encoding !== ValueEncoding.inline) return useSteps;
-    reply.bulkViewed(header.segment, header.restStart, header.restEnd);
+    if (header.encoding === ValueEncoding.inline)
+      reply.bulkViewed(header.segment, header.restStart, header.restEnd);
+    else if (!replyFromStorage(session, reply, { database, key: args.string(1), header })) return useSteps;
   }
   countLookup(context, header !== null);
 }
@@ -77,10 +78,10 @@ function* mget(context: CommandContext): Steps {
 
 // ── SET and its variants ────────────────────────────────────────────────────────────────────────────────────────────
 
-/** SET of a value up to 1 MiB that does not depend on the old one, and SET NX, with which locks and rate limiters begin. */
+/** SET of an inline value that does not depend on the old one, and SET NX, with which locks and rate limiters begin. */
 function setShort(context: CommandContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
-  if (args.length(2) > STEP_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
+  if (args.length(2) > CHUNK_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
   let expiryMs: number | string = 0;
   if (args.count > 3) {
     const options = stringOptionsOf(args, 3, "set");

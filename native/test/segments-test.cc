@@ -1,0 +1,198 @@
+// Large values in the segments of the log: reads, the collector, checkpoints and damage.
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+#include "harness/harness.h"
+#include "harness/json.h"
+#include "harness/sample-engine.h"
+#include "instances/table-check.h"
+
+using namespace basalt;
+using namespace basalt_test;
+
+namespace {
+
+constexpr uint64_t kSegmentBytes = 64 << 10;
+constexpr int kKeys = 200;
+constexpr uint64_t kValueBytes = 4000;
+
+EngineOptions SmallSegments(const std::string& directory) {
+  EngineOptions options = SmallOptions(directory);
+  options.segment_bytes = kSegmentBytes;
+  options.collector_tick_ms = 1;
+  return options;
+}
+
+std::string KeyOf(int key) { return "\x10key" + std::to_string(1000 + key); }
+std::string ValueOf(int key, int version) { return KeyOf(key) + std::string(kValueBytes, static_cast<char>(version)); }
+
+void Fill(SampleEngine* engine, int version) {
+  for (int key = 0; key < kKeys; key++) {
+    engine->Submit({Put(KeyOf(key), ValueOf(key, version))});
+    // One record is never divided between segments.
+    if (key % 5 == 0) CHECK(engine->WaitSynced());
+  }
+  CHECK(engine->Write({}));
+}
+
+void CompactLog(SampleEngine* engine) {
+  const uint64_t last = engine->next_index() - 1;
+  engine->engine().Flush();
+  CHECK(engine->WaitPersisted(last));
+  engine->SubmitBatch(SampleBatch().Compact(kGroup, last, 1));
+  CHECK(engine->WaitSynced());
+}
+
+void WaitForSize(SampleEngine* engine, uint64_t bytes) {
+  for (int look = 0; engine->engine().instances().segments.FileBytes() > bytes; look++) {
+    CHECK(look < 6000 && !engine->engine().events().failed());
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+}
+
+double Figure(SampleEngine* engine, const std::string& name) {
+  const Figures figures = engine->engine().Gather();
+  return std::map<std::string, double>(figures.begin(), figures.end()).at(name);
+}
+
+std::string RowBytes(const Page& page) {
+  std::string packed(page.packed_bytes(), '\0');
+  page.PackTo(packed.data());
+  return packed.substr(packed.size() - page.row_bytes());
+}
+
+std::string ContentOf(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return std::string(std::istreambuf_iterator<char>(file), {});
+}
+
+}  // namespace
+
+TEST(SegmentsKeepLargeValuesOutOfTheTables) {
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallSegments(directory.path()));
+  Fill(&engine, 1);
+  CompactLog(&engine);
+  CHECK(Figure(&engine, "dataFlushWrittenBytesTotal") + Figure(&engine, "logFlushWrittenBytesTotal") < kKeys * kValueBytes / 5);
+  const Reader& reader = engine.engine().reader();
+  for (const uint64_t prefix : {uint64_t{64}, uint64_t{65}, UINT64_MAX}) {
+    Page page;
+    CHECK(reader.Scan({kGroup, KeyOf(3), KeyOf(4), 10, 1 << 20, false, false, prefix, nullptr}, Tier::kAnywhere, &page) ==
+          ReadResult::kFound);
+    CHECK(RowBytes(page) == KeyOf(3) + ValueOf(3, 1).substr(0, prefix));
+  }
+  Page page;
+  CHECK(reader.GetTogether(kGroup, {KeyOf(1), KeyOf(2)}, nullptr, &page) && RowBytes(page) == ValueOf(1, 1) + ValueOf(2, 1));
+}
+
+TEST(SegmentsReturnTheSpaceOfDeletedValuesButKeepAnIdleLog) {
+  TemporaryDirectory directory;
+  {
+    SampleEngine engine(SmallSegments(directory.path()));
+    engine.SubmitBatch(SampleBatch().Append(kGroup + 1, 1, 1, "never applied"));
+    Fill(&engine, 1);
+    CompactLog(&engine);
+    for (int key = 0; key < kKeys; key += 10) CHECK(engine.Write({DeleteRange(KeyOf(key + 1), KeyOf(key + 10))}));
+  }
+  SampleEngine engine(SmallSegments(directory.path()));
+  WaitForSize(&engine, kKeys * kValueBytes / 2);
+  for (int key = 0; key < kKeys; key++) CHECK(engine.Read(KeyOf(key)) == (key % 10 == 0 ? ValueOf(key, 1) : ""));
+  std::vector<HeldEntry> entries;
+  CHECK(engine.engine().ReadEntries(kGroup + 1, 1, 2, 100, &entries).ok() && entries[0].payload == "never applied");
+  CHECK(engine.engine().ReadEntries(kGroup, engine.next_index() - 20, engine.next_index(), 1 << 20, &entries).ok());
+  CHECK(entries.size() == 21);
+}
+
+TEST(SegmentsStayForSnapshotsAndCheckpointsWhileLaterOnesGo) {
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallSegments(directory.path()));
+  Fill(&engine, 1);
+  CHECK(engine.engine().Checkpoint("copy", 1).ok());
+  Fill(&engine, 2);
+  SnapshotHandle snapshot = engine.engine().snapshots().Take();
+  for (int version = 3; version <= 9; version++) {
+    Fill(&engine, version);
+    CompactLog(&engine);
+  }
+  WaitForSize(&engine, 5 * kKeys * kValueBytes);
+  for (int key = 0; key < kKeys; key++) {
+    Page page;
+    CHECK(engine.engine().reader().GetTogether(kGroup, {KeyOf(key)}, snapshot, &page) && RowBytes(page) == ValueOf(key, 2));
+  }
+  snapshot = nullptr;
+  for (int version = 10; version <= 12; version++) Fill(&engine, version);
+  CompactLog(&engine);
+  WaitForSize(&engine, 2 * kKeys * kValueBytes);
+  SampleEngine copy(SmallSegments(directory.path() + "/checkpoints/copy"));
+  for (int key = 0; key < kKeys; key++) CHECK(copy.Read(KeyOf(key)) == ValueOf(key, 1));
+}
+
+TEST(SegmentsMoveValuesWithoutUndoingAWrite) {
+  constexpr int kManyKeys = 1000;
+  std::mt19937_64 random(Seed("moves"));
+  TemporaryDirectory directory;
+  SampleEngine engine(SmallSegments(directory.path()));
+  std::jthread reads([&engine](std::stop_token stop) {
+    for (int key = 0; !stop.stop_requested(); key = (key + 1) % kManyKeys) {
+      const std::string value = engine.Read(KeyOf(key));
+      CHECK(value.empty() || value == ValueOf(key, value.back()));
+    }
+  });
+  std::map<int, std::string> expected;
+  for (int round = 1; Figure(&engine, "segmentMovedBytesTotal") < kManyKeys * kValueBytes; round++) {
+    CHECK(round < 20000);
+    for (int left = 20; left > 0; left--) {
+      const int key = static_cast<int>(random() % kManyKeys);
+      expected[key] = left == 1 ? "" : ValueOf(key, round);
+      engine.Submit({left == 1 ? Delete(KeyOf(key)) : Put(KeyOf(key), expected[key])});
+    }
+    CHECK(engine.Write({}));
+    if (round % 10 != 0) continue;
+    CompactLog(&engine);
+    for (const auto& [key, value] : expected) CHECK(engine.Read(KeyOf(key)) == value);
+  }
+}
+
+TEST(SegmentsThatAreDamagedOrMissingAreNoticed) {
+  TemporaryDirectory directory;
+  const std::string path = directory.path() + "/log/0000000001.wal";
+  {
+    SampleEngine engine(SmallOptions(directory.path()));
+    Fill(&engine, 1);
+    Engine& core = engine.engine();
+    CHECK(CheckTable(core.instances(), path).ok());
+    std::fstream(path).seekp(static_cast<std::streamoff>(ContentOf(path).find(ValueOf(5, 1)) + 500)).put('x');
+    CHECK(CheckTable(core.instances(), path).IsCorruption());
+    rocksdb::PinnableSlice value;
+    CHECK(core.reader().Get(GroupPrefix(kGroup) + KeyOf(5), Tier::kAnywhere, &value) == ReadResult::kFailed);
+    CHECK(core.events().failure().code() == "STORAGE_CORRUPT");
+  }
+  CHECK(std::filesystem::remove(path) && std::filesystem::remove(directory.path() + "/log" + kAddressMark));
+  std::unique_ptr<Engine> engine;
+  CHECK(Engine::Open(SmallOptions(directory.path()), &engine).code() == "STORAGE_CORRUPT");
+}
+
+TEST(SegmentsMatchTheVectors) {
+  const Json vectors = ReadJsonFile(BASALT_VECTORS "/segments.json");
+  TemporaryDirectory directory;
+  Instances instances;
+  const auto fail = [](const Status&, const std::string&) { CHECK(false); };
+  CHECK(instances.OpenLog(SmallOptions(directory.path()), directory.path() + "/log", fail).ok());
+  CHECK(instances.OpenData(SmallOptions(directory.path()), directory.path() + "/data", fail, nullptr).ok());
+  instances.segments.secret = 0x8001020304050607;
+  const std::string value(70, 'v');
+  SegmentWriter writer(&instances.segments, SegmentKind::kLog, kSegmentBytes);
+  CHECK(writer.Prepare().ok());
+  const Address address = writer.next_body();
+  rocksdb::WriteBatch rows, data;
+  CHECK(rows.Put(instances.raft_log, LogKey(7, 9), EncodeEntryReference({address, 70})).ok());
+  CHECK(PutSecret(instances, &rows).ok() && PutSegmentEnd(instances, address, &rows).ok());
+  CHECK(PutEntrySpan(instances, 1, 7, {8, 9, 70}, &rows).ok());
+  CHECK(writer.Append({value}, rows.Data()).ok() && writer.Append({}, Slice()).ok());
+  CHECK(ContentOf(writer.segment()->path).substr(0, writer.segment()->end) == vectors["segment"].bytes());
+  ReferenceWriter references;
+  references.Put(instances, "key", value, address, address, &data);
+  references.Finish(instances, &data);
+  CHECK(data.Data() == vectors["referenceAndOwner"].bytes());
+}
