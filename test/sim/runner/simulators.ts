@@ -2,6 +2,7 @@
 import { CANARIES } from "../canaries";
 import { CANARY_SEEDS, CLUSTER_CANARIES } from "../cluster/cluster-canaries";
 import { ClusterWorld, runCluster } from "../cluster/cluster-world";
+import { usesTrunks } from "../cluster/nodes/wired-links";
 import { MOVE_CANARIES } from "../shards/move-canaries";
 import { SHARD_CANARIES } from "../shards/shard-canaries";
 import { REPLICA_CANARIES } from "../replicas/replica-canaries";
@@ -81,6 +82,7 @@ export const SHARDS: Simulator = {
     ...canary,
     withinSeeds: 300,
     suits: (seed) => {
+      if (canary.needsTrunks === true) return usesTrunks(seed);
       const { operator, bank } = new ShardWorld({ seed });
       return (
         (canary.needsAddedGroup !== true || operator.addsGroups) && (canary.needsBank !== true || bank.isOpen)

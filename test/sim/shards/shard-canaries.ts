@@ -19,6 +19,8 @@ export interface ShardCanary {
   readonly needsAddedGroup?: boolean;
   /** Only runs with a bank can find it. */
   readonly needsBank?: boolean;
+  /** Only runs with the real links can find it. */
+  readonly needsTrunks?: boolean;
 }
 
 const LATE_MS = 30;
@@ -48,6 +50,8 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   },
   {
     name: "a broken trunk reports the requests that have left as not sent",
+    needsTrunks: true,
+    isRare: true,
     sabotage: ({ peers }) => {
       if (!(peers instanceof WiredLinks)) return;
       const request = peers.real.request.bind(peers.real);
