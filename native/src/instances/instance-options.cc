@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "instances/table-samples.h"
 #include "memtable/memtable.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/filter_policy.h"
@@ -126,6 +127,7 @@ ColumnFamilyOptions KeyValueOptions(const EngineOptions& engine, const std::shar
   ColumnFamilyOptions options;
   options.write_buffer_size = engine.write_buffer_bytes;
   options.memtable_factory = IndexedMemtables();
+  options.table_properties_collector_factories = {SampleCollectors()};
   options.max_write_buffer_number = 3;
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = 32 * kMiB;
@@ -149,6 +151,7 @@ ColumnFamilyOptions KeyValueOptions(const EngineOptions& engine, const std::shar
 ColumnFamilyOptions TombstoneOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
   ColumnFamilyOptions options = SmallFamilyOptions(cache);
   options.write_buffer_size = 8 * kMiB;
+  options.table_properties_collector_factories = {SampleCollectors()};
   return options;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/thread-urgency.h"
 #include "formats/row-format.h"
+#include "gaps/skipping-database.h"
 #include "instances/info-log.h"
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
@@ -239,6 +240,7 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
   if (!outcome.ok()) return outcome;
   keeps_values_in_log = AreOnOneFileSystem(path, segments.directory());
   local_rows = data_handles_[0];
+  data_ = SkipGaps(std::move(data_), data_handles_, ReadWithoutWaiting::refused);
   key_values = data_handles_[1];
   tombstones = data_handles_[2];
   return Outcome();

@@ -116,7 +116,7 @@ ReadWithoutWaiting::ReadWithoutWaiting() {
   was_refused = false;
 }
 ReadWithoutWaiting::~ReadWithoutWaiting() { may_wait = true; }
-bool ReadWithoutWaiting::refused() const { return was_refused; }
+bool ReadWithoutWaiting::refused() { return !may_wait && was_refused; }
 
 IOStatus TableFileSystem::NewRandomAccessFile(const std::string& path, const rocksdb::FileOptions& options,
                                               std::unique_ptr<rocksdb::FSRandomAccessFile>* file,

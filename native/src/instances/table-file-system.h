@@ -25,8 +25,8 @@ class ReadWithoutWaiting {
   ReadWithoutWaiting(const ReadWithoutWaiting&) = delete;
   ReadWithoutWaiting& operator=(const ReadWithoutWaiting&) = delete;
 
-  /** Whether a read needed the disk and was refused. */
-  bool refused() const;
+  /** Whether a read under this thread's guard needed the disk and was refused. */
+  static bool refused();
 };
 
 class TableFileSystem : public rocksdb::FileSystemWrapper {

@@ -15,6 +15,8 @@ constexpr size_t kFirstTableSize = 1024;
 constexpr size_t kSlotsAhead = 32;
 /** About the square root of the most versions that one memtable holds of a single row. */
 constexpr uint32_t kMilestoneVersions = 512;
+/** The oldest versions are milestones, too. A reverse scan steps through about eight of them before it seeks the newest. */
+constexpr uint32_t kFirstMilestones = 12;
 /** A slot holds the row's address in its lower 48 bits and 16 bits of the hash above them. */
 constexpr int kAddressBits = 48;
 constexpr uint64_t kAddressMask = (uint64_t{1} << kAddressBits) - 1;
@@ -177,7 +179,7 @@ bool MemtableIndex::Insert(char* entry) {
     version->older = row->newest.load(std::memory_order_relaxed);
     version->milestone = row->milestone;
     version->depth = ++row->depth;
-    if (version->depth % kMilestoneVersions == 0) row->milestone = version;
+    if (version->depth <= kFirstMilestones || version->depth % kMilestoneVersions == 0) row->milestone = version;
     row->newest.store(version, std::memory_order_release);
   }
   row->newest_tag = tag;
@@ -274,6 +276,8 @@ MemtableIndex::Place MemtableIndex::Find(Slice key, uint64_t tag) const {
 MemtableIndex::Place MemtableIndex::Seek(Slice key, uint64_t tag) const {
   const Row* row = LastBefore(key)->Next(0);
   if (row == nullptr || row->key() != key) return Whole(row);
+  // This is how a scan leaves a row with many versions.
+  if (row->oldest->tag() > tag) return Whole(row->Next(0));
   const Version* version = VersionAt(row->newest.load(std::memory_order_acquire), tag);
   return version == nullptr ? Whole(row->Next(0)) : Place{row, version};
 }

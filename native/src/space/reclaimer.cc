@@ -1,7 +1,6 @@
 #include "space/reclaimer.h"
 
 #include <pthread.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <utility>
@@ -9,6 +8,7 @@
 #include "base/thread-urgency.h"
 #include "formats/row-format.h"
 #include "rocksdb/experimental.h"
+#include "space/dead-rows.h"
 
 namespace basalt {
 namespace {
@@ -16,6 +16,18 @@ namespace {
 /** Between two ticks. */
 constexpr uint64_t kBusyLogBytes = uint64_t{64} << 20;
 constexpr int kMaxPostponedTicks = 11;
+/** With fewer written rows between two ticks, the node is quiet. */
+constexpr uint64_t kQuietRows = 1000;
+constexpr int kTicksBetweenEstimates = 12;
+
+/** Dead rows are compacted when they reach both figures. With a share of a third, two bytes are written to free one. */
+struct Threshold {
+  uint64_t bytes;
+  double share;
+};
+constexpr Threshold kWhenQuiet{uint64_t{4} << 20, 0.2};
+/** Ordinary compactions will come, too. */
+constexpr Threshold kUnderLoad{uint64_t{64} << 20, 1.0 / 3};
 
 /** The keys of all groups that this node does not have. Tables may still hold the rows of those that it had. */
 std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
@@ -36,9 +48,20 @@ bool Reclaimer::Tick() {
   // A move deletes its source piece by piece, and each compaction in between would rewrite the pieces that are left.
   const uint64_t logged = statistics_->log_bytes;
   const bool is_busy = logged - std::exchange(logged_at_tick_, logged) > kBusyLogBytes;
+  const uint64_t sequence = instances_->data()->GetLatestSequenceNumber();
+  const bool is_quiet = sequence - std::exchange(sequence_at_tick_, sequence) < kQuietRows && !is_busy;
+  ticks_since_estimate_ = std::min(ticks_since_estimate_ + 1, kTicksBetweenEstimates);
   if (is_busy && ++postponed_ticks_ <= kMaxPostponedTicks) return false;
   postponed_ticks_ = 0;
-  Request(Work::kRanges);
+  const uint64_t written = sequence - sequence_at_estimate_;
+  const bool is_due = ticks_since_estimate_ == kTicksBetweenEstimates && (written > 0 || is_unfinished_);
+  if (is_due || (is_quiet && written >= kQuietRows)) {
+    ticks_since_estimate_ = 0;
+    if (is_quiet) sequence_at_estimate_ = sequence;
+    Request(is_quiet ? Work::kRows : Work::kRowsUnderLoad);
+  } else {
+    Request(Work::kRanges);
+  }
   return true;
 }
 
@@ -74,9 +97,30 @@ void Reclaimer::Run() {
           .PermitUncheckedError();
       CompactLoneLevel0();
     } else {
+      if (work != Work::kRanges) is_unfinished_ = !ReclaimRows(work);
       ReclaimRanges();
     }
   }
+}
+
+bool Reclaimer::ReclaimRows(Work work) {
+  const Threshold threshold = work == Work::kRows ? kWhenQuiet : kUnderLoad;
+  // A compaction keeps the rows that a snapshot sees. Short reads do not matter.
+  uint64_t oldest = 0;
+  instances_->data()->GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &oldest);
+  if (std::exchange(oldest_snapshot_, oldest) == oldest && oldest != 0) return false;
+  bool is_done = oldest == 0;
+  for (ColumnFamilyHandle* family : instances_->data_families()) {
+    DeadRows rows(instances_->data(), family);
+    const uint64_t least = std::max(threshold.bytes, static_cast<uint64_t>(threshold.share * static_cast<double>(rows.table_bytes())));
+    if (rows.table_bytes() >= least && rows.EstimateBytes() >= least) {
+      is_done &= Flush() && rows.Compact([this] { return stopping_ || events_->failed(); });
+    }
+    if (rows.status().ok()) continue;
+    events_->Fail(Outcome(FailureCode(rows.status()),
+                          "A read of applied data failed (" + rows.status().ToString() + "); the node must stop."));
+  }
+  return is_done;
 }
 
 void Reclaimer::ReclaimRanges() {
@@ -101,16 +145,7 @@ void Reclaimer::CompactLoneLevel0() {
   instances_->data()->GetColumnFamilyMetaData(instances_->key_values, &family);
   const std::vector<rocksdb::SstFileMetaData>& tables = family.levels.front().files;
   if (tables.size() < 2 || tables.size() != family.file_count) return;
-  // A compaction that fills the disk would stop the node.
-  struct statvfs disk {};
-  if (statvfs(tables.front().db_path.c_str(), &disk) != 0 || disk.f_bavail * disk.f_frsize < 2 * family.size) return;
-  std::vector<std::string> names;
-  for (const rocksdb::SstFileMetaData& table : tables) names.push_back(table.name);
-  rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;
-  options.output_file_size_limit = instances_->data()->GetOptions(instances_->key_values).target_file_size_base;
-  // It is refused while another compaction has these tables. A failed write is reported as for any compaction.
-  instances_->data()->CompactFiles(options, instances_->key_values, names, family.levels.back().level).PermitUncheckedError();
+  CompactTables(instances_->data(), instances_->key_values, tables, family.levels.back());
 }
 
 }  // namespace basalt

@@ -45,6 +45,8 @@ class Reclaimer {
 
   void Request(Work work);
   void Run();
+  /** Returns false if it should run again, even if nothing more is written. */
+  bool ReclaimRows(Work work);
   void ReclaimRanges();
   void CompactLoneLevel0();
   bool Flush();
@@ -59,6 +61,14 @@ class Reclaimer {
   /** Only Tick uses these. */
   uint64_t logged_at_tick_ = 0;
   int postponed_ticks_ = 0;
+  uint64_t sequence_at_tick_ = 0;
+  /** As of the last estimate on a quiet node. */
+  uint64_t sequence_at_estimate_ = 0;
+  int ticks_since_estimate_ = 0;
+
+  /** Only ReclaimRows uses this: the sequence number of the oldest snapshot at its last call. */
+  uint64_t oldest_snapshot_ = 0;
+  std::atomic<bool> is_unfinished_{false};
 
   std::mutex mutex_;
   std::condition_variable wake_;

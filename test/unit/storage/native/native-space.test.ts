@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { SeededRandom } from "../../../../src/base/index";
 import { LogBatch } from "../../../../src/storage/index";
 import { eventually, pause } from "../../../cluster/deadlines";
-import { put, removeRange } from "../log-builder";
+import { put, remove, removeRange } from "../log-builder";
 import { GROUP, NativeNode, TemporaryDirectory, row } from "./native-node";
 
 const MEGABYTE = 1_000_000;
@@ -61,6 +61,61 @@ test.each([
     await node.storage.close();
     directory.remove();
   }
+});
+
+describe("rows that were written one by one", () => {
+  const ROWS = 2000;
+  const names = (flush: number): string[] => Array.from({ length: ROWS }, (_, at) => row(`${at}:${flush}`));
+
+  async function withRows(
+    change: (name: string, at: number) => Array<ReturnType<typeof put>>,
+    check: (node: NativeNode, path: string) => Promise<void>,
+  ): Promise<void> {
+    const directory = new TemporaryDirectory();
+    const node = new NativeNode({ directory: directory.path, nodeId: 1 });
+    const random = new SeededRandom(1);
+    try {
+      for (let flush = 0; flush < FLUSHES; flush++) {
+        await node.write(...names(flush).map((name) => put(name, random.bytes(700).toString("latin1"))));
+        await node.flush();
+      }
+      for (let flush = 0; flush < FLUSHES; flush++) await node.write(...names(flush).flatMap(change));
+      expect(fileBytes(directory.path, "data")).toBeGreaterThan(9 * MEGABYTE);
+      await check(node, directory.path);
+    } finally {
+      await node.storage.close();
+      directory.remove();
+    }
+  }
+
+  test.each([
+    ["deleted", remove],
+    ["overwritten", (name: string) => put(name, "short")],
+  ])("free their disk space when most are %s", (_, change) =>
+    withRows(
+      (name, at) => (at % 10 === 0 ? [] : [change(name)]),
+      async (node, path) => {
+        await eventually(FREED_MS, "the space of the dead rows is still occupied", async () => {
+          node.storage.reclaimDeletions();
+          await pause(20);
+          return fileBytes(path, "data") < 2 * MEGABYTE ? true : undefined;
+        });
+        expect(node.get(row("10:0"))).toHaveLength(700);
+      },
+    ),
+  );
+
+  test("are not rewritten when few are deleted", () =>
+    withRows(
+      (name, at) => (at % 20 === 0 ? [remove(name)] : []),
+      async (node, path) => {
+        for (let tick = 0; tick < 30; tick++) {
+          node.storage.reclaimDeletions();
+          await pause(20);
+        }
+        expect(fileBytes(path, "data")).toBeGreaterThan(FLUSHES * ROWS * 710);
+      },
+    ));
 });
 
 test("compacted log entries free their disk space without further writes, and the others stay", async () => {
