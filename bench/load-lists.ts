@@ -20,6 +20,14 @@ export interface LoadLists {
   readonly rates: readonly number[];
   /** Number of keys, unless the user chooses it. */
   readonly keys?: number;
+  readonly conditions?: Conditions;
+}
+
+export interface Conditions {
+  /** Values compress to about half, as pages and documents do. */
+  readonly compressible?: true;
+  /** Each sync takes a millisecond longer. */
+  readonly slowSyncs?: true;
 }
 
 const STRINGS_AND_COUNTERS: readonly WorkloadName[] = [
@@ -55,6 +63,27 @@ const AGAINST_RATE: LoadLists = {
   rates: RATES,
 };
 
+const REAL_VALUES: LoadLists = {
+  ...USUAL_LISTS,
+  workloads: ["set", "get"],
+  pipelines: [1],
+  conditions: { compressible: true },
+};
+
+/** Values of the sizes that applications store, with 100 to 400 MB of data. */
+export const VALUES_PLAN: readonly LoadLists[] = [
+  { ...REAL_VALUES, workloads: ["set", "mostly-get"], valueBytes: [1024], keys: 100_000 },
+  { ...REAL_VALUES, valueBytes: [16_384], keys: 20_000 },
+  { ...REAL_VALUES, valueBytes: [262_144], keys: 1500, clients: [16] },
+  {
+    ...REAL_VALUES,
+    workloads: ["set"],
+    valueBytes: [256],
+    keys: 400_000,
+    conditions: { compressible: true, slowSyncs: true },
+  },
+];
+
 export const STANDARD_PLAN: readonly LoadLists[] = [
   USUAL_LISTS,
   { ...USUAL_LISTS, workloads: ["get"], pipelines: [16], distributions: ["hot"] },
@@ -62,7 +91,7 @@ export const STANDARD_PLAN: readonly LoadLists[] = [
   { ...USUAL_LISTS, workloads: ["set", "get"], clients: [500] },
   AGAINST_RATE,
   { ...USUAL_LISTS, workloads: ["set", "get"], valueBytes: [1024] },
-  { ...USUAL_LISTS, workloads: ["set", "get"], pipelines: [1], valueBytes: [16_384] },
+  ...VALUES_PLAN,
   BEYOND_THE_CACHE,
 ];
 

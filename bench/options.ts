@@ -12,6 +12,7 @@ import {
   TINY_CLIENTS,
   TINY_PLAN,
   USUAL_LISTS,
+  VALUES_PLAN,
   WRITES_PLAN,
 } from "./load-lists";
 import type { LoadLists } from "./load-lists";
@@ -39,6 +40,8 @@ export interface BenchOptions extends PlanOptions {
   readonly dataDir: string | undefined;
   /** How long a server must be idle before its background work counts as finished. */
   readonly quietMs: number;
+  /** All repetitions use the same servers, so that compactions come as they do in a long run. */
+  readonly keepsServers?: true;
 }
 
 interface OptionEntry {
@@ -47,17 +50,32 @@ interface OptionEntry {
   readonly fallback: string;
   /** The default with --tiny, if it differs. */
   readonly tiny?: string;
+  /** The same with --values. */
+  readonly values?: string;
 }
 
 const entries = {
-  seconds: { placeholder: "N", meaning: "measured seconds of each run", fallback: "2", tiny: "0.1" },
+  seconds: {
+    placeholder: "N",
+    meaning: "measured seconds of each run",
+    fallback: "2",
+    tiny: "0.1",
+    values: "1.5",
+  },
   "warm-up-seconds": {
     placeholder: "N",
     meaning: "seconds of load before each run, not measured",
     fallback: "0.5",
     tiny: "0",
+    values: "0.3",
   },
-  repetitions: { placeholder: "N", meaning: "runs of each case on each server", fallback: "3", tiny: "1" },
+  repetitions: {
+    placeholder: "N",
+    meaning: "runs of each case on each server",
+    fallback: "3",
+    tiny: "1",
+    values: "5",
+  },
   workload: { placeholder: "W[,W…]", meaning: `any of ${WORKLOAD_NAMES.join(", ")}`, fallback: "" },
   pipeline: { placeholder: "N[,N…]", meaning: "requests in flight per connection", fallback: "" },
   clients: { placeholder: "N[,N…]", meaning: "connections", fallback: "" },
@@ -92,11 +110,18 @@ const entries = {
   },
   server: {
     placeholder: "S[,S…]",
-    meaning: `${SERVER_NAMES.join(", ")}; both: basalt, and redis if installed; all: also redis-memory and both forms of Kvrocks, if installed`,
+    meaning: `${SERVER_NAMES.join(", ")}; both: basalt, and redis if installed; durable: also kvrocks, if installed; all: also redis-memory and both forms of Kvrocks, if installed`,
     fallback: "both",
+    values: "durable",
   },
   seed: { placeholder: "N", meaning: "seed of the random keys and values", fallback: "1" },
-  label: { placeholder: "NAME", meaning: "name of the report", fallback: "bench", tiny: "tiny" },
+  label: {
+    placeholder: "NAME",
+    meaning: "name of the report",
+    fallback: "bench",
+    tiny: "tiny",
+    values: "values",
+  },
   out: {
     placeholder: "DIR",
     meaning: "directory of the report; with --tiny, a report is written only if this is given",
@@ -121,13 +146,15 @@ const flags = {
   collections:
     "measure lists, hashes, sets, sorted sets, streams, and strings in more keys than the hot rows hold",
   writes: "measure a write to each type, a script, and GET from the disk",
+  values:
+    "measure values of 1 to 256 KiB and a disk with slow syncs, also on Kvrocks if installed: five runs of 1.5 s",
   tiny: "only show that everything works; takes seconds, and its figures mean nothing",
   "no-report": "write no report",
   help: "show this text",
 } as const;
 
 /** Flags that choose a plan. Only --tiny can be combined with lists. */
-const PLAN_FLAGS = ["full", "collections", "writes", "tiny"] as const satisfies FlagName[];
+const PLAN_FLAGS = ["full", "collections", "writes", "values", "tiny"] as const satisfies FlagName[];
 
 type FlagName = keyof typeof flags;
 
@@ -160,7 +187,11 @@ export function parseBenchOptions(words: readonly string[], root: string): Bench
   const tiny = given.has("tiny");
   const valueOf = (name: OptionName): string => {
     const entry: OptionEntry = entries[name];
-    return values.get(name) ?? (tiny ? entry.tiny : undefined) ?? entry.fallback;
+    return (
+      values.get(name) ??
+      (tiny ? entry.tiny : given.has("values") ? entry.values : undefined) ??
+      entry.fallback
+    );
   };
   const lists = listsOf(values, tiny);
   const [plan, another] = PLAN_FLAGS.filter((flag) => given.has(flag));
@@ -188,8 +219,9 @@ export function parseBenchOptions(words: readonly string[], root: string): Bench
     label: labelOf(valueOf("label")),
     reportDir: wantsReport ? (values.get("out") ?? join(root, entries.out.fallback)) : undefined,
     dataDir: dataDir === "" ? undefined : dataDir,
-    // The plan for writes has many short runs.
-    quietMs: tiny ? 100 : plan === "writes" ? 200 : 400,
+    // These plans have many short runs.
+    quietMs: tiny ? 100 : plan === "writes" || plan === "values" ? 200 : 400,
+    ...(plan === "values" && { keepsServers: true }),
   };
   refuseTooMuch(options, lists !== undefined);
   return options;
@@ -203,6 +235,8 @@ function readyPlan(flag: (typeof PLAN_FLAGS)[number] | undefined): readonly Load
       return COLLECTIONS_PLAN;
     case "writes":
       return WRITES_PLAN;
+    case "values":
+      return VALUES_PLAN;
     case "tiny":
       return TINY_PLAN;
     case undefined:
@@ -286,6 +320,8 @@ function isOption(name: string): name is OptionName {
 
 function serversOf(text: string): Pick<BenchOptions, "servers" | "optionalServers"> {
   if (text === "both") return { servers: ["basalt", "redis"], optionalServers: ["redis"] };
+  if (text === "durable")
+    return { servers: ["basalt", "redis", "kvrocks"], optionalServers: ["redis", "kvrocks"] };
   if (text === "all") {
     const peers = ["redis", "redis-memory", "kvrocks", "kvrocks-no-sync"] as const;
     return { servers: ["basalt", ...peers], optionalServers: peers };

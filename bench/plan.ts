@@ -3,7 +3,7 @@
 // minute of the machine affects all servers alike.
 import { requestTemplate, workloads } from "./load/index";
 import type { Distribution, PreloadName, Workload, WorkloadName } from "./load/index";
-import type { DataPlace, LoadLists } from "./load-lists";
+import type { Conditions, DataPlace, LoadLists } from "./load-lists";
 import type { ServerName } from "./servers/index";
 
 /** The part of the options that decides which cases there are. */
@@ -20,7 +20,7 @@ export interface PlanOptions {
 }
 
 /** One load that every server is measured with. */
-export interface BenchCase {
+export interface BenchCase extends Conditions {
   /** Unique within a benchmark, and equal in all benchmarks with this load. Reports are compared by it. */
   readonly id: string;
   readonly workload: WorkloadName;
@@ -63,7 +63,8 @@ export function casesOf(options: PlanOptions): BenchCase[] {
 export function dataSets(options: PlanOptions): DataSet[] {
   const sets = new Map<string, BenchCase[]>();
   for (const benchCase of casesOf(options).filter(fitsGenerator)) {
-    const name = `${benchCase.valueBytes} ${benchCase.keys} ${benchCase.data ?? "memory"}`;
+    const { valueBytes, keys, data, compressible, slowSyncs } = benchCase;
+    const name = [valueBytes, keys, data, compressible, slowSyncs].join();
     const cases = sets.get(name) ?? [];
     cases.push(benchCase);
     sets.set(name, cases);
@@ -101,6 +102,7 @@ function combinations(lists: LoadLists, options: PlanOptions): BenchCase[] {
             lists.rates.map((rate) =>
               benchCase({
                 ...{ workload, pipeline, clients, valueBytes, keys, distribution },
+                ...lists.conditions,
                 ...(rate === 0 ? {} : { rate }),
                 ...(data === "disk" ? { data } : {}),
               }),
@@ -132,6 +134,8 @@ function benchCase(load: Omit<BenchCase, "id">): BenchCase {
   const { workload, pipeline, clients, valueBytes, keys, distribution, rate, data } = load;
   const words = [`${workload}-p${pipeline}-c${clients}-v${valueBytes}-k${keys}-${distribution}`];
   if (data !== undefined) words.push(data);
+  if (load.compressible) words.push("compressible");
+  if (load.slowSyncs) words.push("slow-syncs");
   if (rate !== undefined) words.push(`r${rate}`);
   return { id: words.join("-"), ...load };
 }
@@ -160,10 +164,14 @@ export function ladderTitle({
   valueBytes,
   distribution,
   data,
+  compressible,
+  slowSyncs,
 }: BenchCase): string {
   const { title, valueless = false }: Workload = workloads[workload];
   const words = [title, `pipeline ${pipeline}`, `${clients} clients`];
   if (!valueless) words.push(`${valueBytes} B`);
+  if (compressible) words.push("compressible");
+  if (slowSyncs) words.push("syncs 1 ms slower");
   if (distribution !== "uniform") words.push(`${distribution} keys`);
   if (data === "disk") words.push("data ten times the cache");
   return words.join(", ");

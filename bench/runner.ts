@@ -23,7 +23,7 @@ import { dataSets, turns } from "./plan";
 import type { BenchCase, DataSet } from "./plan";
 import { Questions } from "./questions";
 import type { DiskRun, Run } from "./report/index";
-import { ServerProcess, withSmallCaches } from "./servers/index";
+import { ServerProcess, withSlowSyncs, withSmallCaches } from "./servers/index";
 import type { ServerKind } from "./servers/index";
 
 const QUIET_LIMIT_MS = 30_000;
@@ -59,8 +59,11 @@ export class BenchRunner {
     this.total *= this.options.repetitions;
     try {
       for (const dataSet of sets) {
+        let servers: readonly ServerProcess[] = [];
         for (let repetition = 0; repetition < this.options.repetitions; repetition++) {
-          await this.repeat(dataSet, repetition);
+          if (repetition === 0 || !this.options.keepsServers)
+            servers = await this.replaceServers(dataSet, repetition);
+          if (servers.length > 0) await this.repeat(dataSet, repetition, servers);
         }
       }
     } finally {
@@ -80,14 +83,16 @@ export class BenchRunner {
   }
 
   /** The servers that can be measured with this data, with the settings they need for it. */
-  private kindsFor({ data }: DataSet): readonly ServerKind[] {
+  private kindsFor({ data, cases }: DataSet): readonly ServerKind[] {
+    if (cases[0]?.slowSyncs) return this.kinds.map(withSlowSyncs);
     if (data === "memory") return this.kinds;
     return this.kinds.flatMap((kind) => withSmallCaches(kind, this.options.cacheBytes) ?? []);
   }
 
-  private async repeat(dataSet: DataSet, repetition: number): Promise<void> {
+  private async replaceServers(dataSet: DataSet, repetition: number): Promise<readonly ServerProcess[]> {
+    await this.children.endAll();
     const kinds = this.kindsFor(dataSet);
-    if (kinds.length === 0) return;
+    if (kinds.length === 0) return [];
     const { repetitions } = this.options;
     const keys = `${dataSet.keys} keys of ${dataSet.valueBytes} B`;
     this.progress.step(`repetition ${repetition + 1} of ${repetitions}: starting servers, writing ${keys}`);
@@ -99,10 +104,18 @@ export class BenchRunner {
       await this.guard(server, () => this.preload(server, dataSet));
       servers.push(server);
     }
+    return servers;
+  }
+
+  private async repeat(
+    dataSet: DataSet,
+    repetition: number,
+    servers: readonly ServerProcess[],
+  ): Promise<void> {
     const ladders = new Ladders();
     for (const [caseIndex, benchCase] of dataSet.cases.entries()) {
       const names = turns(
-        kinds.map((kind) => kind.name),
+        servers.map(({ kind }) => kind.name),
         repetition,
         caseIndex,
       );
@@ -120,7 +133,6 @@ export class BenchRunner {
       }
       if (benchCase.data === "disk") await this.measureDisk(benchCase, repetition);
     }
-    await this.children.endAll();
   }
 
   private async preload(

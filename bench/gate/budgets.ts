@@ -20,6 +20,8 @@ export interface GateLoad {
   readonly clients: number;
   readonly pipeline: number;
   readonly valueBytes: number;
+  /** The load uses only this many keys. A SET of another size needs keys that no other load reads. */
+  readonly keys?: number;
   readonly limits: readonly Limit[];
 }
 
@@ -112,6 +114,7 @@ function gateLoad(name: string, reader: Reader): GateLoad {
     clients: reader.number("clients", 1),
     pipeline: reader.number("pipeline", 1),
     valueBytes: reader.number("valueBytes", 1),
+    ...(reader.has("keys") && { keys: reader.number("keys", 1) }),
     limits,
   };
   reader.end();

@@ -128,7 +128,7 @@ export class GateSession {
     await this.children.ended(preloader);
     const generators = new Map<string, GeneratorProcess>();
     for (const load of loads) {
-      const generator = await this.generator(server, load, this.form.keys);
+      const generator = await this.generator(server, load, load.keys ?? this.form.keys);
       if (this.form.warmUpSeconds > 0) await generator.closedLoop(this.form.warmUpSeconds);
       generators.set(load.name, generator);
     }

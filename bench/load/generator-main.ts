@@ -144,7 +144,7 @@ function batchMaker(
     keys,
     keyDigits: String(spec.keys - 1).length,
     newNumbers: new NewNumbers(Date.now()),
-    values: new ValuePool(spec.valueBytes, random),
+    values: new ValuePool(spec.valueBytes, random, spec.compressible),
     random,
   };
   return () => requestBatch(sources, pipeline);

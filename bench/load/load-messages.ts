@@ -23,6 +23,8 @@ export interface LoadSpec {
   readonly clients: number;
   readonly pipeline: number;
   readonly valueBytes: number;
+  /** Values compress to about half. By default, they are random bytes. */
+  readonly compressible?: boolean;
   readonly keys: number;
   readonly distribution: Distribution;
   readonly seed: number;

@@ -1,4 +1,5 @@
 // Measures processes (CPU time, memory, idleness), file systems and disks.
+export { directoryBytes } from "./directory-size";
 export { DEEPEST, DiskFile } from "./disk-limit";
 export type { DiskFigures } from "./disk-messages";
 export { diskDirectory, fileSystemOf } from "./file-system";

@@ -24,6 +24,7 @@ export function renderMarkdown(report: Report, pictures: readonly Picture[] = []
     ratioTable(report),
     pictures.map(({ path, title }) => `![${title}](${path})`).join("\n\n"),
     figureTable(report),
+    writtenTable(report),
     rateTable(report),
     diskTable(report),
     method(report),
@@ -104,6 +105,21 @@ function figureRows({ case: benchCase, servers }: CaseSummary): string[][] {
   ]);
 }
 
+/** Sums, because a compaction falls into one run and serves several. */
+function writtenTable(report: Report): string {
+  const sets = closedLoops(report).filter((summary) => summary.case.workload === "set");
+  const rows = sets.flatMap(({ case: benchCase, servers }) =>
+    servers.map(({ server }) => {
+      const own = report.runs.filter((run) => run.caseId === benchCase.id && run.server === server);
+      const written = own.reduce((sum, run) => sum + run.serverWrittenBytes, 0);
+      const stored = own.reduce((sum, run) => sum + run.operations * benchCase.valueBytes, 0);
+      return [caseTitle(benchCase), server, (written / stored).toFixed(2)];
+    }),
+  );
+  if (rows.length === 0) return "";
+  return `## Bytes written\n\nBytes written to disk for each byte of a value, over all repetitions and until the server was quiet.\n\n${table(["load", "server", "bytes for a byte"], rows)}`;
+}
+
 function rateTable({ cases, runs }: Report): string {
   const rows = cases.flatMap(({ case: benchCase, servers }) => {
     const { rate, id } = benchCase;
@@ -170,15 +186,16 @@ function mebibytes(bytes: number): string {
 
 function method(report: Report): string {
   const { options, servers } = report;
-  const turns =
-    servers.length > 1
+  const turns = options.keepsServers
+    ? ", all on the same servers, which run each load in turns"
+    : servers.length > 1
       ? `. In each, the servers are started fresh on the same file system and run each load in turns. A different server starts each time`
       : ", each with a fresh server";
   return `## How it was measured
 
 - ${options.repetitions} repetition${options.repetitions === 1 ? "" : "s"}${turns}.
 - ${keysText(report)}, all written before the runs. Keys are chosen uniformly unless the load says otherwise (zipfian: exponent
-  ${ZIPFIAN_EXPONENT}, with popular keys spread over the key space; hot: ${HOT_KEYS} keys receive all requests). Values are random bytes.
+  ${ZIPFIAN_EXPONENT}, with popular keys spread over the key space; hot: ${HOT_KEYS} keys receive all requests). Values are random bytes; compressible ones are half text.
 - Basalt's own load generator runs as a separate process on the same machine and connects to 127.0.0.1. Closed loop: each
   connection writes a pipeline of requests at once and waits for all replies. Latency lasts from that write to the last reply.
 - Before each run, the server is loaded for ${options.warmUpSeconds} s without measuring and then left alone until it is quiet. After that,

@@ -4,3 +4,4 @@ export type { ServerKind, ServerName, ServerProgram } from "./server-kinds";
 export { ServerProcess, freePort } from "./server-process";
 export { PROTOCOLS, PROTOCOL_TITLES, portsOf, withAllProtocols } from "./protocols";
 export type { Protocol, ProtocolPorts } from "./protocols";
+export { withSlowSyncs } from "./slow-sync";

@@ -1,6 +1,5 @@
 // The cluster of a soak: three nodes with two shards and all ports. Keys keep moving between the shards.
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, SLOT_COUNT } from "../../src/base/index";
 import { AdminClient } from "../../src/peers/index";
@@ -9,7 +8,7 @@ import { basaltCluster, grpcAddressOf } from "../cluster/members";
 import { RunningCluster } from "../cluster/running-cluster";
 import type { MeasuredServer } from "../cluster/running-cluster";
 import { createTable } from "../dynamodb/calls";
-import { mappedFileBytes, processUsage, residentBytes, totalUs } from "../measure/index";
+import { directoryBytes, mappedFileBytes, processUsage, residentBytes, totalUs } from "../measure/index";
 import { Questions } from "../questions";
 import { portsOf, withAllProtocols } from "../servers/index";
 import type { ProtocolPorts, ServerKind } from "../servers/index";
@@ -107,14 +106,4 @@ async function sampleOf(node: MeasuredServer): Promise<NodeSample> {
     cpuUs: totalUs(processUsage(node.pid)),
     info,
   };
-}
-
-/** Total size of all files below a directory. Ignores files that disappear in the meantime. */
-function directoryBytes(directory: string): number {
-  let bytes = 0;
-  for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
-    if (!entry.isFile()) continue;
-    bytes += statSync(join(entry.parentPath, entry.name), { throwIfNoEntry: false })?.blocks ?? 0;
-  }
-  return bytes * 512;
 }

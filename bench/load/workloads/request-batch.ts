@@ -8,18 +8,23 @@ import type { RequestTemplate } from "./request-template";
 
 const DIGIT_0 = 0x30;
 const DISTINCT_VALUES = 1024;
+/** In a compressible value, this text alternates with as many random bytes. */
+const MARKUP = Buffer.from('</td><td class="cell" data-key="');
 
-/** Random values: windows into one buffer of random bytes, so that compression does not help any server. */
+/** Windows into one buffer of random bytes. Compressible values lie far apart, so that several compress no better than one. */
 export class ValuePool {
   private readonly values: Buffer[] = [];
 
   constructor(
     valueBytes: number,
     private readonly random: SeededRandom,
+    compressible = false,
   ) {
-    const pool = random.bytes(valueBytes + 64 * 1024);
+    const starts = compressible ? 2 ** 22 : 2 ** 16;
+    const pool = random.bytes(valueBytes + starts);
+    for (let at = 0; compressible && at < pool.length; at += 2 * MARKUP.length) MARKUP.copy(pool, at);
     for (let count = 0; count < DISTINCT_VALUES; count++) {
-      const start = random.below(64 * 1024);
+      const start = random.below(starts);
       this.values.push(pool.subarray(start, start + valueBytes));
     }
   }

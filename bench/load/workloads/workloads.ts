@@ -3,6 +3,7 @@
 //
 // All keys that a workload uses are written before it starts. So a GET always finds a value, a SET always overwrites
 // one, and an HSET always changes an existing field. Therefore the size of every reply is known.
+import { churnWorkload } from "./churn-workload";
 import { collectionPreloads, collectionWorkloads } from "./collection-workloads";
 import { COUNTER, COUNTER_START, HASH, KEY, KEY_IN_SLOT, VALUE } from "./request-template";
 import type { RequestPart } from "./request-template";
@@ -49,6 +50,8 @@ export const workloads = {
   },
   get: { title: "GET", requests: [get], preload: "strings" },
   mixed: { title: "SET/GET 50/50", requests: [set, get], preload: "strings" },
+  "mostly-get": { title: "SET/GET 10/90", requests: [set, { ...get, weight: 9 }], preload: "strings" },
+  churn: churnWorkload,
   mget: {
     title: "MGET 10",
     requests: [{ parts: ["MGET", ...tenTimes([KEY])], reply: "values", weight: 1 }],

@@ -11,6 +11,7 @@
 #include "instances/info-log.h"
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
+#include "instances/table-samples.h"
 #include "memtable/memtable.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/listener.h"
@@ -232,6 +233,7 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
   // A full memtable flushes every family, so this one must rarely be the first.
   local.write_buffer_size = options.write_buffer_bytes;
   local.memtable_factory = IndexedMemtables();
+  local.table_properties_collector_factories = {SampleCollectors()};
   Outcome outcome = OpenInstance(instance, path,
                                  {{rocksdb::kDefaultColumnFamilyName, local},
                                   {"kv_data", KeyValueOptions(options, cache_)},
@@ -239,8 +241,8 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
                                  &data_handles_, &data_);
   if (!outcome.ok()) return outcome;
   keeps_values_in_log = AreOnOneFileSystem(path, segments.directory());
-  local_rows = data_handles_[0];
   data_ = SkipGaps(std::move(data_), data_handles_, ReadWithoutWaiting::refused);
+  local_rows = data_handles_[0];
   key_values = data_handles_[1];
   tombstones = data_handles_[2];
   return Outcome();
