@@ -58,3 +58,5 @@ export {
 } from "./replica-id";
 export { spanOfRequest, waiting, within } from "./trace";
 export type { Span, SpanFacts, Tracer } from "./trace";
+export { EVICTION_POLICIES } from "./eviction-policies";
+export type { EvictionPolicy } from "./eviction-policies";

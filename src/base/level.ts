@@ -49,6 +49,8 @@ export const Level = {
   relays: 5,
   /** A lane of the audit log for commands that delete whole databases or tables. */
   dataAudit: 5,
+  /** A size limit and an eviction policy among the shared settings. */
+  dataLimit: 5,
 } as const;
 
 /** The highest level that this release can run. */

@@ -8,6 +8,7 @@ export const OPTIONS_BY_REDIS_NAME: ReadonlyMap<string, string> = new Map([
   ["loglevel", "log-level"],
   ["maxclients", "max-clients"],
   ["maxmemory", "memory"],
+  ["maxmemory-policy", "maxmemory-policy"],
   ["requirepass", "requirepass"],
   ["aclfile", "aclfile"],
   ["protected-mode", "protected-mode"],
@@ -45,7 +46,7 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
     "A cluster is formed with --cluster or --join, and finds its leaders by itself. --zone spreads its copies.",
   ],
   [/^sentinel$/, "Every node answers Sentinel's commands. There is no Sentinel process."],
-  [/^(maxmemory|lfu-)/, "Basalt keeps its data on disk, and never evicts keys."],
+  [/^(maxmemory|lfu-)/, "Only --max-data and --maxmemory-policy control eviction."],
   [
     /^(active-?defrag|jemalloc|lazyfree|activerehashing|disable-thp|active-expire|hz$|dynamic-hz)/,
     "Basalt manages its memory and its background work by itself.",

@@ -1,6 +1,8 @@
 // The table of all options of `serve`. Flags, environment, file, help and the type ServerConfig are derived from it.
 //
 // To add an option, add an entry.
+import { EVICTION_POLICIES } from "../base/index";
+import type { EvictionPolicy } from "../base/index";
 import {
   addressKind,
   bytesKind,
@@ -280,6 +282,18 @@ export const serverOptions = {
     shownDefault: "1GiB, at most 10% of the disk",
     meaning: "refuse commands that add data while less disk space is free; 0: never",
     owner: "server",
+  }),
+  maxData: option<number>({
+    kind: bytesKind(0, 1024 * TiB),
+    default: { value: 0 },
+    meaning: "limit for all Redis keys and values of the cluster, counted once; 0: none",
+    owner: "redis",
+  }),
+  maxmemoryPolicy: option<EvictionPolicy>({
+    kind: { ...wordKind(...EVICTION_POLICIES), placeholder: "POLICY" },
+    default: { value: "noeviction" },
+    meaning: `what happens at --max-data: ${EVICTION_POLICIES.join(", ")}`,
+    owner: "redis",
   }),
   scrubRate: option<number>({
     kind: bytesKind(0, TiB),

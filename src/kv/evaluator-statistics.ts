@@ -9,6 +9,7 @@ export class EvaluatorStatistics {
   congestionsTotal = 0;
   /** Keys that were deleted because they had expired. */
   expiredTotal = 0;
+  evictedTotal = 0;
   readonly batchOperations = new LatencyHistogram();
   readonly batchBytes = new LatencyHistogram();
   /** From sealing to commit. */

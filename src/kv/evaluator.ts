@@ -109,6 +109,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
    * `whenIdle`. This is a field because every command reads it. Only `LongWrites` changes it.
    */
   busy = false;
+  /** Set by the evictor while it falls behind. */
+  isOverfull = false;
   /** Set by an adapter that publishes events about keys. */
   events: KeyEvents | undefined;
   /** Called when commands may be evaluated again: in a new term, or after a failed handover. */
@@ -342,7 +344,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
 
   /** True if adapters must stop reading commands until `whenRelieved` calls back. */
   get congested(): boolean {
-    return this.memory.isCongested(this);
+    // The evictor waits for a long write, so that must not wait for the evictor.
+    return this.memory.isCongested(this) || (this.isOverfull && !this.busy);
   }
 
   whenRelieved(resume: () => void): void {

@@ -14,6 +14,8 @@ export { Sweeper } from "./sweeper/sweeper";
 export { SweeperStatistics, idlePause } from "./sweeper/sweeper-options";
 export type { SharedPause } from "./sweeper/shared-pause";
 export type { SweeperOptions } from "./sweeper/sweeper-options";
+export { DataLimit } from "./eviction/data-limit";
+export type { GroupSize } from "./eviction/shares";
 export { writeRow } from "./row-write";
 export { SinglePlacement } from "./placement";
 export type { Placement, Site } from "./placement";

@@ -14,6 +14,7 @@ import {
 import type { ReadTier, RowStorage, ScanRequest, SlotSample, ValueHeader } from "../storage/index";
 import { PLAIN_PHYSICAL } from "./databases";
 import type { Databases } from "./databases";
+import type { Recency } from "./eviction/recency";
 import type { StoredHash } from "./hash-fields/stored-fields";
 import { sampleByPages } from "./long/slot-samples";
 import { countByPages } from "./reader";
@@ -57,6 +58,8 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   readonly missingScans: ScanRequest[] = [];
   /** The time at which this evaluation judges expiry. */
   nowMs = 0;
+  /** Set while keys are evicted by their last use. */
+  recency: Recency | undefined = undefined;
 
   constructor(scope: Scope) {
     this.scope = scope;
@@ -132,6 +135,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (row.type === 0) return null;
     const { expiryMs } = row;
     if (expiryMs !== 0 && expiryMs <= this.nowMs) return this.meetExpired(database, row.userKey, row);
+    this.recency?.touch(database, row.userKey, this.nowMs);
     return row;
   }
 

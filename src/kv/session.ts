@@ -66,6 +66,7 @@ export interface KeyEvents {
   created(session: Session, database: number, userKey: ByteString): void;
   /** An evaluation found an expired key and deleted it. */
   expired(session: Session, database: number, userKey: ByteString): void;
+  evicted(session: Session, database: number, userKey: ByteString): void;
   /** An evaluation deleted expired fields of a hash. If they were all its fields, the key is gone. */
   fieldsExpired(session: Session, database: number, userKey: ByteString, wereAll: boolean): void;
 }
@@ -416,6 +417,7 @@ export class Session extends SessionReads<SessionScope> {
     const isAlive = held.expiryMs === 0 || held.expiryMs > this.nowMs;
     if (isAlive && held.key === userKey && held.database === database) {
       this.observe(batch.hasHeldChanges ? batch.sequence : batch.sequence - 1);
+      this.recency?.touch(database, userKey, this.nowMs);
       return held;
     }
     batch.writeHeld();

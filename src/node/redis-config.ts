@@ -28,6 +28,8 @@ export function settingsOf(config: ServerConfig): LiveSettings {
     maxClients: config.maxClients,
     outputLimitBytes: config.outputLimitBytes,
     checkpointsKept: config.checkpointsKept,
+    maxDataBytes: config.maxData,
+    evictionPolicy: config.maxmemoryPolicy,
     password: Buffer.from(config.requirepass, "utf8").toString("latin1"),
     protectedMode: config.protectedMode === "yes",
     clusterMode: config.clusterMode === "yes",
@@ -51,6 +53,8 @@ const WITH_PARAMETER: ReadonlySet<string> = new Set([
   "outputLimitBytes",
   "checkpointsKept",
   "minFreeDisk",
+  "maxData",
+  "maxmemoryPolicy",
   "requirepass",
   "protectedMode",
   "logLevel",
@@ -103,6 +107,8 @@ export function loadRedisTable(config: ServerConfig, redis: RedisServer): void {
   for (const [name, text] of config.redisParameters ?? []) {
     const place = `redis.${name} in ${config.configFile ?? "the file"}`;
     const parameter = redis.parameters.find(name);
+    // Files for earlier releases may state the default here.
+    if (parameter?.fixedBelow?.value === text.toLowerCase()) continue;
     if (parameter?.option !== undefined) {
       throw new BasaltError(
         "BAD_OPTION",

@@ -31,6 +31,7 @@ export const ERR_REPLY_TOO_LARGE =
 /** Redis's code for a full memory. Clients know it, and it stands for the same commands: those that add data. */
 export const ERR_DISK_IS_SHORT =
   "OOM command not allowed when the leader has less free disk space than 'min-free-disk'. Delete data or enlarge the disk";
+export const ERR_DATA_IS_FULL = "OOM command not allowed when used memory > 'maxmemory'.";
 export const ERR_DISKS_ARE_SHORT =
   "OOM command not allowed when too few nodes of the cluster have as much free disk space as 'min-free-disk'. Delete data or enlarge the disks";
 export const ERR_READ_ONLY_SHARD = "READONLY You can't write against a read only shard.";

@@ -7,7 +7,7 @@ import { LeaderWaits } from "../../dispatch/index";
 import type { Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import { Coordinator } from "../../transactions/index";
-import { SinglePlacement } from "../../kv/index";
+import { DataLimit, SinglePlacement } from "../../kv/index";
 import type { Evaluator, Placement } from "../../kv/index";
 import type { OutputBlockPool, ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
@@ -56,6 +56,7 @@ import type { LiveSettings } from "./parameters/live-settings";
 import { ParameterRegistry } from "./parameters/parameter-registry";
 import { redisParameters } from "./parameters/redis-parameters";
 import { SharedSettings } from "./parameters/shared-settings";
+import { encodeGroupSizes } from "./cluster/bus-message";
 import { PeriodicWork } from "./periodic-work";
 import { RandomPools } from "./commands/collections/random-pools";
 import { KeySampler } from "./commands/keyspace/key-sampler";
@@ -111,6 +112,7 @@ export class RedisServer implements ConnectionServer {
   readonly accounting: CommandAccounting;
   readonly scripts: ScriptEngine;
   readonly checkpoints: Checkpoints;
+  readonly dataLimit: DataLimit;
   readonly diskSpace: DiskSpace;
   /** For COMMAND DOCS. Created at the first request. */
   private documented: ReadonlyMap<string, DocumentedCommand> | undefined;
@@ -178,6 +180,7 @@ export class RedisServer implements ConnectionServer {
         ...redisParameters(settings, {
           parserLimitsChanged: () => this.applyParserLimits(),
           hasOwnPassword: () => !this.access.users.defaultUser.rules.usesServerPassword,
+          dataLimitChanged: () => this.dataLimit.changed(),
           slowlogLengthChanged: () => this.accounting.slowLog.setMaxEntries(settings.slowlogMaxEntries),
         }),
         ...(options.parameters ?? []),
@@ -287,6 +290,11 @@ export class RedisServer implements ConnectionServer {
     this.allocator = options.allocator;
     this.diskSpace = options.diskSpace ?? UNMEASURED_DISK;
     this.random = options.random;
+    this.dataLimit = new DataLimit({
+      ...{ settings, scheduler, placement: this.placement, storage: options.storage, random: options.random },
+      isHeld: () => this.pause.isActive,
+      tell: (sizes) => broadcasts.peers.forEach((node) => broadcasts.tell(node, encodeGroupSizes(sizes))),
+    });
     this.keySampler = new KeySampler(options.random);
     this.startedAtMs = options.clock.wallMs();
     this.checkpoints = new Checkpoints({
@@ -382,6 +390,7 @@ export class RedisServer implements ConnectionServer {
     if (this.isStarted) return;
     this.isStarted = true;
     this.sharedSettings.start();
+    this.dataLimit.start();
     this.periodicWork.start();
   }
 
@@ -391,6 +400,7 @@ export class RedisServer implements ConnectionServer {
     this.viewService.stop();
     this.changeFeeds.stop();
     this.remoteChanges?.stop();
+    this.dataLimit.stop();
     this.periodicWork.stop();
   }
 

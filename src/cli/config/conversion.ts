@@ -44,6 +44,8 @@ export class Conversion {
   /** Settings whose counterpart does something else. */
   readonly changed: Remark[] = [];
   private readonly registry: ParameterRegistry;
+  /** Redis was a cache, so its `maxmemory` limits the data. */
+  private readonly evicts: boolean;
 
   constructor(settings: readonly Setting[]) {
     const live = settingsWith({});
@@ -51,10 +53,12 @@ export class Conversion {
     const listener = {
       parserLimitsChanged: unheard,
       slowlogLengthChanged: unheard,
+      dataLimitChanged: unheard,
       hasOwnPassword: () => false,
     };
     this.registry = new ParameterRegistry(live, redisParameters(live, listener));
     const last = new Map(settings.map((setting) => [setting.name, setting]));
+    this.evicts = /^(allkeys|volatile)-/i.test(last.get("maxmemory-policy")?.words[0] ?? "");
     for (const setting of settings) {
       if (!REPEATED.includes(setting.name) && last.get(setting.name) !== setting) continue;
       const why = this.take(setting);
@@ -76,7 +80,7 @@ export class Conversion {
     if (value === undefined) return "Its value is not UTF-8, so a TOML file cannot hold it.";
     // Redis's weaker promises must not turn into Basalt's mode for benchmarks.
     if (name === "appendfsync") return value.toLowerCase() === "always" ? undefined : whyNoCounterpart(name);
-    const option = OPTIONS_BY_REDIS_NAME.get(name);
+    const option = name === "maxmemory" && this.evicts ? "max-data" : OPTIONS_BY_REDIS_NAME.get(name);
     return option === undefined
       ? this.takeParameter(setting, value)
       : this.takeOption(setting, option, value);
@@ -111,9 +115,16 @@ export class Conversion {
         const [, digits, unit = ""] = /^(\d+)([kmg]?b?)$/.exec(word) ?? [];
         const bytes = Number(digits) * BYTES_OF_UNITS[unit]!;
         if (bytes === 0) return "";
-        remark("It limits Basalt's caches. The data may be larger, and no key is ever evicted.");
+        remark(
+          this.evicts
+            ? "It limits the keys and values of the whole cluster, which lie on disk."
+            : "It limits Basalt's caches. The data may be larger, unless you set max-data.",
+        );
         return Number.isNaN(bytes) ? value : String(bytes);
       }
+      case "maxmemory-policy":
+        if (word.endsWith("-lfu")) remark("Basalt evicts by the last use, not by frequency.");
+        return word === "noeviction" ? "" : word.replace(/-lfu$/, "-lru");
       case "bind": {
         const hosts = value.split(" ").map((each) =>
           each

@@ -86,6 +86,11 @@ export function nodeMetrics(node: MeasuredNode): Metrics {
   metrics.total("basalt_kv_expired_keys_total", "Keys deleted because they had expired", () => {
     return statistics.expiredTotal;
   });
+  metrics.total(
+    "basalt_kv_evicted_keys_total",
+    "Keys deleted because of max-data",
+    () => statistics.evictedTotal,
+  );
   metrics.gauge("basalt_kv_hot_rows", "Rows in the hot-row cache", () => figures().hotRows);
   metrics.gauge(
     "basalt_kv_hot_rows_young_bytes",

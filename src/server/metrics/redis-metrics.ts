@@ -150,7 +150,17 @@ function addCheckpointMetrics(metrics: Metrics, { checkpoints }: RedisServer): v
   );
 }
 
-function addDiskMetrics(metrics: Metrics, { diskSpace, settings }: RedisServer): void {
+function addDiskMetrics(metrics: Metrics, { dataLimit, diskSpace, settings }: RedisServer): void {
+  metrics.gauge(
+    "basalt_redis_data_bytes",
+    "Size of the Redis keys and their values, which max-data limits",
+    () => dataLimit.usedBytes,
+  );
+  metrics.gauge(
+    "basalt_redis_max_data_bytes",
+    "The limit max-data; 0 if there is none",
+    () => settings.maxDataBytes,
+  );
   metrics.gauge("basalt_disk_free_bytes", "Free space on the disk of the data directory", () => {
     return diskSpace.freeBytes ?? NaN;
   });

@@ -52,7 +52,10 @@ const PARAMETERS: readonly ErrorText[] = [
   refused(`${PERCENTILES} 101`, `${PERCENTILES} parameters should sit between [0.0,100.0]`),
   ...(
     [
-      ["maxmemory 1gb", "data are stored on disk and not limited by memory. The only accepted value is 0"],
+      [
+        "maxmemory-clients 1gb",
+        "memory is limited for each client, not for all together. The only accepted value is 0",
+      ],
       ['save "60 1"', "Basalt has no schedule for checkpoints. The only accepted value is empty. Use BGSAVE"],
     ] as const
   ).map(([line, problem]) => refused(line, problem, OWN_CONFIGURATION)),

@@ -65,7 +65,7 @@ test("options, parameters and users keep their meaning", () => {
 test.each([
   ["appendfsync no", "syncs every write"],
   ["save 60 1", "durable without dump files"],
-  ["maxmemory-policy allkeys-lru", "never evicts"],
+  ["lfu-log-factor 5", "control eviction"],
   ["databases 64", "16 databases"],
   ["daemonize yes", "foreground"],
   ["masterauth secret", "Raft replicates"],

@@ -75,6 +75,8 @@ describe("defaults", () => {
       hotRowsBytes: undefined,
       maxInFlightBytes: 32 * 2 ** 20,
       minFreeDisk: undefined,
+      maxData: 0,
+      maxmemoryPolicy: "noeviction",
       scrubRate: 4 * 2 ** 20,
       sweepRate: 20_000,
       maxClients: 10_000,

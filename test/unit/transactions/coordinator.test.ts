@@ -72,6 +72,7 @@ class Groups {
       wantsPrevious: false,
       created: () => undefined,
       expired: () => undefined,
+      evicted: () => undefined,
       fieldsExpired: () => undefined,
     },
     transport: {

@@ -27,7 +27,7 @@ export function resetStatistics(
   Object.assign(statistics, newStatistics());
   rates.reset();
   accounting.errors.reset();
-  evaluator.statistics.expiredTotal = 0;
+  evaluator.statistics.expiredTotal = evaluator.statistics.evictedTotal = 0;
   evaluator.statistics.commitUs.reset();
   server.peakMemoryBytes = 0;
 }

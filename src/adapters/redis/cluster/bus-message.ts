@@ -24,8 +24,13 @@
 // From level 3 on:
 //
 //     catchUp         format (u8) ‖ 16 (u8) ‖ sender (u64) ‖ index (u64): confirm nothing before this entry of group 1 is applied
+//
+// Only with a size limit, which needs level 5 or the option. Earlier releases ignore it:
+//
+//     groupSizes      format (u8) ‖ 17 (u8) ‖ for groups that the sender leads: group (u32) ‖ bytes (u64) ‖ 1 if it can evict (u8)
 import { BasaltError, ByteReader, bytesOf, putU32, putU64 } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
+import type { GroupSize } from "../../../kv/index";
 import { getU32String, packStrings, u32String, unpackStrings } from "../../../storage/index";
 import type { UserChanges } from "../../../access/index";
 import type { PauseKind } from "../clients/client-pause";
@@ -39,6 +44,7 @@ const PUBLISHED_HEAD_BYTES = 6;
 const PAUSE_BYTES = 11;
 const NUMBERED_BYTES = 18;
 const COUNT_HEAD_BYTES = 5;
+const GROUP_SIZE_BYTES = 13;
 const SUBSCRIPTION_KINDS = ["channel", "pattern", "shard"] as const;
 
 enum Kind {
@@ -58,6 +64,7 @@ enum Kind {
   sharedSettings = 14,
   ownSettings = 15,
   catchUp = 16,
+  groupSizes = 17,
 }
 
 export type BusMessage =
@@ -86,6 +93,7 @@ export type BusMessage =
       readonly table: number;
       readonly counts: readonly SubscriptionCount[];
     }
+  | { readonly kind: "groupSizes"; readonly sizes: readonly GroupSize[] }
   | { readonly kind: "sharedSettings"; readonly settings: readonly StoredSetting[] }
   | { readonly kind: "ownSettings"; readonly pairs: readonly (readonly [ByteString, ByteString])[] };
 
@@ -162,6 +170,27 @@ export function encodeOwnSettings(pairs: readonly (readonly [ByteString, ByteStr
   return withText(Kind.ownSettings, packStrings(pairs.flat()));
 }
 
+export function encodeGroupSizes(sizes: readonly GroupSize[]): Buffer {
+  const records = sizes.map(({ group, bytes, canEvict }) => {
+    const record = Buffer.alloc(GROUP_SIZE_BYTES);
+    putU32(record, 0, group);
+    putU64(record, 4, bytes);
+    record[12] = Number(canEvict);
+    return record;
+  });
+  return Buffer.concat([Buffer.from([FORMAT, Kind.groupSizes]), ...records]);
+}
+
+function decodeGroupSizes(records: Buffer): BusMessage | undefined {
+  const reader = new ByteReader(records);
+  const sizes = Array.from({ length: Math.ceil(records.length / GROUP_SIZE_BYTES) }, () => ({
+    group: reader.u32(),
+    bytes: reader.u64(),
+    canEvict: reader.u8() === 1,
+  }));
+  return reader.failed ? undefined : { kind: "groupSizes", sizes };
+}
+
 function withText(kind: Kind, text: ByteString): Buffer {
   return Buffer.concat([Buffer.from([FORMAT, kind]), bytesOf(text)]);
 }
@@ -229,6 +258,7 @@ function decodeKind(kind: Kind, message: Buffer): BusMessage | undefined {
   if (kind === Kind.script) return { kind: "script", code: text() };
   if (kind === Kind.sharedSettings) return { kind: "sharedSettings", settings: decodeSettings(text()) };
   if (kind === Kind.ownSettings) return decodeOwnSettings(unpackStrings(text()));
+  if (kind === Kind.groupSizes) return decodeGroupSizes(message.subarray(2));
   if (kind === Kind.unpause) return { kind: "unpause" };
   if (kind === Kind.monitored) return { kind: "monitored", line: message.subarray(2) };
   if (kind === Kind.monitor) return { kind: "monitor" };

@@ -1,4 +1,5 @@
 // Delivers a message that the server of another member has broadcast.
+import type { DataLimit } from "../../../kv/index";
 import type { ClientPause } from "../clients/client-pause";
 import type { AccessControl } from "../access/access-control";
 import type { Monitors } from "../clients/monitors";
@@ -17,6 +18,7 @@ interface Receivers {
   readonly isStopped: boolean;
   readonly access: AccessControl;
   readonly broadcasts: Broadcasts;
+  readonly dataLimit: DataLimit;
   readonly monitors: Monitors;
   readonly pause: ClientPause;
   readonly publisher: Publisher<ClientContext>;
@@ -36,6 +38,7 @@ const ONLY_FOR_THIS_NODE = new Set<string | undefined>([
   "subscriptions",
   "resubscribe",
   "ownSettings",
+  "groupSizes",
 ]);
 
 /** Messages of later versions are ignored. */
@@ -80,6 +83,8 @@ export function deliver(bytes: Buffer, to: Receivers): void {
       return to.sharedSettings.take(message.settings);
     case "ownSettings":
       return void to.parameters.set(message.pairs);
+    case "groupSizes":
+      return to.dataLimit.told(message.sizes);
     case undefined:
   }
 }

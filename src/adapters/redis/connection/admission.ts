@@ -4,7 +4,13 @@ import type { Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { denialText } from "../clients/denials";
 import type { ClientContext, Command } from "../table/context";
-import { ERR_DISKS_ARE_SHORT, ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD, wrongArity } from "../dispatch-errors";
+import {
+  ERR_DATA_IS_FULL,
+  ERR_DISKS_ARE_SHORT,
+  ERR_DISK_IS_SHORT,
+  ERR_READ_ONLY_SHARD,
+  wrongArity,
+} from "../dispatch-errors";
 import {
   ERR_DEBUG_NOT_ALLOWED,
   ERR_KEY_TOO_LONG,
@@ -54,11 +60,25 @@ export function refusalOf(connection: ClientContext, command: Command, args: Arg
   if (connection.transaction.isOpen && spec.subcommands !== undefined && args.count > 1) {
     return unknownSubcommand(spec.name, args.string(1));
   }
-  const { diskSpace, placement } = connection.server;
+  const { diskSpace, placement, settings } = connection.server;
   if (placement.readOnly?.isAny === true && writesReadOnly(connection, command, args))
     return ERR_READ_ONLY_SHARD;
+  if (settings.maxDataBytes !== 0 && exceedsLimit(connection, command)) return ERR_DATA_IS_FULL;
   if (!diskSpace.isRefusedSomewhere || !lacksSpace(connection, command, args)) return undefined;
   return diskSpace.isShort ? ERR_DISK_IS_SHORT : ERR_DISKS_ARE_SHORT;
+}
+
+/** Every node knows the size of the database, so the client's own node decides. */
+function exceedsLimit(
+  { isStandIn, placement, server, transaction }: ClientContext,
+  command: Command,
+): boolean {
+  if (isStandIn || placement !== server.placement) return false;
+  const grows =
+    command.spec.name === "exec"
+      ? transaction.queued.some((each) => each.command.growsData)
+      : command.growsData;
+  return grows && server.dataLimit.isFull;
 }
 
 /** The parameter enable-debug-command decides. By default, only clients on this machine may use DEBUG. */

@@ -4,7 +4,7 @@
 // Read a setting at the moment of use. Only the parameters of CONFIG write settings, after checking the value. The
 // values below are Redis's defaults.
 import { getHeapStatistics } from "node:v8";
-import type { ByteString } from "../../../base/index";
+import type { ByteString, EvictionPolicy } from "../../../base/index";
 import { DEFAULT_LIMITS } from "../../../resp/index";
 
 /** How much output may wait for one client before it is disconnected; 0 means no limit. */
@@ -97,6 +97,9 @@ export class LiveSettings {
   checkpointsKept = 2;
   /** With less free disk space, the leader refuses commands that add data; 0 turns this off. */
   minFreeDiskBytes = 0;
+  /** The size of all Redis keys with their values, in all groups together; 0 means no limit. */
+  maxDataBytes = 0;
+  evictionPolicy: EvictionPolicy = "noeviction";
 }
 
 /** The names of the settings whose type is T. */

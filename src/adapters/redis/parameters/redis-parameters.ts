@@ -1,7 +1,7 @@
 // Redis's own parameters, as far as they have a meaning in Basalt. CONFIG SET changes some of them. The others show the
 // value that describes Basalt's behaviour. Parameters of the process, such as addresses and directories, are added by
 // src/server.
-import { bytesOf } from "../../../base/index";
+import { EVICTION_POLICIES, Level, bytesOf } from "../../../base/index";
 import { parseKeyspaceEvents, showKeyspaceEvents } from "./keyspace-events";
 import type { LiveSettings } from "./live-settings";
 import { parseOutputBufferLimits, showOutputBufferLimits } from "./output-buffer-limits";
@@ -24,22 +24,23 @@ const MAX_QUERY_BYTES = INT32_MAX;
 const MAX_BULK_BYTES = 512 * MiB;
 const MAX_SLOW_COMMANDS = 1_000_000;
 /** 1 PiB, as for the option. */
-const MAX_FREE_DISK_BYTES = 2 ** 50;
+const MAX_DISK_BYTES = 2 ** 50;
 
 /** Called when a change must take effect outside the settings. */
 export interface ParameterListener {
   /** client-query-buffer-limit or proto-max-bulk-len was changed. */
   readonly parserLimitsChanged: () => void;
   readonly slowlogLengthChanged: () => void;
+  readonly dataLimitChanged: () => void;
   /** Whether the default user has passwords of its own, so that `requirepass` has no effect. */
   readonly hasOwnPassword: () => boolean;
 }
 
 /** All parameters that depend only on the settings. */
 export function redisParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
-  // Those with an option of their own limit the memory, the files or the disk of one machine.
+  // Most of those with an option of their own limit the memory, the files or the disk of one machine.
   return allParameters(settings, listener).map((parameter) => {
-    return { ...parameter, isShared: parameter.access === "mutable" && parameter.option === undefined };
+    return { isShared: parameter.access === "mutable" && parameter.option === undefined, ...parameter };
   });
 }
 
@@ -48,6 +49,7 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
     ...connectionParameters(settings, listener),
     ...encodingParameters(settings),
     ...observationParameters(settings, listener),
+    ...dataLimitParameters(settings, listener),
     ...FIXED,
     immutableParameter("databases", () => "16"),
     immutableParameter("io-threads", () => "1"),
@@ -127,7 +129,7 @@ function connectionParameters(settings: LiveSettings, listener: ParameterListene
     integerParameter(settings, "checkpoints-kept", "checkpointsKept", 1, 1000, {
       option: "checkpoints-kept",
     }),
-    memoryParameter(settings, "min-free-disk", "minFreeDiskBytes", 0, MAX_FREE_DISK_BYTES, {
+    memoryParameter(settings, "min-free-disk", "minFreeDiskBytes", 0, MAX_DISK_BYTES, {
       option: "min-free-disk",
     }),
   ];
@@ -209,6 +211,28 @@ function percentiles(text: string): Judged<readonly number[]> {
   return { value: values };
 }
 
+function dataLimitParameters(
+  settings: LiveSettings,
+  { dataLimitChanged: changed }: ParameterListener,
+): readonly Parameter[] {
+  const size = memoryParameter(settings, "maxmemory", "maxDataBytes", 0, MAX_DISK_BYTES, {
+    aliases: ["max-data"],
+    option: "max-data",
+    changed,
+  });
+  const policy = wordParameter(
+    "maxmemory-policy",
+    EVICTION_POLICIES,
+    () => settings.evictionPolicy,
+    (word) => void (settings.evictionPolicy = EVICTION_POLICIES.find((each) => each === word)!),
+    { option: "maxmemory-policy", changed },
+  );
+  return [
+    { ...size, isShared: true, fixedBelow: { level: Level.dataLimit, value: "0" } },
+    { ...policy, isShared: true, fixedBelow: { level: Level.dataLimit, value: "noeviction" } },
+  ];
+}
+
 const ALWAYS_LAZY = "Basalt always deletes in the background. The only accepted value is 'yes'";
 
 const FIXED: readonly Parameter[] = [
@@ -218,20 +242,14 @@ const FIXED: readonly Parameter[] = [
     "Basalt probes idle connections after 300 seconds. The only accepted value is 300",
   ),
   fixedParameter(
-    "maxmemory",
-    "0",
-    "data are stored on disk and not limited by memory. The only accepted value is 0",
+    "maxmemory-samples",
+    "5",
+    "Basalt chooses the size of its samples. The only accepted value is 5",
   ),
-  fixedParameter(
-    "maxmemory-policy",
-    "noeviction",
-    "Basalt never evicts keys. The only accepted value is 'noeviction'",
-  ),
-  fixedParameter("maxmemory-samples", "5", "Basalt never evicts keys. The only accepted value is 5"),
   fixedParameter(
     "maxmemory-eviction-tenacity",
     "10",
-    "Basalt never evicts keys. The only accepted value is 10",
+    "Basalt evicts as fast as clients write. The only accepted value is 10",
   ),
   fixedParameter(
     "maxmemory-clients",

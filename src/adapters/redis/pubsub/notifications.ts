@@ -47,6 +47,10 @@ export class Notifications implements KeyEvents {
     if (this.wants(KeyspaceEvent.expired)) this.tell(session, database, "expired", key);
   }
 
+  evicted(session: Session, database: number, key: ByteString): void {
+    if (this.wants(KeyspaceEvent.evicted)) this.tell(session, database, "evicted", key);
+  }
+
   fieldsExpired(session: Session, database: number, key: ByteString, wereAll: boolean): void {
     if (this.wants(KeyspaceEvent.hash)) this.tell(session, database, "hexpired", key);
     if (wereAll && this.wants(KeyspaceEvent.generic)) this.tell(session, database, "del", key);

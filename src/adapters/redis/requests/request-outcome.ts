@@ -4,6 +4,7 @@ import { ReplyError } from "../../../resp/index";
 import type { Reply } from "../../../resp/index";
 import { rollbackOf } from "../commands/transactions/all-or-nothing";
 import {
+  ERR_DATA_IS_FULL,
   ERR_DISKS_ARE_SHORT,
   ERR_DISK_IS_SHORT,
   ERR_NOT_PROPOSED,
@@ -36,6 +37,7 @@ export function failure(reason: FailureReason, error: ByteString, at?: number): 
 /** Whole texts are compared, because a script may write and then return an error that begins with TRYAGAIN. */
 const REASONS: ReadonlyMap<ByteString, FailureReason> = new Map([
   [ERR_NOT_PROPOSED, "notRun"],
+  [ERR_DATA_IS_FULL, "notRun"],
   [ERR_DISK_IS_SHORT, "notRun"],
   [ERR_DISKS_ARE_SHORT, "notRun"],
   [busyWith("script"), "notRun"],

@@ -4,7 +4,7 @@ import { innerDenial } from "../clients/denials";
 import { foreignKeys } from "../connection/command-site";
 import { hasTooLongKey, isLong } from "../connection/key-limit";
 import { writesReadOnly } from "../connection/read-only";
-import { ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD } from "../dispatch-errors";
+import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT, ERR_READ_ONLY_SHARD } from "../dispatch-errors";
 import {
   ERR_KEY_TOO_LONG,
   ERR_SCRIPT_ARITY,
@@ -20,6 +20,7 @@ export function refusalInScript(
   command: Command | undefined,
   args: Arguments,
   { isReadOnly, ignoresSpace }: { readonly isReadOnly: boolean; readonly ignoresSpace: boolean },
+  hasWritten: boolean,
 ): string | undefined {
   // A container is found if none of its subcommands has the name.
   if (command === undefined || (command.subcommands.length > 0 && args.count > 1)) {
@@ -35,5 +36,8 @@ export function refusalInScript(
   if (isReadOnly && command.mayReplicate) return ERR_SCRIPT_READ_ONLY;
   if (writesReadOnly(client, command, args)) return ERR_READ_ONLY_SHARD;
   if (isLong(args) && hasTooLongKey(command.spec, args)) return ERR_KEY_TOO_LONG;
+  // As in Redis, the limit does not stop a script halfway.
+  if (command.growsData && !ignoresSpace && !hasWritten && client.server.dataLimit.isFull)
+    return ERR_DATA_IS_FULL;
   return command.addsData && !ignoresSpace && client.server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
 }

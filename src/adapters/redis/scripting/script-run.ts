@@ -78,6 +78,7 @@ export function* runScript<T>(
 
 /** Answers the requests of one script. */
 export class ScriptRun {
+  private hasWritten = false;
   private calls = 0;
   private request: number = ScriptRequest.done;
 
@@ -147,12 +148,13 @@ export class ScriptRun {
     connection.args = words;
     reply.protocol = protocol;
     const command = server.table.resolve(words);
-    const refusal = refusalInScript(connection, command, words, this.task);
+    const refusal = refusalInScript(connection, command, words, this.task, this.hasWritten);
     if (refusal !== undefined || command === undefined) {
       reply.error(refusal!);
       this.answer(connection.replies.replyAt + offset);
       return undefined;
     }
+    this.hasWritten ||= command.mayReplicate;
     // A message is published when the script has succeeded. Its bytes must not change until then.
     if (command.spec.group === "pubsub") connection.args = words.copyOut();
     const startedMs = server.clock.monotonicMs();

@@ -197,6 +197,8 @@ export class Command<Context = never> {
   readonly isAudited: boolean;
   /** Is refused while the disk is short of space. */
   readonly addsData: boolean;
+  /** The same without the commands that only move a value. */
+  readonly growsData: boolean;
   /** PUBLISH and SPUBLISH. */
   readonly publishes: boolean;
   /** Replies with one message for each of its arguments. */
@@ -249,7 +251,8 @@ export class Command<Context = never> {
     this.changesFirstGroup = CHANGING_FIRST_GROUP.has(name);
     this.changesClient = CHANGING_THE_CLIENT.has(name);
     this.isAudited = /^(?:acl\||config\||flush|swapdb$|multi$|exec$)|failover$/.test(name);
-    this.addsData = flags.includes("denyoom") || COPYING_ROWS.has(name);
+    this.growsData = flags.includes("denyoom");
+    this.addsData = this.growsData || COPYING_ROWS.has(name);
     this.publishes = flags.includes("pubsub") && name.endsWith("publish");
     this.answersByMessages = flags.includes("pubsub") && name.endsWith("subscribe");
     this.needsNoAuthentication = flags.includes("no_auth");

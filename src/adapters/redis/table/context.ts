@@ -4,6 +4,7 @@ import type { Allocator } from "../../../addon/index";
 import type { KeyWait } from "../blocking/key-wait";
 import type { ByteString, Clock, ClusterLevel, Scheduler, SeededRandom, Span } from "../../../base/index";
 import type {
+  DataLimit,
   Announcement,
   AwaitedBatch,
   Evaluator,
@@ -125,6 +126,7 @@ export interface ServerContext {
   readonly accounting: CommandAccounting;
   readonly scripts: ScriptEngine;
   readonly checkpoints: Checkpoints;
+  readonly dataLimit: DataLimit;
   readonly diskSpace: DiskSpace;
   readonly keySampler: KeySampler;
   /** The memory of all results that commands are sorting. */

@@ -2,7 +2,7 @@
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { encodeScript } from "../../cluster/bus-message";
-import { ERR_DISK_IS_SHORT } from "../../dispatch-errors";
+import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT } from "../../dispatch-errors";
 import {
   ERR_KEYS_ABOVE_ARGUMENTS,
   ERR_KEYS_NEGATIVE,
@@ -101,8 +101,9 @@ function refusalOf(
 ): string | undefined {
   if (!script.areGiven || !script.mayWrite) return undefined;
   if (isReadOnly) return ERR_SCRIPT_MAY_WRITE;
-  const ignoresSpace = script.flags.includes("allow-oom");
-  return server.diskSpace.isShort && !ignoresSpace ? ERR_DISK_IS_SHORT : undefined;
+  if (script.flags.includes("allow-oom")) return undefined;
+  if (server.dataLimit.isFull) return ERR_DATA_IS_FULL;
+  return server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
 }
 
 function calling(isReadOnly: boolean): (context: CommandContext) => Steps {

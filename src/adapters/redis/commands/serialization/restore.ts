@@ -45,7 +45,7 @@ interface Options {
   readonly isAbsolute: boolean;
 }
 
-/** The options after the value, or the error to reply with. Basalt evicts no keys, so it only checks IDLETIME and FREQ. */
+/** The options after the value, or the error to reply with. A restored key counts as just used, so IDLETIME and FREQ are only checked. */
 function optionsOf(args: Arguments): Options | string {
   let replaces = false;
   let isAbsolute = false;

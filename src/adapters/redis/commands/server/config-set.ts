@@ -20,8 +20,23 @@ function pairsOf({ args }: CommandContext): readonly Pair[] {
   return pairs;
 }
 
-function isStored({ server }: CommandContext, [name]: Pair): boolean {
-  return server.sharedSettings.areStored && server.parameters.find(name)?.isShared === true;
+function isStored({ server }: CommandContext, [name, value]: Pair): boolean {
+  const parameter = server.parameters.find(name);
+  const fixed = parameter?.fixedBelow;
+  if (fixed?.value === value.toLowerCase() && server.level.isKnown && server.level.current < fixed.level)
+    return false;
+  return server.sharedSettings.areStored && parameter?.isShared === true;
+}
+
+/** A node of an earlier release would stop at a value that it cannot take. */
+function levelFailure(context: CommandContext, pairs: readonly Pair[]): SetFailure | undefined {
+  const { level, parameters } = context.server;
+  for (const [name] of pairs.filter((pair) => isStored(context, pair))) {
+    const needed = parameters.find(name)?.fixedBelow?.level ?? Level.first;
+    if (!level.use(needed))
+      return { name, problem: `this value needs cluster level ${needed}. Upgrade all nodes first` };
+  }
+  return undefined;
 }
 
 function errorOf({ name, problem }: SetFailure): string {
@@ -46,10 +61,12 @@ function withoutLeader(context: CommandContext): boolean {
 function* store(context: CommandContext): Steps {
   if (withoutLeader(context)) return;
   const { connection, reply, server, session } = context;
+  const pairs = pairsOf(context);
+  const failure = levelFailure(context, pairs);
+  if (failure !== undefined) return reply.error(errorOf(failure));
   server.level.use(Level.sharedState);
   yield* beforeUnkeyedChange(context);
   const before = decodeSettings(yield* loaded(() => session.get(SETTINGS_KEY)));
-  const pairs = pairsOf(context);
   const changed = pairs
     .filter((pair) => isStored(context, pair))
     .map(([given, text]) => {

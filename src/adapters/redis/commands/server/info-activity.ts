@@ -24,7 +24,7 @@ export function statisticsLines(server: ServerContext): Lines {
     "sync_partial_ok:0",
     "sync_partial_err:0",
     `expired_keys:${evaluator.statistics.expiredTotal}`,
-    "evicted_keys:0",
+    `evicted_keys:${evaluator.statistics.evictedTotal}`,
     "evicted_clients:0",
     `keyspace_hits:${statistics.keyspaceHitsTotal}`,
     `keyspace_misses:${statistics.keyspaceMissesTotal}`,

@@ -1,7 +1,7 @@
 // Puts the text of INFO together from its sections.
 //
 // Figures have Redis's names if they mean the same. Figures that Basalt does not have are left out. Figures that
-// are always 0 here, such as evictions, are shown, because monitoring tools ask for them.
+// are always 0 here, such as forks, are shown, because monitoring tools ask for them.
 import type { ServerContext } from "../../table/context";
 import { clusterLines, replicationLines } from "../cluster/replication";
 import { commandLines, errorLines, latencyLines, statisticsLines } from "./info-activity";

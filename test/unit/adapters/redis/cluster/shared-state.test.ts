@@ -3,6 +3,7 @@
 import { bytesOf, fixedLevel } from "../../../../../src/base/index";
 import {
   decodeBusMessage,
+  encodeGroupSizes,
   encodeOwnSettings,
   encodeRound,
   encodeScript,
@@ -79,6 +80,11 @@ test("golden bytes", () => {
       encodeSubscriptionsRequest(2),
       "010d00000000000000020000000000000000",
       { kind: "resubscribe", node: 2, number: 0 },
+    ],
+    [
+      encodeGroupSizes([{ group: 2, bytes: 309, canEvict: true }]),
+      "011100000002000000000000013501",
+      { kind: "groupSizes", sizes: [{ group: 2, bytes: 309, canEvict: true }] },
     ],
     [encodeSharedSettings(encodeSettings(settings)), `010e${row}`, { kind: "sharedSettings", settings }],
     [encodeOwnSettings([["a", "1"]]), "010f01610131", { kind: "ownSettings", pairs: [["a", "1"]] }],
@@ -220,6 +226,15 @@ describe("CONFIG SET", () => {
     expect(valuesOf(cluster, "timeout")).toEqual(["5", "5", "5"]);
   });
 
+  test("stores no size limit that an earlier release would refuse", () => {
+    const cluster = newCluster({ level: 4 });
+    const client = cluster.connect(2);
+    expect(client.call("CONFIG", "SET", "timeout", 5, "maxmemory", "1gb")).toMatch(/needs cluster level 5/);
+    expect(client.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")).toMatch(/needs cluster level 5/);
+    expect(client.call("CONFIG", "SET", "maxmemory", 0, "maxmemory-policy", "noeviction")).toBe("OK");
+    expect(valuesOf(cluster, "timeout")).toEqual(["0", "0", "0"]);
+  });
+
   test("changes one node below the level, as the first release does", () => {
     const cluster = newCluster({ level: 1 });
     expect(cluster.connect(2).call("CONFIG", "SET", "timeout", 5)).toBe("OK");
@@ -295,6 +310,7 @@ describe("a node that starts again, and has not replayed its log,", () => {
     const listener = {
       parserLimitsChanged: jest.fn(),
       slowlogLengthChanged: jest.fn(),
+dataLimitChanged: jest.fn(),
       hasOwnPassword: () => false,
     };
     const parameters = new ParameterRegistry(parts.settings, redisParameters(parts.settings, listener));

@@ -1,0 +1,11 @@
+// What happens when the Redis keys have reached their size limit. The names are those of Redis. *Volatile* keys have an expiry.
+export const EVICTION_POLICIES = [
+  "noeviction",
+  "allkeys-lru",
+  "allkeys-random",
+  "volatile-lru",
+  "volatile-random",
+  "volatile-ttl",
+] as const;
+
+export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
