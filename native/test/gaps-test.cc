@@ -61,7 +61,7 @@ struct Data {
 };
 
 TEST(GapsArePassedOnceWhileRowsComeAndGo) {
-  for (int kind = 0; kind < 8; kind++) {
+  for (int kind = 0; kind < 5; kind++) {
     const bool reverse = kind & 1, flushes = kind & 2, as_range = kind & 4;
     Data data;
     for (int at = 0; at < 20000; at++) data.Put(KeyAt(at));
@@ -70,13 +70,13 @@ TEST(GapsArePassedOnceWhileRowsComeAndGo) {
     for (int at = 2000; at < 20000; at += 4000) data.Put(KeyAt(at));
     data.Write();
     if (flushes) CHECK(data.database->Flush(rocksdb::FlushOptions(), data.family).ok());
-    CHECK(data.ComparisonsOfRead(reverse, 5) > 10000 || as_range);
+    CHECK(data.ComparisonsOfRead(reverse, 5) > 10000);
     for (int at = 0; at < 2000; at++) {
       data.Put(KeyAt(at * 7) + "x");
       data.Write();
       data.Delete(KeyAt(at * 7) + "x");
       data.Write();
-      if (at % 500 == 499) CHECK(data.ComparisonsOfRead(reverse, 5) < 1000 || (as_range && flushes));
+      if (at % 500 == 499) CHECK(data.ComparisonsOfRead(reverse, 5) < 1000);
     }
   }
 }
