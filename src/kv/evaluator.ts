@@ -46,6 +46,7 @@ import type { InFlightGroup, NodeMemory } from "./node-memory";
 import { Ownership } from "./ownership/ownership";
 import { Loads } from "./rows/loads";
 import type { LoadScope } from "./rows/loads";
+import { MarkerRuns } from "./rows/marker-runs";
 import { Overlay } from "./rows/overlay";
 import { RowCache } from "./rows/row-cache";
 import { Session } from "./session";
@@ -82,6 +83,11 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   });
   /** The keys that the group serves, if it has ever taken part in a move. */
   readonly ownership: Ownership = new Ownership(this);
+  readonly markerRuns: MarkerRuns = new MarkerRuns(
+    (lower, upper) =>
+      !this.busy &&
+      this.overlay.rowsIn(lower, upper, false).every(({ sequence }) => sequence <= this.releasedSequence),
+  );
   private readonly evaluatedChanges: EvaluatedChanges;
   private readonly keyChanges = new KeyChanges();
   readonly longWrites: LongWrites;
@@ -134,7 +140,13 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.statistics = options.statistics ?? new EvaluatorStatistics();
     this.hlc = new HybridClock(clock);
     this.locks = new KeyLocks(scheduler);
-    this.evaluatedChanges = new EvaluatedChanges(this.watches, this.keyWaits, this.locks, this.recentChanges);
+    this.evaluatedChanges = new EvaluatedChanges(
+      this.watches,
+      this.keyWaits,
+      this.locks,
+      this.recentChanges,
+      this.markerRuns,
+    );
     this.cache = new RowCache(() => memory.allowanceUsed());
     this.cache.headers.admitsAll = !memory.hasHotRows;
     memory.join(this, this.cache);
@@ -351,7 +363,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   whenRelieved(resume: () => void): void {
     if (this.relieved.length === 0) this.statistics.congestionsTotal++;
     this.relieved.push(resume);
-    this.memory.awaitRelief(this);
+    // Otherwise the evictor relieves the group.
+    if (!this.isOverfull || this.memory.isCongested(this)) this.memory.awaitRelief(this);
   }
 
   /** Calls `resume` when the present long write has ended. Another one may have begun by then. */
@@ -467,6 +480,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.batches.lost();
     this.ownership.load(null);
     this.watches.touchAll();
+    this.markerRuns.clear();
     this.transactions?.following();
     this.locks.clear();
     this.longWrites.lost();

@@ -45,6 +45,7 @@ export type { Attempt, Moment } from "./locks/attempt";
 export { KeyLock } from "./locks/key-locks";
 export { KeyLocks } from "./locks/key-locks";
 export type { LockRequest, LockedKey } from "./locks/key-locks";
+export type { Markers } from "./rows/marker-runs";
 export { scanName } from "./rows/scan";
 export { FIRST_MOMENT, isLater, laterIfAny, laterMoment, nextMoment } from "./moments";
 export { OWNERSHIP_ROW, decodeOwnership, encodeOwnership, parseWithKeySets } from "./ownership/ownership-row";

@@ -13,7 +13,7 @@ import type { Workshop } from "./hammer-client";
 import { Journal } from "./journal";
 import { coverOptions, uncovered } from "./commands/option-coverage";
 import { Payloads } from "./commands/payloads";
-import { playRound } from "./rounds";
+import { playCacheRound, playRound } from "./rounds";
 import { readServerFacts } from "./server/server-facts";
 import { describeState } from "./server/server-state";
 import { SingleServer } from "./server/server-under-test";
@@ -114,6 +114,7 @@ async function play(
   );
 
   const roundSeconds = Math.max(SHORTEST_ROUND_SECONDS, Math.min(LONGEST_ROUND_SECONDS, seconds / ROUNDS));
+  say(`as a cache: ${await alarm.guard(playCacheRound(clients, workshop, roundSeconds / 2))}`);
   // At least one round with each end. The last one may take a little longer than asked for.
   for (let round = 1; round <= 2 || performance.now() + roundSeconds * 1000 < endMs; round++) {
     const end = round % 2 === 1 ? "kill" : "stop";

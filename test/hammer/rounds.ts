@@ -1,6 +1,8 @@
 // Rounds of load. Each ends with a restart. After an orderly stop all data must be the same; after a crash all
 // acknowledged writes must be there. Each round begins with an empty server, which bounds the stored data.
 import { setTimeout as sleep } from "node:timers/promises";
+import { EVICTION_POLICIES } from "../../src/base/index";
+import { eventually } from "../cluster/deadlines";
 import { RedisClient } from "../integration/support/redis-client";
 import { differences, stopExpiry, takePicture } from "./data-picture";
 import { playEpisode } from "./episodes";
@@ -10,6 +12,8 @@ import type { ServerUnderTest } from "./server/server-under-test";
 
 const DIFFERENCES_SHOWN = 10;
 const BETWEEN_LOSSES_MS = 2000;
+const CACHE_BYTES = 200_000;
+const EVICTION_LIMIT_MS = 60_000;
 
 export type RoundEnd = "stop" | "kill";
 
@@ -43,6 +47,38 @@ export async function playRound(
   const commands = journal.count - before;
   const slowest = `slowest PING ${Math.round(watch.slowestMs)} ms, slowest request ${journal.takeSlowest()}`;
   return `${commands} commands, ${slowest}; ${checked}`;
+}
+
+/** Loads a server that evicts. Any key may vanish, so only the size is checked. */
+export async function playCacheRound(
+  clients: readonly HammerClient[],
+  workshop: Workshop,
+  seconds: number,
+): Promise<string> {
+  const admin = await RedisClient.connect(workshop.server.port(0));
+  let isOver = false;
+  const playing = clients.map(async (client) => {
+    while (!isOver) await playEpisode(client);
+  });
+  // Clients set these parameters back now and then.
+  const limit = (bytes: number, policy: string): Promise<unknown> =>
+    admin.send("CONFIG", "SET", "maxmemory", bytes, "maxmemory-policy", policy);
+  const changePolicies = async (): Promise<void> => {
+    for (const policy of EVICTION_POLICIES) {
+      await limit(CACHE_BYTES, policy);
+      await sleep((seconds * 1000) / EVICTION_POLICIES.length);
+    }
+  };
+  await Promise.all([...playing, changePolicies().finally(() => (isOver = true))]);
+  await limit(CACHE_BYTES, "allkeys-lru");
+  const used = await eventually(EVICTION_LIMIT_MS, "the data stays above its limit", async () => {
+    const bytes = Number(/used_data:(\d+)/.exec((await admin.send("INFO", "memory")) as string)?.[1]);
+    return bytes <= CACHE_BYTES ? bytes : undefined;
+  });
+  await limit(0, "noeviction");
+  await admin.close();
+  await beginAnew(clients, workshop);
+  return `${used} of ${CACHE_BYTES} bytes are in use`;
 }
 
 /** Kills the nodes of a cluster one after another. Resolves after this time, when all of them are running. */

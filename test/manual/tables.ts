@@ -72,7 +72,8 @@ export function parametersTable(): string {
   const nothing = (): void => undefined;
   const parameters = redisParameters(settingsWith({}), {
     parserLimitsChanged: nothing,
-    slowlogLengthChanged: nothing, dataLimitChanged: nothing,
+    slowlogLengthChanged: nothing,
+    dataLimitChanged: nothing,
     hasOwnPassword: () => false,
   }).filter(({ access }) => access === "mutable");
   const list = (isShared: boolean): string =>

@@ -6,6 +6,7 @@ import type { ByteString } from "../../base/index";
 import { PLAIN_PHYSICAL, isLater, notReady } from "../../kv/index";
 import type {
   Evaluator,
+  Markers,
   Moment,
   NotReady,
   Page,
@@ -93,9 +94,10 @@ export class OperationRows implements Rows {
     return isTableRow(key) || this.isHere(key) ? this.session.get(key) : notReady;
   }
 
-  scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits, markers?: Markers): Page | NotReady {
     assert(isPlainRow(lower) || isTableRow(lower), "an operation scans plain rows");
-    return this.session.scan(lower, upper, limits);
+    if (markers === undefined || this.isLocked(lower, upper)) return this.session.scan(lower, upper, limits);
+    return this.place.evaluator.markerRuns.scan(this.session, { lower, upper }, limits, markers);
   }
 
   isLocked(lower: ByteString, upper: ByteString): boolean {

@@ -1,6 +1,6 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString, Span, Tracer } from "../../base/index";
-import type { Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
+import type { Markers, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { Outcome } from "../outcome";
 
@@ -11,8 +11,8 @@ export type Target = { readonly row: ByteString } | { readonly group: number } |
  * rows that describe tables. To change those, it needs the target "allGroups".
  */
 export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" | "stampMs" | "newVersion"> {
-  /** A page of this group's rows, without those that it is receiving or has released. Only for an operation of one group. */
-  scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady;
+  /** A page of this group's rows, without those that it is receiving or has released. It may lack `markers`. Only for an operation of one group. */
+  scan(lower: ByteString, upper: ByteString, limits: ScanLimits, markers?: Markers): Page | NotReady;
   /** Whether a `scan` of this range would wait for a transaction. */
   isLocked(lower: ByteString, upper: ByteString): boolean;
   /** Whether a change of this row would wait for a transaction. */

@@ -32,8 +32,11 @@ export interface DataLimitOptions extends Pick<EvictorOptions, "storage" | "rand
 /** A replica's size. It holds while the index and the map of databases stay the same. */
 interface Measured extends GroupSize {
   readonly keys: number;
-  /** Keys that move would count twice. So the group keeps its earlier size, and evicts nothing, until it has only its own rows. */
-  readonly hasForeignRows: boolean;
+  /**
+   * Keys that move must not count twice, or they would push others out. So a group that has given keys away counts as empty until it has
+   * deleted them. One that receives keys keeps its earlier size, and evicts nothing, until this tick.
+   */
+  readonly receivesUntil: number;
   readonly appliedIndex: number;
   readonly databases: readonly number[];
 }
@@ -109,7 +112,7 @@ export class DataLimit {
       const evictor = this.evictors.get(group)!;
       evictor.limit(
         bytes,
-        canEvict && !this.measure(evictor.evaluator, group).hasForeignRows
+        canEvict && !this.isReceiving(evictor.evaluator, group)
           ? Math.max(0, allowed) * slotsOf(group)
           : Infinity,
       );
@@ -147,10 +150,14 @@ export class DataLimit {
   private sizeOf({ group, evaluator }: Site): GroupSize {
     const reported = this.reported.get(group);
     if (evaluator === undefined) return reported ?? { group, bytes: 0, canEvict: false };
-    if (reported !== undefined && (!evaluator.available || this.measure(evaluator, group).hasForeignRows))
+    if (reported !== undefined && (!evaluator.available || this.isReceiving(evaluator, group)))
       return reported;
     const size = this.measure(evaluator, group);
     return this.options.placement.readOnly?.has(group) === true ? { ...size, canEvict: false } : size;
+  }
+
+  private isReceiving(evaluator: Evaluator, group: number): boolean {
+    return this.ticks < this.measure(evaluator, group).receivesUntil;
   }
 
   private measure(evaluator: Evaluator, group: number): Measured {
@@ -165,15 +172,21 @@ export class DataLimit {
     };
     const ownership = decodeOwnership(stored(MetaField.ownedKeys));
     const phase = ownership?.move?.phase;
-    const hasForeignRows =
-      phase === "receiving" || phase === "released" || ownership?.garbage.isEmpty === false;
+    const hasLeftovers = phase === "released" || ownership?.garbage.isEmpty === false;
+    // The source's report may be late.
+    const receivesUntil =
+      phase === "receiving"
+        ? Infinity
+        : Math.min(known?.receivesUntil ?? 0, this.ticks + TICKS_A_FULL_REPORT);
     const live = evaluator.leads ? databases : new Databases(stored(MetaField.databases)).all();
     const talliesOf = (space: number): Tally[] =>
       storage.readTallies(group, space).filter(({ id }) => live.includes(id));
     const headers = talliesOf(Space.header);
     const measured = {
-      ...{ group, appliedIndex, databases, hasForeignRows },
-      bytes: [...headers, ...talliesOf(Space.element)].reduce((sum, { bytes }) => sum + bytes, 0),
+      ...{ group, appliedIndex, databases, receivesUntil },
+      bytes: hasLeftovers
+        ? 0
+        : [...headers, ...talliesOf(Space.element)].reduce((sum, { bytes }) => sum + bytes, 0),
       keys: headers.reduce((sum, { rows }) => sum + rows, 0),
       canEvict:
         settings.evictionPolicy.startsWith("allkeys") ||

@@ -1,9 +1,10 @@
 // Tells those who watch, await or have locked keys what an evaluation has changed. If there are none of them, an evaluation
-// pays for four comparisons.
+// pays for five comparisons.
 import type { ByteString } from "../../base/index";
 import type { ChangeListener } from "../batches/batch";
 import { PLAIN_PHYSICAL, physicalDatabases } from "../databases";
 import type { KeyLocks } from "../locks/key-locks";
+import type { MarkerRuns } from "../rows/marker-runs";
 import type { KeyWaits } from "./key-waits";
 import type { RecentChanges } from "./recent-changes";
 import type { Watches } from "./watches";
@@ -14,16 +15,24 @@ export class EvaluatedChanges implements ChangeListener {
     private readonly keyWaits: KeyWaits,
     private readonly locks: KeyLocks,
     private readonly recent: RecentChanges,
+    private readonly markerRuns: MarkerRuns,
   ) {}
 
   get isNeeded(): boolean {
-    return !this.watches.isEmpty || !this.keyWaits.isEmpty || this.locks.count !== 0 || this.recent.isNeeded;
+    return (
+      !this.watches.isEmpty ||
+      !this.keyWaits.isEmpty ||
+      this.locks.count !== 0 ||
+      this.recent.isNeeded ||
+      !this.markerRuns.isEmpty
+    );
   }
 
   keyChanged(database: number, userKey: ByteString, isHeader: boolean, isWatched: boolean): void {
     this.locks.checkChange(database, userKey);
     this.watches.touch(database, userKey, isWatched);
     this.recent.touch(userKey);
+    this.markerRuns.touch();
     // New data always changes the header. XREADGROUP only changes elements, and must not wake the others.
     if (isHeader) this.keyWaits.touch(database, userKey);
   }
@@ -31,6 +40,7 @@ export class EvaluatedChanges implements ChangeListener {
   rowChanged(key: ByteString): void {
     this.locks.checkChange(PLAIN_PHYSICAL, key);
     this.watches.touch(PLAIN_PHYSICAL, key);
+    this.markerRuns.touch(key);
   }
 
   /** One evaluation may change the map several times, and write keys in between. */

@@ -27,6 +27,11 @@ function convert(text: string | Buffer): string {
 const loaded = (): ServerConfig =>
   loadServerConfig({ flags: ["--config", output], environment: {} }) as ServerConfig;
 
+test("the memory of a cache becomes the limit of the data", () => {
+  expect(convert("maxmemory 2gb\nmaxmemory-policy allkeys-lfu")).toContain("not by frequency");
+  expect(loaded()).toMatchObject({ maxData: 2 ** 31, maxmemoryPolicy: "allkeys-lru" });
+});
+
 test("options, parameters and users keep their meaning", () => {
   const said = convert(String.raw`# A comment's quote
     port 7000

@@ -102,6 +102,11 @@ interface Found {
   readonly content: Content;
 }
 
+function deletionTimeOf(head: ByteString): ByteString | undefined {
+  const { time, content } = decodeTimed(head);
+  return content === DELETED ? time : undefined;
+}
+
 function* findContents(
   rows: Rows,
   part: KeyRange,
@@ -114,7 +119,8 @@ function* findContents(
     reverse,
     ...(keysOnly && { valuePrefixBytes: ROW_PREFIX_BYTES }),
   };
-  const page = yield* loaded(() => rows.scan(lower, upper, limits));
+  const markers = { timeOf: deletionTimeOf, upTo: at === ZERO_TIME ? undefined : at };
+  const page = yield* loaded(() => rows.scan(lower, upper, limits, markers));
   const keys = page.keys.map(keyOfHead);
   const contents = yield* loaded(() =>
     allReady(keys.map((key, index) => contentAt(rows, key, decodeTimed(page.values[index]!), at))),

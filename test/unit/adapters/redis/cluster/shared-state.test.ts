@@ -310,7 +310,7 @@ describe("a node that starts again, and has not replayed its log,", () => {
     const listener = {
       parserLimitsChanged: jest.fn(),
       slowlogLengthChanged: jest.fn(),
-dataLimitChanged: jest.fn(),
+      dataLimitChanged: jest.fn(),
       hasOwnPassword: () => false,
     };
     const parameters = new ParameterRegistry(parts.settings, redisParameters(parts.settings, listener));
