@@ -292,7 +292,7 @@ export const serverOptions = {
   maxmemoryPolicy: option<EvictionPolicy>({
     kind: { ...wordKind(...EVICTION_POLICIES), placeholder: "POLICY" },
     default: { value: "noeviction" },
-    meaning: `what happens at --max-data: ${EVICTION_POLICIES.join(", ")}`,
+    meaning: "which keys to evict at --max-data, such as allkeys-lru or volatile-ttl",
     owner: "redis",
   }),
   scrubRate: option<number>({

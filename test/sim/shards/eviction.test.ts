@@ -26,21 +26,13 @@ test.each(EVICTION_POLICIES.slice(1))(
     for (const name of lasting) await cluster.send(1, `SET ${name} 1`);
     for (let round = 0; round < 6; round++) {
       const set = (): string => `SET ${key()} ${VALUE} EX ${random.between(1000, 2000)}`;
-      const commands = Array.from({ length: 10 }, () => [
+      const commands = Array.from({ length: 30 }, () => [
         set(),
         `GET ${key()}`,
-        "MULTI",
-        set(),
-        set(),
-        "EXEC",
+        `COPY ${key()} ${key()} REPLACE`,
         set(),
       ]);
-      const client = new LocalClient(cluster.process(random.pick(NODES)));
-      client.send(...commands.flat().map((command) => command.split(" ")));
-      await world.runUntil(
-        "all commands are answered",
-        () => client.replies.length === commands.flat().length,
-      );
+      await cluster.send(random.pick(NODES), ...commands.flat());
       if (round % 3 === 0) {
         await cluster.ended(await cluster.move(STRINGS[1]!, round === 0 ? 3 : 1));
       } else {
@@ -71,8 +63,8 @@ test("one shard may use the whole limit, and its keys do not count twice while t
   }
   cluster.held.clear();
   await cluster.ended(job);
-  await cluster.world.runFor(2000);
-  expect(usedOn(cluster, 1)).toBeGreaterThan(0.8 * LIMIT);
+  await cluster.world.runUntil("the keys count again", () => usedOn(cluster, 1) > 0.8 * LIMIT);
+  await cluster.world.runFor(1000);
   expect(await cluster.send(1, "DBSIZE")).toBe(":65");
 });
 
