@@ -65,7 +65,6 @@ export type NativeGetBehind = (
   keyStart: number,
   keyEnd: number,
   tier: number,
-  valueAt: number,
 ) => number;
 
 export interface NativeEngine {

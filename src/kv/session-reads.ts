@@ -1,8 +1,7 @@
 // What a session reads, in one of its two views (session.ts explains them).
-import { assert, textOf, writeText } from "../base/index";
+import { assert, textOf } from "../base/index";
 import type { ByteString } from "../base/index";
 import {
-  GROUP_PREFIX_BYTES,
   MAX_KEY_BYTES,
   Space,
   headerKey,
@@ -174,15 +173,12 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     return value;
   }
 
-  /**
-   * Copies the value of an element from storage to `target`, and returns its length. A negative result leaves the row to `get`.
-   * From `at` on, `target` needs room for the value, and for the key with its group.
-   */
-  copyStored(key: ByteString, target: Buffer, at: number): number {
-    if (this.overlay.knows(key)) return -1;
-    const keyAt = at + GROUP_PREFIX_BYTES;
-    writeText(key, target, keyAt);
-    return this.scope.storage.getBehind(this.scope.group, target, keyAt, keyAt + key.length, this.tier, at);
+  /** The value of an element among the hot rows, without a copy. Valid until the evaluation ends. undefined leaves the row to `get`. */
+  hotElement(key: ByteString): Buffer | undefined {
+    const row = this.overlay.element(key, this.committed);
+    if (row === undefined) return undefined;
+    this.observe(row.sequence);
+    return row.elementBytes;
   }
 
   /** Makes the reply wait for everything that was evaluated before, not only for the rows that were read. */

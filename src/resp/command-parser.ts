@@ -78,6 +78,7 @@ export class CommandParser {
   private argumentsLeft = 0;
   /** In `body`: the number of bytes that are still missing, including the line break after the argument. */
   private bodyLeft = 0;
+  private lastCommandBytes = 0;
 
   constructor(limits?: Partial<ParserLimits>) {
     this.limits = resolveLimits(limits);
@@ -104,9 +105,12 @@ export class CommandParser {
     return this.input.bytes;
   }
 
-  /** The number of bytes that are still missing of the argument that has begun to arrive. */
-  get missingBytes(): number {
-    return this.phase === Phase.body ? this.bodyLeft : 0;
+  /**
+   * The bytes that are likely to arrive next: the rest of the argument that has begun, or else a command up to twice as long as the
+   * last one. A command that arrives in one chunk is not copied.
+   */
+  get expectedBytes(): number {
+    return this.phase === Phase.body ? this.bodyLeft : this.lastCommandBytes * 2;
   }
 
   /** Adds the chunk [start, end) of `bytes`. After a failure, it is ignored. */
@@ -325,6 +329,7 @@ export class CommandParser {
   /** Completes `args` for the caller. */
   private finish(): ParseStatus {
     if (this.exceedsQuery(0)) return FAILED;
+    this.lastCommandBytes = this.input.commandBytes;
     this.args.buffer = this.input.endCommand();
     this.phase = Phase.between;
     return COMMAND;

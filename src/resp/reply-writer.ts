@@ -374,8 +374,8 @@ export class ReplyWriter {
     }
   }
 
-  /** Reserves `count` bytes, counts them as written and returns their offset in `memory`. */
-  reserve(count: number): number {
+  /** Reserves `count` bytes, counts them as written and returns their offset. */
+  private reserve(count: number): number {
     const at = this.position;
     if (at + count > this.bytes.length) this.grow(count);
     this.position = at + count;

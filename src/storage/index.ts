@@ -93,7 +93,7 @@ export {
 export { MAX_ROW_KEY_BYTES, mayBeRowKey, rowBound } from "./row-limits";
 export { EXPIRY_KINDS } from "./tallies";
 export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally } from "./tallies";
-export { ABSENT_LENGTH, GROUP_PREFIX_BYTES, EntryKind, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
+export { ABSENT_LENGTH, EntryKind, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
 export type {
   AppliedRecord,
   CountRequest,

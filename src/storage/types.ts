@@ -36,8 +36,6 @@ export type ReadTier = "memory" | "anywhere";
 /** `getBehind` returns these instead of the length of a value. */
 export const ABSENT_LENGTH = -1;
 export const NOT_IN_MEMORY_LENGTH = -2;
-/** It needs this much room before the key. */
-export const GROUP_PREFIX_BYTES = 4;
 
 export const notInMemory: unique symbol = Symbol("not in memory");
 export type NotInMemory = typeof notInMemory;
@@ -163,17 +161,10 @@ export interface RowStorage {
   // one byte more. A range must stay within one column family.
   get(group: number, key: ByteString, tier: ReadTier): ByteString | null | NotInMemory;
   /**
-   * `get` without strings. The key is [keyStart, keyEnd) of `buffer`. Writes the value behind the key, or at `valueAt`, and returns its
+   * `get` without strings. The key is [keyStart, keyEnd) of `buffer`. Writes the value behind the key and returns its
    * length, or only returns the length if the value does not fit. The four bytes before the key are overwritten.
    */
-  getBehind(
-    group: number,
-    buffer: Buffer,
-    keyStart: number,
-    keyEnd: number,
-    tier: ReadTier,
-    valueAt?: number,
-  ): number;
+  getBehind(group: number, buffer: Buffer, keyStart: number, keyEnd: number, tier: ReadTier): number;
   scan(group: number, request: ScanRequest, tier: ReadTier): ScanPage | NotInMemory;
   pinSnapshot(): Snapshot;
 

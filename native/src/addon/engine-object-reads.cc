@@ -94,14 +94,14 @@ napi_value EngineObject::Get(napi_env env, const napi_value* arguments) {
 }
 
 /**
- * getterBehind(): returns a function getBehind(group, buffer, keyStart, keyEnd, tier, valueAt) → the length of the value, −1 for
- * none, or −2. The group is written before the key, and the value at `valueAt` if the buffer has room. No string is made.
+ * getterBehind(): returns a function getBehind(group, buffer, keyStart, keyEnd, tier) → the length of the value, −1 for
+ * none, or −2. The group is written before the key, and the value behind it if the buffer has room. No string is made.
  */
 Napi::Value EngineObject::GetterBehind(const Info& info) { return PlainFunction(info, "getBehind", CallGetBehind); }
 
 napi_value EngineObject::CallGetBehind(napi_env env, napi_callback_info info) {
-  size_t count = 6;
-  napi_value arguments[6];
+  size_t count = 5;
+  napi_value arguments[5];
   void* object = nullptr;
   napi_get_cb_info(env, info, &count, arguments, nullptr, &object);
   return static_cast<EngineObject*>(object)->GetBehind(env, arguments);
@@ -115,11 +115,9 @@ napi_value EngineObject::GetBehind(napi_env env, const napi_value* arguments) {
   BASALT_ASSERT(key_start >= kGroupBytes && key_start < key_end && key_end <= length, "a key lies within its buffer");
   char* const row_key = static_cast<char*>(data) + key_start - kGroupBytes;
   PutU32(row_key, ToU32(env, arguments[0]));
-  const size_t value_at = ToU32(env, arguments[5]);
-  BASALT_ASSERT(value_at <= length, "a value begins within its buffer");
   size_t value_bytes = 0;
   switch (engine_->reader().GetInto(Slice(row_key, kGroupBytes + key_end - key_start), TierOf(env, arguments[4]),
-                                    {static_cast<char*>(data) + value_at, length - value_at}, &value_bytes)) {
+                                    {static_cast<char*>(data) + key_end, length - key_end}, &value_bytes)) {
     case ReadResult::kFound:
       return FromDouble(env, static_cast<double>(value_bytes));
     case ReadResult::kAbsent:

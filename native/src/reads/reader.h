@@ -75,7 +75,7 @@ class Reader {
 
   /** `row_key` is the complete key: the group, then the logical key. */
   ReadResult Get(Slice row_key, Tier tier, rocksdb::PinnableSlice* value) const;
-  /** The same, but writes the value to `room` if it fits there. `room` may overlap the key. */
+  /** The same, but writes the value to `room` if it fits there. */
   ReadResult GetInto(Slice row_key, Tier tier, std::span<char> room, size_t* value_bytes) const;
   /**
    * Adds one row with an empty key for each of `keys`, in their order. Returns false after a failure, which is already

@@ -23,7 +23,7 @@ constexpr uint64_t kMaxSegmentBytes = uint64_t{128} << 20;
  */
 constexpr uint64_t kSmallRecordBytes = uint64_t{96} << 10;
 constexpr uint64_t kMinZeroBytes = uint64_t{64} << 10;
-constexpr uint64_t kMaxZeroBytes = uint64_t{1} << 20;
+constexpr uint64_t kMaxZeroBytes = uint64_t{256} << 10;
 
 uint64_t PageEnd(uint64_t offset) { return (offset + kPageBytes - 1) / kPageBytes * kPageBytes; }
 

@@ -200,7 +200,7 @@ export class BatchPipeline {
 
   private newBatch(sequence: number): Batch {
     const sizeHint =
-      Math.max(MIN_BUFFER_BYTES, Math.min(this.limits.maxBatchBytes, this.lastBatchBytes * 1.25)) | 0;
+      Math.max(MIN_BUFFER_BYTES, Math.min(this.limits.maxBatchBytes, this.lastBatchBytes) * 1.25) | 0;
     return new Batch(sequence, sizeHint);
   }
 

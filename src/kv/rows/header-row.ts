@@ -154,6 +154,13 @@ export class HeaderRow implements ValueHeader {
     return textOf(this.bytes, this.word(RecordWord.valueAt), this.word(RecordWord.end));
   }
 
+  /** The same as a view, for a row that is not a header. undefined if the record does not hold a value. */
+  get elementBytes(): Buffer | undefined {
+    return this.type === PRESENT
+      ? this.bytes.subarray(this.word(RecordWord.valueAt), this.restEnd)
+      : undefined;
+  }
+
   get database(): number {
     return this.word(RecordWord.database) >>> 0;
   }

@@ -55,6 +55,8 @@ import type { RecordTable } from "./record-table";
 /** Limits for the applied batches that wait for the index. */
 const BACKLOG_MAX_OPERATIONS = 4096;
 const BACKLOG_MAX_BYTES = 8 * 1024 * 1024;
+/** While the cache has room, the backlog will be indexed anyway. Small steps keep clients from waiting for it. */
+const BACKLOG_STEP_BYTES = 256 * 1024;
 /** A longer value of an element is not copied out of its batch, and not cached. */
 const LONG_VALUE_BYTES = 4096;
 
@@ -129,8 +131,8 @@ export class Overlay {
       this.backlogOperations += batch.operationCount;
       this.backlogBytes += batch.bytes.length;
     }
-    if (this.backlogOperations > BACKLOG_MAX_OPERATIONS || this.backlogBytes > BACKLOG_MAX_BYTES)
-      this.limitBacklog();
+    const maxBytes = this.cache.hasRoom ? BACKLOG_STEP_BYTES : BACKLOG_MAX_BYTES;
+    if (this.backlogOperations > BACKLOG_MAX_OPERATIONS || this.backlogBytes > maxBytes) this.limitBacklog();
     if (this.ranges.length > 0) this.retireRanges();
     this.cache.rotateWhenFull();
   }

@@ -5,7 +5,7 @@ import type { ByteString } from "../../base/index";
 import { u32String } from "../keys";
 import { checkRange, checkRowKey } from "../row-limits";
 import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
-import { ABSENT_LENGTH, GROUP_PREFIX_BYTES, NOT_IN_MEMORY_LENGTH, notInMemory } from "../types";
+import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../types";
 import type {
   CountRequest,
   Garbage,
@@ -21,7 +21,7 @@ import type {
 import type { MemoryDriver } from "./memory-driver";
 import type { RowImage } from "./ordered-map";
 import { PendingLoads } from "./pending-loads";
-import { sampleHeaders, scanRows, searchGarbage } from "./row-reads";
+import { GROUP_PREFIX_BYTES, sampleHeaders, scanRows, searchGarbage } from "./row-reads";
 import { countShownRows, expiringRows, talliesOf } from "./row-tallies";
 
 class PinnedImage implements Snapshot {
@@ -74,20 +74,13 @@ export abstract class MemoryReads {
     this.load(undefined, measure, done);
   }
 
-  getBehind(
-    group: number,
-    buffer: Buffer,
-    keyStart: number,
-    keyEnd: number,
-    tier: ReadTier,
-    valueAt = keyEnd,
-  ): number {
+  getBehind(group: number, buffer: Buffer, keyStart: number, keyEnd: number, tier: ReadTier): number {
     const value = this.get(group, buffer.toString("latin1", keyStart, keyEnd), tier);
     // As in the addon, which puts the group there.
     buffer.writeUInt32BE(group, keyStart - GROUP_PREFIX_BYTES);
     if (value === notInMemory) return NOT_IN_MEMORY_LENGTH;
     if (value === null) return ABSENT_LENGTH;
-    if (valueAt + value.length <= buffer.length) buffer.write(value, valueAt, "latin1");
+    if (keyEnd + value.length <= buffer.length) buffer.write(value, keyEnd, "latin1");
     return value.length;
   }
 

@@ -5,7 +5,6 @@
 // (0x11). `next` is the first key that was not examined. To save time, the search examines only the first element of
 // each incarnation. Of the headers of a database, and of the elements of a deleted one, it examines only the first.
 import { assert, prefixEnd } from "../../base/index";
-import { GROUP_PREFIX_BYTES } from "../types";
 import type { ByteString } from "../../base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
@@ -26,6 +25,8 @@ import { decodeValueHeader, versionBytes } from "../value-header";
 import type { RowImage } from "./ordered-map";
 import { owningVersion } from "../field-times";
 
+/** Length of the group (u32) that precedes each logical key. */
+export const GROUP_PREFIX_BYTES = 4;
 const HASH_BYTES = 4;
 
 export function scanRows(image: RowImage, prefix: ByteString, request: ScanRequest): ScanPage {

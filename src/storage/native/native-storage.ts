@@ -213,14 +213,7 @@ export class NativeStorage implements Storage {
     }
   }
 
-  getBehind(
-    group: number,
-    buffer: Buffer,
-    keyStart: number,
-    keyEnd: number,
-    tier: ReadTier,
-    valueAt = keyEnd,
-  ): number {
+  getBehind(group: number, buffer: Buffer, keyStart: number, keyEnd: number, tier: ReadTier): number {
     this.checkUsable();
     try {
       return this.getRowBehind(
@@ -229,7 +222,6 @@ export class NativeStorage implements Storage {
         keyStart,
         keyEnd,
         tier === "memory" ? Tier.memory : Tier.anywhere,
-        valueAt,
       );
     } catch (error) {
       throw this.noted(asBasaltError(error));

@@ -207,20 +207,13 @@ export class ReadSet implements RowStorage {
     return row === undefined ? notInMemory : row.value;
   }
 
-  getBehind(
-    _group: number,
-    buffer: Buffer,
-    keyStart: number,
-    keyEnd: number,
-    _tier: unknown,
-    valueAt = keyEnd,
-  ): number {
+  getBehind(_group: number, buffer: Buffer, keyStart: number, keyEnd: number): number {
     const key = textOf(buffer, keyStart, keyEnd);
     const row = this.lookUp(key);
     if (row === undefined) return NOT_IN_MEMORY_LENGTH;
     const { value } = row;
     if (value === null) return ABSENT_LENGTH;
-    if (valueAt + value.length <= buffer.length) writeText(value, buffer, valueAt);
+    if (keyEnd + value.length <= buffer.length) writeText(value, buffer, keyEnd);
     return value.length;
   }
 

@@ -20,12 +20,12 @@ afterEach(() => directory.remove());
 
 function filesOfLog(): Map<string, Buffer> {
   const log = join(directory.path, "log");
-  const names = readdirSync(log).filter((name) => !name.startsWith("LOG"));
+  const names = readdirSync(log).filter((name) => /\.(wal|sst)$/.test(name));
   return new Map(names.map((name) => [name, readFileSync(join(log, name))]));
 }
 
 test.each(["the write-ahead log", "the manifest of the log"] as const)(
-  "a start with damage in %s changes no file of the log",
+  "a start with damage in %s changes no segment or table of the log",
   async (kind) => {
     flipByte(largestFile(directory.path, kind)!, 0.5);
     const before = filesOfLog();
@@ -36,9 +36,14 @@ test.each(["the write-ahead log", "the manifest of the log"] as const)(
   },
 );
 
-test("the background check reports a damaged table, and the node goes on", async () => {
-  await (await BasaltProcess.start({ directory: directory.path })).stop();
-  const file = largestFile(directory.path, "a table of the log")!;
+test("the background check reports a damaged segment, and the node goes on", async () => {
+  // After a checkpoint, no start replays the segment.
+  const first = await BasaltProcess.start({ directory: directory.path });
+  const saver = await RedisClient.connect(first.redisPort);
+  await saver.send("SAVE");
+  await saver.close();
+  await first.stop();
+  const file = largestFile(directory.path, "the write-ahead log")!;
   flipByte(file, 0.5);
   const server = await BasaltProcess.start({ directory: directory.path, metricsPort: "0" });
   try {

@@ -42,7 +42,7 @@ import { TransactionState } from "./transaction-state";
 /** The most bytes to read from a client that waits for data. */
 const BLOCKED_INPUT_BYTES = 64 * 1024;
 
-/** If more of a value is missing, the socket is told its size, so that it can read the value in one piece. */
+/** If more of a value is expected, the socket is told its size, so that it can read the value in one piece. */
 const LARGE_VALUE_BYTES = 64 * 1024;
 
 export class Connection extends ClientState implements SocketHandler, IntakeClient {
@@ -335,8 +335,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
           continue;
         }
         if ((this.inputEnded || this.mayLeave) && execution.pipeline?.isEmpty !== false) this.closing = true;
-        const { missingBytes } = this.parser;
-        if (missingBytes >= LARGE_VALUE_BYTES) this.socket.expect?.(missingBytes);
+        const { expectedBytes } = this.parser;
+        if (expectedBytes >= LARGE_VALUE_BYTES) this.socket.expect?.(expectedBytes);
         break;
       }
       execution.startedMs = nowMs;

@@ -11,10 +11,8 @@ import { CHUNK_BYTES, CHUNK_PAGE, chunkNumber, elementsOf } from "./string-value
 /** A command that needs more bytes than this of a string takes several turns. */
 export const LONG_STRING_BYTES = 1024 * 1024;
 
-/** Up to this many chunks are read as single rows. */
+/** Up to this many chunks are read as single rows, which stay in the hot rows. */
 const FEW_CHUNKS = LONG_STRING_BYTES / CHUNK_BYTES;
-/** The group before the prefix of a chunk's key, and the number after it. */
-const ROW_KEY_EXTRA_BYTES = 8;
 const ZEROS = "\0".repeat(CHUNK_BYTES);
 
 /** A string and the place where it is stored. */
@@ -87,8 +85,8 @@ function readChunks(reader: Reader, prefix: ByteString, from: number, to: number
   return isReady ? chunks : notReady;
 }
 
-/** Replies with a string of a few chunks, which storage copies straight into the reply. Returns false, without a reply, if it cannot. */
-export function replyFromStorage(
+/** Replies with a string of a few chunks, without making text of them. Returns false, without a reply, unless all are hot and full. */
+export function replyFromHotRows(
   session: Session,
   reply: ReplyWriter,
   { database, key, header }: StoredString,
@@ -98,13 +96,14 @@ export function replyFromStorage(
   const prefix = elementsOf(database, key, header);
   const mark = reply.length;
   reply.raw(`$${length}\r\n`);
-  reply.makeRoom(length + prefix.length + ROW_KEY_EXTRA_BYTES);
+  reply.makeRoom(length + 2);
   for (let start = 0; start < length; start += CHUNK_BYTES) {
-    const bytes = Math.min(CHUNK_BYTES, length - start);
-    const at = reply.reserve(bytes);
-    if (session.copyStored(prefix + u32String(start / CHUNK_BYTES), reply.memory, at) === bytes) continue;
-    reply.rollback(mark);
-    return false;
+    const chunk = session.hotElement(prefix + u32String(start / CHUNK_BYTES));
+    if (chunk?.length !== Math.min(CHUNK_BYTES, length - start)) {
+      reply.rollback(mark);
+      return false;
+    }
+    reply.bytesFrom(chunk, 0, chunk.length);
   }
   reply.raw("\r\n");
   return true;

@@ -12,7 +12,7 @@ import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType } from "../lookup";
 import { Pace } from "../pace";
 import { putArgument, putShortArgument } from "./long-strings";
-import { LONG_STRING_BYTES, eachChunk, replyFromStorage, replyWithString } from "./string-chunks";
+import { LONG_STRING_BYTES, eachChunk, replyFromHotRows, replyWithString } from "./string-chunks";
 import type { StoredString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import type { StringOptions } from "./string-options";
@@ -38,7 +38,7 @@ function getShort(context: CommandContext): void | NotReady | UseSteps {
   } else if (!isWrongType(context, header, ValueType.string)) {
     if (header.encoding === ValueEncoding.inline)
       reply.bulkViewed(header.segment, header.restStart, header.restEnd);
-    else if (!replyFromStorage(session, reply, { database, key: args.string(1), header })) return useSteps;
+    else if (!replyFromHotRows(session, reply, { database, key: args.string(1), header })) return useSteps;
   }
   countLookup(context, header !== null);
 }

@@ -1,11 +1,10 @@
 // Keeps a copy of each command that this node has evaluated as a leader, until its reply is sent. If its batch is lost with the leadership,
 // the command runs again from this copy (recovery.ts). The copy lies at the gate of its reply.
-import { encodeArguments } from "../../forwarding/command-forwarder";
 import type { Command } from "../../table/context";
 import type { ExecutingClient } from "../executing-client";
 import type { KeptCommand } from "../replies/reply-gate";
 
-/** A longer command is not copied. If it is lost, its client gets TRYAGAIN. */
+/** A longer command is not kept. If it is lost, its client gets TRYAGAIN. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 export class CommandKeeper {
@@ -49,9 +48,8 @@ export class CommandKeeper {
   private copy(mayBlock: boolean): KeptCommand | undefined {
     const { args, author, database, isRequest, protocol, site, user } = this.client;
     if (args.end(args.count - 1) - args.start(0) > MAX_BYTES) return undefined;
-    const bytes = encodeArguments(args);
     return {
-      bytes,
+      args: args.detach(),
       queued: undefined,
       hasWatched: false,
       mayBlock,

@@ -2,7 +2,7 @@
 // other, while the client's own keeps its state and the order of its replies.
 import { ReplyCounter } from "../../../../resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../../../resp/index";
-import { preludeOf } from "../../forwarding/command-forwarder";
+import { encodeArguments, preludeOf } from "../../forwarding/command-forwarder";
 import type { ClientSocket, SocketHandler } from "../../sockets/socket-layer";
 import type { KeptCommand } from "../replies/reply-gate";
 
@@ -32,7 +32,7 @@ export class Repetition implements ClientSocket {
   start(): void {
     const bytes = this.commands.flatMap((each) => [
       preludeOf(each.queued?.map(({ args }) => args)),
-      each.bytes,
+      encodeArguments(each.args),
     ]);
     this.connection.chunk(Buffer.concat(bytes));
   }

@@ -33,8 +33,7 @@ export interface Gate {
 
 /** A command with the state that its client had. */
 export interface KeptCommand {
-  /** As a client sends it. */
-  readonly bytes: Buffer;
+  readonly args: Arguments;
   /** Only for EXEC. */
   readonly queued: readonly { readonly args: Arguments }[] | undefined;
   readonly hasWatched: boolean;
