@@ -1,11 +1,11 @@
 // Collects the bytes of one message that arrives in several chunks, in one contiguous buffer.
 //
-// The buffer grows with the bytes that have arrived, not with the announced length. It is at most eight times as large
+// The buffer grows with the bytes that have arrived, not with the announced length. It is at most four times as large
 // as its content. So a client cannot reserve memory by announcing 512 MB, and copying stays linear. A buffer returned
 // by `take` is never written again.
 import { NO_BYTES } from "./arguments";
 
-const GROWTH = 8;
+const GROWTH = 4;
 const LEAST_GROWTH = 1.25;
 
 export class GatheredBytes {

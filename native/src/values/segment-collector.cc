@@ -32,6 +32,7 @@ constexpr int kQuietRounds = 5;
 constexpr uint64_t kQuietDivisor = 32;
 constexpr size_t kEstimatesPerSegment = 4;
 constexpr size_t kEstimatesPerSlowRound = 16;
+constexpr uint64_t kLargeRecordBytes = uint64_t{128} << 10;
 constexpr size_t kMaxEmptiedInRound = 8;
 
 /** The rest of an open segment's file will still be used. */
@@ -127,7 +128,9 @@ Status SegmentCollector::Round(uint64_t logged_bytes) {
     status = Empty(*segment, max_share);
   }
   if (status.ok() && room_bytes_ > 0) status = Flush();
-  if (status.ok()) status = RemoveRetired();
+  const uint64_t records = statistics_->log_writes - records_seen_;
+  records_seen_ += records;
+  if (status.ok()) status = RemoveRetired(logged_bytes > records * kLargeRecordBytes);
   const uint64_t spare_bytes = std::max(kMaxSpare * segment_bytes_, segments.FileBytes() / 32);
   return status.ok() ? segments.LimitSpares(is_quiet() ? 0 : std::min(spare_bytes, room_bytes_ / 16)) : status;
 }
@@ -223,7 +226,7 @@ Status SegmentCollector::Flush() {
   return replays_retired || replayed_bytes >= kMaxReplayed * segment_bytes_ ? log_->Flush() : Status::OK();
 }
 
-Status SegmentCollector::RemoveRetired() {
+Status SegmentCollector::RemoveRetired(bool has_large_records) {
   Segments& segments = instances_->segments;
   std::vector<uint32_t> numbers;
   for (const auto& [number, retired] : retired_) {
@@ -239,6 +242,8 @@ Status SegmentCollector::RemoveRetired() {
   }
   if (status.ok()) status = log_->WriteSynced(rows);
   for (const uint32_t number : numbers) {
+    // Large records are written faster over cached pages. Small ones would dirty large pages as a whole (perf-reports/log.md).
+    if (!has_large_records) segments.Find(number)->file->InvalidateCache(0, 0).PermitUncheckedError();
     if (status.ok()) status = segments.Remove(number);
     retired_.erase(number);
   }

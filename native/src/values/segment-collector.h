@@ -47,7 +47,7 @@ class SegmentCollector {
   std::pair<SegmentHandle, double> Choose() const;
   Status Empty(const Segment& segment, double max_share);
   Status Flush();
-  Status RemoveRetired();
+  Status RemoveRetired(bool has_large_records);
   void SetUse(uint32_t segment, SegmentUse use);
   bool is_quiet() const;
 
@@ -69,6 +69,7 @@ class SegmentCollector {
   size_t outdated_estimates_ = 0;
   uint64_t writes_seen_ = UINT64_MAX;
   int quiet_rounds_ = 0;
+  uint64_t records_seen_ = 0;
   uint64_t flushes_seen_ = 0;
   uint64_t logged_since_flush_ = 0;
   /** Free disk space, less the memtables. A write that finds the disk full would end the node. */

@@ -144,8 +144,6 @@ Status Segments::Remove(uint32_t number) {
   uint64_t links = 0;
   const bool is_shared = !files_->NumFileLinks(segment->path, {}, &links, nullptr).ok() || links > 1;
   if (is_shared) return files_->DeleteFile(segment->path, {}, nullptr);
-  // Small writes into the large pages of an earlier use would dirty those as a whole (perf-reports/log.md).
-  segment->file->InvalidateCache(0, 0).PermitUncheckedError();
   std::lock_guard<std::mutex> lock(mutex_);
   spares_.push_back(std::move(segment));
   return Status::OK();

@@ -20,6 +20,8 @@ import type { RowWriter } from "./held-value";
 import type { ReleaseSource, ReleaseWaiter } from "./release";
 
 const MIN_BUFFER_BYTES = 1024;
+/** Batches follow one another in a buffer. So each has room to grow without a copy, and little room is wasted. */
+const BATCHES_IN_BUFFER = 3;
 /**
  * While many operations wait for their commit, a small open batch collects more: fewer and larger batches cost all nodes less CPU
  * time. With few clients, or when commits take long, batches never wait (perf-reports/replication.md).
@@ -79,7 +81,8 @@ export class BatchPipeline {
   private uncommittedOperations = 0;
   /** The last commit was quick. */
   private wasQuick = false;
-  private lastBatchBytes = 0;
+  /** The likely size of the next batch. It falls slowly, because small and large batches often alternate. */
+  private expectedBytes = 0;
   /** The latest time at which an applied batch judged expiry. */
   private appliedJudgedMs = 0;
   /** The clock value of the newest committed batch. */
@@ -179,12 +182,11 @@ export class BatchPipeline {
     }
     batch.index = index;
     batch.sealedAtMs = clock.monotonicMs();
-    this.lastBatchBytes = batch.length;
     owner.changeInFlight(batch.length);
     this.count(batch);
     this.uncommitted.push(batch);
     this.uncommittedOperations += batch.operationCount;
-    this.overlay.sealed(this.newBatch(batch.sequence + 1));
+    this.overlay.sealed(this.batchAfter(batch));
     this.overlay.open.held = held;
   }
 
@@ -198,10 +200,15 @@ export class BatchPipeline {
     statistics.batchBytes.record(length);
   }
 
-  private newBatch(sequence: number): Batch {
-    const sizeHint =
-      Math.max(MIN_BUFFER_BYTES, Math.min(this.limits.maxBatchBytes, this.lastBatchBytes) * 1.25) | 0;
-    return new Batch(sequence, sizeHint);
+  private batchAfter(sealed: Batch): Batch {
+    const recentBytes = Math.max(sealed.length, this.expectedBytes * 0.75);
+    this.expectedBytes = Math.max(MIN_BUFFER_BYTES, Math.min(this.limits.maxBatchBytes, recentBytes)) | 0;
+    const newBytes = this.expectedBytes * BATCHES_IN_BUFFER;
+    // The open batch of an idle group must not keep the buffer of a huge one alive.
+    const isUseful =
+      sealed.bytes.length - sealed.length >= this.expectedBytes &&
+      sealed.bytes.buffer.byteLength <= 4 * newBytes;
+    return new Batch(sealed.sequence + 1, isUseful ? sealed.takeRoom() : newBytes);
   }
 
   // ── After sealing ─────────────────────────────────────────────────────────────────────────────────────────────────

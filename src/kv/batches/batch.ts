@@ -94,10 +94,18 @@ export class Batch implements ViewedBytes {
   private heldBytes = 0;
   private readonly copier = new WordCopier();
 
-  constructor(sequence: number, sizeHint: number) {
+  /** `room` is the first buffer, or its size. */
+  constructor(sequence: number, room: Buffer | number) {
     this.sequence = sequence;
-    this.bytes = Buffer.allocUnsafeSlow(sizeHint);
-    this.view = new DataView(this.bytes.buffer);
+    this.bytes = typeof room === "number" ? Buffer.allocUnsafeSlow(room) : room;
+    this.view = new DataView(this.bytes.buffer, this.bytes.byteOffset);
+  }
+
+  /** Gives up the unused end of the buffer, after sealing. */
+  takeRoom(): Buffer {
+    const { bytes, length } = this;
+    this.bytes = bytes.subarray(0, length);
+    return bytes.subarray(length);
   }
 
   get isEmpty(): boolean {

@@ -226,6 +226,7 @@ describe("batches", () => {
     ["30 large batches", 30, 1 << 20, 12 << 20],
   ])("applied batches that nothing has read keep little memory: %s", (_, count, valueBytes, maxBytes) => {
     const overlay = new Overlay(new RowCache(() => undefined), new Batch(1, 1024));
+    jest.spyOn(overlay.cache, "hasRoom", "get").mockReturnValue(false);
     let mostBytes = 0;
     for (let sequence = 1; sequence <= count; sequence++) {
       overlay.open.put(KEY, "x".repeat(valueBytes));
