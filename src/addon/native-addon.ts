@@ -103,7 +103,8 @@ export interface NativeEngine {
   findExpiring(
     load: number,
     group: number,
-    database: number,
+    space: number,
+    id: number,
     kind: number,
     afterMs: number,
     afterKeyBytes: number,

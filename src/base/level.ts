@@ -51,6 +51,8 @@ export const Level = {
   dataAudit: 5,
   /** A size limit and an eviction policy among the shared settings. */
   dataLimit: 5,
+  /** Exact counts of DynamoDB's items, and rows of items that begin with their expiry. */
+  itemTallies: 5,
 } as const;
 
 /** The highest level that this release can run. */

@@ -1,7 +1,6 @@
 // The reading half of a session. Commands that only read use this interface. So the same code serves a short read in
 // one turn, a long read over a pinned view, and a read inside a transaction.
 import type { ByteString } from "../base/index";
-import { Space, VALUE_HEADER_MAX_BYTES, databaseRange, decodeValueHeader } from "../storage/index";
 import type { SlotSample, SlotSampleRequest, ValueHeader } from "../storage/index";
 import type { AwaitedBatch } from "./batches/release";
 import type { ScanLimits } from "./rows/scan";
@@ -67,19 +66,4 @@ export function* eachPage(
     next = page.next;
     if (next !== undefined) yield "pause";
   }
-}
-
-const COUNT_PAGE = { maxRows: 1000, maxBytes: 256 * 1024, valuePrefixBytes: VALUE_HEADER_MAX_BYTES } as const;
-
-/** `countKeys` for a session. Storage cannot count the session's own effects, so this reads all headers. */
-export function* countByPages(reader: Reader, logical: number, which: "live" | "lasting"): Steps<number> {
-  const { lower, upper } = databaseRange(Space.header, reader.database(logical));
-  let count = 0;
-  yield* eachPage(reader, lower, upper, COUNT_PAGE, (page) => {
-    for (const value of page.values) {
-      const { expiryMs } = decodeValueHeader(value);
-      if (expiryMs === 0 || (which === "live" && expiryMs > reader.nowMs)) count++;
-    }
-  });
-  return count;
 }

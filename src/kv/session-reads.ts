@@ -15,8 +15,8 @@ import { PLAIN_PHYSICAL } from "./databases";
 import type { Databases } from "./databases";
 import type { Recency } from "./eviction/recency";
 import type { StoredHash } from "./hash-fields/stored-fields";
+import { countByPages, countByTallies } from "./long/session-counts";
 import { sampleByPages } from "./long/slot-samples";
-import { countByPages } from "./reader";
 import type { Announcement, Reader, SlotRange } from "./reader";
 import type { Ownership } from "./ownership/ownership";
 import type { HeaderRow } from "./rows/header-row";
@@ -35,6 +35,8 @@ export interface ReadScope {
   readonly locks: KeyLocks;
   readonly databases: Databases;
   readonly ownership: Ownership;
+  /** Only a transaction over several groups has this. Its storage has no tallies. */
+  readonly claimAllKeys: (() => boolean) | undefined;
 }
 
 export abstract class SessionReads<Scope extends ReadScope> implements Reader {
@@ -220,7 +222,9 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   }
 
   countKeys(logical: number, which: "live" | "lasting"): Steps<number> {
-    return countByPages(this, logical, which);
+    if (this.committed || this.scope.claimAllKeys !== undefined) return countByPages(this, logical, which);
+    this.observeAll();
+    return countByTallies(this, this.scope, logical, which);
   }
 
   sampleSlots(range: SlotRange): Steps<readonly SlotSample[]> {

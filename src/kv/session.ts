@@ -86,7 +86,6 @@ export interface Savepoint {
 export interface SessionScope extends ReadScope {
   /** The present evaluation will be taken back, so nobody may hear of it. */
   readonly isVoid: (() => boolean) | undefined;
-  readonly claimAllKeys: (() => boolean) | undefined;
   readonly hlc: HybridClock;
   /** The largest total size of one evaluation's effects, without staged rows. */
   readonly maxEffectsBytes: number;

@@ -91,8 +91,8 @@ export {
   namedValue,
 } from "./named-rows";
 export { MAX_ROW_KEY_BYTES, mayBeRowKey, rowBound } from "./row-limits";
-export { EXPIRY_KINDS } from "./tallies";
-export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally } from "./tallies";
+export { EXPIRING_ITEM, EXPIRY_KINDS, LAST_EXPIRY_MS, itemExpiryOf } from "./tallies";
+export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally, TallyName } from "./tallies";
 export { ABSENT_LENGTH, EntryKind, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
 export type {
   AppliedRecord,

@@ -1,10 +1,28 @@
 // Counts of rows, and the index of keys by their expiry. Each node derives both from the rows that it applies, so they cost the log
 // nothing. README.md, "Tallies", has the design.
 import type { ByteString } from "../base/index";
+import { getU32String } from "./keys";
+
+/** The index has this for all later times. It is in the year 10889. */
+export const LAST_EXPIRY_MS = 2 ** 48 - 2;
+
+/** The row of an item is format u8 ‖ size u32 ‖ JSON. In this format, its expiry u64 precedes the JSON. */
+export const EXPIRING_ITEM = { format: "\x02", headBytes: 13 } as const;
+
+/** 0 if the row has none. */
+export function itemExpiryOf(value: ByteString): number {
+  if (!value.startsWith(EXPIRING_ITEM.format) || value.length < EXPIRING_ITEM.headBytes) return 0;
+  return Math.min(LAST_EXPIRY_MS, getU32String(value, 5) * 2 ** 32 + getU32String(value, 9));
+}
+
+export interface TallyName {
+  readonly space: number;
+  readonly id: number;
+}
 
 export interface RowCount {
   readonly rows: number;
-  /** The headers among them that have an expiry. */
+  /** The headers or items among them that have an expiry. */
   readonly expiring: number;
   /** Of keys and values. For items, their size by DynamoDB's rules, and 0 for the entries of indexes. */
   readonly bytes: number;
@@ -24,12 +42,14 @@ export interface Tally extends RowCount {
 
 export interface Expiring {
   readonly ms: number;
-  /** Of the header row. */
+  /** Of the header or item. */
   readonly key: ByteString;
 }
 
 export interface ExpiringRequest {
-  /** The physical id. */
+  /** By default, that of headers. */
+  readonly space?: number;
+  /** The physical id, or that of a table. */
   readonly database: number;
   readonly kind: ExpiryKind;
   /** Included. */

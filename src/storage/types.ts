@@ -15,7 +15,7 @@ import type { AppliedRecord, GroupLogState } from "../addon/index";
 import type { TableFiles } from "./damage";
 import type { GroupSnapshots } from "./group-snapshot";
 import type { LogBatch } from "./log-batch";
-import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "./tallies";
+import type { ExpiringPage, ExpiringRequest, RowCount, Tally, TallyName } from "./tallies";
 
 export type { AppliedRecord, GroupLogState, HardStateRecord } from "../addon/index";
 
@@ -70,13 +70,10 @@ export interface ScanPage {
   readonly done: boolean;
 }
 
-export interface CountRequest {
-  /** These two name a tally. */
-  readonly space: number;
-  readonly id: number;
+export interface CountRequest extends TallyName {
   /** Rows of these slots are not counted. Rising borders: a range begins at the first, and ends before the second. */
   readonly hiddenSlots?: readonly number[];
-  /** Headers that expire at or before this time count only with their bytes. */
+  /** Rows that expire at or before this time count only with their bytes. */
   readonly nowMs: number;
   readonly snapshot?: Snapshot;
 }
@@ -246,7 +243,7 @@ export interface Storage extends RowStorage {
   findGarbage(group: number, request: GarbageRequest, done: (garbage: Garbage) => void): void;
   /** The tallies that have rows, by rising id. They come from memory, and include expired rows. */
   readTallies(group: number, space: number): Tally[];
-  /** Finds header keys in the order of their times. */
+  /** Finds headers or items in the order of their times. */
   findExpiring(group: number, request: ExpiringRequest, done: (page: ExpiringPage) => void): void;
 
   /**

@@ -25,6 +25,13 @@ export async function takePicture(client: RedisClient, databases: number): Promi
   await forEachKey(client, databases, async (key, database) => {
     keys.set(`${database}/${key}`, await digestOf(client, "DIGEST-VALUE", key));
   });
+  for (let database = 0; database < databases; database++) {
+    await client.send("SELECT", database);
+    const count = await client.send("DBSIZE");
+    const { length } = [...keys.keys()].filter((name) => name.startsWith(`${database}/`));
+    if (count !== length)
+      throw new Error(`database ${database} has ${length} keys, but DBSIZE is ${String(count)}`);
+  }
   return { digest: await digestOf(client, "DIGEST"), keys };
 }
 

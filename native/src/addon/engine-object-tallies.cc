@@ -64,18 +64,18 @@ Napi::Value EngineObject::CountRows(const Info& info) {
   return info.Env().Undefined();
 }
 
-/** findExpiring(load, group, database, kind, afterMs, afterKeyBytes, untilMs, maxRows): a page of header keys, with times u64 as values. */
+/** findExpiring(load, group, space, id, kind, afterMs, afterKeyBytes, untilMs, maxRows): a page of keys, with times u64 as values. */
 Napi::Value EngineObject::FindExpiring(const Info& info) {
   const napi_env env = info.Env();
   const uint64_t load = ToU64(env, info[0]);
   ExpiringRequest request;
   request.group = ToU32(env, info[1]);
-  request.database = ToU32(env, info[2]);
-  request.kind = ToU32(env, info[3]) == 0 ? kKeyExpiry : kFieldExpiry;
-  request.after_ms = ToU64(env, info[4]);
-  request.after_key = Scratch(0, ToU32(env, info[5])).ToString();
-  request.until_ms = ToU64(env, info[6]);
-  engine_->SubmitLoad([this, load, request, max_rows = ToU64(env, info[7])] {
+  request.id = TallyIdOf(static_cast<uint8_t>(ToU32(env, info[2])), ToU32(env, info[3]));
+  request.kind = ToU32(env, info[4]) == 0 ? kKeyExpiry : kFieldExpiry;
+  request.after_ms = ToU64(env, info[5]);
+  request.after_key = Scratch(0, ToU32(env, info[6])).ToString();
+  request.until_ms = ToU64(env, info[7]);
+  engine_->SubmitLoad([this, load, request, max_rows = ToU64(env, info[8])] {
     Page page;
     size_t key_bytes = 0;
     const Status status = basalt::FindExpiring(engine_->instances(), request, [&](uint64_t ms, Slice key) {

@@ -1,5 +1,8 @@
 #include "tallies/group-tallies.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "base/assertion.h"
 #include "formats/row-format.h"
 
@@ -54,10 +57,10 @@ Status GroupTallies::Rebuild(uint64_t applied_index) {
     return false;
   });
   if (!status.ok()) return status;
-  const auto add = [this, &batch, &write](Slice row_key, Slice value) {
+  const auto add = [this, &write](Slice row_key, Slice value) {
     const Slice key = WithoutPrefix(row_key, kGroupBytes);
-    if (IsTallied(key)) Change(key, RowFacts(), FactsOfStored(instances_->segments, key, value), &batch);
-    return batch.GetDataSize() < kRebuildBatchBytes || write();
+    if (IsTallied(key)) Change(key, RowFacts(), FactsOfStored(instances_->segments, key, value));
+    return index_keys_.size() < kRebuildBatchBytes || write();
   };
   const std::string prefix = GroupPrefix(group_);
   RowWalker rows(*instances_, instances_->key_values);
@@ -75,31 +78,39 @@ GroupTallies::State& GroupTallies::StateToChange(TallyId id) {
   return state;
 }
 
-void GroupTallies::Change(Slice key, const RowFacts& before, const RowFacts& after, rocksdb::WriteBatch* batch) {
+void GroupTallies::Change(Slice key, const RowFacts& before, const RowFacts& after) {
   if (before.exists == after.exists && before.bytes == after.bytes && before.expiry_ms == after.expiry_ms) return;
-  const TallyId id = TallyIdOf(key);
-  State& state = StateToChange(id);
+  State& state = StateToChange(TallyIdOf(key));
   state.tally.rows += uint64_t{after.exists} - before.exists;
   state.tally.bytes += uint64_t{after.bytes} - before.bytes;
-  char prefix[kExpiryPrefixBytes];
-  const Slice parts[2] = {Slice(prefix, sizeof(prefix)), WithoutPrefix(key, kTallyIdBytes)};
-  const rocksdb::SliceParts row(parts, 2);
   for (const ExpiryKind kind : kExpiryKinds) {
-    const uint64_t old_ms = before.expiry_ms[kind], new_ms = after.expiry_ms[kind];
-    if (old_ms == new_ms) continue;
-    if (old_ms != 0) {
-      PutExpiryPrefix(prefix, group_, id, kind, old_ms);
-      // A row is never put twice without a deletion in between. So the two vanish together, often before they reach the disk.
-      AssertAdded(batch->SingleDelete(instances_->local_rows, row));
-      state.fronts[kind].Change(old_ms, -1);
-      state.tally.expiring[kind]--;
-    }
-    if (new_ms != 0) {
-      PutExpiryPrefix(prefix, group_, id, kind, new_ms);
-      AssertAdded(batch->Put(instances_->local_rows, row, rocksdb::SliceParts()));
-      state.fronts[kind].Change(new_ms, 1);
-      state.tally.expiring[kind]++;
-    }
+    if (before.expiry_ms[kind] == after.expiry_ms[kind]) continue;
+    ChangeIndex(&state, key, kind, before.expiry_ms[kind], false);
+    ChangeIndex(&state, key, kind, after.expiry_ms[kind], true);
+  }
+}
+
+void GroupTallies::ChangeIndex(State* state, Slice key, ExpiryKind kind, uint64_t ms, bool is_added) {
+  if (ms == 0) return;
+  const int rows = is_added ? 1 : -1;
+  state->fronts[kind].Change(ms, rows);
+  state->tally.expiring[kind] += static_cast<uint64_t>(rows);
+  char prefix[kExpiryPrefixBytes];
+  PutExpiryPrefix(prefix, group_, TallyIdOf(key), kind, ms);
+  const Slice rest = WithoutPrefix(key, kTallyIdBytes);
+  index_changes_.push_back({ms, index_keys_.size(), static_cast<uint32_t>(sizeof(prefix) + rest.size()), is_added});
+  index_keys_.append(prefix, sizeof(prefix)).append(rest.data(), rest.size());
+}
+
+void GroupTallies::PackIndex(rocksdb::WriteBatch* batch) {
+  std::vector<IndexChange> changes = std::exchange(index_changes_, {});
+  const std::string keys = std::exchange(index_keys_, {});
+  // The memtable inserts neighbouring keys faster.
+  std::stable_sort(changes.begin(), changes.end(), [](const IndexChange& left, const IndexChange& right) { return left.ms < right.ms; });
+  for (const IndexChange& change : changes) {
+    const Slice key(keys.data() + change.offset, change.length);
+    // A row is never put twice without a deletion in between. So the two vanish together, often before they reach the disk.
+    AssertAdded(change.is_added ? batch->Put(instances_->local_rows, key, Slice()) : batch->SingleDelete(instances_->local_rows, key));
   }
 }
 
@@ -125,6 +136,7 @@ void GroupTallies::Drop(TallyId id, rocksdb::WriteBatch* batch) {
 }
 
 Status GroupTallies::Settle(rocksdb::WriteBatch* batch, TallyList* changed) {
+  PackIndex(batch);
   RowWalker index(*instances_, instances_->local_rows);
   for (const TallyId id : changed_) {
     auto& [tally, fronts, is_changed] = states_[id];

@@ -22,12 +22,12 @@ class GroupTallies {
   /** Reads the stored tallies. If they do not belong to the applied rows, it builds them anew, which reads all rows. */
   Status Open(TallyList* all);
 
-  void Change(Slice key, const RowFacts& before, const RowFacts& after, rocksdb::WriteBatch* batch);
+  void Change(Slice key, const RowFacts& before, const RowFacts& after);
   /** The tallies that may have rows in [lower, upper). */
   std::vector<TallyId> Overlapping(Slice lower, Slice upper) const;
   /** All rows of a tally are deleted. */
   void Drop(TallyId id, rocksdb::WriteBatch* batch);
-  /** Adds the changed tallies to the batch, which must be written next, and to `changed`. */
+  /** Adds all changes to the batch, which must be written next. Lists the `changed` tallies. */
   Status Settle(rocksdb::WriteBatch* batch, TallyList* changed);
   void Stamp(uint64_t applied_index, rocksdb::WriteBatch* batch) const;
 
@@ -40,7 +40,16 @@ class GroupTallies {
     ExpiryFront fronts[2];
     bool is_changed = false;
   };
+  struct IndexChange {
+    uint64_t ms;
+    /** Of the expiry row's key in `index_keys_`. */
+    size_t offset;
+    uint32_t length;
+    bool is_added;
+  };
   State& StateToChange(TallyId id);
+  void ChangeIndex(State* state, Slice key, ExpiryKind kind, uint64_t ms, bool is_added);
+  void PackIndex(rocksdb::WriteBatch* batch);
   Status Load();
   Status Rebuild(uint64_t applied_index);
 
@@ -48,6 +57,8 @@ class GroupTallies {
   const uint32_t group_;
   std::map<TallyId, State> states_;
   std::vector<TallyId> changed_;
+  std::vector<IndexChange> index_changes_;
+  std::string index_keys_;
 };
 
 }  // namespace basalt

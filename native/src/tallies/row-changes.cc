@@ -78,7 +78,7 @@ Status RowChanges::SubtractRange(RowWalker* stored, const std::string& lower, co
   const std::string group = GroupPrefix(tallies_->group());
   const auto subtract = [this](Slice row_key, Slice value) {
     const Slice key = WithoutPrefix(row_key, kGroupBytes);
-    tallies_->Change(key, FactsOfStored(instances_->segments, key, value), RowFacts(), batch_);
+    tallies_->Change(key, FactsOfStored(instances_->segments, key, value), RowFacts());
     cache_.Exchange(cache_.HashOf(tallies_->cache_epoch, key), RowFacts());
     return true;
   };
@@ -105,7 +105,7 @@ void RowChanges::CompareWithCached() {
     const Row& row = rows_[at];
     const RowFacts before = cache_.Exchange(row.hash, row.after);
     if (before.exists || row.is_in_deleted_range) {
-      tallies_->Change(row.key, before, row.after, batch_);
+      tallies_->Change(row.key, before, row.after);
     } else {
       rows_[unknown++] = row;
     }
@@ -149,7 +149,7 @@ Status RowChanges::CompareWithStored(std::span<const Row> rows, bool may_wait) {
   for (size_t at = 0; at < rows.size(); at++) {
     if (!statuses[at].ok() && !statuses[at].IsNotFound()) return statuses[at];
     const Row& row = rows[at];
-    tallies_->Change(row.key, statuses[at].ok() ? FactsOfStored(instances_->segments, row.key, values[at]) : RowFacts(), row.after, batch_);
+    tallies_->Change(row.key, statuses[at].ok() ? FactsOfStored(instances_->segments, row.key, values[at]) : RowFacts(), row.after);
   }
   return Status::OK();
 }

@@ -28,6 +28,9 @@ inline bool IsTallied(Slice key) {
 enum ExpiryKind : uint8_t { kKeyExpiry = 0, kFieldExpiry = 1 };
 constexpr std::array<ExpiryKind, 2> kExpiryKinds = {kKeyExpiry, kFieldExpiry};
 
+/** Times have 48 bits here. Those from the year 10889 on count as the last one before this. */
+constexpr uint64_t kEndOfTime = (uint64_t{1} << 48) - 1;
+
 struct RowFacts {
   bool exists = false;
   /** Of key and value. For an item, its size by DynamoDB's rules, and 0 for an entry of an index. */

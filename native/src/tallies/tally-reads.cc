@@ -94,7 +94,7 @@ Status RowCount::Continue(const std::atomic<bool>& stop) {
 }
 
 Status FindExpiring(const Instances& instances, const ExpiringRequest& request, const std::function<bool(uint64_t, Slice)>& visit) {
-  const TallyId id = TallyIdOf(space::kHeader, request.database);
+  const TallyId id = request.id;
   const auto start_of = [&request, id](uint64_t ms) { return ExpiryPrefix(request.group, id, request.kind, ms); };
   rocksdb::ManagedSnapshot moment(instances.data());
   Tally tally;
@@ -104,12 +104,12 @@ Status FindExpiring(const Instances& instances, const ExpiringRequest& request, 
   if (request.after_key.size() >= kTallyIdBytes) {
     lower = std::max(lower, start_of(request.after_ms) + request.after_key.substr(kTallyIdBytes) + '\0');
   }
-  std::string header_key = PrefixOfTally(id);
+  std::string row = PrefixOfTally(id);
   RowWalker index(instances, instances.local_rows, moment.snapshot());
-  return index.Walk(lower, start_of(request.until_ms + 1), [&header_key, &visit](Slice key, Slice) {
-    header_key.resize(kTallyIdBytes);
-    header_key.append(WithoutPrefix(key, kExpiryPrefixBytes).ToStringView());
-    return visit(TimeOfExpiryRow(key), header_key);
+  return index.Walk(lower, start_of(request.until_ms + 1), [&row, &visit](Slice key, Slice) {
+    row.resize(kTallyIdBytes);
+    row.append(WithoutPrefix(key, kExpiryPrefixBytes).ToStringView());
+    return visit(TimeOfExpiryRow(key), row);
   });
 }
 

@@ -55,15 +55,15 @@ class RowCount {
 
 struct ExpiringRequest {
   uint32_t group = 0;
-  uint32_t database = 0;
+  TallyId id = 0;
   ExpiryKind kind = kKeyExpiry;
-  /** The search begins after this time and header key, unless the key is empty. */
+  /** The search begins after this time and logical key, unless the key is empty. */
   uint64_t after_ms = 0;
   std::string after_key;
   uint64_t until_ms = 0;
 };
 
-/** Visits times and header keys in their order, until `visit` returns false. */
+/** Visits times and logical keys in their order, until `visit` returns false. */
 Status FindExpiring(const Instances& instances, const ExpiringRequest& request, const std::function<bool(uint64_t, Slice)>& visit);
 
 }  // namespace basalt

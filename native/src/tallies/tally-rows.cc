@@ -1,5 +1,7 @@
 #include "tallies/tally-rows.h"
 
+#include <algorithm>
+
 #include "formats/row-format.h"
 
 namespace basalt {
@@ -52,10 +54,9 @@ std::string TallyKey(uint32_t group, TallyId id) { return SectionKey(group, Tall
 void PutExpiryPrefix(char* to, uint32_t group, TallyId id, ExpiryKind kind, uint64_t ms) {
   to[0] = kTallyMark;
   PutU32(to + 1, group);
-  to[5] = static_cast<char>(TallySection::kExpiries);
-  PutU32(to + 6, static_cast<uint32_t>(id));
-  to[10] = static_cast<char>(kind);
-  PutU64(to + 11, ms);
+  to[5] = static_cast<char>(static_cast<uint64_t>(TallySection::kExpiries) + 2 * ((id >> 32) - kFirstTalliedSpace) + kind);
+  PutU16(to + 6, static_cast<uint16_t>(id >> 16));
+  PutU64(to + 8, id << 48 | std::min(ms, kEndOfTime));
 }
 
 std::string ExpiryPrefix(uint32_t group, TallyId id, ExpiryKind kind, uint64_t ms) {

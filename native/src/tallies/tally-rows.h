@@ -21,12 +21,9 @@ struct Tally {
 std::string EncodeTally(const Tally& tally);
 Status DecodeTally(Slice value, Tally* tally);
 
-/** Later than every expiry. */
-constexpr uint64_t kEndOfTime = UINT64_MAX;
-
 /** The first byte of all keys here. The group and a section follow. */
 constexpr char kTallyMark = 't';
-enum class TallySection : char { kStamp = 0, kTallies = 1, kExpiries = 2, kEnd = 3 };
+enum class TallySection : char { kStamp = 0, kTallies = 1, kExpiries = 2, kEnd = 10 };
 constexpr size_t kSectionKeyBytes = 6;
 std::string SectionKey(uint32_t group, TallySection section);
 
@@ -36,11 +33,11 @@ std::string PrefixOfTally(TallyId id);
 std::string EndOfTally(TallyId id);
 std::string TallyKey(uint32_t group, TallyId id);
 
-/** An expiry row's key up to its time. The header's key follows, from its slot on. */
-constexpr size_t kExpiryPrefixBytes = kSectionKeyBytes + 13;
+/** An expiry row's key up to its time. The memtable compares 16 bytes fastest. The logical key follows, from its slot on. */
+constexpr size_t kExpiryPrefixBytes = kSectionKeyBytes + 10;
 void PutExpiryPrefix(char* to, uint32_t group, TallyId id, ExpiryKind kind, uint64_t ms);
 std::string ExpiryPrefix(uint32_t group, TallyId id, ExpiryKind kind, uint64_t ms);
-inline uint64_t TimeOfExpiryRow(Slice key) { return GetU64(key.data() + kExpiryPrefixBytes - 8); }
+inline uint64_t TimeOfExpiryRow(Slice key) { return GetU64(key.data() + kExpiryPrefixBytes - 8) & kEndOfTime; }
 
 /** Names the applied index to which a group's tallies belong. */
 std::string EncodeStamp(uint64_t applied_index);

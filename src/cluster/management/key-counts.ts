@@ -1,12 +1,12 @@
-// Estimates the keys of the groups that this node leads: Redis keys, DynamoDB items and ordered keys. No counter exists, because writes would pay for it.
-//
-// The keys of a database or table are sorted by slot, and slots are about equally full. Example: the first 1,000 keys end in the 50th of a group's
-// 5,000 slots, so it has about 100,000. Ordered keys have no such order, and are counted up to a limit.
+// Counts the keys of the groups that this node leads. Redis keys and DynamoDB items come from storage's tallies, and the entries of local
+// indexes count as items. Ordered keys have no tally, and are read up to a limit.
 import { prefixEnd } from "../../base/index";
-import type { ByteString, Clock } from "../../base/index";
+import type { Clock } from "../../base/index";
+import { OwnedView } from "../../kv/index";
+import type { Evaluator } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
-import { Space, getU32String, slotOfRow } from "../../storage/index";
-import type { ScanPage, Storage } from "../../storage/index";
+import { Space } from "../../storage/index";
+import type { RowCount, ScanPage, Storage } from "../../storage/index";
 
 export interface KeyCount {
   readonly slotted: number;
@@ -14,14 +14,12 @@ export interface KeyCount {
 }
 
 export interface KeyCountsOptions {
-  readonly storage: Pick<Storage, "loadScan">;
+  readonly storage: Pick<Storage, "loadScan" | "readTallies">;
   readonly clock: Clock;
 }
 
 const PAGE = { maxRows: 1000, maxBytes: 1024 * 1024, valuePrefixBytes: 1 } as const;
 const MAX_PAGES = 100;
-/** space ‖ database or table u32 */
-const PREFIX_BYTES = 5;
 /** A count is kept for this long, and a hundred times as long as it has taken. */
 const KEPT_MS = 2000;
 
@@ -44,7 +42,7 @@ export class KeyCounts {
     this.isStopped = true;
   }
 
-  of(group: number, replica: { readonly appliedIndex: number }, owned: () => KeySet): Promise<KeyCount> {
+  of(group: number, replica: Evaluator, owned: () => KeySet): Promise<KeyCount> {
     const { clock } = this.options;
     const { appliedIndex } = replica;
     const known = this.counted.get(replica);
@@ -52,7 +50,7 @@ export class KeyCounts {
       return known.count;
     const count = this.latest.then(async () => {
       const startMs = clock.monotonicMs();
-      const counted = await this.count(group, owned());
+      const counted = await this.count(group, replica, owned());
       entry.untilMs = startMs + KEPT_MS + 100 * (clock.monotonicMs() - startMs);
       return counted;
     });
@@ -61,14 +59,25 @@ export class KeyCounts {
     return (this.latest = count);
   }
 
-  private async count(group: number, owned: KeySet): Promise<KeyCount> {
-    const headers = await this.countSpace(group, Space.header, owned);
-    const items = await this.countSpace(group, Space.item, owned);
-    return { slotted: headers + items, ordered: await this.countSpace(group, Space.ordered, owned) };
+  private async count(group: number, replica: Evaluator, owned: KeySet): Promise<KeyCount> {
+    const slotted = this.isStopped ? 0 : await this.countSlotted(group, replica);
+    return { slotted, ordered: await this.countOrdered(group, owned) };
   }
 
-  private async countSpace(group: number, space: number, owned: KeySet): Promise<number> {
-    let lower = String.fromCharCode(space);
+  private async countSlotted(group: number, replica: Evaluator): Promise<number> {
+    const view = new OwnedView(replica.views.pinApplied());
+    const counts = [Space.header, Space.item].flatMap((space) =>
+      this.options.storage
+        .readTallies(group, space)
+        .filter(({ id }) => space === Space.item || view.databases.includes(id))
+        .map(({ id }) => new Promise<RowCount>((resolve) => view.countRows({ space, id }, resolve))),
+    );
+    view.release();
+    return (await Promise.all(counts)).reduce((sum, { rows }) => sum + rows, 0);
+  }
+
+  private async countOrdered(group: number, owned: KeySet): Promise<number> {
+    let lower = String.fromCharCode(Space.ordered);
     const upper = prefixEnd(lower)!;
     let total = 0;
     for (let pages = 0; pages < MAX_PAGES && !this.isStopped; pages++) {
@@ -76,34 +85,10 @@ export class KeyCounts {
         this.options.storage.loadScan(group, { lower, upper, ...PAGE }, resolve),
       );
       // Rows that have moved away stay until they are wiped.
-      const own = keys.filter((key) => owned.hasRow(key) === true);
-      const [first, last] = [keys[0], keys.at(-1)];
-      if (done || first === undefined || last === undefined) return Math.round(total + own.length);
-      const prefix = last.slice(0, PREFIX_BYTES);
-      if (space === Space.ordered) {
-        total += own.length;
-        lower = `${last}\0`;
-      } else if (!first.startsWith(prefix)) {
-        total += own.filter((key) => !key.startsWith(prefix)).length;
-        lower = prefix;
-      } else {
-        total += own.length / Math.max(shareUpTo(last, owned), Number.EPSILON);
-        lower = prefixEnd(prefix)!;
-      }
+      total += keys.filter((key) => owned.hasRow(key) === true).length;
+      if (done) break;
+      lower = `${keys.at(-1)!}\0`;
     }
-    return Math.round(total);
+    return total;
   }
-}
-
-/** The share of the owned slots that lies before a row. Within a slot, Redis keys are sorted by a hash. */
-function shareUpTo(row: ByteString, owned: KeySet): number {
-  const slot = slotOfRow(row)!;
-  const before = owned.slotRanges.reduce(
-    (sum, [start, end]) => sum + Math.max(0, Math.min(end, slot) - start),
-    0,
-  );
-  // A page within one slot comes from a hash tag or a large partition. It says nothing about other slots.
-  if (before === 0) return 1;
-  const within = row.charCodeAt(0) === Space.header ? getU32String(row, PREFIX_BYTES + 2) / 2 ** 32 : 0.5;
-  return (before + (owned.hasSlot(slot) ? within : 0)) / owned.slotCount;
 }

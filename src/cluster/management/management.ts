@@ -35,7 +35,7 @@ export interface ManagementOptions extends ControlHandlersOptions, ControlCallsO
   readonly isConnected: (node: number) => boolean;
   /** Resolves when all connected nodes have applied this entry of group 1. */
   readonly spread: (index: number) => Promise<void>;
-  readonly storage: Pick<Storage, "scan" | "loadScan">;
+  readonly storage: Pick<Storage, "scan" | "loadScan" | "readTallies">;
   readonly clock: Clock;
 }
 

@@ -4,12 +4,14 @@
 //      ├─ no lease ──────────────▶ confirm the leadership ──┐
 //      ├─ a long write, or too many bytes in flight ─▶ wait ─┤
 //      ├─ a row is on disk, or locked ─▶ load it, or wait ───┼──▶ evaluate again, from the start
+//      ├─ it counts rows ────────▶ ask storage ──────────────┤
 //      ├─ a time is not closed ──▶ log it ───────────────────┘
 //      ├─ this node does not lead, or a target has moved ──▶ notRun: noLeader
 //      └─ it reaches for a row of another group ───────────▶ spansGroups
 import { assert, waiting } from "../../base/index";
 import type { Span } from "../../base/index";
 import {
+  OwnedView,
   awaitVerdict,
   effectsNotProposed,
   effectsTooLarge,
@@ -18,8 +20,9 @@ import {
   whenCommitted,
 } from "../../kv/index";
 import type { Evaluator, NotReady, Placement } from "../../kv/index";
+import type { RowCount, TallyName } from "../../storage/index";
 import type { NotRunReason, Outcome } from "../outcome";
-import type { Operation, RunOptions } from "./operation";
+import type { GroupCounts, Operation, RunOptions } from "./operation";
 import { OperationRows } from "./operation-rows";
 import type { Place } from "./operation-rows";
 import { onlyGroupOf } from "./targets";
@@ -66,6 +69,7 @@ export class LocalRun<In, Out> implements Run {
   private hasEffects = false;
   private isConfirmed = false;
   private loads = 0;
+  private counted: GroupCounts | undefined;
   private lockMark: number | undefined;
 
   /** `done` is called once, unless the run is cancelled. It may be called within `start`. */
@@ -128,6 +132,7 @@ export class LocalRun<In, Out> implements Run {
     this.lockMark = evaluator.locks.mark(this.lockMark);
     const readOnly = this.request.operation.isClientWrite && this.place.routes.readOnly;
     const rows = new OperationRows(this.place, session, this.lockMark, readOnly);
+    rows.counted = this.counted;
     const value = this.runSteps(rows);
     if (rows.meetsReadOnly) {
       evaluator.abandon();
@@ -135,6 +140,9 @@ export class LocalRun<In, Out> implements Run {
     } else if (rows.spansGroups) {
       evaluator.abandon();
       this.end({ kind: "spansGroups" });
+    } else if (rows.uncounted !== undefined) {
+      evaluator.abandon();
+      this.count(rows.uncounted);
     } else if (rows.unclosed !== undefined) {
       evaluator.abandon();
       if (evaluator.hlc.wouldLeap(rows.unclosed.ms)) this.refuse("noLeader");
@@ -157,6 +165,25 @@ export class LocalRun<In, Out> implements Run {
         this.end({ kind: "done", value, index: evaluator.committedIndex }),
       );
     }
+  }
+
+  private count(tallies: readonly TallyName[]): void {
+    const { views, scheduler } = this.evaluator;
+    views.pin((pinned) => {
+      if (pinned === undefined) return scheduler.atTurnEnd("evaluate", () => this.refuse("noLeader"));
+      const view = new OwnedView(pinned);
+      const counted = { counts: new Array<RowCount>(tallies.length), ownedKeys: view.owned };
+      let open = tallies.length;
+      tallies.forEach((tally, at) =>
+        view.countRows(tally, (count) => {
+          counted.counts[at] = count;
+          if (--open > 0) return;
+          this.counted = counted;
+          this.start();
+        }),
+      );
+      view.release();
+    });
   }
 
   /** Operations read pages, so they run to their end without a pause. */

@@ -26,7 +26,8 @@ import {
   stamped,
   stampedKey,
 } from "../../storage/index";
-import type { Rows } from "./operation";
+import type { TallyName } from "../../storage/index";
+import type { GroupCounts, Rows } from "./operation";
 
 /** A client may read at a time that is this far ahead of the leader's time. */
 const MAX_AHEAD_MS = 1000;
@@ -46,6 +47,9 @@ export class OperationRows implements Rows {
   meetsReadOnly = false;
   /** The operation needs this time to be closed. */
   unclosed: Moment | undefined;
+  /** The operation needs these counts. A later evaluation gets them in `counted`. */
+  uncounted: readonly TallyName[] | undefined;
+  counted: GroupCounts | undefined;
   /** The first row that the operation could not change, because it is locked. */
   lockedRow: ByteString | undefined;
   private commitTime: Moment | undefined;
@@ -153,6 +157,15 @@ export class OperationRows implements Rows {
     }
     // A write has to see every transaction that it overwrites.
     if (!this.session.mayWrite) evaluator.locks.readTime = time;
+  }
+
+  *count(tallies: readonly TallyName[]): Steps<GroupCounts> {
+    assert(this.place.group !== undefined && tallies.length > 0, "an operation counts rows in one group");
+    while (this.counted === undefined) {
+      this.uncounted = tallies;
+      yield "load";
+    }
+    return this.counted;
   }
 
   private mayChange(key: ByteString): boolean {

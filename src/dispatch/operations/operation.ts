@@ -2,6 +2,7 @@
 import type { ByteString, Span, Tracer } from "../../base/index";
 import type { Markers, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
+import type { RowCount, TallyName } from "../../storage/index";
 import type { Outcome } from "../outcome";
 
 export type Target = { readonly row: ByteString } | { readonly group: number } | "allGroups";
@@ -37,8 +38,16 @@ export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" |
    * commit at or before this time. Only for an operation of one group.
    */
   closeTime(time: Moment): Steps;
+  /** Counts the rows of this group, with all that it has acknowledged. Only for an operation of one group, once, and with at least one tally. */
+  count(tallies: readonly TallyName[]): Steps<GroupCounts>;
   /** The group that owns a row. */
   groupOf(key: ByteString): number;
+}
+
+/** Of one moment. */
+export interface GroupCounts {
+  readonly counts: readonly RowCount[];
+  readonly ownedKeys: KeySet | undefined;
 }
 
 /** Turns input and output into bytes, for the way to another node and back. */

@@ -9,7 +9,8 @@ import { SLOT_COUNT, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { KeySet } from "../../routing/index";
 import { Space, getU32String, slotOfRow, slotPrefix } from "../../storage/index";
-import type { ScanPage, SlotSample } from "../../storage/index";
+import type { RowCount, ScanPage, SlotSample, TallyName } from "../../storage/index";
+import { hiddenKeysOf } from "../ownership/ownership-row";
 import type { OwnershipRow } from "../ownership/ownership-row";
 import type { SlotRange } from "../reader";
 import type { ScanLimits } from "../rows/scan";
@@ -49,11 +50,9 @@ export class OwnedView implements ReadView {
   /** All slots but those with hidden rows. These are far fewer ranges than the owned ones. */
   private get shown(): KeySet {
     const known = (this.known ??= { row: this.view.readOwnership() });
-    const { row } = known;
-    if (row === undefined || (row.move === undefined && row.garbage.isEmpty)) return KeySet.ALL;
-    return (known.shown ??= KeySet.ALL.without(
-      row.garbage.union(row.move?.keys ?? KeySet.EMPTY).without(row.owned),
-    ));
+    if (known.shown !== undefined) return known.shown;
+    const hidden = hiddenKeysOf(known.row);
+    return (known.shown = hidden.isEmpty ? KeySet.ALL : KeySet.ALL.without(hidden));
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits, done: (page: ScanPage) => void): void {
@@ -87,11 +86,13 @@ export class OwnedView implements ReadView {
   }
 
   count(logical: number, which: "live" | "lasting", done: (count: number) => void): void {
-    const hiddenSlots = KeySet.ALL.without(this.shown).slots;
-    this.view.count(
-      { space: Space.header, id: this.databases[logical]!, hiddenSlots },
-      ({ rows, expiring }) => done(which === "live" ? rows : rows - expiring),
+    this.countRows({ space: Space.header, id: this.databases[logical]! }, ({ rows, expiring }) =>
+      done(which === "live" ? rows : rows - expiring),
     );
+  }
+
+  countRows(tally: TallyName, done: (count: RowCount) => void): void {
+    this.view.count({ ...tally, hiddenSlots: KeySet.ALL.without(this.shown).slots }, done);
   }
 
   sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void {

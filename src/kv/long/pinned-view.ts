@@ -4,7 +4,15 @@
 // of RocksDB until `release`.
 import { assert, bytesOf, getU64 } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { MetaField, decodeValueHeader, headerKey, metaKey, notInMemory, rowBound } from "../../storage/index";
+import {
+  MetaField,
+  Space,
+  decodeValueHeader,
+  headerKey,
+  metaKey,
+  notInMemory,
+  rowBound,
+} from "../../storage/index";
 import type {
   CountRequest,
   RowCount,
@@ -110,7 +118,9 @@ export class PinnedView {
 
   count(rows: Omit<CountRequest, "nowMs" | "snapshot">, done: (count: RowCount) => void): void {
     if (this.calledOff) return done(NO_ROWS);
-    const { nowMs, snapshot } = this;
+    const { snapshot } = this;
+    // An expired item can be read until it is deleted.
+    const nowMs = rows.space === Space.header ? this.nowMs : 0;
     const cancel = this.storage.countRows(this.group, { ...rows, nowMs, snapshot }, (counted) => {
       this.counts.delete(count);
       done(counted);

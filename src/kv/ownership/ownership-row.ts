@@ -41,6 +41,12 @@ export interface Incoming {
   readonly chunks: number;
 }
 
+/** The keys that may have rows in the group, although it does not own them. */
+export function hiddenKeysOf(row: OwnershipRow | undefined): KeySet {
+  if (row === undefined || (row.move === undefined && row.garbage.isEmpty)) return KeySet.EMPTY;
+  return row.garbage.union(row.move?.keys ?? KeySet.EMPTY).without(row.owned);
+}
+
 export function encodeOwnership(row: OwnershipRow): ByteString {
   return FORMAT + JSON.stringify(row);
 }

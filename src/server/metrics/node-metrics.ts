@@ -108,7 +108,7 @@ export function nodeMetrics(node: MeasuredNode): Metrics {
 
   metrics.total(
     "basalt_sweeper_passes_total",
-    "Complete passes of the sweeper over all rows",
+    "Complete passes of the sweeper in search of garbage",
     () => sweeper.statistics.passesTotal,
   );
   metrics.total(

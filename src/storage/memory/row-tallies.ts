@@ -5,7 +5,7 @@ import type { ByteString } from "../../base/index";
 import { earlierOf, firstExpiryOf } from "../field-times";
 import { Space, getU32String, u32String } from "../keys";
 import { slotOfRow } from "../plain-rows";
-import { EXPIRING_PAGE_BYTES } from "../tallies";
+import { EXPIRING_PAGE_BYTES, LAST_EXPIRY_MS, itemExpiryOf } from "../tallies";
 import type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
 import type { CountRequest } from "../types";
 import { decodeValueHeader } from "../value-header";
@@ -22,11 +22,14 @@ interface RowFacts {
   readonly ms: Tally["firstMs"];
 }
 
-function timesOf(value: ByteString): RowFacts["ms"] {
+function timesOf(space: number, value: ByteString): RowFacts["ms"] {
+  if (space === Space.item) return { keys: itemExpiryOf(value), fields: 0 };
+  if (space !== Space.header) return NEVER;
   try {
     const header = decodeValueHeader(value);
-    const firstMs = firstExpiryOf(header);
-    return { keys: header.expiryMs, fields: firstMs === header.expiryMs ? 0 : firstMs };
+    const keys = Math.min(LAST_EXPIRY_MS, header.expiryMs);
+    const firstMs = Math.min(LAST_EXPIRY_MS, firstExpiryOf(header));
+    return { keys, fields: firstMs === keys ? 0 : firstMs };
   } catch (error) {
     // As in the addon, a damaged header is left to its readers.
     if (error instanceof BasaltError && error.code === "CORRUPT_ROW") return NEVER;
@@ -41,8 +44,7 @@ function factsOf(image: RowImage, group: ByteString, space: number, id?: number)
     const key = row.slice(group.length);
     const itemBytes = value.length < HEAD_BYTES ? 0 : getU32String(value, 1);
     const bytes = space < Space.item ? key.length + value.length : itemBytes;
-    if (key.length >= HEAD_BYTES)
-      facts.push({ key, bytes, ms: space === Space.header ? timesOf(value) : NEVER });
+    if (key.length >= HEAD_BYTES) facts.push({ key, bytes, ms: timesOf(space, value) });
     return true;
   });
   return facts;
@@ -82,8 +84,8 @@ export function countShownRows(image: RowImage, group: ByteString, request: Coun
 }
 
 export function expiringRows(image: RowImage, group: ByteString, request: ExpiringRequest): ExpiringPage {
-  const { database, kind, untilMs, after = { ms: 1, key: "" }, maxRows } = request;
-  const all = factsOf(image, group, Space.header, database)
+  const { space = Space.header, database, kind, untilMs, after = { ms: 1, key: "" }, maxRows } = request;
+  const all = factsOf(image, group, space, database)
     .map(({ key, ms }): Expiring => ({ ms: ms[kind], key }))
     .filter(({ ms, key }) => ms <= untilMs && (ms > after.ms || (ms === after.ms && key > after.key)))
     .sort((a, b) => a.ms - b.ms);

@@ -12,6 +12,7 @@ import { BasaltError, BusyMap, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { isDamage } from "../damage";
 import type { TableFiles } from "../damage";
+import { Space } from "../keys";
 import type { LogBatch } from "../log-batch";
 import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "../../addon/index";
 import type {
@@ -275,10 +276,20 @@ export class NativeStorage implements Storage {
   findExpiring(group: number, request: ExpiringRequest, done: (page: ExpiringPage) => void): void {
     const load = this.addLoad((packed) => done(unpackExpiring(packed)));
     if (load === undefined) return;
-    const { database, after = { ms: 0, key: "" }, untilMs, maxRows } = request;
+    const { space = Space.header, database, after = { ms: 0, key: "" }, untilMs, maxRows } = request;
     const kind = EXPIRY_KINDS.indexOf(request.kind);
     this.scratch.write(after.key, 0, "latin1");
-    this.engine.findExpiring(load, group, database, kind, after.ms, after.key.length, untilMs, maxRows);
+    this.engine.findExpiring(
+      load,
+      group,
+      space,
+      database,
+      kind,
+      after.ms,
+      after.key.length,
+      untilMs,
+      maxRows,
+    );
   }
 
   countRows(group: number, request: CountRequest, done: (count: RowCount) => void): () => void {

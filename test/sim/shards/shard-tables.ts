@@ -11,6 +11,7 @@ import {
   indexRequest,
   tableRequest,
 } from "../../unit/adapters/dynamodb/table-cluster";
+import { EPOCH_MS } from "../cluster/nodes/node-clock";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { NOT_RUN, TableClients, UNKNOWN } from "./table-clients";
 
@@ -109,6 +110,8 @@ export class ShardTables {
       { ...tableRequest(TableName, "pk:S", { byX: ["x:N"] }), StreamSpecification },
       /^ResourceInUse/,
     );
+    const TimeToLiveSpecification = { Enabled: true, AttributeName: "until" };
+    await clients.persist("UpdateTimeToLive", { TableName, TimeToLiveSpecification }, /already enabled/);
     const { Table } = await clients.persist("DescribeTable", { TableName });
     const { LatestStreamArn: StreamArn } = Table as { LatestStreamArn: string };
     const { StreamDescription } = await clients.persist("DescribeStream", { StreamArn });
@@ -155,6 +158,7 @@ export class ShardTables {
     const Key = keyOf("thing", random.below(THINGS));
     const Item = {
       ...Key,
+      ...(random.chance(0.2) && { until: N(Math.ceil((EPOCH_MS + this.world.agenda.nowMs) / 1000)) }),
       ...Object.fromEntries(
         ["x", "n"].filter(() => random.chance(0.8)).map((name) => [name, N(random.below(3))]),
       ),
@@ -218,7 +222,13 @@ export class ShardTables {
   }
 
   private async checkAll(): Promise<void> {
-    const table = await this.scan();
+    let table = await this.scan();
+    while ([...table.values()].some((item) => "until" in item)) {
+      await this.clients.pause(PAUSE_MS);
+      table = await this.scan();
+    }
+    const { Table } = await this.clients.persist("DescribeTable", { TableName });
+    assert((Table as { ItemCount: number }).ItemCount === table.size, "the table's count is exact");
     for (const [index, name] of [
       ["byX", "x"],
       ["byN", "n"],

@@ -1,10 +1,11 @@
-// Counts the items and bytes of a table, an index or a partition. Writes keep no counters, because all transactions would conflict on them.
+// Counts the items and bytes of a table, an index or a partition.
 //
+// Storage's tallies have exact figures for a table, and the entries of its indexes. The bytes of an index or a partition need a read of the items.
 // A range that fits into one page for each group is counted at once, and exactly. A larger one is counted in the background. Until then, the
 // answer is the last count, or else the part that was seen. DynamoDB's figures are up to six hours old, too.
-import { prefixEnd } from "../../../base/index";
+import { Level, prefixEnd } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
-import { DynamoError, NO_VERSION, STALE, Task } from "../store/index";
+import { DynamoError, NO_VERSION, STALE, Task, sourcePrefix, tallyOf } from "../store/index";
 import type { Flow, Index, MeasuredPage, PageRequest, Table, TaskScope } from "../store/index";
 
 export interface Size {
@@ -17,6 +18,8 @@ const PAGE = { maxRows: 200, maxBytes: 256 * 1024 } as const;
 const PAUSE_MS = 20;
 const MAX_AGE_MS = 60 * 60_000;
 const MAX_COUNTS = 4096;
+/** While keys change their group, the tallies are asked this often, with pauses in between. */
+const MAX_TRIES = 100;
 
 export class Sizes {
   /** By the prefix of their rows. */
@@ -25,6 +28,22 @@ export class Sizes {
   private counting: Task | undefined;
 
   constructor(private readonly scope: TaskScope) {}
+
+  /** Of a table and its finished indexes, by id. Throws no DynamoError. */
+  *ofTable(task: Task, table: Table): Flow<ReadonlyMap<number, Size>> {
+    const indexes = table.indexes.filter(({ isBackfilling }) => !isBackfilling);
+    const [whole, ...entries] = (yield* readTallies(task, [table, ...indexes])) ?? [];
+    const sizes = new Map([
+      [table.id, whole ?? (yield* this.of(task, table, undefined, sourcePrefix(table)))],
+    ]);
+    for (const [at, index] of indexes.entries()) {
+      const items = entries[at]?.items;
+      const isCopy = whole !== undefined && index.projection === "ALL" && items === whole.items;
+      const size = isCopy ? whole : yield* this.of(task, table, index, sourcePrefix(index));
+      sizes.set(index.id, { items: items ?? size.items, bytes: size.bytes });
+    }
+    return sizes;
+  }
 
   /** Of the rows that begin with `prefix`. Throws no DynamoError, so it may follow a write. */
   *of(
@@ -75,6 +94,28 @@ export class Sizes {
       },
     );
   }
+}
+
+/** undefined if a group cannot answer. */
+function* readTallies(task: Task, sources: readonly (Table | Index)[]): Flow<readonly Size[] | undefined> {
+  const { level, owners } = task.scope;
+  if (!level.understands(Level.itemTallies)) return undefined;
+  const tallies = sources.map(tallyOf);
+  for (let tries = 0; tries < MAX_TRIES; tries++) {
+    const { groups, version } = owners();
+    const requests = groups.map((group) => ({ group, tallies }));
+    const outcomes = yield* task.outcomes(task.operations.countItems, requests);
+    const answers = outcomes.flatMap((outcome) => (outcome.kind === "done" ? [outcome.value] : []));
+    if (answers.length < groups.length) {
+      if (owners().version === version) break;
+    } else if (answers.every(({ routesVersion }) => routesVersion === version)) {
+      const sumOf = (at: number, name: "rows" | "bytes"): number =>
+        answers.reduce((sum, { counts }) => sum + counts[at]![name], 0);
+      return sources.map((_, at) => ({ items: sumOf(at, "rows"), bytes: sumOf(at, "bytes") }));
+    }
+    yield* task.pause(PAUSE_MS);
+  }
+  return undefined;
 }
 
 /** STALE also if keys have moved meanwhile, because they would count twice or not at all. */

@@ -43,6 +43,7 @@ export {
   openKeyPart,
   partitionPrefix,
   sourcePrefix,
+  tallyOf,
   tokenRow,
 } from "./rows/item-rows";
 export { checkIndexKeys, checkItemKey, checkKey, checkKeyValue, keyFault } from "./rows/key-checks";

@@ -5,7 +5,7 @@ import type { Operation, OperationRunner } from "../../../dispatch/index";
 import type { Catalog } from "../../../routing/index";
 import { backfillJob } from "./jobs/backfill-job";
 import { garbageJob, tokenJob } from "./jobs/cleanup-jobs";
-import { expiryJob, trimJob } from "./jobs/expiry-jobs";
+import { dueItemsJob, expiryJob, trimJob } from "./jobs/expiry-jobs";
 import { Jobs } from "./jobs/jobs";
 import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
@@ -18,7 +18,7 @@ export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" 
   readonly eras?: Eras;
 }
 
-const JOBS = [backfillJob, garbageJob, tokenJob, expiryJob, trimJob];
+const JOBS = [backfillJob, garbageJob, tokenJob, dueItemsJob, expiryJob, trimJob];
 
 export class TableStore {
   /** For the tasks of requests. */
@@ -28,7 +28,7 @@ export class TableStore {
   /** Registers the operations with the runner. */
   constructor(options: TableStoreOptions) {
     const { runner, catalog, level, clock, scheduler, eras = ONE_ERA } = options;
-    const operations = tableOperations(routesVersionBy(catalog), eras);
+    const operations = tableOperations(routesVersionBy(catalog), eras, level);
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {

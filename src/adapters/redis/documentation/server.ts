@@ -104,7 +104,7 @@ export const SERVER_DOCUMENTATION: readonly DocumentationGroup[] = [
         "Sets all given parameters, or none if one is refused.",
         "parameter_value{<parameter> <value>}*",
       ],
-      ["dbsize", "1.0.0", "O(N), N: keys; counted beside other work", "Counts the keys of the database.", ""],
+      ["dbsize", "1.0.0", "O(1)", "Counts the keys of the database.", ""],
       ["debug", "1.0.0", "Depends on the subcommand.", "Inspects internals, for tests.", ""],
       [
         "failover",
@@ -153,13 +153,7 @@ export const SERVER_DOCUMENTATION: readonly DocumentationGroup[] = [
         "Returns unused memory to the operating system.",
         "",
       ],
-      [
-        "memory|stats",
-        "4.0.0",
-        "O(N), N: keys; counted beside other work",
-        "Returns the memory usage of each part of the server.",
-        "",
-      ],
+      ["memory|stats", "4.0.0", "O(1)", "Returns the memory usage of each part of the server.", ""],
       [
         "memory|usage",
         "4.0.0",

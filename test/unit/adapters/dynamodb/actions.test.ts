@@ -93,7 +93,7 @@ describe("tables", () => {
     expect(cluster.call("GetItem", { TableName: ResourceArn, Key: { pk: S("a") } })).toEqual({});
   });
 
-  test("a small table is counted at once, and a large one in the background", () => {
+  test("a table of any size is counted at once", () => {
     const TableName = newTable("pk:S", { global: ["x:S", "KEYS_ONLY"] });
     const item = (at: number): Item => ({
       pk: S(String(1000 + at)),
@@ -107,10 +107,13 @@ describe("tables", () => {
       GlobalSecondaryIndexes: [{ ItemCount: 2, IndexSizeBytes: 16 }],
     });
     cluster.putAll(TableName, numbered(900, item));
-    cluster.redis.pass(200);
-    expect(described(TableName)).toMatchObject({ ItemCount: 600 });
-    cluster.redis.pass(1000);
     expect(described(TableName)).toMatchObject({ ItemCount: 900, TableSizeBytes: 9004 });
+    cluster.ok("DeleteItem", { TableName, Key: { pk: S("1000") } });
+    expect(described(TableName)).toMatchObject({
+      ItemCount: 899,
+      TableSizeBytes: 8992,
+      GlobalSecondaryIndexes: [{ ItemCount: 1 }],
+    });
   });
 
   test.each([

@@ -2,6 +2,7 @@
 import { entryRow, itemRow } from "../../../../src/adapters/dynamodb/store/index";
 import type { Item } from "../../../../src/adapters/dynamodb/store/index";
 import { cursorPrefix } from "../../../../src/adapters/dynamodb/store/operations/backfill";
+import { Level, fixedLevel } from "../../../../src/base/index";
 import { KeyLock, PLAIN_PHYSICAL } from "../../../../src/kv/index";
 import { ownerOfRow } from "../../../../src/routing/index";
 import { Space, u32String } from "../../../../src/storage/index";
@@ -295,7 +296,7 @@ test("a leader with an old catalog delays its backfill", () => {
 
 test("the search for expired items in a large table does not delay a small table", () => {
   // Each page of 200 items that stay costs two seconds.
-  const cluster = new TableCluster({ rowsPerSecond: 1000 });
+  const cluster = new TableCluster({ rowsPerSecond: 1000, level: fixedLevel(Level.itemTallies - 1) });
   for (const name of ["large", "small"]) {
     cluster.ok("CreateTable", tableRequest(name));
     if (name === "large")
@@ -319,7 +320,7 @@ test("the search for expired items in a large table does not delay a small table
 });
 
 test("a table gets a time to live while the search in a large table is under way", () => {
-  const cluster = new TableCluster({ rowsPerSecond: 1000 });
+  const cluster = new TableCluster({ rowsPerSecond: 1000, level: fixedLevel(Level.itemTallies - 1) });
   const enable = (name: string) =>
     cluster.ok("UpdateTimeToLive", {
       TableName: name,

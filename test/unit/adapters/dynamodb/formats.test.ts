@@ -30,6 +30,7 @@ test("rows are written as the vectors say", () => {
     idKey: tables.idRow(7),
     itemKey: items.itemRow(TABLE, ITEM),
     item: items.Image.of(ITEM).value,
+    expiringItem: items.Image.of(ITEM).valueWithExpiry(1767225600000),
     localEntryKey: items.entryRow(TABLE, TABLE.indexes[0]!, ITEM),
     globalEntryKey: items.entryRow(TABLE, TABLE.indexes[1]!, ITEM),
     tokenKey: items.tokenRow("token"),
@@ -42,7 +43,8 @@ test("rows are written as the vectors say", () => {
 test("rows are read as the vectors say, and entries lie in the slot of their item", () => {
   expect(tables.decodeHead(vector("head"))).toEqual(HEAD);
   expect(TABLE).toMatchObject({ isProtected: true, tags: [["ü", "1"]] });
-  expect(items.Image.decode(vector("item"))).toMatchObject({ size: 20, item: ITEM });
+  for (const name of ["item", "expiringItem"])
+    expect(items.Image.decode(vector(name))).toMatchObject({ size: 20, item: ITEM });
   for (const index of TABLE.indexes) {
     const entry = vector(`${index.kind}EntryKey`);
     expect(items.itemRowOfEntry(TABLE, index, entry)).toBe(vector("itemKey"));

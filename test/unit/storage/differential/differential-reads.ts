@@ -217,9 +217,10 @@ export class PairReader {
       });
     }
     for (const kind of EXPIRY_KINDS) {
+      const space = random.pick([Space.header, Space.header, Space.item]);
       let after: Expiring | undefined;
       do {
-        const request = { database: id, kind, untilMs: nowMs, after, maxRows: random.between(1, 5) };
+        const request = { space, database: id, kind, untilMs: nowMs, after, maxRows: random.between(1, 5) };
         const page = await this.load("findExpiring", (storage, done: (page: ExpiringPage) => void) => {
           storage.findExpiring(group, request, done);
         });

@@ -16,7 +16,7 @@ import {
   metaKey,
   u16String,
 } from "../../../../src/storage/keys";
-import { packedHash } from "../../../../src/storage/field-times";
+import { packedHash, timeBytes } from "../../../../src/storage/field-times";
 import { LogBatch } from "../../../../src/storage/log-batch";
 import { encodeValueHeader, tombstoneValue, versionBytes } from "../../../../src/storage/value-header";
 import { payloadOf, put, remove, removeRange } from "../log-builder";
@@ -300,6 +300,8 @@ export function randomKey(random: SeededRandom): ByteString {
 function randomValue(random: SeededRandom, key: ByteString): ByteString {
   const space = key.charCodeAt(0);
   if (space === Space.tombstone) return tombstoneValue(random.below(100), random.below(100));
+  if (space === Space.item && random.chance(0.5))
+    return `\x02\0\0\0\x09${timeBytes(NOW_MS + random.below(2))}{}`;
   if (space !== Space.header) return String.fromCharCode(random.below(256)).repeat(randomLength(random));
   const time = (): number => random.pick([0, 1, NOW_MS - 1, NOW_MS, NOW_MS + 1, 2 ** 53 - 1]);
   return encodeValueHeader({

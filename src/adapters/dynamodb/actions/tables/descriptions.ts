@@ -1,7 +1,7 @@
 // A table as DynamoDB's `TableDescription`.
 import { tableArn } from "../../requests/names";
 import type { Json } from "../../requests/shapes";
-import { attributesOf, sourcePrefix } from "../../store/index";
+import { attributesOf } from "../../store/index";
 import type { Capacity, Flow, Index, KeySchema, Table } from "../../store/index";
 import type { Call } from "../call";
 import type { Size } from "../sizes";
@@ -21,12 +21,7 @@ const GONE_WITH_TABLE = [
 ];
 
 export function* describeWithSizes(call: Call, table: Table): Flow<Json> {
-  const sizes = new Map<number, Size>();
-  for (const index of [undefined, ...table.indexes.filter(({ isBackfilling }) => !isBackfilling)]) {
-    const source = index ?? table;
-    sizes.set(source.id, yield* call.scope.sizes.of(call, table, index, sourcePrefix(source)));
-  }
-  return describe(call, table, "ACTIVE", sizes);
+  return describe(call, table, "ACTIVE", yield* call.scope.sizes.ofTable(call, table));
 }
 
 export function describeDeleted(call: Call, table: Table): Json {

@@ -13,6 +13,7 @@ import type { Flow, TaskScope } from "../task";
 export interface JobRun {
   readonly task: Task;
   readonly group: number;
+  readonly storage: JobsOptions["storage"];
   /** As this node's replica of the group had them when the run began. Operations check them again. */
   readonly tables: readonly Table[];
   /** The same at this moment, for a run that may take hours. */
@@ -29,7 +30,7 @@ export interface Job {
 }
 
 export interface JobsOptions {
-  readonly storage: Pick<Storage, "get" | "scan">;
+  readonly storage: Pick<Storage, "get" | "scan" | "readTallies" | "findExpiring">;
   readonly ledGroups: () => readonly number[];
   /** For each job and group. */
   readonly rowsPerSecond: number;
@@ -110,6 +111,7 @@ export class Jobs {
       job.run({
         task,
         group,
+        storage: options.storage,
         tables: this.tablesIn(group, revision),
         currentTables: () => this.tablesIn(group, this.revisionIn(group)),
         throttle,

@@ -1,6 +1,7 @@
 // Every change of an item passes through `changeItem`. The item and all rows that follow from it are written in one evaluation, so in one batch.
 import type { ByteString } from "../../../../base/index";
 import type { Rows } from "../../../../dispatch/index";
+import { LAST_EXPIRY_MS } from "../../../../storage/index";
 import { entryRow } from "../rows/item-rows";
 import type { Image } from "../rows/item-rows";
 import { encodeRecord, recordRow } from "../rows/stream-rows";
@@ -8,7 +9,7 @@ import type { StreamRecord } from "../rows/stream-rows";
 import { keyNamesOf, openStreamOf } from "../rows/table";
 import type { Stream, Table } from "../rows/table";
 import { FORMAT } from "../rows/table-rows";
-import { areEqualItems, itemSize, pickAttributes } from "../values/attribute-values";
+import { areEqualItems, attributeOf, itemSize, pickAttributes } from "../values/attribute-values";
 
 export interface ItemChange {
   readonly table: Table;
@@ -21,16 +22,29 @@ export interface ItemChange {
   readonly isExpiry?: boolean;
 }
 
+/** As in DynamoDB, a time that is more than five years ago is taken for a mistake, such as a duration. */
+const MAX_AGE_MS = 5 * 365.25 * 86_400_000;
+
+/** The first millisecond in which the item has expired. 0 if it never will. */
+export function expiryOf({ ttlAttribute }: Table, image: Image, nowMs: number): number {
+  if (ttlAttribute === undefined) return 0;
+  const ms = 1000 * Number(attributeOf(image.item, ttlAttribute)?.N);
+  return ms >= Math.max(0, nowMs - MAX_AGE_MS) && ms < LAST_EXPIRY_MS ? Math.floor(ms) + 1 : 0;
+}
+
 /** If not, an item may be replaced or deleted without being read. */
 export function needsOldImage(table: Table): boolean {
   return table.indexes.length > 0 || openStreamOf(table) !== undefined;
 }
 
-/** The caller has checked the new image. This function cannot fail. Each change of an operation has another `ordinal`. */
-export function changeItem(rows: Rows, change: ItemChange, ordinal: number): void {
+/**
+ * The caller has checked the new image. This function cannot fail. Each change of an operation has another `ordinal`. `hintsExpiry` needs
+ * the level `itemTallies` (expiry.ts).
+ */
+export function changeItem(rows: Rows, change: ItemChange, ordinal: number, hintsExpiry = false): void {
   const { table, row, before, after } = change;
   if (after === null) rows.delete(row);
-  else rows.put(row, after.value);
+  else rows.put(row, hintsExpiry ? after.valueWithExpiry(expiryOf(table, after, rows.nowMs)) : after.value);
   for (const index of table.indexes) {
     const oldEntry = before === null ? undefined : entryRow(table, index, before.item);
     const newEntry = after === null ? undefined : entryRow(table, index, after.item);

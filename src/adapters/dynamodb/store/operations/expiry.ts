@@ -1,15 +1,19 @@
-// Deletes the expired items in one page of a table. They are judged and deleted in one evaluation, so an item that a client has just
-// renewed stays. The deletion is an ordinary one, with index entries and a stream record.
+// Deletes expired items. They are judged and deleted in one evaluation, so an item that a client has just renewed stays. The deletion is
+// an ordinary one, with index entries and a stream record.
+//
+// Storage finds an item by the expiry in front of its row. That is only a hint: the attribute decides. A search of the whole table
+// corrects the hints of items that are older than the table's time to live, or than the cluster's level.
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
+import { jsonCodec } from "../../../../dispatch/index";
 import type { Operation } from "../../../../dispatch/index";
-import { loaded } from "../../../../kv/index";
+import { allReady, loaded } from "../../../../kv/index";
+import { itemExpiryOf } from "../../../../storage/index";
 import { Image, sourcePrefix } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
-import { attributeOf } from "../values/attribute-values";
-import { changeItem } from "./change-item";
+import { changeItem, expiryOf } from "./change-item";
 import type { Definitions } from "./definitions";
-import { jsonCodec } from "../../../../dispatch/index";
+import { ITEMS_PER_LOAD } from "./read-page";
 
 export interface ExpiryRequest {
   readonly group: number;
@@ -22,17 +26,17 @@ export interface ExpiryPage {
   /** null at the end. */
   readonly next: ByteString | null;
   readonly keptRows: number;
+  /** Rows with a wrong hint. Releases without hints leave this out. */
+  readonly outdated?: readonly ByteString[];
 }
 
-const PAGE = { maxRows: 200, maxBytes: 256 * 1024 } as const;
-/** As in DynamoDB, a time that is more than five years ago is taken for a mistake, such as a duration. */
-const MAX_AGE_MS = 5 * 365.25 * 86_400_000;
-
-function hasExpired(image: Image, attribute: string, nowMs: number): boolean {
-  const ageMs = nowMs - 1000 * Number(attributeOf(image.item, attribute)?.N);
-  return ageMs > 0 && ageMs <= MAX_AGE_MS;
+export interface ItemsToReview extends Omit<ExpiryRequest, "from"> {
+  readonly keys: readonly ByteString[];
 }
 
+export const EXPIRY_PAGE = { maxRows: 200, maxBytes: 256 * 1024 } as const;
+
+/** Searches one page of a table. */
 export function expireItems(definitions: Definitions): Operation<ExpiryRequest, ExpiryPage> {
   return {
     name: "dynamodb.expireItems",
@@ -41,21 +45,61 @@ export function expireItems(definitions: Definitions): Operation<ExpiryRequest, 
     targets: ({ group }) => [{ group }],
     *run(rows, request) {
       const table = yield* loaded(() => definitions.of(rows, request.table));
-      const attribute = table?.ttlAttribute;
-      if (table === null || attribute === undefined) return { next: null, keptRows: 0 };
+      if (table?.ttlAttribute === undefined) return { next: null, keptRows: 0 };
       const prefix = sourcePrefix(table);
       const lower = request.from ?? prefix;
       // An item that a transaction has locked is left for the next search.
       rows.passLaterLocks();
-      const { keys, values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, PAGE));
+      const { keys, values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, EXPIRY_PAGE));
       let keptRows = 0;
+      const outdated: ByteString[] = [];
       keys.forEach((row, at) => {
         const before = Image.decode(values[at]!);
-        const isDue = hasExpired(before, attribute, rows.nowMs) && rows.groupOf(row) === request.group;
-        if (!isDue || rows.isRowLocked(row)) keptRows++;
-        else changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
+        const ms = expiryOf(table, before, rows.nowMs);
+        const isDue = ms !== 0 && ms <= rows.nowMs && rows.groupOf(row) === request.group;
+        if (isDue && !rows.isRowLocked(row))
+          return changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
+        keptRows++;
+        if (ms !== itemExpiryOf(before.value)) outdated.push(row);
       });
-      return { next: next ?? null, keptRows };
+      return { next: next ?? null, keptRows, outdated };
+    },
+  };
+}
+
+/** Deletes those of the items that have expired, and corrects the hints of the others. Stops after a page, and returns the number of keys that it has dealt with. */
+export function reviewItems(
+  definitions: Definitions,
+  name: string,
+  kind: "write" | "remove",
+): Operation<ItemsToReview, number> {
+  return {
+    name,
+    kind,
+    codec: jsonCodec(),
+    targets: ({ group }) => [{ group }],
+    *run(rows, { group, keys, table: tableName }) {
+      const table = yield* loaded(() => definitions.of(rows, tableName));
+      if (table === null) return keys.length;
+      const isFree = (row: ByteString): boolean =>
+        rows.groupOf(row) === group && rows.ownedKeys?.hasRow(row) !== false && !rows.isRowLocked(row);
+      let bytes = 0;
+      for (let at = 0; at < keys.length;) {
+        const some = keys.slice(at, at + ITEMS_PER_LOAD);
+        for (const value of yield* loaded(() =>
+          allReady(some.map((row) => (isFree(row) ? rows.get(row) : null))),
+        )) {
+          const row = keys[at++]!;
+          if (value === null) continue;
+          const before = Image.decode(value);
+          const ms = expiryOf(table, before, rows.nowMs);
+          if (ms !== 0 && ms <= rows.nowMs)
+            changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
+          else if (ms !== itemExpiryOf(value)) rows.put(row, before.valueWithExpiry(ms));
+          if ((bytes += value.length) >= EXPIRY_PAGE.maxBytes) return at;
+        }
+      }
+      return keys.length;
     },
   };
 }

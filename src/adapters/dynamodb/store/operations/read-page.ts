@@ -42,7 +42,7 @@ export interface ItemPage {
 }
 
 /** So many items are loaded together. They may have 400 KB each. */
-const ITEMS_PER_LOAD = 32;
+export const ITEMS_PER_LOAD = 32;
 
 export function readPage(
   definitions: Definitions,

@@ -1,5 +1,6 @@
 // Writes one item, or several atomically. First every write is judged against its item. Only if all of them pass, the items change.
-import type { ByteString } from "../../../../base/index";
+import { Level } from "../../../../base/index";
+import type { ByteString, ClusterLevel } from "../../../../base/index";
 import type { Operation, Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
@@ -70,18 +71,28 @@ export type WritesResult =
 
 export type WriteOperation = Operation<Writes, WritesResult | Stale>;
 
-export function writeItems(definitions: Definitions, name: string, kind: "write" | "remove"): WriteOperation {
+export function writeItems(
+  definitions: Definitions,
+  level: ClusterLevel,
+  name: string,
+  kind: "write" | "remove",
+): WriteOperation {
   return {
     name,
     kind,
     isClientWrite: true,
     codec: jsonCodec(),
     targets: ({ writes, token }) => (token === undefined ? writes : [...writes, token]),
-    run: (rows, input) => run(definitions, rows, input),
+    run: (rows, input) => run(definitions, rows, input, level.current >= Level.itemTallies),
   };
 }
 
-function* run(definitions: Definitions, rows: Rows, input: Writes): Steps<WritesResult | Stale> {
+function* run(
+  definitions: Definitions,
+  rows: Rows,
+  input: Writes,
+  hintsExpiry: boolean,
+): Steps<WritesResult | Stale> {
   const { writes, token, countsUnits } = input;
   const tables = yield* loaded(() => definitions.ofAll(rows, writes));
   if (tables === null) return STALE;
@@ -109,7 +120,7 @@ function* run(definitions: Definitions, rows: Rows, input: Writes): Steps<Writes
   const results = judged.map((change, at): Written => {
     const write = writes[at]!;
     const isUnread = write.edit.kind === "delete" && !isRead(write, at);
-    if (change.before !== change.after || isUnread) changeItem(rows, change, at);
+    if (change.before !== change.after || isUnread) changeItem(rows, change, at, hintsExpiry);
     return {
       before: write.returnsOld === true ? change.before?.value : undefined,
       after: write.returnsNew === true ? change.after?.value : undefined,

@@ -1,7 +1,16 @@
 // The rows of items and of their index entries. ../README.md has the formats.
 import { keyHashOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { Space, getU32String, u16String, u32String } from "../../../../storage/index";
+import {
+  EXPIRING_ITEM,
+  Space,
+  getU32String,
+  itemExpiryOf,
+  timeBytes,
+  u16String,
+  u32String,
+} from "../../../../storage/index";
+import type { TallyName } from "../../../../storage/index";
 import { MAX_ITEM_BYTES, attributeOf, itemSize, sortableBytes, utf8Text } from "../values/attribute-values";
 import type { AttributeValue, Item } from "../values/attribute-values";
 import { itemJson } from "../values/item-json";
@@ -57,6 +66,10 @@ function isGlobal(source: Source): boolean {
 /** The start of all rows of a table or index. */
 export function sourcePrefix(source: Source): ByteString {
   return (isGlobal(source) ? GLOBAL_ENTRIES : ITEMS) + u32String(source.id);
+}
+
+export function tallyOf(source: Source): TallyName {
+  return { space: isGlobal(source) ? Space.globalIndex : Space.item, id: source.id };
 }
 
 /** The start of the rows whose partition key has this hash. Rows sort by it. */
@@ -125,7 +138,7 @@ export class Image {
   }
 
   static decode(value: ByteString): Image {
-    checkFormat(value);
+    if (itemExpiryOf(value) === 0) checkFormat(value);
     return new Image(getU32String(value, 1), undefined, value);
   }
 
@@ -151,6 +164,14 @@ export class Image {
 
   /** In UTF-8. */
   get json(): ByteString {
-    return this.value.slice(ITEM_HEADER_BYTES);
+    const { value } = this;
+    return value.slice(value.startsWith(FORMAT) ? ITEM_HEADER_BYTES : EXPIRING_ITEM.headBytes);
+  }
+
+  /** The value by which storage finds the item at this time, or never with 0. */
+  valueWithExpiry(ms: number): ByteString {
+    if (ms === itemExpiryOf(this.value)) return this.value;
+    const size = u32String(this.size);
+    return (ms === 0 ? FORMAT + size : EXPIRING_ITEM.format + size + timeBytes(ms)) + this.json;
   }
 }
