@@ -30,6 +30,8 @@ export const RESET_ADVICE =
 export class GroupTimes implements Eras {
   private cancelPoll: (() => void) | undefined;
   private wasAhead = false;
+  private isStopped = false;
+  private lastBeginnings: readonly number[] = [];
 
   constructor(private readonly options: GroupTimesOptions) {}
 
@@ -41,6 +43,7 @@ export class GroupTimes implements Eras {
   }
 
   stop(): void {
+    this.isStopped = true;
     this.cancelPoll?.();
   }
 
@@ -85,8 +88,10 @@ export class GroupTimes implements Eras {
 
   /** When era 1 began, then era 2, and so on. */
   private get beginnings(): readonly number[] {
+    // A request under way may still ask after the storage has failed.
+    if (this.isStopped) return this.lastBeginnings;
     const row = this.options.storage.get(FIRST_GROUP, KEY, "anywhere");
-    return typeof row === "string" ? decodeEras(row) : [];
+    return (this.lastBeginnings = typeof row === "string" ? decodeEras(row) : []);
   }
 
   private poll(): void {
