@@ -28,6 +28,7 @@ import type { ServerKind } from "./servers/index";
 
 const QUIET_LIMIT_MS = 30_000;
 const PRELOAD_CLIENTS = 16;
+const BULK_VALUE_BYTES_AT_MOST = 1024;
 /** Block size of Basalt's tables, as in native/src/instances/instance-options.cc. */
 const TABLE_BLOCK_BYTES = 16 * 1024;
 const DISK_FILE_BYTES_AT_MOST = 2 ** 30;
@@ -146,7 +147,11 @@ export class BenchRunner {
       keys,
       valueBytes,
     });
-    await generator.preload(keys, preloads);
+    const isBulk = anyCase.compressible === true && valueBytes <= BULK_VALUE_BYTES_AT_MOST;
+    await generator.preload(
+      keys,
+      preloads.map((name) => (isBulk && name === "strings" ? "strings-in-bulk" : name)),
+    );
     await this.children.ended(generator);
     await this.waitUntilQuiet(server);
   }

@@ -13,6 +13,11 @@ import type { Preload, WeightedRequest, WorkloadForm } from "./workload";
 /** Data written before a run: one entry for each key of the key space, but only one in all for a `single` preload. */
 export const preloads = {
   strings: { requests: [{ parts: ["SET", KEY, VALUE], reply: "ok", weight: 1 }], keysPerRequest: 1 },
+  /** For servers that sync each command of a pipeline. */
+  "strings-in-bulk": {
+    requests: [{ parts: ["MSET", ...tenTimes(tenTimes([KEY, VALUE]))], reply: "ok", weight: 1 }],
+    keysPerRequest: 100,
+  },
   slot: { requests: [{ parts: ["SET", KEY_IN_SLOT, VALUE], reply: "ok", weight: 1 }], keysPerRequest: 1 },
   counters: {
     requests: [{ parts: ["SET", COUNTER, COUNTER_START], reply: "ok", weight: 1 }],

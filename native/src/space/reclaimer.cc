@@ -18,7 +18,7 @@ constexpr uint64_t kBusyLogBytes = uint64_t{64} << 20;
 constexpr int kMaxPostponedTicks = 11;
 /** With fewer written rows between two ticks, the node is quiet. */
 constexpr uint64_t kQuietRows = 1000;
-constexpr int kTicksBetweenEstimates = 12;
+constexpr int kTicksBetweenEstimates = 6;
 
 /** Dead rows are compacted when they reach both figures. With a share of a third, two bytes are written to free one. */
 struct Threshold {
