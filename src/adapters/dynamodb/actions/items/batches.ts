@@ -28,7 +28,7 @@ const MAX_REPLY_BYTES = 16 * 1024 * 1024;
 /** Reading stops at the limit of the reply, so not all keys are read at once. */
 const READS_PER_ROUND = 25;
 /** Parsing such an item may take milliseconds. */
-const LARGE_ITEM_BYTES = 32 * 1024;
+export const LARGE_ITEM_BYTES = 32 * 1024;
 const DUPLICATES = "Provided list of item keys contains duplicates";
 
 const GET = struct({

@@ -19,6 +19,7 @@ import {
 import type { AttributeValue, Flow, ItemRead, ItemWrite, WritesResult } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
+import { LARGE_ITEM_BYTES } from "../items/batches";
 import { ConsumedCapacity, RETURN_CAPACITY, readUnits, wantsCapacity } from "../items/reports";
 import { CLIENT_TOKEN, DUPLICATES, cancelled, checkBytes, transact } from "../items/transactions";
 import { RETURN_ON_FAILURE, checkDistinct, runWrites } from "../items/writes";
@@ -247,15 +248,18 @@ export function* batchExecuteStatement(call: Call, body: Json): Flow<Json> {
     reads.map(({ plan }) => [plan]),
   );
   const work = new Work();
-  reads.forEach(({ entry }, at) =>
+  for (const [at, { entry }] of reads.entries()) {
+    let bytes = 0;
     entry.finish(found[at]!, (output) => {
       const [value = null] = unlessStale(output);
       const select = entry.statement as Select;
       const image = value === null ? undefined : Image.decode(value);
-      capacity.add(select.table, readUnits(image?.size ?? 0, entry.given.ConsistentRead));
+      bytes = image?.size ?? 0;
+      capacity.add(select.table, readUnits(bytes, entry.given.ConsistentRead));
       return itemOfRead(select, image, work);
-    }),
-  );
+    });
+    if (bytes > LARGE_ITEM_BYTES) yield* call.pause(0);
+  }
   const results = yield* call.outcomes(
     statements.every(({ kind }) => kind === "DELETE") ? deleteItems : writeItems,
     writes.map(({ plan }) => ({ writes: [plan], countsUnits: wantsCapacity(detail) })),
