@@ -9,7 +9,7 @@ import { readdirSync, readlinkSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const SWEEP_EVERY_MS = 250;
-const TABLE_FILE = /\.sst$/;
+const TABLE_FILE = /\.(sst|wal|values)$/;
 /** Drops the cached pages of each file. Skips files that were deleted in the meantime. */
 const DROP = 'for file; do dd if="$file" iflag=nocache count=0 status=none 2>/dev/null; done; true';
 

@@ -10,7 +10,7 @@
 namespace basalt {
 namespace {
 
-// Sizes are in segments of the smallest size, which is 8 MiB.
+// Sizes are in segments of the smallest size, which is 8 MiB. Those for flushes and spare files grow with BatchUnit.
 /** Under load this much garbage is always allowed, so that a small database seldom copies a value. */
 constexpr uint64_t kFreeGarbage = 32;
 /** The data is flushed when this much waits for it. */
@@ -88,6 +88,11 @@ uint64_t SegmentCollector::ValueBytes(uint32_t group) const {
 
 bool SegmentCollector::is_quiet() const { return quiet_rounds_ == kQuietRounds; }
 
+// Each flush leads to compactions, which cost more in a large database.
+uint64_t SegmentCollector::BatchUnit() const {
+  return std::clamp(instances_->segments.FileBytes() / 256, segment_bytes_, 16 * segment_bytes_);
+}
+
 void SegmentCollector::Run() {
   for (uint64_t before = 0; !events_->failed();) {
     int ticks = 0;
@@ -131,7 +136,7 @@ Status SegmentCollector::Round(uint64_t logged_bytes) {
   const uint64_t records = statistics_->log_writes - records_seen_;
   records_seen_ += records;
   if (status.ok()) status = RemoveRetired(logged_bytes > records * kLargeRecordBytes);
-  const uint64_t spare_bytes = std::max(kMaxSpare * segment_bytes_, segments.FileBytes() / 32);
+  const uint64_t spare_bytes = kMaxSpare * BatchUnit();
   return status.ok() ? segments.LimitSpares(is_quiet() ? 0 : std::min(spare_bytes, room_bytes_ / 16)) : status;
 }
 
@@ -213,10 +218,11 @@ Status SegmentCollector::Flush() {
     replayed_bytes += segment->end;
     replays_retired |= retired_.contains(segment->number);
   }
+  const uint64_t unit = BatchUnit();
   // References fill a memtable slowly, but the Raft logs are compacted only after a flush.
   const bool is_due = is_quiet() ? waiting_bytes > 0 || logged_since_flush_ >= kLoggedBeforeQuietFlush * segment_bytes_
-                                 : waiting_bytes >= std::min(kRetiredBeforeFlush * segment_bytes_, room_bytes_) ||
-                                       logged_since_flush_ >= kLoggedBeforeFlush * segment_bytes_;
+                                 : waiting_bytes >= std::min(kRetiredBeforeFlush * unit, room_bytes_ / 8 + 1) ||
+                                       logged_since_flush_ >= kLoggedBeforeFlush * unit;
   if (is_due) {
     const Status status = flush_data_();
     if (!status.ok()) return status;

@@ -49,6 +49,7 @@ class SegmentCollector {
   Status Flush();
   Status RemoveRetired(bool has_large_records);
   void SetUse(uint32_t segment, SegmentUse use);
+  uint64_t BatchUnit() const;
   bool is_quiet() const;
 
   const uint64_t segment_bytes_;

@@ -1,5 +1,7 @@
 #include "values/segment-mover.h"
 
+#include <utility>
+
 namespace basalt {
 namespace {
 
@@ -7,15 +9,12 @@ namespace {
 constexpr uint64_t kStepBytes = uint64_t{1} << 20;
 constexpr size_t kStepRows = 512;
 
-uint32_t LengthOf(const OwnedValue& entry) { return entry.length; }
-uint32_t LengthOf(const std::pair<OwnedValue, ValueReference>& value) { return value.first.length; }
-
 template <typename Item, typename Step>
 Status InSteps(const std::vector<Item>& items, Step step) {
   Status status;
   for (size_t first = 0, end = 0; status.ok() && first < items.size(); first = end) {
     for (uint64_t bytes = 0; end < items.size() && end - first < kStepRows && bytes < kStepBytes; end++) {
-      bytes += LengthOf(items[end]);
+      bytes += items[end].length;
     }
     status = step(std::span<const Item>(items).subspan(first, end - first));
   }
@@ -52,14 +51,14 @@ Status SegmentMover::MoveEntries(std::span<const OwnedValue> entries) {
   return write.Commit();
 }
 
-Status SegmentMover::MoveValues(std::span<const std::pair<OwnedValue, ValueReference>> values) {
+Status SegmentMover::MoveValues(std::span<const LiveValue> values) {
   size_t bytes = 0;
-  for (const auto& value : values) bytes += LengthOf(value);
+  std::map<Address, size_t> offsets;
+  for (const LiveValue& value : values) offsets[value.address] = std::exchange(bytes, bytes + value.length);
   const Block body = MakeBlock(bytes);
   Status status = writer_.Prepare();
-  for (size_t offset = 0; const auto& [owner, reference] : values) {
-    if (status.ok()) status = ReadValue(instances_->segments, reference, body.get() + offset);
-    offset += reference.length;
+  for (const LiveValue& value : values) {
+    if (status.ok()) status = ReadValue(instances_->segments, {value, value.checksum}, body.get() + offsets[value.address]);
   }
   if (!status.ok()) return status;
 
@@ -75,14 +74,12 @@ Status SegmentMover::MoveValues(std::span<const std::pair<OwnedValue, ValueRefer
   batch.Clear();
   ReferenceWriter references;
   std::lock_guard<std::mutex> lock(instances_->row_changes);
-  for (size_t offset = 0; const auto& value : values) {
-    const OwnedValue& owner = value.first;
-    std::optional<ValueReference> current;
-    status = ReadLiveReference(*instances_, owner, &current);
-    if (!status.ok()) return status;
-    const Slice copy(body.get() + offset, owner.length);
-    if (current) references.Put(*instances_, owner.row_key, copy, address + offset, address, &batch);
-    offset += owner.length;
+  std::vector<LiveValue> unchanged;
+  status = FindLiveValues(*instances_, std::vector<OwnedValue>(values.begin(), values.end()), &unchanged);
+  if (!status.ok()) return status;
+  for (const LiveValue& value : unchanged) {
+    const size_t offset = offsets[value.address];
+    references.Put(*instances_, value.row_key, Slice(body.get() + offset, value.length), address + offset, address, &batch);
   }
   references.Finish(*instances_, &batch);
   return WriteData(&batch);

@@ -23,7 +23,7 @@ class SegmentMover {
 
  private:
   Status MoveEntries(std::span<const OwnedValue> entries);
-  Status MoveValues(std::span<const std::pair<OwnedValue, ValueReference>> values);
+  Status MoveValues(std::span<const LiveValue> values);
   Status WriteData(rocksdb::WriteBatch* batch) const;
 
   const Instances* const instances_;

@@ -8,6 +8,7 @@ namespace basalt {
 namespace {
 
 constexpr uint64_t kProbes = 24;
+constexpr size_t kValuesPerLookup = 256;
 
 Status ListEntries(const Instances& instances, uint32_t segment, uint32_t group, const EntrySpan& span, uint64_t applied,
                    SegmentContent* content) {
@@ -45,17 +46,18 @@ Status EstimateUse(const Instances& instances, const GroupTable& groups, const S
     if (first <= last) use->entry_bytes += span.bytes * (last - first + 1) / (span.last - span.first + 1);
   }
   OwnerReader owners(instances, segment.number);
+  std::vector<OwnedValue> probed;
   const uint64_t stride = owners.First() ? segment.end / kProbes : 0;
   for (uint64_t probe = 0; status.ok() && stride > 0 && probe < kProbes; probe++) {
     const Address address = AddressOf(segment.number, probe * stride + (*random)() % stride);
     if (!owners.Seek(address)) continue;
     for (const OwnedValue& value : owners.values()) {
-      if (address < value.address || address >= value.address + value.length) continue;
-      std::optional<ValueReference> reference;
-      status = ReadLiveReference(instances, value, &reference);
-      if (reference) use->value_bytes[GetU32(value.row_key.data())] += stride;
+      if (address >= value.address && address < value.address + value.length) probed.push_back(value);
     }
   }
+  std::vector<LiveValue> live;
+  if (status.ok()) status = FindLiveValues(instances, probed, &live);
+  for (const LiveValue& value : live) use->value_bytes[GetU32(value.row_key.data())] += stride;
   return status.ok() ? owners.status() : status;
 }
 
@@ -68,17 +70,17 @@ Status ListContent(const Instances& instances, const GroupTable& groups, uint32_
   if (!status.ok() || content->has_unapplied_entries) return status;
   // All entries were applied before this reader began, so it sees every owner.
   OwnerReader owners(instances, segment);
-  for (bool found = owners.First(); found; found = owners.Next()) {
+  std::vector<OwnedValue> values;
+  for (bool found = owners.First(); found;) {
     content->owner_rows.push_back(owners.key().ToString());
-    for (const OwnedValue& value : owners.values()) {
-      std::optional<ValueReference> reference;
-      status = ReadLiveReference(instances, value, &reference);
-      if (!status.ok()) return status;
-      if (!reference) continue;
-      content->values.emplace_back(value, *reference);
-      content->use.value_bytes[GetU32(value.row_key.data())] += value.length;
-    }
+    values.insert(values.end(), owners.values().begin(), owners.values().end());
+    found = owners.Next();
+    if (found && values.size() < kValuesPerLookup) continue;
+    status = FindLiveValues(instances, values, &content->values);
+    if (!status.ok()) return status;
+    values.clear();
   }
+  for (const LiveValue& value : content->values) content->use.value_bytes[GetU32(value.row_key.data())] += value.length;
   return owners.status();
 }
 

@@ -27,7 +27,7 @@ struct SegmentContent {
   SegmentUse use;
   /** Rows of raft_log. */
   std::vector<OwnedValue> entries;
-  std::vector<std::pair<OwnedValue, ValueReference>> values;
+  std::vector<LiveValue> values;
   std::vector<std::string> owner_rows;
   /** If so, more references to the segment will come, and the lists are incomplete. */
   bool has_unapplied_entries = false;

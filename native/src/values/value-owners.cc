@@ -100,12 +100,25 @@ bool OwnerReader::Decode() {
   return status_.ok();
 }
 
-Status ReadLiveReference(const Instances& instances, const OwnedValue& value, std::optional<ValueReference>* reference) {
-  rocksdb::PinnableSlice row;
-  const Status status = instances.data()->Get(rocksdb::ReadOptions(), instances.key_values, value.row_key, &row);
-  *reference = status.ok() ? DecodeValueReference(instances.segments, row) : std::nullopt;
-  if (*reference && (*reference)->address != value.address) reference->reset();
-  return status.IsNotFound() ? Status::OK() : status;
+Status FindLiveValues(const Instances& instances, std::span<const OwnedValue> values, std::vector<LiveValue>* live) {
+  if (values.empty()) return Status::OK();
+  std::vector<Slice> keys;
+  for (const OwnedValue& value : values) keys.push_back(value.row_key);
+  // Some releases of RocksDB can answer wrongly if a key is asked for twice (its pull request 12295).
+  const auto is_before = [](Slice left, Slice right) { return left.compare(right) < 0; };
+  std::sort(keys.begin(), keys.end(), is_before);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  std::vector<rocksdb::PinnableSlice> rows(keys.size());
+  std::vector<Status> statuses(keys.size());
+  instances.data()->MultiGet(rocksdb::ReadOptions(), instances.key_values, keys.size(), keys.data(), rows.data(), statuses.data(), true);
+  for (const OwnedValue& value : values) {
+    const size_t at = static_cast<size_t>(std::lower_bound(keys.begin(), keys.end(), value.row_key, is_before) - keys.begin());
+    if (statuses[at].IsNotFound()) continue;
+    if (!statuses[at].ok()) return statuses[at];
+    const std::optional<ValueReference> reference = DecodeValueReference(instances.segments, rows[at]);
+    if (reference && reference->address == value.address) live->push_back({value, reference->checksum});
+  }
+  return Status::OK();
 }
 
 }  // namespace basalt

@@ -7,6 +7,7 @@
 // Nobody updates them when a row changes. A value is live as long as its owner still refers to its address.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -62,7 +63,11 @@ class OwnerReader {
   Status status_;
 };
 
-/** Reads the owner's reference. It is empty if the value is garbage. */
-Status ReadLiveReference(const Instances& instances, const OwnedValue& value, std::optional<ValueReference>* reference);
+struct LiveValue : OwnedValue {
+  uint32_t checksum = 0;
+};
+
+/** Appends the values to which their owners still refer, in their order. */
+Status FindLiveValues(const Instances& instances, std::span<const OwnedValue> values, std::vector<LiveValue>* live);
 
 }  // namespace basalt
