@@ -37,7 +37,10 @@ test(`large values survive the collector and kills (BASALT_TEST_SEED=${SEED})`, 
       await cluster.caughtUp(victim);
     }
     await load(1, 400);
-    expect(await (await cluster.connect(2)).send("DBSIZE")).toBe(versions.size);
+    const client = await cluster.connect(2);
+    expect(await client.send("KEYS", "?:*")).toHaveLength(versions.size);
+    expect(await client.send("KEYS", "*")).toHaveLength(Number(await client.send("DBSIZE")));
+    await client.close();
     // It reads every value on every node, and fails if the copies differ.
     await cluster.raft("check");
   });
