@@ -231,7 +231,7 @@ test("chunks that arrive while a connection is paused are read in order", () => 
   expect(client.replies()).toEqual(["held", "held", "first", "second"]);
 });
 
-test("the socket learns how much of a large value is still to come", () => {
+test("the socket learns how much of a large value is still to come, and then expects another one", () => {
   const client = new ConnectionNode().client();
   const value = "x".repeat(200_000);
   const request = encodeCommand(["ECHO", value]);
@@ -240,6 +240,10 @@ test("the socket learns how much of a large value is still to come", () => {
   // The last 50,000 bytes fit into an ordinary chunk.
   client.sendBytes(request.subarray(100_000, 150_000));
   client.sendBytes(request.subarray(150_000));
-  expect(client.socket.expected).toEqual([request.length - 50_000, request.length - 100_000]);
+  expect(client.socket.expected).toEqual([
+    request.length - 50_000,
+    request.length - 100_000,
+    2 * request.length,
+  ]);
   expect(client.replies()).toEqual([value]);
 });

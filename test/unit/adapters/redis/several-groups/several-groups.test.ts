@@ -172,7 +172,7 @@ test("functions, scripts and users that one client defines serve the keys of all
     for (const key of KEYS) {
       expect(client.call("GET", key)).toBe("2");
       expect(client.call("SET", key, 3)).toMatch(/^NOPERM/);
-      expect(client.call("FCALL", "mark", 1, key)).toMatch(/NOPERM|can't run this command/);
+      expect(client.call("FCALL", "mark", 1, key)).toMatch(/no permissions to run the 'set' command/);
     }
   }
 

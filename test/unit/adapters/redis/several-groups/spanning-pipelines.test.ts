@@ -140,7 +140,7 @@ describe("clients of one node that change the same key", () => {
     for (const client of clients) client.send(...addJob(0));
     const [first, second, limited, elsewhere] = finish();
     expect([first, second, elsewhere]).toEqual([[expect.any(Number)], [expect.any(Number)], [1]]);
-    expect(limited).toEqual([expect.stringMatching(/can't access/)]);
+    expect(limited).toEqual([expect.stringMatching(/No permissions to access a key/)]);
   });
 
   test("go on when the one that runs leaves, and one that waits", () => {
