@@ -189,6 +189,7 @@ test("every error text of the sources is asserted", () => {
       "cluster/cluster-mode",
       "cluster/failover",
       "cluster/sentinel",
+      "cluster/shared-state",
       "connection/rare-errors",
       "connection/large-replies",
     ],

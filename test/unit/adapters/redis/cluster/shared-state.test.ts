@@ -229,7 +229,9 @@ describe("CONFIG SET", () => {
   test("stores no size limit that an earlier release would refuse", () => {
     const cluster = newCluster({ level: 4 });
     const client = cluster.connect(2);
-    expect(client.call("CONFIG", "SET", "timeout", 5, "maxmemory", "1gb")).toMatch(/needs cluster level 5/);
+    expect(client.call("CONFIG", "SET", "timeout", 5, "maxmemory", "1gb")).toBe(
+      "ERR CONFIG SET failed (possibly related to argument 'maxmemory') - this value needs cluster level 5. Upgrade all nodes first",
+    );
     expect(client.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")).toMatch(/needs cluster level 5/);
     expect(client.call("CONFIG", "SET", "maxmemory", 0, "maxmemory-policy", "noeviction")).toBe("OK");
     expect(valuesOf(cluster, "timeout")).toEqual(["0", "0", "0"]);
