@@ -8,19 +8,19 @@ import { KvClient } from "../support/kv-client";
 
 const MiB = 1024 * 1024;
 
-function tableBytes(directory: string): number {
-  const sizeOf = (name: string): number =>
-    statSync(join(directory, "data", name), { throwIfNoEntry: false })?.size ?? 0;
-  return readdirSync(join(directory, "data")).reduce(
-    (sum, name) => sum + (name.endsWith(".sst") ? sizeOf(name) : 0),
-    0,
-  );
+function bytesIn(folder: string): number {
+  const sizeOf = (name: string): number => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
+  return readdirSync(folder).reduce((sum, name) => sum + sizeOf(name), 0);
 }
 
-// With large write buffers, all tables stay in level 0.
-test.concurrent.each(["4MiB", "32MiB"])(
-  "the space of old versions comes back, with write buffers of %s",
-  async (bufferBytes) => {
+test.concurrent.each([
+  // Large values lie in the log, which keeps its last entries.
+  { folder: "log", valueBytes: MiB, bufferBytes: "4MiB", leftBytes: 32 * MiB },
+  // With large write buffers, all tables stay in level 0.
+  { folder: "data", valueBytes: 8000, bufferBytes: "32MiB", leftBytes: 8 * MiB },
+])(
+  "the space of old versions comes back in $folder/",
+  async ({ folder, valueBytes, bufferBytes, leftBytes }) => {
     const directory = temporaryDirectory("kv-space");
     const start = (retention: string): Promise<BasaltProcess> =>
       BasaltProcess.start({
@@ -30,20 +30,23 @@ test.concurrent.each(["4MiB", "32MiB"])(
     let server = await start("1h");
     let client = new KvClient(server.ports["kv"]!);
     try {
-      const value = randomBytes(MiB).toString("latin1");
+      const value = randomBytes(valueBytes).toString("latin1");
       await client.put("k", "first");
       const at = await client.timestamp();
-      for (let count = 0; count < 70; count++) await client.put("k", value);
+      for (let count = 0; count < 70; count++)
+        await Promise.all(Array.from({ length: MiB / valueBytes }, () => client.put("k", value)));
       client.close();
       await server.stop();
-      expect(tableBytes(directory.path)).toBeGreaterThan(50 * MiB);
+      expect(bytesIn(join(directory.path, folder))).toBeGreaterThan(50 * MiB);
 
       server = await start("1s");
       client = new KvClient(server.ports["kv"]!);
+      // The log drops the entries of an earlier process only after further writes.
+      for (let count = 0; count < 24; count++) await client.put("k", value);
       await eventually(
-        20_000,
-        "the tables are still large",
-        () => tableBytes(directory.path) < 8 * MiB || undefined,
+        60_000,
+        "the files are still large",
+        () => bytesIn(join(directory.path, folder)) < leftBytes || undefined,
       );
       expect((await client.get("k")).value === value).toBe(true);
       expect(await client.get("k", at)).toEqual({
