@@ -204,6 +204,8 @@ void Engine::DataFlushed() {
 }
 
 void Engine::TellPersisted() {
+  // Two loader threads could otherwise report a lower index after a higher one.
+  std::lock_guard<std::mutex> lock(telling_persisted_);
   rocksdb::ReadOptions options;
   options.read_tier = rocksdb::kPersistedTier;
   for (const uint32_t group : groups_.groups()) {

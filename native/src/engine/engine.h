@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -132,6 +133,7 @@ class Engine {
   ReceivedSnapshots received_snapshots_;
   GroupChanges group_changes_;
   SegmentCollector collector_;
+  std::mutex telling_persisted_;
   std::atomic<bool> persisted_check_queued_{false};
   std::atomic<bool> flush_is_wanted_{false};
   bool shut_ = false;
