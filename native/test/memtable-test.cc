@@ -235,7 +235,8 @@ TEST(ADatabaseWithThisMemtableMatchesAModel) {
   EngineOptions options = SmallOptions(directory.path());
   options.write_buffer_bytes = size_t{256} << 10;
   Instances instances;
-  CHECK(instances.OpenData(options, directory.path() + "/data", [](const Status&, const std::string&) { CHECK(false); }, nullptr).ok());
+  const auto fail = [](const Status&, const std::string& what) { CheckFailed(what.c_str(), __FILE__, __LINE__); };
+  CHECK(instances.OpenData(options, directory.path() + "/data", fail, nullptr).ok());
   rocksdb::DB* const database = instances.data();
   std::map<std::string, std::string> rows;
   struct View {

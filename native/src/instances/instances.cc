@@ -25,6 +25,8 @@ class Listener : public rocksdb::EventListener {
       : name_(std::move(name)), on_error_(std::move(on_error)), on_flush_(std::move(on_flush)) {}
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, Status* status) override {
+    // Close has cancelled a flush. The next start replays its rows.
+    if (status->IsShutdownInProgress()) return;
     if (reason == rocksdb::BackgroundErrorReason::kCompaction && status->IsNoSpace()) {
       *status = Status::OK();
       return;
