@@ -29,6 +29,8 @@ runProgram(help, (options) =>
       loads,
       targets,
       ciLoads: CI_LOADS,
+      // Only one load warms up the process of `basalt router`.
+      ciWarmUpSeconds: 3,
       start: ({ children, basalt, dataDir }) => Session.start(children, basalt, dataDir),
     },
     options,
