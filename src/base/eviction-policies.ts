@@ -1,4 +1,4 @@
-// What happens when the Redis keys have reached their size limit. The names are those of Redis. *Volatile* keys have an expiry.
+// The policies for Redis keys that have reached their size limit. The names are those of Redis. *Volatile* keys have an expiry.
 export const EVICTION_POLICIES = [
   "noeviction",
   "allkeys-lru",

@@ -1,4 +1,4 @@
-// What a web application does to its database for months: pages are overwritten, sessions expire, and jobs pass through queues.
+// The load of a web application over months: pages are overwritten, sessions expire, and jobs pass through queues.
 import { SeededRandom } from "../../../src/base/index";
 import { KEY, NEW_ELEMENT, SCORE, VALUE } from "./request-template";
 import type { WeightedRequest, WorkloadForm } from "./workload";

@@ -1,4 +1,4 @@
-// What the two parts of a sweeper share: sweeper.ts and expirer.ts.
+// The options of both parts of a sweeper: sweeper.ts and expirer.ts.
 import type { Scheduler } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import { SharedPause } from "./shared-pause";
