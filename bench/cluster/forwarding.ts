@@ -38,10 +38,10 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   try {
     const sessions: Session[] = [];
     for (const root of [resolve(base), ROOT]) {
-      const { basalt } = serverKinds(root);
-      if (basalt.version() === undefined)
+      const kinds = serverKinds(root);
+      if (kinds.basalt.version() === undefined)
         throw new BasaltError("NOT_BUILT", `Basalt is not built in ${root}.`);
-      sessions.push(await Session.start(children, basalt, data.path, { names: NAMES, keys: KEYS }));
+      sessions.push(await Session.start(children, kinds, data.path, { names: NAMES, keys: KEYS }));
     }
     for (const name of NAMES) say(await compared(sessions, name, pairs, seconds));
   } finally {

@@ -1,16 +1,23 @@
 // The loads that are measured, in this order. Loads that are compared with each other are neighbours.
 import type { LoadSpec } from "../load/index";
 
-export type System = "one node" | "leader" | "follower" | "etcd";
+export type System = "one node" | "leader" | "follower" | "etcd" | "Redis";
 
 export interface ClusterLoad {
   readonly system: System;
-  readonly workload: "set" | "get";
+  readonly workload: "set" | "get" | "mostly-get";
   readonly clients: number;
   readonly pipeline: number;
+  /** Values have `LARGE_VALUE_BYTES`. They replace the values that reads expect, so these loads run last. */
+  readonly isLarge?: boolean;
 }
 
-const load = (system: System, workload: "set" | "get", clients: number, pipeline = 1): ClusterLoad => ({
+const load = (
+  system: System,
+  workload: ClusterLoad["workload"],
+  clients: number,
+  pipeline = 1,
+): ClusterLoad => ({
   system,
   workload,
   clients,
@@ -20,31 +27,54 @@ const load = (system: System, workload: "set" | "get", clients: number, pipeline
 export const loads = {
   setOne: load("one node", "set", 50),
   set: load("leader", "set", 50),
+  setRedis: load("Redis", "set", 50),
   setFollower: load("follower", "set", 50),
   setEtcd: load("etcd", "set", 50),
   setOneP16: load("one node", "set", 50, 16),
   setP16: load("leader", "set", 50, 16),
+  setP16Redis: load("Redis", "set", 50, 16),
   setFollowerP16: load("follower", "set", 50, 16),
   setMany: load("leader", "set", 1000),
   setManyEtcd: load("etcd", "set", 1000),
   getOne: load("one node", "get", 50),
   get: load("leader", "get", 50),
   getFollower: load("follower", "get", 50),
+  mixed: load("leader", "mostly-get", 50),
+  mixedRedis: load("Redis", "mostly-get", 50),
+  setLarge: { ...load("leader", "set", 50), isLarge: true },
+  setLargeRedis: { ...load("Redis", "set", 50), isLarge: true },
 } as const satisfies Record<string, ClusterLoad>;
 
 export type LoadName = keyof typeof loads;
 export const LOAD_NAMES = Object.keys(loads) as readonly LoadName[];
 
+/** The loads of `--peers`. */
+export const PEER_LOADS: readonly LoadName[] = [
+  ...(["set", "setP16", "mixed", "setLarge"] as const).flatMap((name) => [name, `${name}Redis` as const]),
+  "setEtcd",
+];
+
 export const VALUE_BYTES = 64;
+const LARGE_VALUE_BYTES = 4096;
 /** etcd was fastest with this number. One or eight were slower. */
 const ETCD_CONNECTIONS = 4;
 
 export function specOf(
-  { system, workload, clients, pipeline }: ClusterLoad,
+  { system, workload, clients, pipeline, isLarge = false }: ClusterLoad,
   port: number,
   keys: number,
 ): LoadSpec {
-  const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
-  const spec = { port, workload, clients, pipeline, ...data };
-  return system === "etcd" ? { ...spec, grpc: { call: "etcdPut", connections: ETCD_CONNECTIONS } } : spec;
+  const values = { valueBytes: isLarge ? LARGE_VALUE_BYTES : VALUE_BYTES, compressible: isLarge };
+  const spec = {
+    port,
+    workload,
+    clients,
+    pipeline,
+    keys,
+    distribution: "uniform",
+    seed: 1,
+    ...values,
+  } as const;
+  if (system === "etcd") return { ...spec, grpc: { call: "etcdPut", connections: ETCD_CONNECTIONS } };
+  return workload === "get" ? spec : { ...spec, timedWrites: system === "Redis" ? "waitaof" : "plain" };
 }

@@ -1,4 +1,4 @@
-// Starts the three systems and runs the loads on them in turns. One repetition runs each load once.
+// Starts the systems and runs the loads on them in turns. One repetition runs each load once.
 //
 // On a busy machine, a cluster may change its leader during a run. Such a run is repeated: it would measure an election, a
 // load "through a follower" might suddenly reach the leader, and the outcome of some commands is unknown.
@@ -15,6 +15,7 @@ import type { ServerKind } from "../servers/index";
 import { loads, specOf } from "./loads";
 import type { LoadName, System } from "./loads";
 import { basaltCluster, etcdCluster } from "./members";
+import { startRedisReplicas } from "./redis-replicas";
 import { RunningCluster } from "./running-cluster";
 import type { MeasuredServer } from "./running-cluster";
 
@@ -45,12 +46,14 @@ export class Session {
     private readonly one: MeasuredServer | undefined,
     readonly cluster: RunningCluster,
     private readonly etcd: RunningCluster | undefined,
+    /** The primary first. */
+    private readonly redis: readonly MeasuredServer[],
   ) {}
 
   /** Starts the Basalt cluster, and what else the loads `names` need. */
   static async start(
     children: Children,
-    basalt: ServerKind,
+    { basalt, redis }: Readonly<Record<"basalt" | "redis", ServerKind>>,
     dataDir: string,
     { names, keys }: { readonly names: readonly LoadName[]; readonly keys: number },
   ): Promise<Session> {
@@ -62,10 +65,10 @@ export class Session {
     const etcd = needs("etcd")
       ? await RunningCluster.start(await etcdCluster(), dataDir, children)
       : undefined;
-    const session = new Session(children, names, keys, one, cluster, etcd);
+    const replicas = needs("Redis") ? await startRedisReplicas(redis, dataDir, children) : [];
+    const session = new Session(children, names, keys, one, cluster, etcd, replicas);
     // GET needs all keys.
-    const reads = names.filter((name) => loads[name].workload === "get");
-    for (const name of new Set(reads.map((read) => (read === "getOne" ? read : "get")))) {
+    for (const name of names.filter((each) => loads[each].workload !== "set")) {
       await (await session.connected(name, await session.serverOf(loads[name].system))).preload(keys);
     }
     return session;
@@ -73,10 +76,23 @@ export class Session {
 
   /** Runs each load for `seconds`, `repetitions` times. After `lastMs`, no second or later repetition begins. */
   async measure(repetitions: number, seconds: number, lastMs: number): Promise<Results> {
-    const { names } = this;
+    const large = this.names.filter((name) => "isLarge" in loads[name]);
+    const small = this.names.filter((name) => !large.includes(name));
+    return new Map([
+      ...(await this.inTurns(small, repetitions, seconds, lastMs)),
+      ...(await this.inTurns(large, repetitions, seconds, lastMs)),
+    ]);
+  }
+
+  private async inTurns(
+    names: readonly LoadName[],
+    repetitions: number,
+    seconds: number,
+    lastMs: number,
+  ): Promise<Results> {
     for (const name of names) await this.warmUp(name, seconds);
     const results = new Map(names.map((name) => [name, new Map<number, LoadRun>()]));
-    for (let repetition = 1; repetition <= repetitions; repetition++) {
+    for (let repetition = 1; repetition <= repetitions && names.length > 0; repetition++) {
       // Every second time in the opposite order, so that no load is always the one after a certain other one.
       for (const name of repetition % 2 === 0 ? names.toReversed() : names) {
         results.get(name)?.set(repetition, await this.run(name, seconds));
@@ -90,7 +106,11 @@ export class Session {
   /** Ends everything but the Basalt cluster. */
   async endOthers(): Promise<void> {
     await this.endGenerator();
-    const others = [...(this.one === undefined ? [] : [this.one]), ...(this.etcd?.members ?? [])];
+    const others = [
+      ...(this.one === undefined ? [] : [this.one]),
+      ...(this.etcd?.members ?? []),
+      ...this.redis,
+    ];
     await Promise.all(others.map((process) => this.children.ended(process)));
   }
 
@@ -131,6 +151,8 @@ export class Session {
         return this.cluster.leader();
       case "follower":
         return this.cluster.follower();
+      case "Redis":
+        return this.redis[0]!;
       case "etcd":
         return this.etcd!.leader();
     }
@@ -138,6 +160,7 @@ export class Session {
 
   private membersOf(system: System): readonly MeasuredServer[] {
     if (system === "one node") return [this.one!];
+    if (system === "Redis") return this.redis;
     return (system === "etcd" ? this.etcd! : this.cluster).members;
   }
 

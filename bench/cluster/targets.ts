@@ -24,7 +24,21 @@ export interface Target {
   readonly judged?: "highest";
 }
 
+const AGAINST_REDIS = [
+  ["SET", "set", 1.3],
+  ["SET at pipeline 16", "setP16", 1.3],
+  ["90 % reads", "mixed", 1.3],
+  ["SET of 4 KiB", "setLarge", 1.2],
+] as const;
+
 export const targets: readonly Target[] = [
+  ...AGAINST_REDIS.map(([title, name, floor]) =>
+    ratio(`${title}, against Redis`, name, `${name}Redis`, floor, 2),
+  ),
+  ...AGAINST_REDIS.map(([title, name]): Target => ({
+    ...{ title: `${title}: p99 of writes, against Redis's`, unit: "×", floor: 1.1, aim: 0.7 },
+    figure: ({ results }) => ratioOfPairs(p99s(results, name), p99s(results, `${name}Redis`)),
+  })),
   ratio("SET, 50 clients, against etcd", "set", "setEtcd", 3, 5),
   ratio("SET, 1,000 clients, against etcd", "setMany", "setManyEtcd", 4, 6),
   ratio("SET, 50 clients at pipeline 16, against etcd with 1,000 clients", "setP16", "setManyEtcd", 6, 10),

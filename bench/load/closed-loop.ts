@@ -20,7 +20,7 @@ export interface LoopClients<Client> {
   end(batches: number, startedUs: number, latencies: LatencyRecord): LoadResult;
 }
 
-export class ClosedLoop<Client extends { startedUs: number }> {
+export class ClosedLoop<Client extends { startedUs: number; batch?: { readonly isUntimed?: boolean } }> {
   private readonly latencies = new LatencyRecord();
   private busy = 0;
   private deadlineUs = 0;
@@ -48,7 +48,7 @@ export class ClosedLoop<Client extends { startedUs: number }> {
   }
 
   answered(client: Client, now: number): void {
-    this.latencies.record(now - client.startedUs);
+    if (client.batch?.isUntimed !== true) this.latencies.record(now - client.startedUs);
     this.batchesDone++;
     this.proceed(client, now);
   }

@@ -16,6 +16,7 @@ import { NewNumbers, ValuePool, requestBatch } from "./workloads/request-batch";
 import type { RequestBatch } from "./workloads/request-batch";
 import { requestTemplate } from "./workloads/request-template";
 import { preloads, workloads } from "./workloads/workloads";
+import { WriteBatch } from "./workloads/write-batch";
 import type { Preload, WeightedRequest } from "./workloads/workload";
 import type { PreloadName } from "./workloads/workloads";
 
@@ -147,7 +148,8 @@ function batchMaker(
     values: new ValuePool(spec.valueBytes, random, spec.compressible),
     random,
   };
-  return () => requestBatch(sources, pipeline);
+  if (spec.timedWrites === undefined) return () => requestBatch(sources, pipeline);
+  return () => new WriteBatch(requestBatch(sources, pipeline), spec.timedWrites === "waitaof");
 }
 
 function answer(message: GeneratorAnswer): void {

@@ -28,6 +28,8 @@ export interface LoadSpec {
   readonly keys: number;
   readonly distribution: Distribution;
   readonly seed: number;
+  /** Only SETs are timed, and `waitaof` adds that command to each batch of them. A batch must not mix SET and GET. */
+  readonly timedWrites?: "plain" | "waitaof";
   /** The clients make this gRPC call instead of the workload, at pipeline 1 and in a closed loop. */
   readonly grpc?: {
     readonly call: GrpcCallName;

@@ -105,7 +105,7 @@ export class LoopConnections {
   /** Writes the connection's next batch. */
   send(connection: LoopConnection): void {
     const bytes = connection.batch.compose();
-    connection.outstanding = this.pipeline;
+    connection.outstanding = this.pipeline + (connection.batch.extraReplies ?? 0);
     this.expectedBytes += connection.batch.replyBytes;
     this.sentBytes += bytes.length;
     connection.socket.write(bytes);

@@ -112,8 +112,8 @@ function throughput(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
       const { job: ended, seconds } = await job;
       // The last sample lies partly behind the move.
       const during = rateOf(samples.length > 1 ? samples.slice(0, -1) : samples);
-      const after = rateOf([await generator.closedLoop(4 * SAMPLE_SECONDS)]);
-      const detail = `${Math.round(during)} against ${Math.round(before)} GETs and SETs per second, and ${Math.round(after)} afterwards; ${megabytes(ended.movedBytes)} in ${seconds.toFixed(1)} s`;
+      const after = rateOf([await generator.closedLoop(10)]);
+      const detail = `${Math.round(during)} against ${Math.round(before)} GETs and SETs per second; ${megabytes(ended.movedBytes)} in ${seconds.toFixed(1)} s`;
       return [
         {
           title: "clients' throughput during a move at the default rate, against before",
@@ -122,6 +122,14 @@ function throughput(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
           floor: 0.7,
           aim: 0.9,
           detail,
+        },
+        {
+          title: "the same in the ten seconds after the move",
+          value: after / before,
+          unit: "×",
+          floor: 0.8,
+          aim: 1,
+          detail: `${Math.round(after)} GETs and SETs per second`,
         },
       ];
     }),

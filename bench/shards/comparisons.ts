@@ -2,7 +2,6 @@
 import type { WorkloadName } from "../load/index";
 
 export const CLIENTS = 50;
-/** With 50 clients, the cores idle a seventh of the time. Capacity needs a load that saturates them. */
 const MANY_CLIENTS = 1000;
 export const VALUE_BYTES = 64;
 
@@ -45,8 +44,6 @@ export interface Sides<T> {
 
 export interface Comparison extends Sides<Side> {
   readonly title: string;
-  /** Capacity is the number of requests, divided by the CPU seconds of the busiest node. */
-  readonly figure: "throughput" | "capacity";
   /** Absent if the ratio is only reported. */
   readonly limits?: { readonly floor: number; readonly aim: number } | undefined;
 }
@@ -57,36 +54,17 @@ function commands(workload: WorkloadName, pipeline = 1, clients = CLIENTS): Comm
 
 function threeAgainstOne(title: string, load: Load, limits?: Comparison["limits"]): Comparison {
   const sides = { base: { layout: "one", load }, measured: { layout: "three", load } } as const;
-  return { title, figure: "throughput", ...sides, limits };
-}
-
-function capacity(
-  title: string,
-  base: LayoutName,
-  measured: LayoutName,
-  limits: Comparison["limits"],
-): Comparison {
-  const load = { ...commands("set", 16, MANY_CLIENTS), knowsShards: true };
-  const sides = { base: { layout: base, load }, measured: { layout: measured, load } };
-  return { title, figure: "capacity", ...sides, limits };
+  return { title, ...sides, limits };
 }
 
 /** Both sides use the same cluster. The hash tag keeps the keys of the base in one shard. */
 function script(through: ScriptLoad["through"], limits?: Comparison["limits"]): Comparison {
   const side = (prefix: string): Side => ({ layout: "three", load: { kind: "script", prefix, through } });
   const title = `a queue's script, five clients on ${through}`;
-  return { title, figure: "throughput", base: side("{tasks}"), measured: side("tasks"), limits };
+  return { title, base: side("{tasks}"), measured: side("tasks"), limits };
 }
 
 export const comparisons = {
-  capacity: capacity("SET, pipeline 16, 1,000 clients that know the shards", "one", "three", {
-    floor: 1.3,
-    aim: 1.6,
-  }),
-  capacitySix: capacity("the same, six shards on six nodes against three on three", "three", "six", {
-    floor: 1.7,
-    aim: 2,
-  }),
   set: threeAgainstOne("SET", commands("set"), { floor: 0.85, aim: 1 }),
   get: threeAgainstOne("GET", commands("get"), { floor: 0.85, aim: 1 }),
   setDirect: threeAgainstOne("SET, clients that know the shards", { ...commands("set"), knowsShards: true }),

@@ -9,7 +9,7 @@ import { diskDirectory } from "../measure/index";
 import { readEnvironment, replaceReport, reportStem } from "../report/index";
 import { serverKinds } from "../servers/index";
 import { COMPARISON_NAMES, comparisons } from "./comparisons";
-import type { ComparisonName, Side, Sides } from "./comparisons";
+import type { Side, Sides } from "./comparisons";
 import { renderChart, renderReport } from "./report";
 import { startClusters, warmUp } from "./preparation";
 import type { LoadRun } from "./sharded-cluster";
@@ -19,7 +19,7 @@ const ROOT = join(__dirname, "../../..");
 
 const help = {
   command: "npm run bench:shards",
-  summary: "Compares three shards with one, and six with three. Takes about twelve minutes. Writes a report.",
+  summary: "Compares three shards with one on the same cores. Takes about ten minutes. Writes a report.",
   options: {
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "3" },
@@ -57,9 +57,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const clusters = await startClusters(sides, { basalt, children, dataDir: data.path, keys, jobs });
     const run = ({ layout, load }: Side): Promise<LoadRun> => clusters.get(layout)!.run(load, seconds);
     const results = new Map(names.map((name) => [name, new Array<Sides<LoadRun>>()]));
-    // The loads for capacity write so much that their compactions would disturb the next load.
-    const isHeavy = (name: ComparisonName): number => Number(comparisons[name].figure === "capacity");
-    for (const name of [...names].sort((one, other) => isHeavy(one) - isHeavy(other))) {
+    for (const name of names) {
       const comparison = comparisons[name];
       for (const { layout, load } of [comparison.base, comparison.measured])
         await warmUp(clusters.get(layout)!, load, warmUpSeconds);

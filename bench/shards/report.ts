@@ -25,10 +25,6 @@ interface Figure {
 }
 
 export const figures = {
-  capacity: {
-    title: "capacity",
-    of: ({ operations, cpuUs }) => (operations / Math.max(...cpuUs)) * 1e6,
-  },
   throughput: {
     title: "requests per second",
     of: ({ operations, elapsedUs }) => (operations / elapsedUs) * 1e6,
@@ -59,8 +55,7 @@ ${rows.join("\n")}
 ![The ratios and their floors](${chart})
 
 Each load ran for ${seconds} s in each of ${repetitions} repetitions. Ratios were formed within a repetition, and the table shows medians. CPU is that of all
-nodes together. **Capacity is derived**: it is the number of requests, divided by the CPU seconds of the busiest node with all its threads. It estimates
-what the cluster would do with a core for each node. The base of the script has a hash tag, on the same three shards. BullMQ used a queue without a
+nodes together. The base of the script has a hash tag, on the same three shards. BullMQ used a queue without a
 hash tag, one connection for adding, and then one worker with 50 jobs at a time.
 
 ${cores} × ${processor}, Linux ${kernel}, Node ${node}; data on ${dataFileSystem}; load average at the start ${loadAverage.toFixed(2)};
@@ -74,18 +69,17 @@ ${environment.command}
 
 export function renderChart(results: Results): string {
   const groups = [...results].map(([name, pairs]) => {
-    const { title, figure, limits }: Comparison = comparisons[name];
-    const { of } = figures[figure];
+    const { title, limits }: Comparison = comparisons[name];
+    const { of } = figures.throughput;
     const ratio = median(pairs.map(({ base, measured }) => of(measured) / of(base)));
-    return { name: figure === "capacity" ? `capacity: ${title}` : title, values: [ratio, limits?.floor] };
+    return { name: title, values: [ratio, limits?.floor] };
   });
   const series = ["measured", "floor"];
   return barChart({ title: "Three shards against one, on two cores", axisTitle: "ratio", series, groups });
 }
 
-function rowsOf({ title, figure, limits }: Comparison, pairs: readonly Sides<LoadRun>[]): string[] {
-  const others = figure === "capacity" ? [figures.throughput, figures.cpu] : [figures.cpu];
-  return [row(title, figures[figure], pairs, limits), ...others.map((other) => row("", other, pairs))];
+function rowsOf({ title, limits }: Comparison, pairs: readonly Sides<LoadRun>[]): string[] {
+  return [row(title, figures.throughput, pairs, limits), row("", figures.cpu, pairs)];
 }
 
 function row(

@@ -64,11 +64,15 @@ export class ShardedCluster {
     await this.withGenerator(load, [], (generator) => generator.preload(this.setting.keys));
   }
 
+  run(load: Load, seconds: number): Promise<LoadRun> {
+    return this.withSteadyLeaders((slots) => this.runOnce(load, slots, seconds));
+  }
+
   /** A run during which a leader has changed is repeated, because it has measured something else. */
-  async run(load: Load, seconds: number): Promise<LoadRun> {
+  async withSteadyLeaders<T>(measure: (slots: readonly SlotRange[]) => Promise<T>): Promise<T> {
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
       const slots = await this.balanced();
-      const run = await this.runOnce(load, slots, seconds);
+      const run = await measure(slots);
       if (isDeepStrictEqual(slots, await this.slots())) return run;
       say("a run is repeated, because a leader has changed");
     }
@@ -93,7 +97,7 @@ export class ShardedCluster {
     }
   }
 
-  private get ports(): readonly number[] {
+  get ports(): readonly number[] {
     return this.cluster.members.map(({ port }) => port);
   }
 
@@ -107,15 +111,12 @@ export class ShardedCluster {
   }
 
   private async withGenerator<T>(
-    { workload, pipeline, clients, knowsShards }: Omit<CommandLoad, "kind">,
+    load: Omit<CommandLoad, "kind">,
     slots: readonly SlotRange[],
     use: (generator: GeneratorProcess) => Promise<T>,
   ): Promise<T> {
     const { children, keys } = this.setting;
-    const [port, ...otherPorts] = knowsShards ? leadersOf(slots) : this.ports;
-    const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
-    const servers = { port: port!, otherPorts, ...(knowsShards ? { slots } : {}) };
-    const spec: LoadSpec = { ...servers, workload, clients, pipeline, ...data };
+    const spec = commandSpec(load, this.ports, slots, keys);
     const generator = await children.started(GeneratorProcess.start(spec, children.environment));
     try {
       return await use(generator);
@@ -160,6 +161,18 @@ export class ShardedCluster {
       questions.close();
     }
   }
+}
+
+export function commandSpec(
+  { workload, pipeline, clients, knowsShards }: Omit<CommandLoad, "kind">,
+  ports: readonly number[],
+  slots: readonly SlotRange[],
+  keys: number,
+): LoadSpec {
+  const [port, ...otherPorts] = knowsShards ? leadersOf(slots) : ports;
+  const data = { keys, valueBytes: VALUE_BYTES, distribution: "uniform", seed: 1 } as const;
+  const servers = { port: port!, otherPorts, ...(knowsShards ? { slots } : {}) };
+  return { ...servers, workload, clients, pipeline, ...data };
 }
 
 function leadersOf(slots: readonly SlotRange[]): number[] {

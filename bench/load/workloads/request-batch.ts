@@ -68,6 +68,10 @@ export interface RequestBatch {
   compose(): Buffer;
   /** Total size of correct replies to the last composed batch. NaN if it varies. */
   readonly replyBytes: number;
+  /** Replies to the last batch that do not count as operations. */
+  readonly extraReplies?: number;
+  /** A closed loop does not record the latency of the last batch. */
+  readonly isUntimed?: boolean;
 }
 
 export function requestBatch(sources: RequestSources, pipeline: number): RequestBatch {

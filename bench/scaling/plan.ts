@@ -1,0 +1,95 @@
+// The setups and loads of `npm run bench:scaling`, and the ratios between them that have a floor.
+import type { Target } from "../report/index";
+import type { LayoutName } from "../shards/comparisons";
+
+export const CLIENTS_PER_THREAD = 100;
+
+export interface Setup {
+  readonly title: string;
+  /** JavaScript threads that run commands: nodes of a cluster, or cores of one server. */
+  readonly threads: number;
+  readonly ioThreads: number;
+  /** Absent for a server that is alone. */
+  readonly layout?: LayoutName;
+}
+
+/** A capped node stands for a machine with spare cores, so it has an I/O thread. */
+export const setups = {
+  one: { title: "3 nodes, 1 shard", threads: 3, ioThreads: 1, layout: "one" },
+  three: { title: "3 nodes, 3 shards", threads: 3, ioThreads: 1, layout: "three" },
+  six: { title: "6 nodes, 6 shards", threads: 6, ioThreads: 1, layout: "six" },
+  inline: { title: "1 node, no I/O thread", threads: 1, ioThreads: 0 },
+  alone: { title: "1 node", threads: 1, ioThreads: 1 },
+  cores: { title: "1 server, 4 cores", threads: 4, ioThreads: 1 },
+} as const satisfies Record<string, Setup>;
+export type SetupName = keyof typeof setups;
+export const SETUP_NAMES = Object.keys(setups) as readonly SetupName[];
+
+export const loads = {
+  get: { title: "GET, plain clients", workload: "get", knowsShards: false },
+  getDirect: { title: "GET, clients that know the shards", workload: "get", knowsShards: true },
+  set: { title: "SET, plain clients", workload: "set", knowsShards: false },
+  setDirect: { title: "SET, clients that know the shards", workload: "set", knowsShards: true },
+} as const;
+export type LoadName = keyof typeof loads;
+export const LOAD_NAMES = Object.keys(loads) as readonly LoadName[];
+
+export type CaseName = `${LoadName} ${SetupName}`;
+
+/** A server that is alone has one port, so all its clients are plain. */
+export function hasLoad({ layout }: Setup, load: LoadName): boolean {
+  return layout !== undefined || !loads[load].knowsShards;
+}
+
+function ratios(
+  title: string,
+  [measured, base]: readonly [SetupName, SetupName],
+  rows: readonly (readonly [load: LoadName, floor: number, aim: number])[],
+): Target<CaseName>[] {
+  return rows.map(([load, floor, aim]) => ({
+    title: `${title}: ${loads[load].title}`,
+    compares: "speed",
+    pair: [`${load} ${measured}`, `${load} ${base}`],
+    floor,
+    aim,
+  }));
+}
+
+export const targets: readonly Target<CaseName>[] = [
+  ...ratios(
+    "3 shards against 1",
+    ["three", "one"],
+    [
+      ["setDirect", 2.01, 3],
+      ["getDirect", 2.65, 3],
+      ["set", 1.2, 1.7],
+      ["get", 1.5, 2.3],
+    ],
+  ),
+  ...ratios(
+    "6 nodes against 3",
+    ["six", "three"],
+    [
+      ["setDirect", 1.78, 2],
+      ["getDirect", 1.95, 2],
+      ["set", 1.6, 2],
+      ["get", 1.7, 2],
+    ],
+  ),
+  ...ratios(
+    "an I/O thread against none",
+    ["alone", "inline"],
+    [
+      ["set", 1.6, 2.5],
+      ["get", 1.6, 2.5],
+    ],
+  ),
+  ...ratios(
+    "4 cores against 1",
+    ["cores", "alone"],
+    [
+      ["set", 2.5, 4],
+      ["get", 2.5, 4],
+    ],
+  ),
+];
