@@ -374,7 +374,7 @@ SOCKETS_TEST(SocketsReadChunksOfEverySizeInOrder) {
 
 /** Kernels without io_uring are allowed, so this test only prints that the batched variant did not run. */
 TEST(SocketsReportWhetherTheyAreBatched) {
-  const SocketSet one_by_one(false);
+  const SocketSet one_by_one({.batches = false});
   CHECK(!one_by_one.batches());
   const SocketSet together;
   if (!together.batches()) std::printf("(no io_uring here: sockets were tested only one by one) ");

@@ -1,5 +1,5 @@
 // Declares the addon's sockets. They have nothing to do with storage, but only this room loads the addon.
-// src/adapters/redis/sockets is the only caller. native/src/addon/sockets-object.h describes the shared memory.
+// adapters/redis/sockets and peers/ use them. native/src/addon/sockets-object.h describes the shared memory.
 //
 // The id of a connection consists of its place in a table (the low bits) and a generation. When the place is reused,
 // the generation changes, so a late message for the old connection cannot reach the new one.
@@ -14,6 +14,7 @@ export const SocketEventKind = {
   peerEnded: -3,
   gone: -4,
   acceptingPaused: -5,
+  backedUp: -6,
 } as const;
 
 export const SocketSetLimit = {
@@ -25,6 +26,10 @@ export const SocketSetLimit = {
 export interface NativeSocketSet {
   /** Returns the port, or −errno on failure. After a failure, the object cannot be used. */
   listen(address: string, port: number, backlog: number): number;
+  /** Serves a duplicate of a connected socket. Returns its id, or −1 if the process lacks the resources. */
+  adopt(descriptor: number): number;
+  /** Passes a new connection to its I/O thread, if there are threads. Call it after `addresses`, and before any other use. */
+  handOver(id: number): void;
   /** Whether the reads and writes of many sockets are combined into one system call. */
   batches(): boolean;
   stopListening(): void;
@@ -57,6 +62,12 @@ export type NativeSocketSetConstructor = new (
   writes: Int32Array,
   output: Uint8Array,
   deliver: (count: number, ...slabs: Buffer[]) => void,
-  /** Combine the reads and writes of many sockets into one system call, if the kernel supports it. */
-  batches: boolean,
+  options: {
+    /** Combine the reads and writes of many sockets into one system call, if the kernel supports it. */
+    readonly batches: boolean;
+    /** For a few busy connections: a chunk may have 1 MiB. */
+    readonly readsLarge: boolean;
+    /** The number of I/O threads. With 0, the JavaScript thread receives and sends. */
+    readonly threads: number;
+  },
 ) => NativeSocketSet;

@@ -40,3 +40,4 @@ export type { RouterConfig } from "./router-options";
 export { decodeText, utf8Of, wideEncodingOf } from "./file-text";
 export { publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";
+export { ioThreadsOf } from "./io-threads";

@@ -57,7 +57,10 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
   ],
   [/^(logfile|syslog-|crash-|log-format|log-timestamp|hide-user-data)/, "The log goes to standard output."],
   [/^unixsocket/, "Basalt has no Unix socket. Use a port on 127.0.0.1."],
-  [/^io-threads/, "A node has one thread for commands. To use more cores, run several nodes on a machine."],
+  [
+    /^io-threads/,
+    "Basalt chooses its I/O threads by the number of cores. Its own option io-threads does not count the main thread.",
+  ],
   [/^(loadmodule|enable-module-command)$/, "Basalt cannot load modules."],
   [
     /^rename-command$/,

@@ -64,6 +64,8 @@ export function loadServerConfig(sources: ConfigSources): ServerConfig | "help" 
     redisUsers: file?.redisUsers,
   };
   refuseSharedPorts(config, (key) => places.get(key) ?? `--${optionName(key)}`);
+  if (config.socketLayer === "net" && (config.ioThreads ?? 0) > 0)
+    throw badOption("--socket-layer net has no I/O threads. Remove it, or --io-threads.");
   return Object.freeze(config);
 }
 

@@ -331,6 +331,13 @@ export const serverOptions = {
     meaning: "native: io_uring if possible, else epoll; epoll: never io_uring; net: Node's own sockets",
     owner: "redis",
   }),
+  ioThreads: option<number | undefined>({
+    kind: integerKind(0, 16),
+    default: { value: undefined },
+    shownDefault: "1 from four cores, 3 from eight",
+    meaning: "threads that receive and send for Redis clients",
+    owner: "redis",
+  }),
   requirepass: option<string>({
     kind: passwordKind,
     default: { value: "" },

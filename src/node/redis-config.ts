@@ -5,7 +5,7 @@
 // - The table `[redis]` of the configuration file sets Redis parameters at start.
 // - CONFIG REWRITE writes changed parameters back to that file.
 import { BasaltError, errorText } from "../base/index";
-import { optionName, rewriteConfigFile, serverOptions } from "../config/index";
+import { ioThreadsOf, optionName, rewriteConfigFile, serverOptions } from "../config/index";
 import type { LogLevel, OptionTable, ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
 import {
@@ -27,6 +27,7 @@ export function settingsOf(config: ServerConfig): LiveSettings {
   return settingsWith({
     maxClients: config.maxClients,
     outputLimitBytes: config.outputLimitBytes,
+    ioThreads: ioThreadsOf(config),
     checkpointsKept: config.checkpointsKept,
     maxDataBytes: config.maxData,
     evictionPolicy: config.maxmemoryPolicy,
@@ -52,6 +53,7 @@ const WITH_PARAMETER: ReadonlySet<string> = new Set([
   "maxClients",
   "outputLimitBytes",
   "checkpointsKept",
+  "ioThreads",
   "minFreeDisk",
   "maxData",
   "maxmemoryPolicy",

@@ -11,6 +11,8 @@ export interface LaneCall {
   listener: MessageListener;
   /** Calls `written` when the network has taken the message. */
   write(message: Buffer, written?: () => void): void;
+  /** Both sides have accepted the other's hello. */
+  greeted?(): void;
   /** Sends at once what would leave with the other messages of this turn. */
   hurry?(): void;
   /** Counts the arrivals of bytes on the connection. So a long message is a sign of life before it is complete. */

@@ -39,6 +39,7 @@ export abstract class Lane implements StreamUser {
   connect(call: LaneCall, highestLevel: number): void {
     this.disconnect("The node has connected again.");
     this.statistics.connections++;
+    call.greeted?.();
     this.stream = new LaneStream(call, this);
     this.highestLevel = highestLevel;
     this.silentChecks = 0;

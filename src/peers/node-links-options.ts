@@ -41,6 +41,8 @@ export interface NodeLinksOptions {
   readonly secret?: string | undefined;
   /** Connections use TLS, and both sides must have a certificate of this authority. */
   readonly tls?: TlsFiles | undefined;
+  /** The addon serves trunks without TLS, on this many threads of their own, which may be 0. undefined leaves them to Node. */
+  readonly ioThreads?: number | undefined;
   /** Further services on the same port, such as `adminServices`. */
   readonly services?: readonly PortService[];
   readonly clock: Clock;

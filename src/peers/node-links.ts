@@ -37,7 +37,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   /** The simulators pass `wires` and `openPort`. */
   constructor(
     private readonly options: NodeLinksOptions,
-    private readonly wires: Wires = socketWires(options.tls),
+    private readonly wires: Wires = socketWires(options),
     openPort: OpenPort = openGrpcPort,
   ) {
     const { nodeId, secret = "", incarnation, logger, clock } = options;

@@ -1,8 +1,9 @@
 // Node's timers and sockets, behind the interfaces of `wires.ts`.
 import { connect } from "node:net";
 import { connect as connectTls } from "node:tls";
-import type { TlsFiles } from "../config/index";
+import { AddonWires } from "./addon-wires";
 import { openCall } from "./lane-calls";
+import type { NodeLinksOptions } from "./node-links-options";
 import { connectionOptions } from "./tls";
 import type { Timers, Wires } from "./wires";
 
@@ -18,9 +19,11 @@ export const SYSTEM_TIMERS: Timers = {
   afterCallback: (task) => process.nextTick(task),
 };
 
-export function socketWires(tls: TlsFiles | undefined): Wires {
+export function socketWires({ tls, ioThreads }: Pick<NodeLinksOptions, "tls" | "ioThreads">): Wires {
+  const addon = tls === undefined && ioThreads !== undefined ? new AddonWires(ioThreads) : undefined;
   return {
     ...SYSTEM_TIMERS,
+    takeOver: (wire) => addon?.takeOver(wire),
     connect(address) {
       const { hostname, port } = new URL(`tcp://${address}`);
       const target = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) };

@@ -3,7 +3,7 @@
 import { RingQueue, getU32, putU32 } from "../base/index";
 import type { LaneCall, MessageListener } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
-import type { Timers, Wire } from "./wires";
+import type { TrunkWire, TrunkWires, Wire } from "./wires";
 
 /** Both sides begin with it. The last byte is the format. HTTP/2 begins with another letter. */
 export const TRUNK_PREFACE = Buffer.from("BASALT\0\x01", "latin1");
@@ -52,21 +52,29 @@ export class Trunk {
   private missedSigns = 0;
   private chunksTotal = 0;
   private cancelSign: () => void;
+  private socket: TrunkWire;
+  /** The hellos have passed, so the limits for strangers no longer need Node's socket. */
+  private mayChangeSocket = false;
 
   constructor(
-    private readonly socket: Wire,
-    private readonly timers: Timers,
+    socket: Wire,
+    private readonly wires: TrunkWires,
     /** The other side has begun to use a channel. This must `open` it. */
     private readonly called?: (channel: number) => void,
   ) {
     this.cancelSign = this.signLater();
     socket.setNoDelay(true);
     socket.on("connect", () => (this.wasConnected = true));
-    socket.on("data", (chunk: Buffer) => this.take(chunk));
-    socket.on("error", (error) => this.end(`The connection has failed: ${error.message}.`));
-    for (const event of ["end", "close"] as const)
-      socket.on(event, () => this.end("The connection has ended."));
+    this.socket = this.listenTo(socket);
     socket.write(TRUNK_PREFACE);
+  }
+
+  private listenTo(socket: TrunkWire): TrunkWire {
+    const end = (reason: string): void => (socket === this.socket ? this.end(reason) : undefined);
+    socket.on("data", (chunk: Buffer) => this.take(chunk));
+    socket.on("error", (error) => end(`The connection has failed: ${error.message}.`));
+    for (const event of ["end", "close"] as const) socket.on(event, () => end("The connection has ended."));
+    return socket;
   }
 
   /** Something has taken the connection, but it knows no trunks. */
@@ -79,6 +87,7 @@ export class Trunk {
     const call: LaneCall = {
       listener,
       write: (message, written) => this.write(channel, message, written),
+      greeted: () => void (this.mayChangeSocket = true),
       hurry: () => this.hurry(),
       chunksTotal: () => this.chunksTotal,
       end: (reason) => this.end(reason),
@@ -95,7 +104,7 @@ export class Trunk {
     if (socket.connecting || !socket.writable) socket.destroy();
     else {
       socket.end(joined([CONTROL], [Buffer.from(reason)]));
-      this.timers.after(LINGER_MS, () => socket.destroy());
+      this.wires.after(LINGER_MS, () => socket.destroy());
     }
     for (const { user } of this.channels.splice(0)) {
       user?.ended(reason);
@@ -104,7 +113,7 @@ export class Trunk {
   }
 
   private signLater(): () => void {
-    return this.timers.after(SIGN_EVERY_MS, () => {
+    return this.wires.after(SIGN_EVERY_MS, () => {
       if (this.missedSigns++ === MAX_MISSED_SIGNS) return this.end("It does not answer pings.");
       this.cancelSign = this.signLater();
       this.write(CONTROL, NO_BYTES, undefined);
@@ -118,7 +127,7 @@ export class Trunk {
     this.channels[channel]!.unsent.push({ rest: message, written });
     if (this.isSending) return;
     this.isSending = true;
-    this.cancelPlanned = this.timers.afterTurn(this.send);
+    this.cancelPlanned = this.wires.afterTurn(this.send);
   }
 
   private hurry(): void {
@@ -149,8 +158,16 @@ export class Trunk {
         room -= rest.length;
       }
     });
+    if (this.mayChangeSocket) this.changeSocket();
     this.socket.write(joined(kinds, pieces), this.sent);
   };
+
+  private changeSocket(): void {
+    const cheaper = this.wires.takeOver?.(this.socket);
+    if (cheaper === undefined) return;
+    this.socket = this.listenTo(cheaper);
+    this.mayChangeSocket = false;
+  }
 
   private readonly sent = (error?: Error | null): void => {
     // The socket reports the error, too.
@@ -159,7 +176,7 @@ export class Trunk {
     this.afterWrite = [];
     for (const written of afterWrite) written();
     this.isSending = this.channels.some(({ unsent }) => unsent.length > 0);
-    if (this.isSending) this.cancelPlanned = this.timers.afterTurn(this.send);
+    if (this.isSending) this.cancelPlanned = this.wires.afterTurn(this.send);
   };
 
   // ── Receiving ─────────────────────────────────────────────────────────────────────────────────────────────────────

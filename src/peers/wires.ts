@@ -10,11 +10,10 @@ export interface Timers {
   afterCallback(task: () => void): void;
 }
 
-/** The part of a TCP or TLS socket that this room uses. */
-export interface Wire {
+/** The part of a TCP or TLS socket that a running trunk uses. */
+export interface TrunkWire {
   readonly connecting: boolean;
   readonly writable: boolean;
-  setNoDelay(isOn: boolean): unknown;
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "connect" | "end" | "close", listener: () => void): unknown;
@@ -22,11 +21,20 @@ export interface Wire {
   write(bytes: Buffer, written?: (error?: Error | null) => void): unknown;
   end(bytes: Buffer): unknown;
   destroy(): unknown;
+}
+
+export interface Wire extends TrunkWire {
+  setNoDelay(isOn: boolean): unknown;
   pause(): unknown;
   resume(): unknown;
 }
 
-export interface Wires extends Timers {
+export interface TrunkWires extends Timers {
+  /** Destroys `wire`, and returns a cheaper one on the same connection. Returns undefined if that is not possible now. */
+  takeOver?(wire: TrunkWire): TrunkWire | undefined;
+}
+
+export interface Wires extends TrunkWires {
   /** Opens a connection to "host:port". Bytes may be written at once. */
   connect(address: string): Wire;
   /** Opens a call on a connection of its own. */

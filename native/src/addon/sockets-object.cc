@@ -1,8 +1,8 @@
 #include "addon/sockets-object.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <string.h>
-
-#include <algorithm>
 
 #include "addon/arguments.h"
 #include "base/assertion.h"
@@ -32,6 +32,8 @@ Napi::Function SocketsObject::Define(Napi::Env env) {
   return DefineClass(env, "Sockets",
                      {
                          InstanceMethod<&SocketsObject::Listen>("listen"),
+                         InstanceMethod<&SocketsObject::Adopt>("adopt"),
+                         InstanceMethod<&SocketsObject::HandOver>("handOver"),
                          InstanceMethod<&SocketsObject::StopListening>("stopListening"),
                          InstanceMethod<&SocketsObject::ResumeAccepting>("resumeAccepting"),
                          InstanceMethod<&SocketsObject::Batches>("batches"),
@@ -48,11 +50,10 @@ Napi::Function SocketsObject::Define(Napi::Env env) {
                      });
 }
 
-/** new Sockets(events, writes, output, deliver, batches) */
-SocketsObject::SocketsObject(const Napi::CallbackInfo& info)
-    : Napi::ObjectWrap<SocketsObject>(info), set_(std::make_unique<SocketSet>(info[4].ToBoolean().Value())) {
+/** new Sockets(events, writes, output, deliver, { batches, readsLarge, threads }) */
+SocketsObject::SocketsObject(const Napi::CallbackInfo& info) : Napi::ObjectWrap<SocketsObject>(info) {
   BASALT_ASSERT(info.Length() == 5 && info[0].IsTypedArray() && info[1].IsTypedArray() && info[2].IsTypedArray() &&
-                    info[3].IsFunction(),
+                    info[3].IsFunction() && info[4].IsObject(),
                 "new sockets get their buffers and callback");
   Napi::Int32Array events = info[0].As<Napi::Int32Array>();
   Napi::Int32Array writes = info[1].As<Napi::Int32Array>();
@@ -68,23 +69,55 @@ SocketsObject::SocketsObject(const Napi::CallbackInfo& info)
   write_words_ = writes.ElementLength();
   output_ = reinterpret_cast<char*>(output.Data());
   output_bytes_ = output.ElementLength();
+  const Napi::Object options = info[4].As<Napi::Object>();
+  set_ = std::make_unique<SocketSet>(SocketSet::Options{.batches = options.Get("batches").ToBoolean(),
+                                                        .reads_large = options.Get("readsLarge").ToBoolean()});
+  io_ = set_.get();
+  if (const size_t threads = ToU32(info.Env(), options.Get("threads"))) {
+    threads_ = std::make_unique<IoThreads>(set_.get(), threads);
+    io_ = threads_.get();
+  }
 }
 
 /** listen(address, port, backlog): returns the port, or −errno. After a failure the object is unusable. */
 Napi::Value SocketsObject::Listen(const Info& info) {
   const Napi::Env env = info.Env();
-  BASALT_ASSERT(poll_ == nullptr && !closing_, "sockets listen once");
-  const int error = set_->Listen(ToByteString(env, info[0]), static_cast<uint16_t>(ToU32(env, info[1])),
-                                 static_cast<int>(ToU32(env, info[2])));
-  if (error != 0) {
-    set_.reset();
-    closing_ = true;
-    return Value(env, FromDouble(env, -error));
-  }
+  BASALT_ASSERT(polls_.empty() && !closing_, "sockets listen once");
+  int error = set_->Listen(ToByteString(env, info[0]), static_cast<uint16_t>(ToU32(env, info[1])),
+                           static_cast<int>(ToU32(env, info[2])));
+  if (error == 0) error = Start();
+  if (error != 0) BeginClose();
+  return Value(env, FromDouble(env, error == 0 ? set_->port() : -error));
+}
+
+/** adopt(fd): serves a duplicate of a connected socket. Returns its id, or −1 if the process lacks the resources. */
+Napi::Value SocketsObject::Adopt(const Info& info) {
+  const Napi::Env env = info.Env();
+  BASALT_ASSERT(!closing_, "closed sockets adopt nothing");
+  const int fd = Start() == 0 ? fcntl(ToId(env, info[0]), F_DUPFD_CLOEXEC, 0) : -1;
+  return Value(env, FromDouble(env, fd < 0 ? -1 : set_->Adopt(fd)));
+}
+
+/** handOver(id): passes a new connection to its I/O thread, if there are threads. */
+Napi::Value SocketsObject::HandOver(const Info& info) {
+  if (threads_) threads_->TakeOver(ToId(info.Env(), info[0]));
+  return info.Env().Undefined();
+}
+
+int SocketsObject::Start() {
+  if (!polls_.empty()) return 0;
+  if (set_->epoll_fd() < 0 || (threads_ && !threads_->is_usable())) return EMFILE;
+  const Napi::Env env = Env();
   uv_loop_s* loop = nullptr;
   BASALT_ASSERT(napi_get_uv_event_loop(env, &loop) == napi_ok, "an environment has an event loop");
-  poll_ = UvPoll::Start(loop, set_->epoll_fd(), [this] { Deliver(); });
-  BASALT_ASSERT(poll_ != nullptr, "an epoll instance can be watched");
+  polls_.push_back(UvPoll::Start(loop, set_->epoll_fd(), [this] { Deliver(set_.get()); }));
+  if (threads_) {
+    polls_.push_back(UvPoll::Start(loop, threads_->input_fd(), [this] {
+      threads_->Collect();
+      while (Deliver(threads_.get())) continue;
+    }));
+  }
+  BASALT_ASSERT(polls_.front() != nullptr && polls_.back() != nullptr, "an epoll instance and an eventfd can be watched");
   const Napi::Object resource = Napi::Object::New(env);
   resource_ = Napi::Persistent(resource);
   BASALT_ASSERT(napi_async_init(env, resource, Napi::String::New(env, "basalt sockets"), &async_context_) == napi_ok,
@@ -92,20 +125,21 @@ Napi::Value SocketsObject::Listen(const Info& info) {
   BASALT_ASSERT(napi_add_async_cleanup_hook(env, OnTearDown, this, &tear_down_) == napi_ok,
                 "an environment accepts a cleanup hook");
   Ref();
-  return Value(env, FromDouble(env, set_->port()));
+  return 0;
 }
 
 /**
  * Runs on the event loop, outside any JavaScript call, and calls `deliver` once for a harvest. An exception of
  * `deliver` becomes an uncaught exception, because a broken invariant must end the process.
  */
-void SocketsObject::Deliver() {
-  if (closing_) return;
+template <typename Source>
+bool SocketsObject::Deliver(Source* source) {
+  if (closing_) return false;
   const napi_env env = Env();
   Napi::HandleScope scope(env);
   arguments_.assign(1, nullptr);
-  const size_t count = set_->Harvest(events_, this);
-  if (count == 0) return;
+  const size_t count = source->Harvest(events_, this);
+  if (count == 0) return false;
   arguments_[0] = FromDouble(env, static_cast<double>(count));
   napi_callback_scope callback_scope = nullptr;
   BASALT_ASSERT(napi_open_callback_scope(env, resource_.Value(), async_context_, &callback_scope) == napi_ok,
@@ -118,6 +152,7 @@ void SocketsObject::Deliver() {
     if (napi_get_and_clear_last_exception(env, &error) == napi_ok) napi_fatal_exception(env, error);
   }
   napi_close_callback_scope(env, callback_scope);
+  return true;
 }
 
 size_t SocketsObject::TakeSlab(const char* bytes, size_t length) {
@@ -178,27 +213,24 @@ Napi::Value SocketsObject::Flush(const Info& info) {
   const napi_env env = info.Env();
   const size_t count = ToU32(env, info[0]);
   BASALT_ASSERT(count * kWriteWords <= write_words_, "the writes lie in the shared array");
-  SocketSet::Outgoing sends[SocketSet::kMaxSends];
-  SocketSet::SendResult outcomes[SocketSet::kMaxSends];
+  if (io_ == nullptr) return Value(env, FromDouble(env, 0));
+  sends_.resize(count);
+  outcomes_.resize(count);
+  for (size_t at = 0; at < count; at++) {
+    const int32_t* const words = writes_ + at * kWriteWords;
+    const size_t offset = static_cast<uint32_t>(words[1]);
+    const size_t length = static_cast<uint32_t>(words[2]);
+    BASALT_ASSERT(offset <= output_bytes_ && length <= output_bytes_ - offset, "output lies in the buffer");
+    sends_[at] = {words[0], output_ + offset, length};
+  }
+  io_->SendMany(sends_.data(), count, outcomes_.data());
   size_t results = 0;
-  for (size_t from = 0; set_ && from < count; from += SocketSet::kMaxSends) {
-    const size_t some = std::min(SocketSet::kMaxSends, count - from);
-    for (size_t at = 0; at < some; at++) {
-      const int32_t* const words = writes_ + (from + at) * kWriteWords;
-      const size_t offset = static_cast<uint32_t>(words[1]);
-      const size_t length = static_cast<uint32_t>(words[2]);
-      BASALT_ASSERT(offset <= output_bytes_ && length <= output_bytes_ - offset, "output lies in the buffer");
-      sends[at] = SocketSet::Outgoing{words[0], output_ + offset, length};
-    }
-    set_->SendMany(sends, some, outcomes);
-    for (size_t at = 0; at < some; at++) {
-      const int32_t result = ResultOf(outcomes[at]);
-      if (result == 0) continue;
-      // A result is shorter than an entry, so it overwrites only entries that were already read.
-      writes_[results * kResultWords] = sends[at].id;
-      writes_[results * kResultWords + 1] = result;
-      results++;
-    }
+  for (size_t at = 0; at < count; at++) {
+    const int32_t result = ResultOf(outcomes_[at]);
+    if (result == 0) continue;
+    writes_[results * kResultWords] = sends_[at].id;
+    writes_[results * kResultWords + 1] = result;
+    results++;
   }
   return Value(env, FromDouble(env, static_cast<double>(results)));
 }
@@ -211,37 +243,37 @@ Napi::Value SocketsObject::Send(const Info& info) {
   const Slice bytes = ToBytes(env, info[1]);
   const size_t length = ToU32(env, info[2]);
   BASALT_ASSERT(length <= bytes.size(), "the bytes to send lie in their buffer");
-  const int32_t result = set_ ? ResultOf(set_->Send(ToId(env, info[0]), bytes.data(), length)) : kResultGone;
+  const int32_t result = io_ ? ResultOf(io_->Send(ToId(env, info[0]), bytes.data(), length)) : kResultGone;
   return Value(env, FromDouble(env, result));
 }
 
 Napi::Value SocketsObject::QueuedBytes(const Info& info) {
   const napi_env env = info.Env();
-  return Value(env, FromDouble(env, set_ ? static_cast<double>(set_->QueuedBytes(ToId(env, info[0]))) : 0));
+  return Value(env, FromDouble(env, io_ ? static_cast<double>(io_->QueuedBytes(ToId(env, info[0]))) : 0));
 }
 
 Napi::Value SocketsObject::Expect(const Info& info) {
-  if (set_) set_->Expect(ToId(info.Env(), info[0]), static_cast<size_t>(info[1].ToNumber().Int64Value()));
+  if (io_) io_->Expect(ToId(info.Env(), info[0]), static_cast<size_t>(info[1].ToNumber().Int64Value()));
   return info.Env().Undefined();
 }
 
 Napi::Value SocketsObject::Pause(const Info& info) {
-  if (set_) set_->Pause(ToId(info.Env(), info[0]));
+  if (io_) io_->Pause(ToId(info.Env(), info[0]));
   return info.Env().Undefined();
 }
 
 Napi::Value SocketsObject::Resume(const Info& info) {
-  if (set_) set_->Resume(ToId(info.Env(), info[0]));
+  if (io_) io_->Resume(ToId(info.Env(), info[0]));
   return info.Env().Undefined();
 }
 
 Napi::Value SocketsObject::End(const Info& info) {
-  if (set_) set_->End(ToId(info.Env(), info[0]));
+  if (io_) io_->End(ToId(info.Env(), info[0]));
   return info.Env().Undefined();
 }
 
 Napi::Value SocketsObject::Release(const Info& info) {
-  if (set_) set_->Release(ToId(info.Env(), info[0]));
+  if (io_) io_->Release(ToId(info.Env(), info[0]));
   return info.Env().Undefined();
 }
 
@@ -254,16 +286,26 @@ Napi::Value SocketsObject::Close(const Info& info) {
 void SocketsObject::BeginClose() {
   if (closing_) return;
   closing_ = true;
-  // libuv must release the epoll descriptor before the set can be destroyed.
-  poll_->Close([this] {
-    const Napi::Env env = Env();
-    Napi::HandleScope scope(env);
-    set_.reset();
-    poll_ = nullptr;
-    napi_async_destroy(env, async_context_);
-    napi_remove_async_cleanup_hook(tear_down_);
-    Unref();
-  });
+  if (polls_.empty()) return CloseSockets();
+  // libuv must release the descriptors before they can be closed.
+  for (UvPoll* const poll : polls_) {
+    poll->Close([this] {
+      polls_.pop_back();
+      if (!polls_.empty()) return;
+      const Napi::Env env = Env();
+      Napi::HandleScope scope(env);
+      CloseSockets();
+      napi_async_destroy(env, async_context_);
+      napi_remove_async_cleanup_hook(tear_down_);
+      Unref();
+    });
+  }
+}
+
+void SocketsObject::CloseSockets() {
+  io_ = nullptr;
+  threads_.reset();
+  set_.reset();
 }
 
 void SocketsObject::OnTearDown(napi_async_cleanup_hook_handle, void* object) {

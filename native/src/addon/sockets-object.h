@@ -1,11 +1,11 @@
-// The JavaScript class `Sockets`: one SocketSet, watched by Node's event loop.
+// The JavaScript class `Sockets`: one SocketSet, watched by Node's event loop. With I/O threads, that set only accepts.
 //
 // - Input: each harvest is one call of `deliver`. Received bytes arrive in Buffers that are never overwritten, events
 //   in a shared array.
 // - Output: the replies of a turn are one call of `flush`. A shared buffer holds the bytes, a shared array says which
 //   connection gets which part.
 //
-// Everything runs on the environment's own thread. The object keeps itself and the process alive until `close`. If the
+// All calls run on the environment's own thread. The object keeps itself and the process alive until `close`. If the
 // environment is torn down first, the sockets are closed.
 #pragma once
 
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "addon/uv-poll.h"
+#include "sockets/io-threads.h"
 #include "sockets/socket-set.h"
 
 namespace basalt {
@@ -30,6 +31,8 @@ class SocketsObject : public Napi::ObjectWrap<SocketsObject>, private SlabSink {
   using Info = Napi::CallbackInfo;
 
   Value Listen(const Info& info);
+  Value Adopt(const Info& info);
+  Value HandOver(const Info& info);
   Value StopListening(const Info& info);
   Value ResumeAccepting(const Info& info);
   Value Batches(const Info& info);
@@ -45,12 +48,22 @@ class SocketsObject : public Napi::ObjectWrap<SocketsObject>, private SlabSink {
   Value Close(const Info& info);
 
   size_t TakeSlab(const char* bytes, size_t length) override;
-  void Deliver();
+  /** Lets the event loop watch the sockets, unless it does already. Returns 0 or an errno. */
+  int Start();
+  /** Delivers one harvest of `source`. Returns false if it was empty. */
+  template <typename Source>
+  bool Deliver(Source* source);
+  void CloseSockets();
   void BeginClose();
   static void OnTearDown(napi_async_cleanup_hook_handle handle, void* object);
 
   std::unique_ptr<SocketSet> set_;
-  UvPoll* poll_ = nullptr;
+  std::unique_ptr<IoThreads> threads_;
+  /** One of the two above. nullptr when they are closed. */
+  ConnectionIo* io_ = nullptr;
+  std::vector<ConnectionIo::Outgoing> sends_;
+  std::vector<ConnectionIo::SendResult> outcomes_;
+  std::vector<UvPoll*> polls_;
   bool closing_ = false;
   napi_async_context async_context_ = nullptr;
   napi_async_cleanup_hook_handle tear_down_ = nullptr;

@@ -45,14 +45,17 @@ class ConnectionTable {
  public:
   static constexpr size_t kMaxConnections = size_t{1} << 20;
 
+  static size_t PlaceOf(int32_t id) { return static_cast<size_t>(id) % kMaxConnections; }
+
   /** Returns nullptr if the table is full. */
   Connection* Add(int fd);
+  /** Adds a connection whose id another table has chosen. A table is filled in only one of these two ways. */
+  Connection* AddAs(int32_t id, int fd);
   /** Returns nullptr if the id was released. The pointer is valid until the next `Add`. */
   Connection* Find(int32_t id);
   /** Frees the place of a closed connection. */
   void Release(Connection* connection);
 
-  size_t size() const { return places_.size() - free_.size(); }
   std::vector<Connection>& places() { return places_; }
 
  private:

@@ -30,6 +30,8 @@ enum SocketEventKind : int32_t {
   kGone = -4,
   /** The process has no file descriptors left. Nothing is accepted until `ResumeAccepting`. */
   kAcceptingPaused = -5,
+  /** Only from I/O threads: the kernel has not accepted all of a send. kDrained or kGone follows. */
+  kBackedUp = -6,
 };
 
 struct SocketEvent {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "base/assertion.h"
 
@@ -28,9 +29,9 @@ bool IsOutOfResources(int error) {
 
 }  // namespace
 
-SocketSet::SocketSet(bool batches) : buffer_(kSlabBytes + kValueChunkBytes), ready_(kMaxReady) {
+SocketSet::SocketSet(Options options) : options_(options), buffer_(kSlabBytes + kValueChunkBytes), ready_(kMaxReady) {
   epoll_fd_ = epoll_create1(EPOLL_CLOEXEC);
-  if (batches) ring_ = SystemCallRing::Make();
+  if (options.batches) ring_ = SystemCallRing::Make();
   if (ring_) small_chunks_.resize(SystemCallRing::kMaxCalls * kSmallChunkBytes);
 }
 
@@ -99,7 +100,7 @@ class SocketSet::Harvester {
    * chunks.
    */
   bool ReadTogether() {
-    if (!set_.ring_) return false;
+    if (!set_.ring_ || set_.options_.reads_large) return false;
     SystemCallRing& ring = *set_.ring_;
     const size_t most = std::min(SystemCallRing::kMaxCalls, (kHarvestBytes - bytes_) / kSmallChunkBytes);
     int32_t ids[SystemCallRing::kMaxCalls];
@@ -140,7 +141,7 @@ class SocketSet::Harvester {
     for (size_t times = 0; times < kMaxAccepts && set_.listener_.is_open(); times++) {
       const int fd = set_.listener_.Accept();
       if (fd >= 0) {
-        Add(fd);
+        if (const int32_t id = set_.Adopt(fd); id >= 0) Tell(id, kAccepted, fd);
       } else if (IsFull(-fd)) {
         return;
       } else if (IsOutOfResources(-fd)) {
@@ -152,23 +153,6 @@ class SocketSet::Harvester {
       }
       // Any other error concerns only that connection.
     }
-  }
-
-  void Add(int fd) {
-    Connection* const connection = set_.connections_.Add(fd);
-    if (connection == nullptr) {
-      close(fd);
-      return;
-    }
-    epoll_event event = {};
-    event.events = connection->armed = EPOLLIN;
-    event.data.u64 = static_cast<uint64_t>(connection->id);
-    if (epoll_ctl(set_.epoll_fd_, EPOLL_CTL_ADD, fd, &event) != 0) {
-      set_.Close(connection);
-      set_.connections_.Release(connection);
-      return;
-    }
-    Tell(connection->id, kAccepted, fd);
   }
 
   void Serve(Connection* connection, uint32_t ready) {
@@ -191,6 +175,7 @@ class SocketSet::Harvester {
       return false;
     }
     bytes_ += before - connection->unsent->bytes();
+    set_.NoteQueue(connection);
     if (connection->unsent->bytes() > 0) return true;
     connection->unsent.reset();
     if (connection->ending) set_.ShutDown(connection);
@@ -228,7 +213,8 @@ class SocketSet::Harvester {
   }
 
   ssize_t Receive(Connection* connection) {
-    const size_t most = std::clamp(connection->expected, kChunkBytes, kValueChunkBytes);
+    const size_t least = set_.options_.reads_large ? kValueChunkBytes : kChunkBytes;
+    const size_t most = std::clamp(connection->expected, least, kValueChunkBytes);
     connection->expected = 0;
     for (;;) {
       const ssize_t length = recv(connection->fd, set_.buffer_.data() + used_, most, MSG_DONTWAIT);
@@ -284,6 +270,34 @@ size_t SocketSet::Harvest(SocketEvent* events, SlabSink* slabs) { return Harvest
 
 // ── One connection ────────────────────────────────────────────────────────────────────────────────────────────────────
 
+int32_t SocketSet::Adopt(int fd) {
+  if (Connection* const connection = connections_.Add(fd)) return Watch(connection) ? connection->id : -1;
+  close(fd);
+  return -1;
+}
+
+int SocketSet::Detach(int32_t id) {
+  Connection* const connection = Open(id);
+  BASALT_ASSERT(connection != nullptr && epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, connection->fd, nullptr) == 0,
+                "a new connection can be detached");
+  return std::exchange(connection->fd, -1);
+}
+
+bool SocketSet::Attach(int32_t id, int fd) { return Watch(connections_.AddAs(id, fd)); }
+
+bool SocketSet::Watch(Connection* connection) {
+  epoll_event event = {};
+  event.events = connection->armed = EPOLLIN;
+  event.data.u64 = static_cast<uint64_t>(connection->id);
+  if (epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, connection->fd, &event) == 0) return true;
+  Release(connection->id);
+  return false;
+}
+
+void SocketSet::NoteQueue(const Connection* connection) {
+  if (options_.gauges) options_.gauges->Set(connection->id, connection->unsent ? connection->unsent->bytes() : 0);
+}
+
 SocketSet::SendResult SocketSet::Send(int32_t id, const char* bytes, size_t length) {
   Connection* const connection = Open(id);
   if (connection == nullptr || connection->ending) return SendResult::kGone;
@@ -305,19 +319,19 @@ SocketSet::SendResult SocketSet::Send(int32_t id, const char* bytes, size_t leng
     Arm(connection);
   }
   connection->unsent->Append(bytes, length);
+  NoteQueue(connection);
   return SendResult::kQueued;
 }
 
 void SocketSet::SendMany(const Outgoing* sends, size_t count, SendResult* results) {
-  BASALT_ASSERT(count <= kMaxSends, "a batch holds at most kMaxSends sends");
-  size_t places[kMaxSends];
+  size_t places[SystemCallRing::kMaxCalls];
   batch_++;
   for (size_t at = 0; at < count; at++) {
     const Outgoing& send = sends[at];
     Connection* const connection = Open(send.id);
     const bool is_plain = ring_ && count > 1 && connection != nullptr && !connection->ending && !connection->unsent;
     // The sends of one connection must stay in order. If the ring already holds one, its outcome must be known first.
-    if (is_plain && connection->batch == batch_) {
+    if (is_plain && (connection->batch == batch_ || ring_->calls() == SystemCallRing::kMaxCalls)) {
       RunSends(sends, places, results);
       batch_++;
     }
@@ -419,6 +433,7 @@ void SocketSet::Close(Connection* connection) {
   close(connection->fd);
   connection->fd = -1;
   connection->unsent.reset();
+  NoteQueue(connection);
 }
 
 /** Ends our side. Once the peer has ended its side too, epoll reports a hang-up, which closes the connection. */

@@ -1,4 +1,4 @@
-// All sockets of one listener, behind one epoll instance. The set accepts, receives and sends, and queues output that
+// Sockets behind one epoll instance. The set accepts, receives and sends, and queues output that
 // the kernel does not accept. It never waits.
 //
 //   Harvest    epoll reports 3, 7, 9     ring: | recv 3 | recv 7 | recv 9 |     one system call
@@ -24,15 +24,17 @@
 #include <string>
 #include <vector>
 
+#include "sockets/connection-io.h"
 #include "sockets/connection-table.h"
 #include "sockets/listening-socket.h"
+#include "sockets/queue-gauges.h"
 #include "sockets/socket-address.h"
 #include "sockets/socket-events.h"
 #include "sockets/system-call-ring.h"
 
 namespace basalt {
 
-class SocketSet {
+class SocketSet final : public ConnectionIo {
  public:
   /** The largest chunk. */
   static constexpr size_t kChunkBytes = 64 * 1024;
@@ -55,23 +57,22 @@ class SocketSet {
    */
   static constexpr size_t kMaxEvents = 2 * kMaxReady + kMaxAccepts;
 
-  enum class SendResult { kSent, kQueued, kGone };
-
-  struct Outgoing {
-    int32_t id;
-    const char* bytes;
-    size_t length;
+  struct Options {
+    /** One system call serves many sockets, if the kernel supports it. */
+    bool batches = true;
+    /** For a few busy connections: every read has room for `kValueChunkBytes`. */
+    bool reads_large = false;
+    /** Tells other threads how much output is queued. */
+    QueueGauges* gauges = nullptr;
   };
 
-  /** The most sends of one `SendMany`. */
-  static constexpr size_t kMaxSends = SystemCallRing::kMaxCalls;
-
-  /** With `batches`, one system call serves many sockets, if the kernel supports it. */
-  explicit SocketSet(bool batches = true);
-  ~SocketSet();
+  SocketSet() : SocketSet(Options()) {}
+  explicit SocketSet(Options options);
+  ~SocketSet() override;
   SocketSet(const SocketSet&) = delete;
   SocketSet& operator=(const SocketSet&) = delete;
 
+  const Options& options() const { return options_; }
   int epoll_fd() const { return epoll_fd_; }
 
   /** Returns 0 or an errno. */
@@ -81,31 +82,27 @@ class SocketSet {
   void StopListening();
   void ResumeAccepting();
 
+  /** Takes a connected, non-blocking socket. Returns its id, or closes it and returns −1. */
+  int32_t Adopt(int fd);
+  /** Gives up the socket of a connection that was not used yet, and returns it. The id stays taken until `Release`. */
+  int Detach(int32_t id);
+  /** Takes a socket that another set has detached. Closes it and returns false if it cannot be watched. */
+  bool Attach(int32_t id, int fd);
+
   /** Writes the events to `events`, which must have room for kMaxEvents, and returns their number. */
   size_t Harvest(SocketEvent* events, SlabSink* slabs);
 
-  /**
-   * Sends the bytes after those that are already queued. Copies the bytes that the kernel does not accept. kGone means
-   * that the connection is closed.
-   */
-  SendResult Send(int32_t id, const char* bytes, size_t length);
-  /** The same for up to kMaxSends sends. Several may be for one connection. */
-  void SendMany(const Outgoing* sends, size_t count, SendResult* results);
   /** Whether one system call serves many sockets. */
   bool batches() const { return ring_ != nullptr; }
-  size_t QueuedBytes(int32_t id);
 
-  /** Tells that the connection's next `bytes` bytes belong to one value. The next read may then take a larger chunk. */
-  void Expect(int32_t id, size_t bytes);
-  /** Stops reading from the connection until `Resume`. */
-  void Pause(int32_t id);
-  void Resume(int32_t id);
-  /**
-   * Ends our side after the queued output. Drops further input, and reports kGone once the peer has ended its side too.
-   */
-  void End(int32_t id);
-  /** Frees the id, and closes the connection if it is still open. */
-  void Release(int32_t id);
+  SendResult Send(int32_t id, const char* bytes, size_t length) override;
+  void SendMany(const Outgoing* sends, size_t count, SendResult* results) override;
+  size_t QueuedBytes(int32_t id) override;
+  void Expect(int32_t id, size_t bytes) override;
+  void Pause(int32_t id) override;
+  void Resume(int32_t id) override;
+  void End(int32_t id) override;
+  void Release(int32_t id) override;
 
   /** The addresses of both ends as text. Returns false if the connection is closed. */
   bool Addresses(int32_t id, std::string* remote, std::string* local);
@@ -116,10 +113,14 @@ class SocketSet {
   Connection* Open(int32_t id);
   /** Runs the sends that are in the ring. `places` maps them to their positions in `sends` and `results`. */
   void RunSends(const Outgoing* sends, const size_t* places, SendResult* results);
+  /** Starts to watch a new connection. Releases it and returns false if epoll refuses. */
+  bool Watch(Connection* connection);
+  void NoteQueue(const Connection* connection);
   void Arm(Connection* connection);
   void Close(Connection* connection);
   void ShutDown(Connection* connection);
 
+  const Options options_;
   int epoll_fd_ = -1;
   ListeningSocket listener_;
   ConnectionTable connections_;

@@ -14,7 +14,7 @@ using basalt::SocketEvent;
 using basalt::SocketSet;
 
 SocketsUnderTest::SocketsUnderTest(bool batches, const char* host)
-    : set_(batches), host_(host), events_(SocketSet::kMaxEvents) {
+    : set_({.batches = batches}), host_(host), events_(SocketSet::kMaxEvents) {
   CHECK(set_.Listen(host, 0, 511) == 0);
 }
 

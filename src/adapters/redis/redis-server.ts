@@ -284,6 +284,7 @@ export class RedisServer implements ConnectionServer {
       pool: options.pool,
       scheduler: options.scheduler,
       layer: options.socketLayer ?? "native",
+      threads: settings.ioThreads,
       accept: (socket) => this.accept(socket),
       freePlaces: () => this.clientList.freePlaces,
     });

@@ -2,6 +2,7 @@
 import type { Audit } from "../../access/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
+import { ioThreadsOf } from "../../config/index";
 import type { ServerConfig } from "../../config/index";
 import type { AdministeredNode } from "../../adapters/grpc/index";
 import type { Introduction } from "../../peers/index";
@@ -94,6 +95,7 @@ export class ClusterNetwork {
       nodeId: config.nodeId,
       host: config.host,
       port,
+      ioThreads: config.socketLayer === "net" ? undefined : Math.min(1, ioThreadsOf(config)),
       addresses: new Map(),
       clusterId: () => this.clusterId,
       incarnation: storage.incarnation,

@@ -20,12 +20,20 @@ async function sendAndEnd(port: number, bytes: string): Promise<string> {
   return received;
 }
 
-describe.each(["native", "epoll", "net"])("--socket-layer %s", (layer) => {
+describe.each([
+  ["native", 0],
+  ["native", 2],
+  ["epoll", 0],
+  ["net", 0],
+])("--socket-layer %s --io-threads %d", (layer, threads) => {
   const directory = temporaryDirectory(`sockets-${layer}`);
   let basalt: BasaltProcess;
 
   beforeAll(async () => {
-    basalt = await BasaltProcess.start({ directory: directory.path, flags: ["--socket-layer", layer] });
+    basalt = await BasaltProcess.start({
+      directory: directory.path,
+      flags: ["--socket-layer", layer, "--io-threads", String(threads)],
+    });
   });
 
   afterAll(async () => {
@@ -36,6 +44,7 @@ describe.each(["native", "epoll", "net"])("--socket-layer %s", (layer) => {
   test("is the layer that the server reports", async () => {
     const client = await RedisClient.connect(basalt.redisPort);
     expect(await client.send("CONFIG", "GET", "socket-layer")).toEqual(["socket-layer", layer]);
+    expect(await client.send("CONFIG", "GET", "io-threads")).toEqual(["io-threads", String(threads + 1)]);
     await client.close();
   });
 

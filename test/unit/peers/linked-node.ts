@@ -58,6 +58,8 @@ export async function startNode(
     nodeId,
     host: "127.0.0.1",
     port: 0,
+    // One side of most links has an I/O thread.
+    ioThreads: nodeId % 2,
     addresses: new Map(Object.entries(addresses).map(([node, address]) => [Number(node), address])),
     clusterId: () => "cluster-1",
     incarnation: nodeId,

@@ -95,6 +95,8 @@ export class LiveSettings {
 
   /** How many checkpoints are kept. SAVE and BGSAVE remove older ones. */
   checkpointsKept = 2;
+  /** Fixed at the start. */
+  ioThreads = 0;
   /** With less free disk space, the leader refuses commands that add data; 0 turns this off. */
   minFreeDiskBytes = 0;
   /** The size of all Redis keys with their values, in all groups together; 0 means no limit. */

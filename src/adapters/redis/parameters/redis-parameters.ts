@@ -52,7 +52,8 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
     ...dataLimitParameters(settings, listener),
     ...FIXED,
     immutableParameter("databases", () => "16"),
-    immutableParameter("io-threads", () => "1"),
+    // Redis counts the main thread, too.
+    immutableParameter("io-threads", () => String(settings.ioThreads + 1)),
     immutableParameter("cluster-enabled", () => (settings.clusterMode ? "yes" : "no")),
     valueParameter(
       "sentinel-master",

@@ -37,12 +37,12 @@ const NO_HANDLER: SocketHandler = {
 export class NativeSocket implements ClientSocket {
   readonly remoteAddress: string;
   readonly localAddress: string;
-  /** This field and the next two are for NativeSockets only. */
+  /** This field and the next are for NativeSockets only. */
   handler: SocketHandler = NO_HANDLER;
   /** Bytes written in this turn and not sent yet. */
   pendingBytes = 0;
   /** The addon holds bytes that the kernel has not taken yet. */
-  isBacked = false;
+  private isBacked = false;
   private phase: Phase = Phase.open;
   private cancelLinger: (() => void) | undefined;
 
@@ -99,6 +99,13 @@ export class NativeSocket implements ClientSocket {
     this.layer.lose(this);
   }
 
+  /** The kernel has refused bytes, and the addon holds them. */
+  backedUp(): void {
+    this.isBacked = true;
+    // An I/O thread may report this after `end`. A slow reader still gets all of its output.
+    this.cancelLinger?.();
+  }
+
   /** The kernel has taken all bytes that the addon held. */
   drained(): void {
     this.isBacked = false;
@@ -126,6 +133,7 @@ export class NativeSocket implements ClientSocket {
   }
 
   private linger(): void {
+    this.cancelLinger?.();
     this.cancelLinger = this.layer.scheduler.after(LINGER_MS, () => this.destroy());
   }
 }

@@ -12,7 +12,7 @@
 // about to sync the log itself, it sends the output first (`Listener.flush`).
 //
 // A write that would make more than `DIRECT_BYTES` of a connection wait is sent immediately. So if a socket reports
-// more buffered bytes than that, the kernel has refused them.
+// more buffered bytes than that, the kernel has refused them. With I/O threads, a socket learns that up to 4 MiB later.
 //
 // perf-reports/sockets.md has the gain over Node's `net`, and that of making many system calls at once.
 import { isIP } from "node:net";
@@ -34,6 +34,8 @@ export interface NativeSocketOptions {
   readonly accept: AcceptSocket;
   /** Serve many sockets with one system call, if the system supports it. Default true. */
   readonly batches?: boolean;
+  /** The number of I/O threads. Default 0. */
+  readonly threads?: number;
 }
 
 const EVENT_WORDS = 4;
@@ -76,13 +78,11 @@ export class NativeSockets implements SocketGroup {
     this.scheduler = options.scheduler;
     this.accept = options.accept;
     const { Sockets } = loadAddon();
-    this.native = new Sockets(
-      this.events,
-      this.writes,
-      this.output.bytes,
-      this.deliver,
-      options.batches ?? true,
-    );
+    this.native = new Sockets(this.events, this.writes, this.output.bytes, this.deliver, {
+      batches: options.batches ?? true,
+      readsLarge: false,
+      threads: options.threads ?? 0,
+    });
   }
 
   /** Stops accepting. Resolves when the last connection has ended; this object cannot be used afterwards. */
@@ -123,6 +123,9 @@ export class NativeSockets implements SocketGroup {
 
   private tell(socket: NativeSocket, what: number): void {
     switch (what) {
+      case SocketEventKind.backedUp:
+        socket.backedUp();
+        break;
       case SocketEventKind.drained:
         socket.drained();
         break;
@@ -139,6 +142,7 @@ export class NativeSockets implements SocketGroup {
 
   private add(id: number, descriptor: number): void {
     const socket = new NativeSocket(this, id, descriptor);
+    this.native.handOver(id);
     this.sockets[id & PLACE_MASK] = socket;
     this.connections++;
     socket.handler = this.accept(socket);
@@ -200,7 +204,7 @@ export class NativeSockets implements SocketGroup {
 
   private sent(socket: NativeSocket, result: number): void {
     if (result === RESULT_GONE) this.lose(socket);
-    else if (result !== 0) socket.isBacked = true;
+    else if (result !== 0) socket.backedUp();
   }
 
   // ── Closing ────────────────────────────────────────────────────────────────────────────────────────────────────────

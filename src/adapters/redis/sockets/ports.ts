@@ -11,6 +11,8 @@ export interface PortOptions {
   readonly scheduler: Scheduler;
   /** The layer of plain connections. TLS always uses Node's. */
   readonly layer: SocketLayerName;
+  /** The number of I/O threads for plain connections. */
+  readonly threads: number;
   readonly accept: (socket: ClientSocket) => SocketHandler;
   /** How many more clients the server may have. */
   readonly freePlaces: () => number;
@@ -35,11 +37,11 @@ export class Ports {
   /** Throws BasaltError LISTEN_FAILED. */
   async listen(host: string, port: number): Promise<Listener> {
     const { accept } = this;
-    const { layer, pool, scheduler } = this.options;
+    const { layer, pool, scheduler, threads } = this.options;
     this.plain =
       layer === "net"
         ? await listenNet(host, port, pool, accept)
-        : await listenNative(host, port, { pool, scheduler, accept, batches: layer === "native" });
+        : await listenNative(host, port, { pool, scheduler, accept, threads, batches: layer === "native" });
     return this.plain;
   }
 

@@ -19,7 +19,7 @@ export interface ClientSocket {
   write(block: OutputBlock): void;
   /** Tells that the next `bytes` bytes of input belong to one value. They may then arrive in larger chunks. */
   expect?(bytes: number): void;
-  /** Stops reading until `resume`. A chunk that was read already may still arrive. */
+  /** Stops reading until `resume`. Chunks that were read already may still arrive. */
   pause(): void;
   resume(): void;
   /** Sends the buffered output, then closes. */

@@ -34,7 +34,7 @@ export function serverLines(server: ServerContext): Lines {
     "configured_hz:10",
     `executable:${process.execPath}`,
     `config_file:${server.configFile === undefined ? "" : path.resolve(server.configFile)}`,
-    "io_threads_active:0",
+    `io_threads_active:${Math.min(1, server.settings.ioThreads)}`,
     `node_id:${server.nodeId}`,
     `data_directory:${server.dataDirectory}`,
   ];

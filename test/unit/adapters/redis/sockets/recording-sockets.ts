@@ -84,7 +84,10 @@ export class RecordingServer {
 
   private constructor(readonly behaviour: Behaviour) {}
 
-  static async listen(layer: SocketLayerName, behaviour: Behaviour = {}): Promise<RecordingServer> {
+  static async listen(
+    layer: SocketLayerName | "threads",
+    behaviour: Behaviour = {},
+  ): Promise<RecordingServer> {
     const server = new RecordingServer(behaviour);
     server.listener = await listenWith(layer, "127.0.0.1", 0, server.pool, (socket) => {
       const handler = new RecordingHandler(server, socket);
@@ -126,7 +129,7 @@ export class RecordingServer {
 }
 
 export function listenWith(
-  layer: SocketLayerName,
+  layer: SocketLayerName | "threads",
   host: string,
   port: number,
   pool: OutputBlockPool,
@@ -138,7 +141,8 @@ export function listenWith(
         pool,
         accept,
         scheduler: new EventLoopScheduler(),
-        batches: layer === "native",
+        batches: layer !== "epoll",
+        threads: layer === "threads" ? 2 : 0,
       });
 }
 

@@ -30,7 +30,7 @@ async function closeAll(server: RecordingServer, clients: readonly Client[]): Pr
   expect(server.pool.lentBytes).toBe(0);
 }
 
-describe.each(["native", "epoll", "net"] as const)("the socket layer %s", (layer) => {
+describe.each(["native", "epoll", "net", "threads"] as const)("the socket layer %s", (layer) => {
   test("a socket knows its own address and that of its client", async () => {
     const server = await RecordingServer.listen(layer);
     const client = await server.client();
