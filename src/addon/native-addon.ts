@@ -185,6 +185,10 @@ export interface SystemCalls {
   lockDirectory(path: string): () => void;
   /** Replaces this process by a program. Only the standard streams stay open. */
   execute(command: readonly string[]): never;
+  /** The addon's listener on this port takes a copy of the connection, as if it had accepted it. */
+  handOver(port: number, descriptor: number): void;
+  /** The kernel kills this process when its parent ends, even if it is busy or stopped. */
+  dieWithParent(): void;
 }
 
 export interface NativeAddon {

@@ -60,3 +60,12 @@ export { spanOfRequest, waiting, within } from "./trace";
 export type { Span, SpanFacts, Tracer } from "./trace";
 export { EVICTION_POLICIES } from "./eviction-policies";
 export type { EvictionPolicy } from "./eviction-policies";
+export {
+  MAX_CORES,
+  MAX_NODE_WITH_CORES,
+  coreOf,
+  machineCount,
+  machineOf,
+  nodeOfCore,
+  sharesMachine,
+} from "./core-id";

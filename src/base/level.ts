@@ -53,6 +53,8 @@ export const Level = {
   dataLimit: 5,
   /** Exact counts of DynamoDB's items, and rows of items that begin with their expiry. */
   itemTallies: 5,
+  /** Servers with several cores, whose nodes must not have copies of the same group. */
+  cores: 5,
 } as const;
 
 /** The highest level that this release can run. */

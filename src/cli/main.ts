@@ -38,7 +38,7 @@ async function main(): Promise<number> {
         );
       }
       protectData(config.dataDir, givenMask, logger);
-      const { startServer } = await import("../server/index.js");
+      const { startCores: startServer } = await import("../server/index.js");
       const code = await serve({ config, startServer, logger, version, process: processPort });
       await flushLogger(logger);
       return code;

@@ -8,7 +8,7 @@ import type { Logger } from "../observability/index";
 const GROUP = 0o070;
 const OTHERS = 0o007;
 /** The folders of a data directory. The directory itself may have other uses, so it keeps its mode. */
-const DATA_FOLDERS = ["data", "log", "snapshots", "checkpoints"];
+const DATA_FOLDERS = ["data", "log", "snapshots", "checkpoints", "cores"];
 const PROCESS_NAME = "/proc/self/comm";
 
 /** Overwrites the secrets in the command line that `ps` shows. Returns false if there are none. */

@@ -262,3 +262,16 @@ function decimal(text: string): number | undefined {
   const value = Number(text);
   return Number.isSafeInteger(value) ? value : undefined;
 }
+
+/** A value of another kind, or `auto`. */
+export function orAuto<T>(kind: OptionKind<T>): OptionKind<T | "auto"> {
+  return {
+    placeholder: `${kind.placeholder}|auto`,
+    takesNumber: kind.takesNumber,
+    parse(text) {
+      const parsed = text.toLowerCase() === "auto" ? { value: "auto" as const } : kind.parse(text);
+      return "value" in parsed ? parsed : { expected: `${parsed.expected}, or auto` };
+    },
+    show: (value) => (value === "auto" ? "auto" : kind.show(value)),
+  };
+}

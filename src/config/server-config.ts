@@ -23,7 +23,22 @@ export type ServerConfig = ValuesOf<typeof serverOptions> & {
   readonly redisUsers?: ReadonlyMap<string, string> | undefined;
   /** Sentences about values that were ignored or guessed. */
   readonly warnings?: readonly string[] | undefined;
+  /** Set if this node is one of the cores of a server. */
+  readonly core?: CoreConfig | undefined;
+  /** Replaces `host` and `advertiseHost` for the port for other nodes. */
+  readonly peerHost?: string | undefined;
 };
+
+interface CoreConfig {
+  /** The options as the user has given them. */
+  readonly server: ServerConfig & { readonly cores: number };
+  /** Only the cores of this server know it. */
+  readonly secret: string;
+  /** The core's own ports. */
+  readonly peerPort: number;
+  readonly redisPort: number;
+  readonly redisTlsPort: number;
+}
 
 export interface ConfigSources {
   /** The command line after `serve`. */

@@ -1,7 +1,7 @@
 // The table of all options of `serve`. Flags, environment, file, help and the type ServerConfig are derived from it.
 //
 // To add an option, add an entry.
-import { EVICTION_POLICIES } from "../base/index";
+import { EVICTION_POLICIES, MAX_CORES } from "../base/index";
 import type { EvictionPolicy } from "../base/index";
 import {
   addressKind,
@@ -10,6 +10,7 @@ import {
   httpUrlKind,
   integerKind,
   membersKind,
+  orAuto,
   originsKind,
   passwordKind,
   portKind,
@@ -62,6 +63,18 @@ export const serverOptions = {
     kind: integerKind(1, Number.MAX_SAFE_INTEGER),
     default: { value: 1 },
     meaning: "number of this node; must match the data directory",
+    owner: "server",
+  }),
+  cores: option<number | "auto">({
+    kind: orAuto(integerKind(1, MAX_CORES)),
+    default: { value: 1 },
+    meaning: "processes that run commands, each with shards of its own",
+    owner: "server",
+  }),
+  corePorts: option<number>({
+    kind: integerKind(0, 65_535, "PORT"),
+    default: { value: 0 },
+    meaning: "first of three ports for each core; 0: any free ones",
     owner: "server",
   }),
   host: option<string>({

@@ -229,7 +229,7 @@ function newRedis(
     table: new CommandTable(tuning?.commands?.(ALL_COMMANDS) ?? ALL_COMMANDS),
     settings,
     diskSpace: cluster?.space ?? diskSpace,
-    parameters: parametersOf(config, logger),
+    parameters: parametersOf(config.core?.server ?? config, logger),
     rewriteConfig: configRewriter(config),
     configFile: config.configFile,
     setActiveExpiry: (active) => void (groups.expires = active),

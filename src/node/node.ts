@@ -64,7 +64,7 @@ export class Node {
 
   constructor(
     { shards, monitor, cluster, redis, operations, ordered, tables, access, loneControl }: NodeParts,
-    private readonly options: NodeOptions,
+    readonly options: NodeOptions,
   ) {
     this.shards = shards;
     this.monitor = monitor;

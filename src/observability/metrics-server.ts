@@ -17,14 +17,14 @@ export interface Probes {
   /** Why this process should be replaced. */
   whyUnhealthy(): string | undefined;
   /** Why this node cannot serve clients now. */
-  whyNotReady(): string | undefined;
+  whyNotReady(): string | undefined | Promise<string | undefined>;
 }
 
 export interface MetricsServerOptions {
   readonly host: string;
   /** With 0, the system chooses a free port. */
   readonly port: number;
-  readonly metrics: Metrics;
+  readonly metrics: Pick<Metrics, "contentType" | "text">;
   readonly probes: Probes;
   /** Further pages by path, as JSON. */
   readonly pages: Readonly<Record<string, () => object>>;
@@ -122,7 +122,7 @@ async function answer(
     case "/health":
       return sendStatus(response, probes.whyUnhealthy());
     case "/ready":
-      return sendStatus(response, probes.whyUnhealthy() ?? probes.whyNotReady());
+      return sendStatus(response, probes.whyUnhealthy() ?? (await probes.whyNotReady()));
     default: {
       const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
       if (page !== undefined) return send(response, 200, "application/json", `${JSON.stringify(page())}\n`);

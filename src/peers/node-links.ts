@@ -1,6 +1,6 @@
 // The network between the nodes of a cluster: Raft batches, and commands that clients have sent to another node than the
 // leader. Several lanes lead to each node, each with a queue of its own.
-import { Level } from "../base/index";
+import { Level, machineOf } from "../base/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport } from "../dispatch/index";
 import type { TransactionOutcome, TransactionRequest } from "../transactions/index";
 import type { LaneName } from "../proto/index";
@@ -198,6 +198,8 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   }
 
   private relaysTo(target: number): Relay[] {
+    // There is no network between the cores of a server. The other core is down, or has a new port.
+    if (machineOf(target) === machineOf(this.options.nodeId)) return [];
     return [...this.peers].flatMap(([node, peer]) => {
       const address = node !== target && peer.knowsRelays ? this.directAddressOf(peer) : undefined;
       return address === undefined ? [] : [{ node, address }];

@@ -3,3 +3,4 @@ export { defaultMemory } from "./memory-budget";
 export { startServer } from "./start-server";
 export type { RunningServer } from "./start-server";
 export { startRouter } from "./router/start-router";
+export { startCores } from "./cores/supervisor";

@@ -26,8 +26,11 @@ export async function checkBeforeJoining(config: ServerConfig, startAlone: Start
     managerMetricsPort,
     grpcPort: grpcPortOf(config, false),
   };
+  // The supervisor of several cores has opened these already.
+  const isShared = (key: string): boolean =>
+    config.core !== undefined && /^(?:redis|kv|dynamodb|routerPort)/.test(key);
   for (const [key, port] of Object.entries(ports)) {
-    if (port !== "off") await checkPort(config.host, port, `--${optionName(key)}`);
+    if (port !== "off" && !isShared(key)) await checkPort(config.host, port, `--${optionName(key)}`);
   }
   const tables = (config.redisParameters?.size ?? 0) + (config.redisUsers?.size ?? 0);
   if (tables > 0 || config.aclfile !== undefined) await checkRedisSettings(config, startAlone);
@@ -62,7 +65,7 @@ async function checkRedisSettings(config: ServerConfig, startAlone: StartAlone):
   } as const;
   await rm(dataDir, { recursive: true, force: true });
   try {
-    const server = await startAlone({ ...config, ...closed, dataDir, join: undefined });
+    const server = await startAlone({ ...config, ...closed, dataDir, join: undefined, core: undefined });
     await server.stop();
   } finally {
     await rm(dataDir, { recursive: true, force: true });

@@ -2,24 +2,28 @@
 import { readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { randomInt } from "node:crypto";
+import type { Server } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
 import { loadAddon } from "../addon/index";
-import { SeededRandom, assert } from "../base/index";
+import { SeededRandom, assert, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
-import { NodeLevel, addressOf, clusterStart, routesPage } from "../cluster/index";
+import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../cluster/index";
 import type { AskToJoin } from "../cluster/index";
 import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
 import type { DiskReading, Node, NodeDisk } from "../node/index";
 import { startMetricsServer } from "../observability/index";
-import type { Logger, MetricsServer, MetricsServerOptions } from "../observability/index";
+import type { Logger, MetricsServer, MetricsServerOptions, Metrics } from "../observability/index";
 import { OutputBlockPool } from "../resp/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
 import { metricsTlsOf } from "./api-ports/tls-handshakes";
+import { LOOPBACK, withPrivatePeers } from "./cores/core-config";
+import { metricsOfCores, whyCoresAreNotReady } from "./cores/monitoring";
+import type { AskCores } from "./cores/monitoring";
 import { apiConnectionsWithin, clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { DiskReserve } from "./disks/disk-reserve";
 import { Repair } from "./disks/repair";
@@ -58,6 +62,21 @@ export interface RunningServer {
   readonly stopRequested: Promise<void>;
 }
 
+/** With the parts that the process of a core needs. */
+export interface RunningNode extends RunningServer {
+  readonly node: Node;
+  readonly metrics: Metrics | undefined;
+  readonly listeners: ReadonlyMap<string, OwnPort>;
+  /** Ends the connections of clients after their replies. `stop` must follow. */
+  drain(): Promise<void>;
+}
+
+interface OwnPort {
+  readonly port: number;
+  /** Absent if the addon listens. */
+  readonly server?: Server;
+}
+
 type OpenStorage = (options: NativeStorageOptions) => Storage;
 
 interface Surroundings {
@@ -73,7 +92,8 @@ export async function startServer(
   given: ServerConfig,
   logger: Logger,
   openStorage: OpenStorage = openNativeStorage,
-): Promise<RunningServer> {
+  askCores?: AskCores,
+): Promise<RunningNode> {
   const config = { ...given, maxClients: clientsThatFit(given, logger) };
   const tracer = await loadTracer(config, logger);
   const surroundings = {
@@ -112,6 +132,8 @@ export async function startServer(
   const mirror = mirrorOf(node, router, surroundings);
   const traffic = new TrafficSampler(node, apis.statistics, surroundings.clock);
   const resets = new PasswordResets(node, config.dataDir, logger);
+  const listeners = new Map<string, OwnPort>();
+  let metrics: Metrics | undefined;
   let metricsServer: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
     mirror?.stop();
@@ -128,30 +150,37 @@ export async function startServer(
   try {
     await node.start();
     warnOfUnusedAccess(config, redis, logger);
+    if ((config.core?.server ?? config).routerMetricsPort !== "off")
+      metrics = metricsOf(node, { apis, mirror, scrubber });
     if (config.routerMetricsPort !== "off") {
-      metricsServer = await listenForMetrics(
-        node,
-        { apis, mirror, scrubber },
-        {
-          host: config.host,
-          port: config.routerMetricsPort,
-          tls: metricsTlsOf(certificates, config.metricsTls),
-        },
-      );
+      metricsServer = await listenForMetrics(node, metrics!, askCores, {
+        host: config.host,
+        port: config.routerMetricsPort,
+        tls: metricsTlsOf(certificates, config.metricsTls),
+      });
       ports["routerMetrics"] = metricsServer.port;
     }
-    if (config.redisPort !== "off") ports["redis"] = (await redis.listen(config.host, config.redisPort)).port;
+    // Only in cluster mode do clients connect to a core's own port.
+    const isHidden = config.core !== undefined && config.clusterMode === "no";
+    const announced = (name: "redis" | "redisTls" | "router", isShared = isHidden): number | undefined =>
+      ports[name] && (isShared ? Number(config[`${name}Port`]) : ports[name]);
+    const redisHost = isHidden ? LOOPBACK : config.host;
+    if (config.redisPort !== "off")
+      listeners.set("redis", await redis.listen(redisHost, config.core?.redisPort ?? config.redisPort));
     if (certificates !== undefined && config.redisTlsPort !== "off") {
-      ports["redisTls"] = (await redis.listenTls(config.host, config.redisTlsPort, certificates)).port;
+      const port = config.core?.redisTlsPort ?? config.redisTlsPort;
+      listeners.set("redisTls", await redis.listenTls(redisHost, port, certificates));
     }
-    await node.listen({ plain: ports["redis"], tls: ports["redisTls"] });
+    for (const [name, { port }] of listeners) ports[name] = port;
+    await node.listen({ plain: announced("redis"), tls: announced("redisTls") });
     if (cluster !== undefined) ports["grpc"] = cluster.port;
     Object.assign(ports, await apis.listen());
+    for (const [name, { server }] of apis.open) listeners.set(name, { port: ports[name]!, server });
     traffic.start();
     resets.start();
     scrubber.start();
     repair.follow(node);
-    router.cluster.announce(ports["router"] ?? 0);
+    router.cluster.announce(announced("router", config.core !== undefined) ?? 0);
   } catch (error) {
     // Report why the node could not start, not a later error of the cleanup.
     await stop().catch(() => undefined);
@@ -167,7 +196,11 @@ export async function startServer(
     repair.stop();
     return stop();
   };
-  return { ports, consoleUrl, stop: stopForGood, failed, stopRequested };
+  const drain = async (): Promise<void> => {
+    await Promise.all([apis.close(), redis.drain()]);
+    if (node.whyNotReady() === undefined) await node.access.audit.flush();
+  };
+  return { ports, consoleUrl, stop: stopForGood, failed, stopRequested, node, metrics, listeners, drain };
 }
 
 async function loadTracer(
@@ -221,8 +254,11 @@ async function openNode(
   const storage = await repair.open(() => openStorage({ ...options, isDiskFull }));
   try {
     const disk = await diskOf({ storage, repair, reserve }, surroundings, openStorage);
+    const isClosed = disk.start.kind === "member" && disk.start.isAlone && grpcPortOf(config, true) === "off";
+    const withPeers = isClosed && config.core !== undefined ? withPrivatePeers(config) : config;
     return assembleNode({
       ...surroundings,
+      config: withPeers,
       random: new SeededRandom(randomInt(2 ** 47)),
       processNumber: randomInt(2 ** 47),
       processor: {
@@ -230,13 +266,13 @@ async function openNode(
         spareCores: () => Math.max(0, Math.floor(availableParallelism() - loadavg()[0]!)),
       },
       disk,
-      network: await loadNetwork(config, disk.start, clock, logger),
+      network: await loadNetwork(withPeers, disk.start, clock, logger),
       hotRowsBytes,
       pool: new OutputBlockPool(),
       redis: {
         ...users,
         version: packageVersion(),
-        dataDirectory: path.resolve(dataDir),
+        dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
         allocator: loadAddon().allocator,
         shutdown,
       },
@@ -256,9 +292,11 @@ async function diskOf(
   const { config, logger, clock } = surroundings;
   const level = new NodeLevel(storage, logger);
   const loadAskToJoin = async (): Promise<AskToJoin> => {
-    await checkBeforeJoining(config, (alone) =>
-      startServer(alone, logger.child({}, { level: "silent" }), openStorage),
-    );
+    // Core 1 has started with the same settings.
+    if (coreOf(config.nodeId) === 1)
+      await checkBeforeJoining(config, (alone) =>
+        startServer(alone, logger.child({}, { level: "silent" }), openStorage),
+      );
     const introduce = await loadIntroduce(config, clock);
     return (address, introduction) => introduce(address, "join", introduction);
   };
@@ -275,11 +313,10 @@ export async function readDisk(directory: string): Promise<DiskReading> {
   return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }
 
-function listenForMetrics(
+function metricsOf(
   node: Node,
   { apis, mirror, scrubber }: { apis: ApiPorts; mirror: CatalogMirror | undefined; scrubber: TableScrubber },
-  listener: Pick<MetricsServerOptions, "host" | "port" | "tls">,
-): Promise<MetricsServer> {
+): Metrics {
   const { shards, redis, cluster } = node;
   const { raft: group, evaluator, sweeper } = shards.first;
   const parts = { storage: redis.storage, host: shards.host, shards: shards.groups.all, redis, cluster };
@@ -288,11 +325,23 @@ function listenForMetrics(
   addMirrorMetrics(metrics, mirror);
   addDamageMetrics(metrics, scrubber.statistics, () => node.isDamaged);
   addApiMetrics(metrics, apis, node.ordered);
+  return metrics;
+}
+
+function listenForMetrics(
+  node: Node,
+  metrics: Metrics,
+  askCores: AskCores | undefined,
+  listener: Pick<MetricsServerOptions, "host" | "port" | "tls">,
+): Promise<MetricsServer> {
   return startMetricsServer({
     ...listener,
-    metrics,
-    probes: { whyUnhealthy: () => node.storageFailure?.message, whyNotReady: () => node.whyNotReady() },
-    pages: { "/routes": () => routesPage(shards.catalog.routes.catalog) },
+    metrics: askCores ? { contentType: metrics.contentType, text: () => metricsOfCores(askCores) } : metrics,
+    probes: {
+      whyUnhealthy: () => node.storageFailure?.message,
+      whyNotReady: () => (askCores ? whyCoresAreNotReady(askCores) : node.whyNotReady()),
+    },
+    pages: { "/routes": () => routesPage(node.shards.catalog.routes.catalog) },
   });
 }
 

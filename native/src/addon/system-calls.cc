@@ -1,6 +1,8 @@
 #include "addon/system-calls.h"
 
 #include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,6 +13,7 @@
 
 #include "addon/arguments.h"
 #include "instances/directory.h"
+#include "sockets/listening-socket.h"
 
 namespace basalt {
 namespace {
@@ -48,6 +51,15 @@ Napi::Value ExecuteProgram(const Napi::CallbackInfo& info) {
   return Napi::Value(info.Env(), Throw(info.Env(), failure));
 }
 
+/** handOver(port, descriptor) */
+void HandOver(const Napi::CallbackInfo& info) {
+  const Napi::Env env = info.Env();
+  ListeningSocket::HandOver(static_cast<uint16_t>(ToU32(env, info[0])), static_cast<int>(ToU32(env, info[1])));
+}
+
+/** dieWithParent() */
+void DieWithParent(const Napi::CallbackInfo&) { prctl(PR_SET_PDEATHSIG, SIGKILL); }
+
 }  // namespace
 
 Napi::Object DefineSystemCalls(Napi::Env env) {
@@ -55,6 +67,8 @@ Napi::Object DefineSystemCalls(Napi::Env env) {
   calls.Set("allocate", Napi::Function::New(env, AllocateFile));
   calls.Set("lockDirectory", Napi::Function::New(env, LockDirectory));
   calls.Set("execute", Napi::Function::New(env, ExecuteProgram));
+  calls.Set("handOver", Napi::Function::New(env, HandOver));
+  calls.Set("dieWithParent", Napi::Function::New(env, DieWithParent));
   return calls;
 }
 

@@ -1,7 +1,10 @@
-// One listening TCP socket. It is non-blocking and closes with the object. Not thread-safe.
+// One listening TCP socket. It is non-blocking and closes with the object. Only `HandOver` is thread-safe.
+//
+// It also yields the connections that another process has accepted for it: the supervisor of several cores.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <string>
 
 namespace basalt {
@@ -13,7 +16,8 @@ class ListeningSocket {
   ListeningSocket(const ListeningSocket&) = delete;
   ListeningSocket& operator=(const ListeningSocket&) = delete;
 
-  int fd() const { return fd_; }
+  /** Readable while a connection waits. It is only for polling. */
+  int fd() const { return poll_fd_; }
   bool is_open() const { return fd_ >= 0; }
   uint16_t port() const { return port_; }
 
@@ -25,8 +29,19 @@ class ListeningSocket {
 
   void Close();
 
+  /** Gives a copy of the descriptor to this process's listener on `port`. Without one, or without descriptors, does nothing. */
+  static void HandOver(uint16_t port, int connection);
+
  private:
+  bool Watch();
+  /** Returns −1 if there is none. */
+  int TakeHanded();
+
   int fd_ = -1;
+  /** Counts `handed_`. */
+  int handed_fd_ = -1;
+  int poll_fd_ = -1;
+  std::deque<int> handed_;
   uint16_t port_ = 0;
 };
 

@@ -30,6 +30,7 @@ const ACTIONS: Readonly<Record<Step["kind"], string>> = {
   split: "job.split",
   merge: "job.merge",
   addShard: "shard.create",
+  addShards: "job.spread",
   emptyFirst: "job.evacuate",
 };
 
@@ -135,6 +136,8 @@ function actionText(step: Step): string {
       return `merge shard ${step.shard} into shard ${step.into}`;
     case "addShard":
       return "add a shard";
+    case "addShards":
+      return "give each core a shard";
     case "emptyFirst":
       return "move the keys of shard 1 to a new shard";
   }

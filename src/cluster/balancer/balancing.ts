@@ -147,8 +147,12 @@ export class Balancing {
   private turnOnIfNew(): void {
     const isNew = foundedLevelOf(this.options.storage) >= Level.reports;
     this.isToBeTurnedOn = isNew && this.settings.read().mode === "unset";
-    if (!this.isToBeTurnedOn) return;
-    void this.settings.change((settings) =>
+    if (this.isToBeTurnedOn) void this.turnOnUnlessDecided();
+  }
+
+  /** On the leader of group 1. Resolves with false if that could not be confirmed. */
+  turnOnUnlessDecided(): Promise<boolean> {
+    return this.settings.change((settings) =>
       settings.mode === "unset" ? { ...settings, mode: "on" } : settings,
     );
   }

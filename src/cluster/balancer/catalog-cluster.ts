@@ -95,6 +95,8 @@ function requestOf(change: Exclude<Change, { kind: "moveReplica" }>): JobRequest
   switch (change.kind) {
     case "addShard":
       return { kind: "add" };
+    case "addShards":
+      return { kind: "spread", count: change.count };
     case "emptyFirst":
       return { kind: "evacuate" };
     case "split":

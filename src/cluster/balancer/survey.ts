@@ -1,4 +1,5 @@
 // Draws the planner's picture from the catalog, the reports, and what the balancer has done lately. Every node can do so.
+import { machineCount } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
 import { shownHealthOf } from "../health/problems";
@@ -94,9 +95,9 @@ export class Survey {
     const { cluster, splitBytes } = this.options;
     const layout = cluster.layout();
     const settings = this.options.settings.read();
-    // A cluster with fewer nodes than copies is healthy with one copy on each.
-    const possible =
-      layout.copies && Math.min(layout.copies, layout.members.filter(({ mayVote }) => mayVote).length);
+    const voting = layout.members.filter(({ mayVote }) => mayVote).map(({ node }) => node);
+    // A cluster with fewer machines than copies is healthy with one copy on each.
+    const possible = layout.copies && Math.min(layout.copies, machineCount(voting));
     return {
       isOn: settings.mode === "on",
       ...(settings.repairs !== undefined && { repairs: settings.repairs === "on" }),

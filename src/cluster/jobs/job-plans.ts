@@ -46,6 +46,8 @@ export function planOf(request: JobRequest, facts: PlanFacts): JobPlan | Refused
         adds: catalog.nextGroup,
         legs: legsTo(catalog.nextGroup, KeySet.ofGroup(catalog, FIRST_GROUP), catalog),
       };
+    case "spread":
+      return spreadPlan(request.count, catalog);
     case "split":
       return splitPlan(request, facts);
     case "gather":
@@ -104,6 +106,21 @@ function changing(added: readonly number[], removed: readonly number[]): Omit<Jo
     ...(removed.length > 0 && { removes: removed[0] }),
     ...(removed.length > 1 && { alsoRemoves: removed.slice(1) }),
   };
+}
+
+function spreadPlan(count: number, catalog: Catalog): JobPlan {
+  const owners = new Set(catalog.routes.map(({ group }) => group).filter((group) => group !== FIRST_GROUP));
+  const share = Math.floor(KeySet.ALL.slotCount / (owners.size + count));
+  let rest = KeySet.ALL.onlySlots;
+  for (const group of owners) rest = rest.without(KeySet.ofGroup(catalog, group).firstSlots(share));
+  const added = Array.from({ length: count }, (_, at) => catalog.nextGroup + at);
+  const legs = added.flatMap((target, at) => {
+    const slots = rest.firstSlots(Math.ceil(rest.slotCount / (count - at)));
+    rest = rest.without(slots);
+    const ordered = at === 0 ? KeySet.ofGroup(catalog, FIRST_GROUP).onlyOrdered : KeySet.EMPTY;
+    return legsTo(target, slots.union(ordered), catalog);
+  });
+  return { ...changing(added, []), legs };
 }
 
 function splitPlan(

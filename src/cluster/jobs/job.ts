@@ -23,6 +23,8 @@ export type JobRequest =
   | { readonly kind: "remove"; readonly shard: number }
   /** A new group takes all keys of group 1. */
   | { readonly kind: "evacuate" }
+  /** `count` new groups take all keys of group 1, and from the others their slots beyond an equal share. It needs level 5. */
+  | { readonly kind: "spread"; readonly count: number }
   /** New groups, one for each name, take equal shares of a group's keys. With `at`, they take those from this slot or ordered key on. */
   | ({
       readonly kind: "split";

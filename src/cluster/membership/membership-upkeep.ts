@@ -10,7 +10,7 @@
 // A group that is on some nodes only follows its replica set instead (`../replicas/`). It is polled here, too, so that the two ways
 // never change one group at the same time.
 import type { Scheduler } from "../../base/index";
-import { NOT_STARTED } from "../nodes/node-row";
+import { NOT_STARTED, isFurtherCore } from "../nodes/node-row";
 import { departedIncarnation, noteDeparture } from "../nodes/departures";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
@@ -146,11 +146,13 @@ export class MembershipUpkeep {
 
   private mayEnter(raft: RaftGroup, { node, incarnation }: NodeRow): boolean {
     if (!isMember(this.first.configuration, node)) return false;
+    if (isFurtherCore(node, this.options.directory.nodes)) return false;
     const departed = departedIncarnation(this.options.storage, raft.id, node);
     return departed === undefined || (departed !== incarnation && incarnation !== NOT_STARTED);
   }
 
   private getsVote(raft: RaftGroup, { node, becomesVoter }: NodeRow): boolean {
+    if (isFurtherCore(node, this.options.directory.nodes)) return false;
     const votesInFirst = raft !== this.first && this.first.configuration.voters.includes(node);
     const progress = raft.progress.get(node);
     // A learner that has never answered counts as active at first.

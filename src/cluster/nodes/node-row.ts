@@ -1,5 +1,5 @@
 // A node of the cluster, as group 1 stores it. storage/README.md describes the format.
-import { BasaltError, ByteReader, byteString, bytesOf, putU16, putU64 } from "../../base/index";
+import { BasaltError, ByteReader, byteString, bytesOf, putU16, putU64, machineOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { MetaField, metaKey, u16String } from "../../storage/index";
 
@@ -25,6 +25,11 @@ export interface NodeRow {
   readonly isLeaving: boolean;
   /** The node has joined as a learner. The leader makes it a voter when it has caught up. */
   readonly becomesVoter: boolean;
+}
+
+/** Whether the node is a core, but not the first, of one of these nodes. It then has no vote in group 1. */
+export function isFurtherCore(node: number, nodes: ReadonlyMap<number, NodeRow>): boolean {
+  return machineOf(node) !== node && nodes.has(machineOf(node));
 }
 
 /** All rows of nodes begin with this key. */

@@ -111,6 +111,8 @@ function reasonOf(refusal: ReplicaRefusal, { shard, from, to }: Move): string {
         : `Shard ${shard} is on every node. Copies move only when there are more nodes than copies.`;
     case "unfitNode":
       return `Node ${to} cannot take the copy: it has one already, or is no member that may vote. See: basalt replicas list`;
+    case "sameMachine":
+      return `Node ${to} cannot take the copy: another core of its server has one. See: basalt replicas list`;
     case "noReplica":
     case "lastReplica":
       return `Node ${from} has no voting copy of shard ${shard}. See: basalt replicas list`;

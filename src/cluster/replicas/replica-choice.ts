@@ -1,5 +1,6 @@
 // Chooses nodes for replicas, so that each group has as many voters as the replication factor says. It moves nothing for balance: that
-// is the balancer's work.
+// is the balancer's work. A group rather has too few voters than two on one machine.
+import { sharesMachine } from "../../base/index";
 import { wantedNodesOf } from "../../routing/index";
 import type { Catalog, WantedNodes } from "../../routing/index";
 
@@ -79,7 +80,9 @@ export class ReplicaChoice {
       sharersOf(one) - sharersOf(other) ||
       (this.counts.get(one) ?? 0) - (this.counts.get(other) ?? 0);
     while (chosen.length < factor) {
-      const [next] = candidates.filter((node) => !chosen.includes(node)).sort(compare);
+      const [next] = candidates
+        .filter((node) => !chosen.includes(node) && !sharesMachine(node, chosen))
+        .sort(compare);
       if (next === undefined) break;
       chosen.push(next);
     }

@@ -1,6 +1,6 @@
 // Decides, on the leader of group 1, which nodes should have the replicas of a group. It only changes the catalog. The group's own
 // leader then changes the members (member-changes.ts).
-import { Level, MAX_PLACED_NODE } from "../../base/index";
+import { Level, MAX_PLACED_NODE, machineCount } from "../../base/index";
 import type { ClusterLevel, Scheduler } from "../../base/index";
 import { changedSet, groupOf, wantedNodesOf, withReplicas } from "../../routing/index";
 import type { Catalog, ReplicaSet, WantedNodes } from "../../routing/index";
@@ -33,13 +33,21 @@ export interface ReplicaChange {
  * - `unknownGroup`: there is no such group.
  * - `everywhere`: the group is on every node: it is group 1, or the nodes do not outnumber the replication factor.
  * - `unfitNode`: the node to add is not among `votingNodes`, or has a voter of the group already.
+ * - `sameMachine`: two cores of one server would have a replica.
  * - `noReplica`: the node to drop has no voter of the group.
  * - `lastReplica`: the group would have no voter left.
  * - `notNow`: the group has just stopped being on every node, and its leader has not confirmed that yet.
  * - `exhausted`: the group has used up its replica ids.
  */
 export type ReplicaRefusal =
-  "unknownGroup" | "everywhere" | "unfitNode" | "noReplica" | "lastReplica" | "notNow" | "exhausted";
+  | "unknownGroup"
+  | "everywhere"
+  | "unfitNode"
+  | "sameMachine"
+  | "noReplica"
+  | "lastReplica"
+  | "notNow"
+  | "exhausted";
 
 const APPLY_TIMEOUT_MS = 5000;
 
@@ -93,7 +101,8 @@ export class ReplicaControl {
     if (factor === undefined) return false;
     if (this.options.catalog.routes.catalog.groups.some(({ replicas }) => replicas !== undefined))
       return true;
-    return this.votingMembers.filter(isPlaceable).length > factor;
+    const nodes = this.votingMembers.filter(isPlaceable);
+    return nodes.length > Math.min(factor, machineCount(nodes));
   }
 
   /** `belowLevel`: the cluster has to be upgraded first. `unknown`: this node does not lead group 1, or has stopped to. */
@@ -133,6 +142,7 @@ export class ReplicaControl {
       const wanted = decide(wantedNodesOf(set));
       if (typeof wanted === "string") return wanted;
       if (wanted.voters.length === 0) return "lastReplica";
+      if (machineCount(wanted.voters) < wanted.voters.length) return "sameMachine";
       const next = changedSet(set, wanted);
       return typeof next === "string" ? next : withReplicas(catalog, new Map([[group, next]]));
     });

@@ -1,7 +1,7 @@
 // Decides how a node starts: alone, as a member of its cluster, or as a node that has to found or join one first.
 //
 // The data directory decides. --cluster and --join only matter while it belongs to no cluster.
-import { BasaltError, HIGHEST_LEVEL } from "../../base/index";
+import { BasaltError, HIGHEST_LEVEL, coreOf, machineOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
@@ -27,7 +27,7 @@ export type ClusterStart =
   | {
       readonly kind: "member";
       readonly record: ClusterRecord;
-      /** The cluster has never had another node. */
+      /** The cluster has never had another machine. */
       readonly isAlone: boolean;
       /** The directory is a checkpoint of another cluster's member. `restoring.ts` has to complete the new cluster. */
       readonly isRestoring?: boolean;
@@ -63,6 +63,7 @@ export async function clusterStart(
   const isAlone = record !== undefined && hasAlwaysBeenAlone(record, storage, nodeId);
   const isOthers = join !== undefined || (cluster !== undefined && cluster.size > 1);
   if (record?.isFounded === true && !isCopy(record, storage, config, isAlone)) {
+    refuseFewerCores(config, storage);
     if (isAlone) refuseFurtherMembers(config);
     else tellOtherShards(config, record, surroundings.logger);
     return { kind: "member", record, isAlone };
@@ -150,10 +151,20 @@ export function syncRecord(storage: Storage, record: ClusterRecord): void {
   storage.writeMetadata(RECORD, encodeClusterRecord(record));
 }
 
-/** Whether the node founded its cluster alone, and no other node has joined it. */
+/** Whether the node founded its cluster alone, and no other machine has joined it. */
 function hasAlwaysBeenAlone({ founders }: ClusterRecord, storage: Storage, nodeId: number): boolean {
   const isFounder = founders.size === 1 && founders.has(nodeId);
-  return isFounder && storedNodes(storage).every(({ node }) => node === nodeId);
+  return isFounder && storedNodes(storage).every(({ node }) => machineOf(node) === nodeId);
+}
+
+/** The shards of the other cores would be missing. */
+function refuseFewerCores({ nodeId, dataDir, core }: ServerConfig, storage: Storage): void {
+  const own = storedNodes(storage).filter(({ node, isRemoved }) => !isRemoved && machineOf(node) === nodeId);
+  const needed = Math.max(...own.map(({ node }) => coreOf(node)));
+  if (needed > (core?.server.cores ?? 1))
+    throw badOption(
+      `${dataDir} has the data of ${needed} cores. Start it with --cores ${needed}, or with more.`,
+    );
 }
 
 /**

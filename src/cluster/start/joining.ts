@@ -1,5 +1,5 @@
 // A new node asks a running cluster to add it.
-import { BasaltError } from "../../base/index";
+import { BasaltError, coreOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { Introduction } from "../../peers/index";
@@ -44,7 +44,7 @@ export async function joinCluster(addresses: readonly string[], options: Joining
   const { incarnation } = storage;
   const node = config.nodeId;
   const returns = options.isStopping !== undefined;
-  const address = config.cluster?.get(node) ?? addressOf(config.advertiseHost, port);
+  const address = config.cluster?.get(node) ?? addressOf(config.peerHost ?? config.advertiseHost, port);
   const own = { node, incarnation, address, redisAddress: "" };
   const introduction: Introduction = {
     node,
@@ -74,9 +74,11 @@ export async function joinCluster(addresses: readonly string[], options: Joining
 /** Asks again while the cluster cannot answer. A refusal is final. */
 async function persistently(
   ask: (attempt: number) => Promise<Introduction>,
-  { clock, scheduler, isStopping }: JoiningOptions,
+  { config, clock, scheduler, isStopping }: JoiningOptions,
 ): Promise<Introduction> {
-  const endMs = clock.monotonicMs() + PATIENCE_MS;
+  // Core 1 is a member, so the address is right. A core that gave up would stop its whole server.
+  const endMs =
+    config.core !== undefined && coreOf(config.nodeId) > 1 ? Infinity : clock.monotonicMs() + PATIENCE_MS;
   for (let attempt = 0; ; attempt++) {
     try {
       return await ask(attempt);

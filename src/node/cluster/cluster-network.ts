@@ -1,6 +1,6 @@
 // Connects a node to the others: Raft messages, forwarded commands, and the introductions that found or join a cluster.
 import type { Audit } from "../../access/index";
-import { BasaltError, errorText } from "../../base/index";
+import { BasaltError, errorText, machineOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { ioThreadsOf } from "../../config/index";
 import type { ServerConfig } from "../../config/index";
@@ -93,7 +93,7 @@ export class ClusterNetwork {
     this.starts = new NodeStarts({ ...options, isConnected: (node) => this.links.isConnected(node) });
     const linksOptions: LinksOptions = {
       nodeId: config.nodeId,
-      host: config.host,
+      host: config.peerHost ?? config.host,
       port,
       ioThreads: config.socketLayer === "net" ? undefined : Math.min(1, ioThreadsOf(config)),
       addresses: new Map(),
@@ -135,7 +135,10 @@ export class ClusterNetwork {
   /** The address that other nodes are given. */
   get address(): string {
     const { config, port } = this.options;
-    return config.cluster?.get(config.nodeId) ?? addressOf(config.advertiseHost, port);
+    return (
+      config.cluster?.get(config.nodeId) ??
+      addressOf(config.peerHost ?? config.advertiseHost, port || this.links.port)
+    );
   }
 
   /** This node's row in group 1. */
@@ -183,7 +186,13 @@ export class ClusterNetwork {
   connect({ node, address, isRemoved }: NodeRow): void {
     if (isRemoved) this.options.reports.forgetNode(node);
     if (isRemoved) this.links.removeNode(node);
-    else this.links.setAddress(node, address);
+    else this.links.setAddress(node, this.currentAddress(node, address));
+  }
+
+  /** The first core of this server may have a new port, and only through it can this core learn new addresses. */
+  private currentAddress(node: number, stored: string): string {
+    const { nodeId, core, join = stored } = this.options.config;
+    return core !== undefined && node === machineOf(nodeId) ? join : stored;
   }
 
   async close(): Promise<void> {
@@ -238,7 +247,7 @@ export class ClusterNetwork {
   async whyExcluded(): Promise<BasaltError | undefined> {
     const { config, directory, group, storage } = this.options;
     const members = group.configuration.voters.filter((id) => id !== config.nodeId);
-    for (const { address } of members.flatMap((id) => directory.nodes.get(id) ?? [])) {
+    for (const member of members.flatMap((id) => directory.nodes.get(id) ?? [])) {
       try {
         const { node, incarnation } = { node: config.nodeId, incarnation: storage.incarnation };
         const introduction = {
@@ -252,7 +261,7 @@ export class ClusterNetwork {
           start: this.starts.own,
           ...toldLevels(this.options.level),
         };
-        await this.links.introduce(address, "meet", introduction);
+        await this.links.introduce(this.currentAddress(member.node, member.address), "meet", introduction);
         return undefined;
       } catch (error) {
         if (error instanceof BasaltError && EXCLUSIONS.includes(error.code)) return error;

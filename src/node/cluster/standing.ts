@@ -1,4 +1,5 @@
 // This node's own place in its cluster: whether it still has one, and whether it has all its data.
+import { machineOf } from "../../base/index";
 import type { BasaltError, Clock } from "../../base/index";
 import type { MemberRecord, NodeDirectory, Replica, ShardCatalog } from "../../cluster/index";
 import { replicaOn } from "../../routing/index";
@@ -41,7 +42,10 @@ export class Standing {
     const { self, network, directory } = this.options;
     const { clusterId, row } = network;
     if (clusterId === "") return undefined;
-    const others = [...directory.nodes.values()].filter(({ node, isRemoved }) => node !== self && !isRemoved);
+    // The other cores of this server have no copy of its shards.
+    const others = [...directory.nodes.values()].filter(
+      ({ node, isRemoved }) => machineOf(node) !== machineOf(self) && !isRemoved,
+    );
     return {
       node: self,
       incarnation: row.incarnation,

@@ -46,7 +46,7 @@ const TLS_REQUIRED = ((message: string): string => {
 })("This port needs TLS. Use an address with https://.");
 
 export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
-  private readonly server: Server;
+  readonly server: Server;
   private readonly sockets = new Set<Socket>();
   private readonly strangers: Strangers;
   private readonly tls: TlsHandshakes | undefined;

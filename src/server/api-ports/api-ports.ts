@@ -2,7 +2,7 @@
 import { ApiLogin } from "../../access/index";
 import type { ApiAccess, AuditEvent } from "../../access/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
-import { BasaltError } from "../../base/index";
+import { BasaltError, machineOf } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { endpointOf, notLeading } from "../../cluster/index";
 import {
@@ -17,6 +17,7 @@ import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Node } from "../../node/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
+import { LOOPBACK } from "../cores/core-config";
 import { managerMetrics } from "../metrics/manager-metrics";
 import type { NodeRouter } from "../router/node-router";
 import { ApiPort } from "./api-port";
@@ -144,6 +145,7 @@ export class ApiPorts {
   readonly statistics = new CallStatistics();
   /** By name. */
   readonly open = new Map<string, ApiPort>();
+  private closed: Promise<unknown> | undefined;
 
   constructor(
     private readonly node: Node,
@@ -188,7 +190,9 @@ export class ApiPorts {
         load: () => api.load(this.statistics),
       });
       try {
-        ports[name] = await opened.listen(config.host, port);
+        // A core gets the connections of shared ports from its supervisor.
+        const isShared = config.core !== undefined && !name.startsWith("manager");
+        ports[name] = await (isShared ? opened.listen(LOOPBACK, 0) : opened.listen(config.host, port));
         this.open.set(name, opened);
       } catch (error) {
         if (api.port !== undefined || !(error instanceof BasaltError)) throw error;
@@ -199,7 +203,7 @@ export class ApiPorts {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.open.values()].map((port) => port.close()));
+    await (this.closed ??= Promise.all([...this.open.values()].map((port) => port.close())));
   }
 }
 
@@ -207,7 +211,7 @@ function sharesItsHost({ cluster }: Node, config: ServerConfig): boolean {
   const hosts = new Map(cluster?.view.members.map(({ id, host }) => [id, host]));
   for (const [id, address] of config.cluster ?? []) hosts.set(id, endpointOf(address).host);
   const own = hosts.get(config.nodeId) ?? config.advertiseHost;
-  return [...hosts].some(([id, host]) => id !== config.nodeId && host === own);
+  return [...hosts].some(([id, host]) => machineOf(id) !== config.nodeId && host === own);
 }
 
 function accessOf(node: Node, clock: Clock, via: AuditEvent["via"]): ApiAccess {

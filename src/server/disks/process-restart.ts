@@ -5,6 +5,8 @@
 import { loadAddon } from "../../addon/index";
 
 export class ProcessRestart {
+  /** Runs while the process exits. */
+  static replace = (command: readonly string[]): void => loadAddon().system.execute(command);
   /** The operator wants the process to end. */
   isStopping = false;
   private isWanted = false;
@@ -23,7 +25,7 @@ export class ProcessRestart {
     this.isWanted = true;
     this.watchSignals();
     process.on("exit", (code) => {
-      if (code !== 0 && !this.isStopping) loadAddon().system.execute(this.command);
+      if (code !== 0 && !this.isStopping) ProcessRestart.replace(this.command);
     });
   }
 

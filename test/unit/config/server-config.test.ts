@@ -36,6 +36,8 @@ describe("defaults", () => {
   test("without options, serve uses the documented defaults, and every port that nothing serves yet is closed", () => {
     expect(load([])).toEqual({
       alwaysMaster: "no",
+      cores: 1,
+      corePorts: 0,
       dynamodbOrigins: [],
       metricsTls: "optional",
       zone: "",

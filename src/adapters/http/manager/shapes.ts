@@ -123,7 +123,7 @@ export const JOB_STATUSES = [
 
 export const JOB = object({
   id: ID,
-  type: text({ description: "split, merge, add, remove, move, evacuate or rollback" }),
+  type: text({ description: "split, merge, add, remove, move, evacuate, spread or rollback" }),
   origin: oneOf(["operator", "balancer"]),
   source_shards: list(ID),
   target_shards: list(ID, { description: "New shards appear here when the job starts." }),

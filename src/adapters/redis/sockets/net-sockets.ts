@@ -139,6 +139,7 @@ function open(host: string, port: number, server: net.Server): Promise<Listener>
         api: "libuv",
         host,
         port: bound.port,
+        server,
         // Node passes every write to the kernel immediately.
         flush: () => undefined,
         close: () => new Promise<void>((done) => server.close(() => done())),

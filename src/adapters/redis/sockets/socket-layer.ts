@@ -4,6 +4,7 @@
 // - A chunk belongs to the handler, which may keep it.
 // - An output block belongs to the layer as soon as it is written. The layer returns it to its pool.
 // - Handlers are called on the JavaScript thread, one at a time, and never from inside a call that they have made.
+import type { Server } from "node:net";
 import type { OutputBlock } from "../../../resp/index";
 
 export interface ClientSocket {
@@ -44,6 +45,8 @@ export interface Listener {
   readonly api: string;
   readonly host: string;
   readonly port: number;
+  /** Absent if the addon listens. */
+  readonly server?: Server;
   /** Sends the output of this turn now, without waiting for the turn's end. */
   flush(): void;
   /** Stops accepting and keeps the connections. Resolves when the last one has ended. */

@@ -1,4 +1,5 @@
 // When keys move between shards: emptying shard 1, splits and merges. Each is a job, and only one job runs at a time.
+import { machineCount } from "../../../base/index";
 import { FIRST_GROUP } from "../../../routing/index";
 import { isUneven } from "./draft";
 import type { Draft, DraftShard } from "./draft";
@@ -16,7 +17,11 @@ const MIN_SPREAD_BYTES = 64 * 2 ** 20;
 
 export function reshard(draft: Draft): void {
   const step =
-    emptyFirst(draft) ?? splitLarge(draft) ?? splitHot(draft) ?? spread(draft) ?? mergeSmall(draft);
+    (hasCores(draft) ? occupyCores(draft) : emptyFirst(draft)) ??
+    splitLarge(draft) ??
+    splitHot(draft) ??
+    spread(draft) ??
+    mergeSmall(draft);
   if (step === undefined) return;
   if (draft.picture.hasJob) return draft.refrain("keys are to move, but an earlier job has not ended");
   if (draft.picture.hasGivenUp)
@@ -30,7 +35,10 @@ export function reshard(draft: Draft): void {
     return draft.refrain("keys are to move when all shards are healthy and no node is being drained");
   }
   // A new shard holds a second copy of the moving keys until their old rows are compacted away.
-  const needed = Math.min(draft.picture.copies ?? Infinity, draft.usable.length);
+  const needed = Math.min(
+    draft.picture.copies ?? Infinity,
+    machineCount(draft.usable.map(({ node }) => node)),
+  );
   const bytes = "shard" in step ? draft.shards.find(({ shard }) => shard === step.shard)!.bytes / 2 : 0;
   if (draft.usable.filter((node) => hasRoom(node, bytes, step.cause)).length < needed) {
     return draft.refrain("keys are to move, but too many disks would be over 80 % full");
@@ -40,6 +48,22 @@ export function reshard(draft: Draft): void {
 
 function hasSpareNodes({ picture: { copies }, usable }: Draft): boolean {
   return copies !== undefined && usable.length > copies;
+}
+
+function hasCores({ picture: { copies }, nodes }: Draft): boolean {
+  return copies !== undefined && machineCount(nodes.map(({ node }) => node)) < nodes.length;
+}
+
+/** An operator who asks for cores wants each to lead a shard, however small the data are. */
+function occupyCores({ nodes, usable, shards, placed }: Draft): Step | undefined {
+  // Cores that join together get their shards in one job.
+  if (nodes.some(({ state }) => state === "silent")) return undefined;
+  const firstHasKeys = shards.some(({ shard, hasKeys }) => shard === FIRST_GROUP && hasKeys);
+  const count = Math.max(
+    usable.length - placed.filter(({ hasKeys }) => hasKeys).length,
+    Number(firstHasKeys),
+  );
+  return count > 0 ? { kind: "addShards", count, cause: "leaders" } : undefined;
 }
 
 /** Shard 1 is on every node. With keys in it, more nodes would add no space. */
@@ -106,6 +130,7 @@ function spreadBytesOf({ picture }: Draft): number {
 
 /** Merges the two smallest shards that the balancer has made, if the result is far from every reason for a split. */
 function mergeSmall(draft: Draft): Step | undefined {
+  if (hasCores(draft) && draft.placed.length <= draft.nodes.length) return undefined;
   const isHot = (id: number): boolean =>
     draft.shards.some((shard) => shard.shard === id && shard.busyPercent > HOT_PERCENT / 2);
   const cold = draft.placed.filter(

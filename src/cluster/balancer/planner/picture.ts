@@ -80,6 +80,8 @@ export type Action =
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
   /** A new shard takes a share of the slots of all others. */
   | { readonly kind: "addShard" }
+  /** New shards take all keys of shard 1, and from the others their slots beyond an equal share. */
+  | { readonly kind: "addShards"; readonly count: number }
   /** A new shard takes all keys of shard 1. */
   | { readonly kind: "emptyFirst" };
 

@@ -1,5 +1,6 @@
 // Where the copies of shards belong: repairs, drains, zones and disks. replicas/ keeps their number, and empties nodes that are
 // being removed.
+import { machineOf } from "../../../base/index";
 import { evensOut, isUneven } from "./draft";
 import type { Draft, DraftNode, DraftShard } from "./draft";
 import type { Cause } from "./picture";
@@ -71,7 +72,10 @@ function takeOne(draft: Draft, target: DraftNode, sources: readonly DraftNode[])
 }
 
 function mayEvenOut(draft: Draft, shard: DraftShard, source: DraftNode, target: DraftNode): boolean {
-  if (target.shards.has(shard) || !evensOut(shard.diskWeight, source.diskWeight, target.diskWeight))
+  if (
+    !mayTake(target, shard, source.node) ||
+    !evensOut(shard.diskWeight, source.diskWeight, target.diskWeight)
+  )
     return false;
   if (neighbours(draft, shard, source.node, target.node) > neighbours(draft, shard, source.node, source.node))
     return false;
@@ -85,6 +89,14 @@ function mayEvenOut(draft: Draft, shard: DraftShard, source: DraftNode, target: 
     return isMovable(shard);
   }
   return false;
+}
+
+/** Two copies of a shard never share a machine. */
+function mayTake(target: DraftNode, shard: DraftShard, from: number): boolean {
+  const machine = machineOf(target.node);
+  return (
+    !target.shards.has(shard) && shard.replicas.every((node) => node === from || machineOf(node) !== machine)
+  );
 }
 
 function isMovable({ health, isChanging, isInJob }: DraftShard): boolean {
@@ -127,7 +139,7 @@ function place(draft: Draft, shard: DraftShard, from: number, cause: Cause): voi
 /** The nodes in the best zones that could take the copy of `from`. The emptiest comes first. */
 function destinations(draft: Draft, shard: DraftShard, from: number, cause: Cause): DraftNode[] {
   const possible = draft.usable.filter(
-    (node) => !node.shards.has(shard) && hasRoom(node, shard.bytes, cause),
+    (node) => mayTake(node, shard, from) && hasRoom(node, shard.bytes, cause),
   );
   const counts = possible.map(({ node }) => neighbours(draft, shard, from, node));
   const fewest = Math.min(...counts);

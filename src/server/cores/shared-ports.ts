@@ -1,0 +1,101 @@
+// The supervisor's ports. It accepts each connection, and hands it to the next core in turn. It never sees the connection's bytes.
+//
+// With SO_REUSEPORT, a few connections would spread unevenly, and a second server could bind the same port.
+import { createServer } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { listenFailure } from "../../adapters/redis/index";
+import { errorText } from "../../base/index";
+import { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, DEFAULT_ROUTER_PORT, optionName } from "../../config/index";
+import type { PortSetting, ServerConfig } from "../../config/index";
+import type { Logger } from "../../observability/index";
+import type { SharedPort } from "./calls";
+import type { TcpHandle } from "./channel";
+import type { CoreProcess } from "./core-process";
+
+const NAMES: readonly SharedPort[] = ["redis", "redisTls", "kv", "dynamodb", "router"];
+const DEFAULTS: Partial<Record<SharedPort, number>> = {
+  kv: DEFAULT_KV_PORT,
+  dynamodb: DEFAULT_DYNAMODB_PORT,
+  router: DEFAULT_ROUTER_PORT,
+};
+const SOCKET_OPTIONS = {
+  pauseOnConnect: true,
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: 60_000,
+};
+/** Connections of one port that no core has taken yet. */
+const MAX_WAITING = 10_000;
+const RETRY_MS = 50;
+
+export class SharedPorts {
+  /** The open ones. */
+  readonly numbers: Partial<Record<SharedPort, number>> = {};
+  private readonly servers: Server[] = [];
+  private readonly turns = new Map<SharedPort, number>();
+  private isClosed = false;
+
+  constructor(
+    /** The cores that take connections at the moment. */
+    private readonly takers: () => readonly CoreProcess[],
+    private readonly logger: Logger,
+  ) {}
+
+  /** Returns the configuration with the real numbers. Throws BasaltError LISTEN_FAILED. */
+  async listen(config: ServerConfig): Promise<ServerConfig> {
+    const settings: Partial<Record<`${SharedPort}Port`, PortSetting>> = {};
+    for (const name of NAMES) {
+      const key = `${name}Port` as const;
+      const port = config[key] ?? DEFAULTS[name]!;
+      try {
+        if (config[key] === undefined && isGiven(config, port))
+          throw new Error(`Another option has its default, ${port}.`);
+        if (port !== "off") this.numbers[name] = await this.open(name, config.host, port);
+      } catch (error) {
+        if (config[key] !== undefined) throw error;
+        this.logger.warn(
+          `The ${name} port stays closed. ${errorText(error)} Set --${optionName(key)} to another number, or to off.`,
+        );
+      }
+      settings[key] = this.numbers[name] ?? "off";
+    }
+    return { ...config, ...settings };
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const server of this.servers.splice(0)) server.close();
+  }
+
+  private async open(name: SharedPort, host: string, port: number): Promise<number> {
+    const server = createServer(SOCKET_OPTIONS, (socket) => void this.handOver(name, socket));
+    server.maxConnections = MAX_WAITING;
+    await once(server.listen({ host, port, backlog: MAX_WAITING }), "listening").catch(
+      (error: NodeJS.ErrnoException) => {
+        throw listenFailure(host, port, error.code, errorText(error), error);
+      },
+    );
+    server.on("error", (error) => this.logger.warn({ err: error }, "a connection could not be accepted"));
+    this.servers.push(server);
+    return (server.address() as AddressInfo).port;
+  }
+
+  private async handOver(name: SharedPort, socket: Socket): Promise<void> {
+    let cores = this.takers();
+    for (; cores.length === 0 && !this.isClosed; cores = this.takers()) await sleep(RETRY_MS);
+    const turn = this.turns.get(name) ?? 0;
+    this.turns.set(name, turn + 1);
+    await cores[turn % cores.length]?.adopt(name, (socket as Socket & { _handle: TcpHandle })._handle);
+    // This closes only the supervisor's descriptor.
+    socket.destroy();
+  }
+}
+
+function isGiven(config: ServerConfig, port: PortSetting): boolean {
+  return (
+    Object.entries(config).some(([key, value]) => key.endsWith("Port") && value === port) ||
+    [...(config.cluster?.values() ?? [])].some((address) => address.endsWith(`:${port}`))
+  );
+}
