@@ -109,7 +109,7 @@ export class GrpcServer {
   private called(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
     stream.on("error", ignoreReset);
     const { scope } = this;
-    const { login, session } = connection;
+    const { login, resets, session } = connection;
     const method = this.methods.get(headers[":path"] ?? "");
     headers.host = headers[":authority"] ?? headers.host;
     const user = login.identify(headers);
@@ -129,6 +129,7 @@ export class GrpcServer {
     if (Number.isNaN(timeoutMs))
       return this.refuse(stream, method, "INVALID_ARGUMENT", "grpc-timeout is malformed.");
     if (scope.calls.size >= scope.limits.openCalls) {
+      resets.ended(resets.began(timeoutMs), false);
       return this.refuse(
         stream,
         method,

@@ -76,6 +76,8 @@ export class ServerCall implements Call {
   /** `ended`: the status is decided. The stream may still have bytes to send. */
   private phase: "receiving" | "serving" | "ended" = "receiving";
   private readonly beganMs: number;
+  /** From when on the client may reset the call because of its deadline. */
+  private readonly resetMs: number | undefined;
   /** Since when the call has been waiting for its client. */
   private waitsSinceMs: number;
   private readonly reader: RequestReader;
@@ -97,6 +99,7 @@ export class ServerCall implements Call {
   ) {
     this.beganMs = this.waitsSinceMs = scope.clock.monotonicMs();
     this.reader = new RequestReader(this, method.maxRequestBytes, (request) => this.received(request));
+    this.resetMs = connection.resets.began(timeoutMs);
     scope.calls.add(this);
     stream.on("data", (chunk: Buffer) => {
       if (this.phase === "receiving") this.reader.take(chunk);
@@ -252,9 +255,7 @@ export class ServerCall implements Call {
     this.span?.end(status === "OK" ? undefined : status);
     this.reader.clear();
     this.request = this.work = undefined;
-    const { resets } = this.connection;
-    if (status === "CANCELLED" || status === "DEADLINE_EXCEEDED") resets.spend(1);
-    else if (this.timeoutMs !== undefined) resets.answered(this.waitsSinceMs, this.beganMs + this.timeoutMs);
+    this.connection.resets.ended(this.resetMs, status === "CANCELLED" || status === "DEADLINE_EXCEEDED");
     statistics.record(this.method.path, status, this.waitsSinceMs - this.beganMs);
   }
 

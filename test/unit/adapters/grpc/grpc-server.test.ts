@@ -35,7 +35,12 @@ function method(path: string, serve: Method["serve"]): Method {
   return { path, maxRequestBytes: 200 * KiB, requestStreams: false, responseStreams: false, serve };
 }
 
-async function start({ stallMs = 60_000, strangerMs = 60_000, connections = 10 } = {}): Promise<void> {
+async function start({
+  stallMs = 60_000,
+  strangerMs = 60_000,
+  connections = 10,
+  clock = new SystemClock(),
+} = {}): Promise<void> {
   held = [];
   loads = cancelled = served = 0;
   const methods = [
@@ -64,9 +69,7 @@ async function start({ stallMs = 60_000, strangerMs = 60_000, connections = 10 }
     logger,
     load() {
       loads++;
-      return Promise.resolve(
-        new GrpcServer(methods, { clock: new SystemClock(), statistics: new CallStatistics(), limits }),
-      );
+      return Promise.resolve(new GrpcServer(methods, { clock, statistics: new CallStatistics(), limits }));
     },
   });
   number = await port.listen("127.0.0.1", 0);
@@ -175,6 +178,31 @@ test("the work of a call is cancelled by its deadline, by its client, and by a l
   await eventually(() => cancelled === 3);
   for (const late of held) late.reply(Buffer.alloc(1));
   expect(await call(newSession(), "Echo")).toBe("OK");
+});
+
+test("calls that may have waited beyond their deadlines retire their connection in order", async () => {
+  const clock = new SystemClock();
+  let nowMs = 0;
+  clock.monotonicMs = (): number => nowMs;
+  await start({ clock });
+  const session = newSession();
+  const codes: number[] = [];
+  session.on("goaway", (code) => codes.push(code));
+  const patient = call(session, "Hold");
+  await eventually(() => held.length === 1);
+  const burst = (): Promise<string[]> =>
+    Promise.all(
+      Array.from({ length: 700 }, () => call(session, "Echo", HELLO, { ...LOGIN, "grpc-timeout": "9S" })),
+    );
+  for (let round = 0; round < 2; round++) await burst();
+  expect(codes).toEqual([]);
+  // The server cannot tell these pauses from its own, during which the client gives up.
+  for (let round = 0; round < 20 && !session.closed; round++) {
+    nowMs += 9000;
+    await burst();
+  }
+  held[0]!.reply(Buffer.alloc(1));
+  expect([codes[0], await patient]).toEqual([constants.NGHTTP2_NO_ERROR, "OK"]);
 });
 
 test("calls and bytes are limited, small calls pass large ones, and what ends makes room", async () => {
