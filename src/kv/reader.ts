@@ -15,6 +15,8 @@ export type SlotRange = Omit<SlotSampleRequest, "snapshot">;
 export interface Reader {
   /** The time at which this command judges expiry. */
   readonly nowMs: number;
+  /** The bytes that `get` has returned so far. Only differences have a meaning. */
+  readonly bytesRead: number;
   /** The physical id of a logical database (0 to 15). */
   database(logical: number): number;
   /** The live header of a key; null if the key is absent or expired. */

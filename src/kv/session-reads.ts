@@ -59,6 +59,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   readonly missingScans: ScanRequest[] = [];
   /** The time at which this evaluation judges expiry. */
   nowMs = 0;
+  bytesRead = 0;
   /** Set while keys are evicted by their last use. */
   recency: Recency | undefined = undefined;
 
@@ -77,6 +78,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     if (this.missing.length > 0) this.missing.length = 0;
     if (this.missingScans.length > 0) this.missingScans.length = 0;
     this.nowMs = nowMs;
+    this.bytesRead = 0;
   }
 
   /** Asks for another evaluation, in the latest view. The command returns the result of this call. */
@@ -162,7 +164,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     const row = this.overlay.element(key, this.committed);
     if (row !== undefined) {
       this.observe(row.sequence);
-      return this.overlay.valueOf(row);
+      return this.counted(this.overlay.valueOf(row));
     }
     if (!mayBeRowKey(key) || this.overlay.cache.whole.covers(key)) return null;
     const value = this.scope.storage.get(this.scope.group, key, this.tier);
@@ -172,6 +174,11 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     }
     // A write that finds no row usually adds one, and then the absence is not asked for again.
     if (value !== null || this.committed) this.overlay.cache.elements.keep(key, value);
+    return this.counted(value);
+  }
+
+  private counted(value: ByteString | null): ByteString | null {
+    if (value !== null) this.bytesRead += value.length;
     return value;
   }
 

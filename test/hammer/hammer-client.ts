@@ -28,6 +28,7 @@ export interface Workshop {
   readonly journal: Journal;
   readonly alarm: Alarm;
   readonly suspicion: Suspicion;
+  readonly pingLimitMs: number;
 }
 
 /** How often a command is taken that burdens all clients (CLIENT KILL, CLIENT PAUSE, FLUSHALL, SAVE …). */

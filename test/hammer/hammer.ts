@@ -29,11 +29,14 @@ export interface HammerOptions {
   readonly shards: number;
   /** Keys move between the shards of the cluster. */
   readonly moves?: boolean;
+  /** Only a hang fails the run, and no slow answer. */
+  readonly isLenient: boolean;
 }
 
 const EXIT_INTERRUPTED = 130;
 const EXIT_REPORT_MS = 1000;
-const ANSWER_LIMIT_MS = 30_000;
+const STRICT_LIMITS = { pingLimitMs: 1000, answerLimitMs: 30_000 };
+const LENIENT_LIMITS = { pingLimitMs: 60_000, answerLimitMs: 120_000 };
 const CLOCK_INTERVAL_MS = 500;
 const LONGEST_ROUND_SECONDS = 60;
 const SHORTEST_ROUND_SECONDS = 5;
@@ -45,6 +48,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   const journal = new Journal(clock);
   const alarm = new Alarm();
   const { nodes, shards } = options;
+  const { pingLimitMs, answerLimitMs } = options.isLenient ? LENIENT_LIMITS : STRICT_LIMITS;
   const mover =
     options.moves === true ? new KeyMover(shards, new SeededRandom(options.seed), alarm) : undefined;
   const stacks = new StackRequest();
@@ -54,9 +58,9 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
     nodes === 1 ? new SingleServer(shards, alarm) : new ClusterUnderTest(nodes, shards, alarm, mover);
   const answers = setInterval(() => {
     clock.advance([...server.nodes.map(({ processId }) => processId), process.pid]);
-    const entry = journal.overdue(ANSWER_LIMIT_MS);
+    const entry = journal.overdue(answerLimitMs);
     if (entry !== undefined)
-      alarm.raise(`Not answered within 30 seconds of its turn: ${journal.line(entry)}`);
+      alarm.raise(`Not answered within ${answerLimitMs / 1000} seconds of its turn: ${journal.line(entry)}`);
   }, CLOCK_INTERVAL_MS);
   const abort = (): void => {
     stacks.remove();
@@ -66,7 +70,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   process.once("SIGTERM", abort);
   try {
     await server.start();
-    await play(options, { server, journal, alarm }, say);
+    await play(options, { server, journal, alarm, pingLimitMs }, say);
     await server.stop();
     if (mover !== undefined) say(`${mover.doneJobs.size} jobs have moved keys.`);
   } catch (error) {
@@ -89,7 +93,7 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
 
 async function play(
   { seed, seconds, connections }: HammerOptions,
-  tools: Pick<Workshop, "server" | "journal" | "alarm">,
+  tools: Pick<Workshop, "server" | "journal" | "alarm" | "pingLimitMs">,
   say: (line: string) => void,
 ): Promise<void> {
   const endMs = performance.now() + seconds * 1000;

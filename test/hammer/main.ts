@@ -23,6 +23,7 @@ const help = {
       meaning: "over which the keys are distributed; by default one for each node",
     },
     moves: { meaning: "move keys between the shards of the cluster all the time" },
+    lenient: { meaning: "for a slow machine: fail at a hang, but not at a slow answer" },
   },
 } as const satisfies ProgramHelp<string>;
 
@@ -37,10 +38,11 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   const moves = options.has("moves");
   if (moves && (nodes === 1 || shards === 1))
     throw new BasaltError("USAGE", "--moves needs several nodes and shards.");
-  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --shards ${shards}${moves ? " --moves" : ""}`;
+  const isLenient = options.has("lenient");
+  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --shards ${shards}${moves ? " --moves" : ""}${isLenient ? " --lenient" : ""}`;
   say(again);
   try {
-    await hammer({ seed, seconds, connections, nodes, shards, moves }, say);
+    await hammer({ seed, seconds, connections, nodes, shards, moves, isLenient }, say);
     say("Everything was answered, and nothing was lost.");
     return 0;
   } catch (error) {

@@ -12,8 +12,6 @@ export interface PingReport {
   readonly seen: string;
 }
 
-const LONGEST_PING_MS = 1000;
-
 export class PingWatch {
   slowestMs = 0;
   /** A thread for each process. */
@@ -22,6 +20,7 @@ export class PingWatch {
   constructor(
     private readonly server: ServerUnderTest,
     private readonly alarm: Alarm,
+    private readonly limitMs: number,
   ) {
     this.follow();
   }
@@ -37,9 +36,9 @@ export class PingWatch {
     const worker = new Worker(join(__dirname, "ping-thread.js"), { workerData: node });
     worker.on("message", ({ elapsedMs, seen }: PingReport) => {
       this.slowestMs = Math.max(this.slowestMs, elapsedMs);
-      if (elapsedMs > LONGEST_PING_MS) {
+      if (elapsedMs > this.limitMs) {
         this.alarm.raise(
-          `A PING on another connection took more than a second: ${Math.round(elapsedMs)} ms. ` +
+          `A PING on another connection took more than ${this.limitMs} ms: ${Math.round(elapsedMs)} ms. ` +
             `The server's main thread was seen: ${seen || "never"}.`,
         );
       }

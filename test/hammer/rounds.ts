@@ -26,7 +26,7 @@ export async function playRound(
 ): Promise<string> {
   const { server, alarm, journal } = workshop;
   const before = journal.count;
-  const watch = new PingWatch(server, alarm);
+  const watch = new PingWatch(server, alarm, workshop.pingLimitMs);
   let isOver = false;
   const playing = clients.map(async (client) => {
     client.mayWipe = end === "stop";

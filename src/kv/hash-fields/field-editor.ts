@@ -66,7 +66,8 @@ export class FieldEditor {
     const hash = { database, key, header: current ?? { ...NO_FIELDS, ...session.newVersion() } };
     if (!hasElementRows(hash.header))
       return new FieldEditor(session, hash, unpackFields(hash.header, nowMs), new Map());
-    const inRows = readFields(session, hash, names);
+    // A value may be long, so a repeated name is read only once.
+    const inRows = readFields(session, hash, [...new Set(names)]);
     if (inRows === notReady) return notReady;
     const live = [...inRows].filter(([, { expiryMs }]) => !hasExpired(expiryMs, nowMs));
     return new FieldEditor(session, hash, new Map(live), inRows);

@@ -81,14 +81,15 @@ export function expiriesOf(
     return names.map((name) => fields.get(name)?.expiryMs ?? null);
   }
   const rows = rowsOf(hash);
-  return allReady(
-    names.map((name) => {
-      const subKey = nameSubKey(name);
-      const ms = hasFieldTimes(stored) ? timeInRow(reader, rows, subKey) : 0;
-      const row = reader.get(rows.prefix + subKey);
-      return row === notReady || row === null ? row : ms;
-    }),
-  );
+  // A value may be long, so a repeated name is read only once.
+  const times = new Map<ByteString, number | null | NotReady>();
+  for (const name of new Set(names)) {
+    const subKey = nameSubKey(name);
+    const ms = hasFieldTimes(stored) ? timeInRow(reader, rows, subKey) : 0;
+    const row = reader.get(rows.prefix + subKey);
+    times.set(name, row === notReady || row === null ? row : ms);
+  }
+  return allReady(names.map((name) => times.get(name) ?? null));
 }
 
 /** Visits every live field with its time. */
@@ -126,6 +127,10 @@ class FieldFilter implements Reader {
     private readonly rows: FieldRows,
   ) {
     this.nowMs = all.nowMs;
+  }
+
+  get bytesRead(): number {
+    return this.all.bytesRead;
   }
 
   get(key: ByteString): ByteString | null | NotReady {

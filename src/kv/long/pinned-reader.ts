@@ -41,6 +41,7 @@ interface PageAnswer extends Answer {
 export class PinnedReader implements Reader {
   readonly view: ReadView;
   readonly nowMs: number;
+  bytesRead = 0;
   /** The reply leaves out an expired key, so the time must be logged before the reply is sent. */
   needsFixedTime = false;
   private readonly tell: (announcement: Announcement) => void;
@@ -112,6 +113,7 @@ export class PinnedReader implements Reader {
       return notReady;
     }
     answer.isUsed = true;
+    this.bytesRead += answer.value?.length ?? 0;
     return answer.value;
   }
 

@@ -1,4 +1,5 @@
 // Counts the bytes that a long command has processed, so that it pauses after about a millisecond.
+import type { Reader } from "../../../kv/index";
 
 /** About a millisecond of copying. */
 export const STEP_BYTES = 1024 * 1024;
@@ -20,5 +21,22 @@ export class Pace {
   /** Adds an item of this size. A thousand short items are a step, and so is one long item. */
   isSpentByItem(bytes: number): boolean {
     return this.isSpent(ITEM_BYTES + bytes);
+  }
+}
+
+/** For a loop that looks up elements. The search for a short or absent element may read a neighbour of 16 MiB, so the rows count. */
+export class LookupPace {
+  private readonly pace = new Pace();
+  private bytesRead: number;
+
+  constructor(private readonly reader: Pick<Reader, "bytesRead">) {
+    this.bytesRead = reader.bytesRead;
+  }
+
+  /** Adds an item of this size, and the rows that were read since the last one. */
+  isSpent(bytes = 0): boolean {
+    const before = this.bytesRead;
+    this.bytesRead = this.reader.bytesRead;
+    return this.pace.isSpentByItem(bytes + this.bytesRead - before);
   }
 }

@@ -202,6 +202,7 @@ export function presentNames(
   let isReady = true;
   // The contents are not kept, because together they may have gigabytes.
   for (const name of names) {
+    if (present.has(name)) continue;
     const content = packed === undefined ? contentBehind(reader, prefix, name) : (packed.get(name) ?? null);
     if (content === notReady) isReady = false;
     else if (content !== null) present.add(name);

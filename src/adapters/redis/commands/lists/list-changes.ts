@@ -5,6 +5,7 @@ import { ERR_INDEX, ERR_NO_SUCH_KEY, ERR_NOT_INTEGER, ERR_SYNTAX } from "../../e
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
+import { LookupPace } from "../pace";
 import { openList, saveShortened } from "./list-editor";
 import { indexesOf, rangeWithin } from "./list-search";
 import { ELEMENTS_A_TURN } from "./list-view";
@@ -55,7 +56,7 @@ function* lrem(context: CommandContext): Steps {
   const limit = count === 0n ? Infinity : Math.abs(Number(count));
   const isReversed = count < 0n;
   const found = yield* indexesOf(list, args.string(3), { limit, isReversed });
-  yield* list.removeEach(isReversed ? found : found.reverse());
+  yield* list.removeEach(isReversed ? found : found.reverse(), new LookupPace(context.reader));
   if (found.length > 0) saveShortened(context, list, "lrem");
   reply.integer(found.length);
 }

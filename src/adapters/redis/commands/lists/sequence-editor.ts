@@ -8,10 +8,11 @@ import type { ValueHeader } from "../../../../storage/index";
 import type { Place } from "../collections/counted-tree/counted-tree";
 import type { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import type { TreeEditor } from "../collections/counted-tree/tree-editor";
+import type { LookupPace } from "../pace";
 import type { ListEnd } from "./list-end";
 import { EMPTY_RUN, END_MAX_BYTES, END_MAX_ELEMENTS, encodeLongList, withReplaced } from "./list-ends";
 import type { Run } from "./list-ends";
-import { ELEMENTS_A_TURN, ListView } from "./list-view";
+import { ListView } from "./list-view";
 
 const OTHER_END: Readonly<Record<ListEnd, ListEnd>> = { left: "right", right: "left" };
 
@@ -115,11 +116,10 @@ export class SequenceEditor extends ListView<TreeEditor> {
   }
 
   /** Removes the elements with these indexes, of which the highest comes first. */
-  *removeEach(indexes: readonly number[]): Steps {
-    let removed = 0;
+  *removeEach(indexes: readonly number[], pace: LookupPace): Steps {
     for (const index of indexes) {
       yield* loaded(() => this.removeAt(index));
-      if (++removed % ELEMENTS_A_TURN === 0) yield "pause";
+      if (pace.isSpent()) yield "pause";
     }
   }
 

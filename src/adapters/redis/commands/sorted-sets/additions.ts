@@ -14,6 +14,7 @@ import {
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
+import { LookupPace } from "../pace";
 import { scoreOf } from "./scores";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
@@ -175,9 +176,10 @@ function* addMany(context: CommandContext, given: Given, read: ScoreReader): Ste
   }
   const run = yield* loaded(() => addingOf(context, { ...given, scores }));
   if (run === undefined) return;
+  const pace = new LookupPace(context.reader);
   for (let i = 0; i < scores.length; i++) {
     yield* loaded(() => (run.add(i) === notReady ? run.request(i) : undefined));
-    if ((i + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+    if (pace.isSpent()) yield "pause";
   }
   run.reply();
 }
@@ -203,9 +205,10 @@ function* removeMany(context: CommandContext, set: SortedSetEditor): Steps {
   const { args } = context;
   yield "long";
   const { length } = set;
+  const pace = new LookupPace(context.reader);
   for (let i = 2; i < args.count && set.length > 0; i++) {
     yield* loaded(() => removeOne(set, args.string(i)));
-    if (i % ELEMENTS_A_TURN === 0) yield "pause";
+    if (pace.isSpent()) yield "pause";
   }
   removed(context, set, length);
 }

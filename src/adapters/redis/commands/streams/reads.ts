@@ -7,7 +7,7 @@ import type { CommandContext, CommandSpec } from "../../table/context";
 import { awaitData, isPassedOver } from "../blocking";
 import { loadHeaders, pauseForHeaders } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
-import { Pace } from "../pace";
+import { LookupPace, Pace } from "../pace";
 import { replyEntries } from "./ranges";
 import { readKeys, readOptionsOf } from "./read-options";
 import type { ReadOptions } from "./read-options";
@@ -64,8 +64,9 @@ function* xread(context: CommandContext): Steps {
   const sources = yield* sourcesOf(context, options);
   if (sources === undefined) return;
   const found: { keyAt: number; stream: StreamView; from: number }[] = [];
+  const lookups = new LookupPace(context.reader);
   for (const { keyAt, stream, after, wantsLast } of sources) {
-    if (isPauseDue(keyAt)) yield "pause";
+    if (lookups.isSpent()) yield "pause";
     if (wantsLast && stream !== null && stream.length > 0)
       found.push({ keyAt, stream, from: stream.length - 1 });
     if (stream === null || after >= stream.facts.lastId) continue;

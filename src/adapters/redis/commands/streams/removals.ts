@@ -16,6 +16,7 @@ import type { CommandContext, CommandSpec } from "../../table/context";
 import { NotificationClass, notify } from "../key-events";
 import { ELEMENTS_A_TURN } from "../lists/list-view";
 import { isPauseDue } from "../many-arguments";
+import { LookupPace } from "../pace";
 import { openStream } from "./stream-editor";
 import type { StreamFacts } from "./stream-facts";
 import { LOWEST_ID, idOf } from "./stream-ids";
@@ -45,9 +46,10 @@ function* xdel(context: CommandContext): Steps {
   if (ids === undefined) return reply.error(ERR_STREAM_ID);
   if (ids.length > ELEMENTS_A_TURN) yield "long";
   let removed = 0;
-  for (const [at, id] of ids.entries()) {
+  const pace = new LookupPace(context.reader);
+  for (const id of ids) {
     if (yield* loaded(() => stream.remove(id))) removed++;
-    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
+    if (pace.isSpent()) yield "pause";
   }
   if (removed > 0) {
     stream.save();

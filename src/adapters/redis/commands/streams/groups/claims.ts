@@ -16,7 +16,7 @@ import type { CommandContext, CommandSpec } from "../../../table/context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
-import { Pace } from "../../pace";
+import { LookupPace } from "../../pace";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf } from "../stream-view";
@@ -131,7 +131,7 @@ function* xclaim(context: CommandContext): Steps {
   if (hasChanged) group.moveTo(options.lastId, group.entriesRead);
   const claimed: ByteString[] = [];
   const shown = new ShownEntries(context, options.isIdOnly);
-  const pace = new Pace();
+  const pace = new LookupPace(context.reader);
   for (const id of options.ids) {
     const entry = yield* loaded(() => entryOf(stream, id));
     const old = yield* loaded(() => pending.of(id));
@@ -145,7 +145,7 @@ function* xclaim(context: CommandContext): Steps {
       claimed.push(shown.keep(entry));
       hasChanged = true;
     }
-    if (pace.isSpentByItem(entry?.length ?? 0)) yield "pause";
+    if (pace.isSpent()) yield "pause";
   }
   if (hasChanged) group.save();
   yield* shown.reply(stream, claimed);
@@ -193,20 +193,20 @@ function* xautoclaim(context: CommandContext): Steps {
   if (Math.min(pending.length, count) > ELEMENTS_A_TURN) yield "long";
   const [claimed, deleted]: [ByteString[], StreamId[]] = [[], []];
   const shown = new ShownEntries(context, isIdOnly);
-  const pace = new Pace();
+  const pace = new LookupPace(context.reader);
   let at = yield* loaded(() => pending.rankOf(options.start));
   for (let attempts = count * ATTEMPTS_AN_ENTRY; attempts > 0 && at < pending.length; attempts--) {
     if (claimed.length + deleted.length === count) break;
+    if (pace.isSpent()) yield "pause";
     const [old] = yield* loaded(() => pending.slice(at, at + 1));
     const { id, atMs } = old!;
     const entry = yield* loaded(() => entryOf(stream, id));
     if (entry === undefined) {
       yield* loaded(() => pending.remove(old!));
-      if (isPauseDue(deleted.push(id))) yield "pause";
+      deleted.push(id);
       continue;
     }
     at++;
-    if (pace.isSpentByItem(entry.length)) yield "pause";
     if (idleMs > 0 && session.nowMs - atMs < idleMs) continue;
     yield* claim(context, group, id, old, terms);
     claimed.push(shown.keep(entry));

@@ -15,7 +15,7 @@ import { awaitData, isPassedOver } from "../../blocking";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
-import { Pace } from "../../pace";
+import { LookupPace } from "../../pace";
 import { rankBehind } from "../ranges";
 import { readKeys, readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
@@ -89,12 +89,12 @@ function* xreadgroup(context: CommandContext): Steps {
   if (sources === undefined) return;
   const isLong = sources.some(({ stream }) => Math.min(stream.length, options.count) > ELEMENTS_A_TURN);
   if (isLong) yield "long";
-  const pace = new Pace();
+  const pace = new LookupPace(context.reader);
   const shown = new ShownEntries(context);
   const found: { keyAt: number; stream: StreamView; entries: ByteString[] }[] = [];
   for (const source of sources) {
     const { keyAt, stream, group, after } = source;
-    if (isPauseDue(keyAt)) yield "pause";
+    if (pace.isSpent()) yield "pause";
     if (after !== NEW_ENTRIES) {
       found.push({ keyAt, stream, entries: yield* pendingOf(context, source, options, shown, pace) });
       continue;
@@ -137,13 +137,13 @@ function* deliver(
     for (const entry of entries) delivered.push(shown.keep(entry));
   });
   for (const [at, entry] of delivered.entries()) {
+    if (isPauseDue(at)) yield "pause";
     const id = idOfEntry(entry);
     group.moveTo(id, entriesReadAt(extent, id, group.entriesRead));
     if (options.isAcknowledged) continue;
     // XGROUP SETID may have moved the group back, so another consumer may have the entry.
     const old = yield* loaded(() => pending.of(id));
     yield* loaded(() => pending.put({ id, consumer: consumer.number, atMs: nowMs, count: 1 }, old));
-    if ((at + 1) % ELEMENTS_A_TURN === 0) yield "pause";
   }
   group.serve(options.consumer);
   return delivered;
@@ -155,7 +155,7 @@ function* pendingOf(
   { stream, group, after }: Source,
   options: ReadOptions,
   shown: ShownEntries,
-  pace: Pace,
+  pace: LookupPace,
 ): Steps<ByteString[]> {
   const { nowMs } = context.session;
   const { pending } = group;
@@ -169,7 +169,7 @@ function* pendingOf(
       const old = yield* loaded(() => pending.of(id));
       yield* loaded(() => pending.put({ ...old!, atMs: nowMs, count: old!.count + 1 }, old));
     }
-    if (pace.isSpentByItem(entry?.length ?? 0)) yield "pause";
+    if (pace.isSpent()) yield "pause";
   }
   if (ids.length > 0) group.serve(options.consumer);
   return entries;

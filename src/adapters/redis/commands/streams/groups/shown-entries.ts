@@ -5,7 +5,7 @@ import type { ByteString } from "../../../../../base/index";
 import { loaded } from "../../../../../kv/index";
 import type { Steps } from "../../../../../kv/index";
 import type { CommandContext } from "../../../table/context";
-import { Pace } from "../../pace";
+import { LookupPace } from "../../pace";
 import { ID_BYTES, idText } from "../stream-ids";
 import { entryOf, idOfEntry, replyEntry } from "../stream-view";
 import type { StreamView } from "../stream-view";
@@ -20,12 +20,14 @@ export type ShownEntry = ByteString;
 export class ShownEntries {
   private keptBytes = 0;
   private replyBytes = 0;
-  private readonly pace = new Pace();
+  private readonly pace: LookupPace;
 
   constructor(
     private readonly context: CommandContext,
     private readonly isIdOnly = false,
-  ) {}
+  ) {
+    this.pace = new LookupPace(context.reader);
+  }
 
   /** The form in which to keep an entry. The command is taken back at its next pause if the reply cannot fit. */
   keep(entry: ByteString): ShownEntry {
@@ -50,7 +52,7 @@ export class ShownEntries {
         reply.bulk(idText(kept));
         reply.nullArray();
       }
-      if (this.pace.isSpentByItem(entry?.length ?? 0)) yield "pause";
+      if (this.pace.isSpent(kept.length)) yield "pause";
     }
   }
 }

@@ -75,6 +75,37 @@ describe.each(
   });
 });
 
+describe("beside a long entry of a stream", () => {
+  const ids = Array.from({ length: 200 }, (_, at) => `100-${at + 1}`);
+  const streams = ["COUNT", "1", "STREAMS", ...ids.map(() => "key"), ...ids];
+  const add = (id: string, value = "v".repeat(100)): string[] => ["XADD", "key", id, "f", value];
+
+  test.each([
+    ["XDEL", ["key", ...ids]],
+    ["XCLAIM", ["key", "group", "other", "0", ...ids]],
+    ["XAUTOCLAIM", ["key", "group", "other", "0", "100-1", "COUNT", "200"]],
+    ["XREADGROUP", ["GROUP", "group", "consumer", "STREAMS", "key", "100-0"]],
+    ["XREAD", streams],
+  ])("%s pauses between its searches for deleted ids", (name, words) => {
+    const node = new RedisNode();
+    const client = node.connect();
+    const others = (first: number): string[][] =>
+      Array.from({ length: 50 }, (_, at) => add(`${first + at}-0`));
+    client.pipeline(
+      ...[...others(1), add("100-0", "v".repeat(300_000)), ...ids.map((id) => add(id)), ...others(200)],
+      ["XGROUP", "CREATE", "key", "group", "0"],
+      ["XREADGROUP", "GROUP", "group", "consumer", "STREAMS", "key", ">"],
+      ["XDEL", "key", ...ids],
+    );
+    const { clock } = node.kv;
+    clock.monotonicMs = (): number => (clock.monotonic += 0.5);
+    client.send([name, ...words]);
+    node.kv.settle();
+    expect(client.taken()).toEqual([]);
+    expect(client.pipeline(["PING"])).toEqual([name === "XDEL" ? 0 : expect.any(Array), "PONG"]);
+  });
+});
+
 test("more keys than a function can have arguments do not end the node", () => {
   const client = new RedisNode().connect();
   const keys = new Array<string>(140_000).fill("key");
