@@ -40,7 +40,7 @@ export interface BenchOptions extends PlanOptions {
   readonly dataDir: string | undefined;
   /** How long a server must be idle before its background work counts as finished. */
   readonly quietMs: number;
-  /** All repetitions use the same servers, so that compactions come as they do in a long run. */
+  /** All repetitions use the same servers, which run only during their turns. So compactions come as they do in a long run. */
   readonly keepsServers?: true;
 }
 
@@ -60,14 +60,13 @@ const entries = {
     meaning: "measured seconds of each run",
     fallback: "2",
     tiny: "0.1",
-    values: "1.5",
   },
   "warm-up-seconds": {
     placeholder: "N",
-    meaning: "seconds of load before each run, not measured",
+    meaning: "seconds of load before each run, not measured; with --values, before the first run of a load",
     fallback: "0.5",
     tiny: "0",
-    values: "0.3",
+    values: "1",
   },
   repetitions: {
     placeholder: "N",
@@ -220,7 +219,7 @@ export function parseBenchOptions(words: readonly string[], root: string): Bench
     reportDir: wantsReport ? (values.get("out") ?? join(root, entries.out.fallback)) : undefined,
     dataDir: dataDir === "" ? undefined : dataDir,
     // These plans have many short runs.
-    quietMs: tiny ? 100 : plan === "writes" || plan === "values" ? 200 : 400,
+    quietMs: tiny ? 100 : plan === "writes" ? 200 : 400,
     ...(plan === "values" && { keepsServers: true }),
   };
   refuseTooMuch(options, lists !== undefined);

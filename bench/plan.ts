@@ -4,7 +4,6 @@
 import { requestTemplate, workloads } from "./load/index";
 import type { Distribution, PreloadName, Workload, WorkloadName } from "./load/index";
 import type { Conditions, DataPlace, LoadLists } from "./load-lists";
-import type { ServerName } from "./servers/index";
 
 /** The part of the options that decides which cases there are. */
 export interface PlanOptions {
@@ -145,7 +144,7 @@ function isWanted({ id }: BenchCase, only: readonly string[]): boolean {
 }
 
 /** The order in which the servers run a case. It rotates by one with each repetition and each case. */
-export function turns(servers: readonly ServerName[], repetition: number, caseIndex: number): ServerName[] {
+export function turns<Server>(servers: readonly Server[], repetition: number, caseIndex: number): Server[] {
   const first = (repetition + caseIndex) % servers.length;
   return [...servers.slice(first), ...servers.slice(0, first)];
 }

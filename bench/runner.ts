@@ -23,7 +23,7 @@ import { dataSets, turns } from "./plan";
 import type { BenchCase, DataSet } from "./plan";
 import { Questions } from "./questions";
 import type { DiskRun, Run } from "./report/index";
-import { ServerProcess, withSlowSyncs, withSmallCaches } from "./servers/index";
+import { ServerProcess, withLogRewrites, withSlowSyncs, withSmallCaches } from "./servers/index";
 import type { ServerKind } from "./servers/index";
 
 const QUIET_LIMIT_MS = 30_000;
@@ -60,10 +60,12 @@ export class BenchRunner {
     this.total *= this.options.repetitions;
     try {
       for (const dataSet of sets) {
-        let servers: readonly ServerProcess[] = [];
+        if (this.options.keepsServers) {
+          await this.takeTurns(dataSet, await this.replaceServers(dataSet, 0));
+          continue;
+        }
         for (let repetition = 0; repetition < this.options.repetitions; repetition++) {
-          if (repetition === 0 || !this.options.keepsServers)
-            servers = await this.replaceServers(dataSet, repetition);
+          const servers = await this.replaceServers(dataSet, repetition);
           if (servers.length > 0) await this.repeat(dataSet, repetition, servers);
         }
       }
@@ -85,9 +87,10 @@ export class BenchRunner {
 
   /** The servers that can be measured with this data, with the settings they need for it. */
   private kindsFor({ data, cases }: DataSet): readonly ServerKind[] {
-    if (cases[0]?.slowSyncs) return this.kinds.map(withSlowSyncs);
-    if (data === "memory") return this.kinds;
-    return this.kinds.flatMap((kind) => withSmallCaches(kind, this.options.cacheBytes) ?? []);
+    const kinds = this.options.keepsServers ? this.kinds.map(withLogRewrites) : this.kinds;
+    if (cases[0]?.slowSyncs) return kinds.map(withSlowSyncs);
+    if (data === "memory") return kinds;
+    return kinds.flatMap((kind) => withSmallCaches(kind, this.options.cacheBytes) ?? []);
   }
 
   private async replaceServers(dataSet: DataSet, repetition: number): Promise<readonly ServerProcess[]> {
@@ -103,6 +106,8 @@ export class BenchRunner {
         ServerProcess.start(kind, this.dataDir, this.children.environment),
       );
       await this.guard(server, () => this.preload(server, dataSet));
+      if (this.options.keepsServers) server.suspend();
+      else await this.guard(server, () => this.waitUntilQuiet(server));
       servers.push(server);
     }
     return servers;
@@ -115,14 +120,8 @@ export class BenchRunner {
   ): Promise<void> {
     const ladders = new Ladders();
     for (const [caseIndex, benchCase] of dataSet.cases.entries()) {
-      const names = turns(
-        servers.map(({ kind }) => kind.name),
-        repetition,
-        caseIndex,
-      );
-      for (const [turn, name] of names.entries()) {
-        const server = servers.find((candidate) => candidate.kind.name === name);
-        if (server === undefined) throw new BasaltError("NO_SERVER", `The server ${name} is not running.`);
+      for (const [turn, server] of turns(servers, repetition, caseIndex).entries()) {
+        const { name } = server.kind;
         if (ladders.isBeyond(benchCase, name)) {
           this.total--;
           continue;
@@ -133,6 +132,34 @@ export class BenchRunner {
         this.progress.ran(run, benchCase, this.runs.length, this.total);
       }
       if (benchCase.data === "disk") await this.measureDisk(benchCase, repetition);
+    }
+  }
+
+  /** Each server is suspended outside of its turns. So its load never pauses, and its background work competes with that load. */
+  private async takeTurns({ cases }: DataSet, servers: readonly ServerProcess[]): Promise<void> {
+    const { repetitions, warmUpSeconds } = this.options;
+    for (const [caseIndex, benchCase] of cases.entries()) {
+      const loads: { server: ServerProcess; generator: GeneratorProcess }[] = [];
+      for (const server of servers) {
+        server.resume();
+        const generator = await this.guard(server, () => this.generator(server, benchCase));
+        if (warmUpSeconds > 0)
+          await this.guard(server, () => loaded(generator, warmUpSeconds, benchCase, undefined));
+        server.suspend();
+        loads.push({ server, generator });
+      }
+      for (let repetition = 0; repetition < repetitions; repetition++) {
+        for (const [turn, { server, generator }] of turns(loads, repetition, caseIndex).entries()) {
+          server.resume();
+          const run = await this.guard(server, () =>
+            this.timed(server, generator, benchCase, { repetition, turn }),
+          );
+          server.suspend();
+          this.runs.push(run);
+          this.progress.ran(run, benchCase, this.runs.length, this.total);
+        }
+      }
+      for (const { generator } of loads) await this.children.ended(generator);
     }
   }
 
@@ -153,7 +180,6 @@ export class BenchRunner {
       preloads.map((name) => (isBulk && name === "strings" ? "strings-in-bulk" : name)),
     );
     await this.children.ended(generator);
-    await this.waitUntilQuiet(server);
   }
 
   /**
@@ -190,12 +216,23 @@ export class BenchRunner {
     repetition: number,
     turn: number,
   ): Promise<Run> {
-    const { seconds, warmUpSeconds } = this.options;
+    const { warmUpSeconds } = this.options;
     const generator = await this.generator(server, benchCase);
     if (warmUpSeconds > 0)
       await loaded(generator, warmUpSeconds, benchCase, await mostBatches(server, benchCase));
     const batches = await mostBatches(server, benchCase);
     await this.waitUntilQuiet(server);
+    return this.timed(server, generator, benchCase, { repetition, turn }, batches);
+  }
+
+  private async timed(
+    server: ServerProcess,
+    generator: GeneratorProcess,
+    benchCase: BenchCase,
+    place: Pick<Run, "repetition" | "turn">,
+    batches?: number,
+  ): Promise<Run> {
+    const { seconds, keepsServers } = this.options;
     const dropper = benchCase.data === "disk" ? await PageCacheDropper.start(server.pid) : undefined;
 
     const machineBefore = machineCpuUs();
@@ -206,15 +243,14 @@ export class BenchRunner {
     const serverLoaded = processUsage(server.pid);
     const machineUs = machineCpuUs() - machineBefore;
 
-    await this.children.ended(generator);
-    const quiet = await this.waitUntilQuiet(server);
+    if (!keepsServers) await this.children.ended(generator);
+    const quiet = keepsServers ?? (await this.waitUntilQuiet(server));
     const serverAfter = processUsage(server.pid);
     const ownUs = totalUs(cpuBetween(serverBefore, serverLoaded)) + totalUs(generatorCpu);
     return {
       caseId: benchCase.id,
       server: server.kind.name,
-      repetition,
-      turn,
+      ...place,
       ...loadFigures(result),
       serverCpu: cpuBetween(serverBefore, serverAfter),
       serverCpuAfterLoad: cpuBetween(serverLoaded, serverAfter),

@@ -117,7 +117,7 @@ function writtenTable(report: Report): string {
     }),
   );
   if (rows.length === 0) return "";
-  return `## Bytes written\n\nBytes written to disk for each byte of a value, over all repetitions and until the server was quiet.\n\n${table(["load", "server", "bytes for a byte"], rows)}`;
+  return `## Bytes written\n\nBytes written to disk for each byte of a value, over all repetitions.\n\n${table(["load", "server", "bytes for a byte"], rows)}`;
 }
 
 function rateTable({ cases, runs }: Report): string {
@@ -198,9 +198,20 @@ function method(report: Report): string {
   ${ZIPFIAN_EXPONENT}, with popular keys spread over the key space; hot: ${HOT_KEYS} keys receive all requests). Values are random bytes; compressible ones are half text.
 - Basalt's own load generator runs as a separate process on the same machine and connects to 127.0.0.1. Closed loop: each
   connection writes a pipeline of requests at once and waits for all replies. Latency lasts from that write to the last reply.
-- Before each run, the server is loaded for ${options.warmUpSeconds} s without measuring and then left alone until it is quiet. After that,
+${timing(report)}`;
+}
+
+function timing({ options }: Report): string {
+  const cpu =
+    "- Server CPU is the user and system time of all threads of the process, divided by the number of operations.";
+  if (options.keepsServers) {
+    return `- Each load runs for ${options.warmUpSeconds} s without measuring, and then in turns of ${options.seconds} s. A server is suspended outside of its turns, so its background
+  work competes with its own load. Redis rewrites its log, as it does by default.
+${cpu} It leaves out the process that rewrites Redis's log.`;
+  }
+  return `- Before each run, the server is loaded for ${options.warmUpSeconds} s without measuring and then left alone until it is quiet. After that,
   ${options.seconds} s are measured.
-- Server CPU is the user and system time of all threads of the process, divided by the number of operations. It is measured from the
+${cpu} It is measured from the
   start of the load until the server is quiet again (hardly any CPU or writes for ${options.quietMs} ms).`;
 }
 

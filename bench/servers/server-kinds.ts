@@ -144,6 +144,15 @@ export function withSmallCaches(kind: ServerKind, bytes: number): ServerKind | u
   return { ...kind, args: (port, dataDir) => [...args(port, dataDir), ...cacheArgs(bytes)] };
 }
 
+/** In a long run, Redis has to rewrite its log, as the others have to compact. This is its default. */
+export function withLogRewrites(kind: ServerKind): ServerKind {
+  if (kind.name !== "redis") return kind;
+  return {
+    ...kind,
+    args: (port, dataDir) => [...kind.args(port, dataDir), "--auto-aof-rewrite-percentage", "100"],
+  };
+}
+
 function packageVersion(root: string): string {
   const description: unknown = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   if (typeof description === "object" && description !== null && "version" in description) {

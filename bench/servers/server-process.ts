@@ -20,6 +20,7 @@ const TOLD_OUTPUT_BYTES = 2000;
 export class ServerProcess<Program extends ServerProgram = ServerKind> {
   private ended = false;
   private child: ChildProcess;
+  private suspended: readonly number[] = [];
 
   private constructor(
     readonly kind: Program,
@@ -65,6 +66,25 @@ export class ServerProcess<Program extends ServerProgram = ServerKind> {
   async stop(): Promise<void> {
     await this.end();
     rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  /** Gives the process no CPU time until `resume`. That includes its children, such as the one that rewrites Redis's log. */
+  suspend(): void {
+    this.assertRunning();
+    const { pid } = this;
+    process.kill(pid, "SIGSTOP");
+    this.suspended = [pid];
+    const children = (readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1").match(/\d+/g) ?? []).map(
+      Number,
+    );
+    for (const child of children) process.kill(child, "SIGSTOP");
+    // The parent continues last, so the ids of its children stay valid.
+    this.suspended = [...children, pid];
+  }
+
+  resume(): void {
+    if (!this.ended) for (const pid of this.suspended) process.kill(pid, "SIGCONT");
+    this.suspended = [];
   }
 
   /** The data directory. */
@@ -118,6 +138,7 @@ export class ServerProcess<Program extends ServerProgram = ServerKind> {
   private async end(): Promise<void> {
     if (this.ended) return;
     const exited = once(this.child, "exit");
+    this.resume();
     this.child.kill("SIGTERM");
     const timer = setTimeout(() => this.child.kill("SIGKILL"), STOP_LIMIT_MS);
     await exited;
