@@ -182,9 +182,12 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
     return value;
   }
 
-  /** The value of an element among the hot rows, without a copy. Valid until the evaluation ends. undefined leaves the row to `get`. */
-  hotElement(key: ByteString): Buffer | undefined {
-    const row = this.overlay.element(key, this.committed);
+  /** The value of an element that probably has this length, without a copy. Valid until the evaluation ends. undefined leaves the row to `get`. */
+  elementBytes(key: ByteString, length: number): Buffer | undefined {
+    const { overlay, scope } = this;
+    const row =
+      overlay.element(key, this.committed) ??
+      overlay.cache.elements.readLong(scope.storage, scope.group, this.tier, key, length);
     if (row === undefined) return undefined;
     this.observe(row.sequence);
     return row.elementBytes;

@@ -12,10 +12,12 @@
 import { copyBytes, getU32, keyHash, putU32 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { ELEMENT_KEY_PREFIX_BYTES, HEADER_KEY_PREFIX_BYTES, Space, VERSION_BYTES } from "../../storage/index";
+import type { ReadTier } from "../../storage/index";
 import { UNIT_BITS, UNIT_MASK } from "./generation";
 import type { Generation } from "./generation";
 import { RECORD_HEAD_BYTES, RecordWord } from "./header-row";
 import type { HeaderRow } from "./header-row";
+import type { RowReader } from "./header-table";
 import { KEY, KEY_TEXT, RecordTable } from "./record-table";
 import type { RowBudget } from "./record-table";
 
@@ -34,6 +36,31 @@ export class ElementTable extends RecordTable {
   keep(key: ByteString, value: ByteString | null): void {
     const bytes = key.length + (value === null ? 0 : value.length);
     if (bytes <= LOADED_MAX_BYTES) this.loaded(0, key, value);
+  }
+
+  /**
+   * Reads a long row from storage, which writes it directly into its record. Only for a key without a row in the view. Returns undefined
+   * unless the row is in memory and has this length.
+   */
+  readLong(
+    storage: RowReader,
+    group: number,
+    tier: ReadTier,
+    key: ByteString,
+    valueBytes: number,
+  ): HeaderRow | undefined {
+    if (key.length + valueBytes > LOADED_MAX_BYTES) return undefined;
+    const keyBytes = this.write(key);
+    const hash = hashOf(keyBytes);
+    const generation = this.generationFor(hash, 0, KEY_TEXT, 0, keyBytes);
+    const reference = generation.reserve(RECORD_HEAD_BYTES + keyBytes + valueBytes);
+    const { bytes } = generation.segments[reference >>> UNIT_BITS]!;
+    const keyAt = (reference & UNIT_MASK) * 8 + RECORD_HEAD_BYTES;
+    copyBytes(KEY_TEXT, 0, keyBytes, bytes, keyAt);
+    if (storage.getBehind(group, bytes, keyAt, keyAt + keyBytes, tier) === valueBytes)
+      return this.add(generation, reference, hash, 0, keyBytes, valueBytes);
+    generation.cut(reference, 0);
+    return undefined;
   }
 
   /** Like `indexed`, for a put whose value stays in the buffer of its batch at [valueStart, valueEnd). */

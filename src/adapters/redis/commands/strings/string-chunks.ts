@@ -85,7 +85,7 @@ function readChunks(reader: Reader, prefix: ByteString, from: number, to: number
   return isReady ? chunks : notReady;
 }
 
-/** Replies with a string of a few chunks, without making text of them. Returns false, without a reply, unless all are hot and full. */
+/** Replies with a string of a few chunks, without making text of them. Returns false, without a reply, unless all are in memory and full. */
 export function replyFromHotRows(
   session: Session,
   reply: ReplyWriter,
@@ -98,8 +98,9 @@ export function replyFromHotRows(
   reply.raw(`$${length}\r\n`);
   reply.makeRoom(length + 2);
   for (let start = 0; start < length; start += CHUNK_BYTES) {
-    const chunk = session.hotElement(prefix + u32String(start / CHUNK_BYTES));
-    if (chunk?.length !== Math.min(CHUNK_BYTES, length - start)) {
+    const bytes = Math.min(CHUNK_BYTES, length - start);
+    const chunk = session.elementBytes(prefix + u32String(start / CHUNK_BYTES), bytes);
+    if (chunk?.length !== bytes) {
       reply.rollback(mark);
       return false;
     }
