@@ -173,6 +173,29 @@ TEST(SegmentsThatAreDamagedOrMissingAreNoticed) {
   CHECK(Engine::Open(SmallOptions(directory.path()), &engine).code() == "STORAGE_CORRUPT");
 }
 
+uint64_t CountedWriteBytes() {
+  std::ifstream figures("/proc/thread-self/io");
+  uint64_t bytes = 0;
+  for (std::string name; figures >> name >> bytes && name != "write_bytes:";) continue;
+  return bytes;
+}
+
+TEST(SmallRecordsDirtyNoLargePagesOfAReusedSegment) {
+  TemporaryDirectory directory;
+  Segments segments;
+  CHECK(segments.Open(rocksdb::FileSystem::Default(), directory.path()).ok());
+  SegmentWriter writer(&segments, SegmentKind::kLog, 8 << 20);
+  const auto write = [&](int records, size_t bytes) {
+    const uint64_t before = CountedWriteBytes();
+    while (records-- > 0) CHECK(writer.Prepare().ok() && writer.Append({std::string(bytes, 'v')}, Slice()).ok() && writer.Sync().ok());
+    return CountedWriteBytes() - before;
+  };
+  write(4, 1 << 20);
+  CHECK(writer.Close().ok() && segments.Remove(1).ok());
+  write(40, 32 << 10);
+  CHECK(write(32, 32 << 10) < 3 << 20);
+}
+
 TEST(SegmentsMatchTheVectors) {
   const Json vectors = ReadJsonFile(BASALT_VECTORS "/segments.json");
   TemporaryDirectory directory;

@@ -24,6 +24,8 @@ constexpr uint64_t kMaxSegmentBytes = uint64_t{128} << 20;
 constexpr uint64_t kSmallRecordBytes = uint64_t{96} << 10;
 constexpr uint64_t kMinZeroBytes = uint64_t{64} << 10;
 constexpr uint64_t kMaxZeroBytes = uint64_t{256} << 10;
+/** Large records are written faster over cached pages, so a few small ones between them do not drop those. */
+constexpr int kSmallRecordsOverCachedPages = 8;
 
 uint64_t PageEnd(uint64_t offset) { return (offset + kPageBytes - 1) / kPageBytes * kPageBytes; }
 
@@ -35,6 +37,7 @@ Status SegmentWriter::Prepare() {
   Status status = Close();
   if (status.ok()) status = segments_->Create(kind_, &segment_);
   if (status.ok()) status = segments_->files()->NewRandomRWFile(segment_->path, {}, &file_, nullptr);
+  small_records_left_ = status.ok() && segment_->file_bytes > 0 ? kSmallRecordsOverCachedPages : 0;
   return status;
 }
 
@@ -66,11 +69,15 @@ Status SegmentWriter::Append(const std::vector<Slice>& body, Slice rows) {
       kind_ == SegmentKind::kLog) {
     static const char kZeros[kMaxZeroBytes] = {};
     status = Write(Slice(kZeros, std::clamp(written_, kMinZeroBytes, kMaxZeroBytes)));
-    has_new_zeros_ = true;
+    has_large_pages_ = true;
   }
   if (!status.ok()) return status;
   segment_->file_bytes = std::max<uint64_t>(segment_->file_bytes, written_);
   segment_->end = end;
+  if (small_records_left_ > 0) {
+    small_records_left_ = bytes < kSmallRecordBytes ? small_records_left_ - 1 : kSmallRecordsOverCachedPages;
+    if (small_records_left_ == 0) has_large_pages_ = true;
+  }
   previous_ = AddressOf(segment_->number, end);
   return status;
 }
@@ -99,8 +106,8 @@ Status SegmentWriter::Write(Slice bytes) {
 Status SegmentWriter::Sync() {
   if (std::exchange(is_synced_, true)) return Status::OK();
   const Status status = file_->Sync({}, nullptr);
-  // The zeros lie in large pages, which each small write would dirty as a whole.
-  if (std::exchange(has_new_zeros_, false)) {
+  // Zeros and the records of an earlier use lie in large pages, which each small write would dirty as a whole.
+  if (std::exchange(has_large_pages_, false)) {
     segment_->file->InvalidateCache(PageEnd(segment_->end), 0).PermitUncheckedError();
   }
   return status;

@@ -50,7 +50,9 @@ class SegmentWriter {
   std::string buffer_;
   uint64_t written_ = 0;
   bool is_synced_ = true;
-  bool has_new_zeros_ = false;
+  bool has_large_pages_ = false;
+  /** The small records that may follow in a row before the cached pages of a reused file are dropped. 0 if it has none. */
+  int small_records_left_ = 0;
 };
 
 struct SegmentRecord {
