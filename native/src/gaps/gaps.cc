@@ -104,6 +104,12 @@ void Gaps::Learn(ReadSequence sequence, std::string_view begin, std::string_view
   Tidy();
 }
 
+void Gaps::Forget(std::string_view begin, std::string_view end) {
+  std::lock_guard<std::mutex> lock(mutex_);
+  const auto last = Divide(end);
+  gaps_.erase(Divide(begin), last);
+}
+
 bool Gaps::BeginWrite(uint64_t sequence) {
   std::lock_guard<std::mutex> lock(mutex_);
   announced_ = sequence;

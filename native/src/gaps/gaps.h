@@ -20,6 +20,8 @@
 #include <string>
 #include <string_view>
 
+#include "gaps/riddled-ranges.h"
+
 namespace basalt {
 
 /** Bounds of the sequence number at which an iterator reads. They differ if a write has ended while it was created. */
@@ -44,11 +46,15 @@ class Gaps {
   bool SkipBackward(ReadSequence sequence, std::string* position, std::optional<std::string>* horizon);
   /** A reader has found no row from `begin` up to, but not including, `end`. */
   void Learn(ReadSequence sequence, std::string_view begin, std::string_view end, uint64_t dead_rows);
+  /** A compaction has removed the deleted rows of this range, so jumps no longer pay there. */
+  void Forget(std::string_view begin, std::string_view end);
 
   /** Announces a write that will end at `sequence`. Returns whether its puts and deletes must be noted. */
   bool BeginWrite(uint64_t sequence);
   void NotePut(std::string_view key);
   void NoteDelete(std::string_view key);
+
+  RiddledRanges riddled;
 
  private:
   struct Gap {

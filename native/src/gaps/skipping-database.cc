@@ -21,6 +21,8 @@ class SkippingDatabase final : public rocksdb::StackableDB {
     Announce(0);
   }
 
+  Gaps& GapsOf(ColumnFamilyHandle* family) { return families_.at(family->GetID()).gaps; }
+
   using StackableDB::NewIterator;
   rocksdb::Iterator* NewIterator(const rocksdb::ReadOptions& options, ColumnFamilyHandle* family) override {
     const bool is_plain = !options.ignore_range_deletions && options.read_tier == rocksdb::kReadAllTier;
@@ -30,7 +32,7 @@ class SkippingDatabase final : public rocksdb::StackableDB {
     };
     const uint64_t least = sequence();
     rocksdb::Iterator* rows = db_->NewIterator(options, family);
-    return new SkippingIterator(rows, options, {least, sequence()}, &families_.at(family->GetID()).gaps, is_in_doubt_);
+    return new SkippingIterator(rows, options, {least, sequence()}, &GapsOf(family), is_in_doubt_);
   }
 
   Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch) override {
@@ -111,5 +113,7 @@ std::unique_ptr<rocksdb::DB> SkipGaps(std::unique_ptr<rocksdb::DB> database,
                                       const std::vector<ColumnFamilyHandle*>& families, ReadDoubt is_in_doubt) {
   return std::make_unique<SkippingDatabase>(database.release(), families, is_in_doubt);
 }
+
+Gaps& GapsOf(rocksdb::DB* database, ColumnFamilyHandle* family) { return static_cast<SkippingDatabase*>(database)->GapsOf(family); }
 
 }  // namespace basalt

@@ -14,5 +14,7 @@ namespace basalt {
 
 std::unique_ptr<rocksdb::DB> SkipGaps(std::unique_ptr<rocksdb::DB> database,
                                       const std::vector<rocksdb::ColumnFamilyHandle*>& families, ReadDoubt is_in_doubt);
+/** `database` comes from SkipGaps. */
+Gaps& GapsOf(rocksdb::DB* database, rocksdb::ColumnFamilyHandle* family);
 
 }  // namespace basalt

@@ -22,6 +22,12 @@ uint64_t PassedDeadRows() {
 
 }  // namespace
 
+void SkippingIterator::CountJump() {
+  if (jumps_++ > 0) return;
+  begin_ = lower();
+  end_ = upper();
+}
+
 bool SkippingIterator::HasFoundGap(uint64_t dead_rows) const {
   return dead_rows >= Gaps::kMinDeadRows && rows_->status().ok() && !is_in_doubt_();
 }
@@ -33,6 +39,7 @@ void SkippingIterator::Forward(bool may_skip, Step step) {
   if (may_skip && gaps_->SkipForward(sequence_, &position_, &horizon_)) {
     if (position_ >= upper() || !rows_->status().ok()) return;
     rows_->Seek(position_);
+    CountJump();
   } else {
     step();
   }
@@ -49,6 +56,7 @@ void SkippingIterator::Backward(bool may_skip, Step step) {
     if (position_ <= lower() || !rows_->status().ok()) return;
     // The position is a key of the gap, so the row that this finds lies before it.
     rows_->SeekForPrev(position_);
+    CountJump();
   } else {
     step();
   }

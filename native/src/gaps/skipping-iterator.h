@@ -25,6 +25,9 @@ class SkippingIterator final : public rocksdb::Iterator {
         sequence_(sequence),
         gaps_(gaps),
         is_in_doubt_(is_in_doubt) {}
+  ~SkippingIterator() override {
+    if (jumps_ > 0) gaps_->riddled.Note(begin_, end_, jumps_);
+  }
 
   bool Valid() const override { return is_valid_; }
   rocksdb::Slice key() const override { return rows_->key(); }
@@ -46,6 +49,7 @@ class SkippingIterator final : public rocksdb::Iterator {
   void Forward(bool may_skip, Step step);
   template <typename Step>
   void Backward(bool may_skip, Step step);
+  void CountJump();
   bool HasFoundGap(uint64_t dead_rows) const;
 
   const std::unique_ptr<rocksdb::Iterator> rows_;
@@ -58,6 +62,9 @@ class SkippingIterator final : public rocksdb::Iterator {
   /** The near border of the next gap. After a change of direction it is wrong, which only costs time. */
   std::optional<std::string> horizon_;
   bool is_valid_ = false;
+  /** For RiddledRanges. The bounds are copies, because the owner may free them before this iterator. */
+  uint64_t jumps_ = 0;
+  std::string begin_, end_;
 };
 
 }  // namespace basalt

@@ -13,6 +13,12 @@ namespace {
 constexpr uint64_t kEstimateSamples = 256;
 /** A table with a smaller share of dead rows is not worth its rewriting. */
 constexpr double kWastefulShare = 0.15;
+/** A table overlaps about this many of the next level. */
+constexpr uint64_t kLevelGrowth = 10;
+
+bool Touches(const rocksdb::SstFileMetaData& table, const std::string& begin, const std::string& end) {
+  return table.smallestkey < end && begin <= table.largestkey;
+}
 
 bool Overlap(const rocksdb::SstFileMetaData& one, const rocksdb::SstFileMetaData& other) {
   return one.smallestkey <= other.largestkey && other.smallestkey <= one.largestkey;
@@ -97,6 +103,24 @@ bool DeadRows::CoversWaste(const Table& table, size_t level) {
 }
 
 bool DeadRows::Compact(const std::function<bool()>& should_stop) {
+  return MoveDown([this](const Table& table, size_t level) { return IsWasteful(table) || CoversWaste(table, level); }, should_stop);
+}
+
+uint64_t DeadRows::CostBetween(const std::string& begin, const std::string& end) const {
+  uint64_t bytes = 0;
+  for (const rocksdb::LevelMetaData& level : tables_.levels) {
+    uint64_t touched = 0;
+    for (const Table& table : level.files) touched += Touches(table, begin, end) ? table.size : 0;
+    bytes += std::min(level.size, kLevelGrowth * touched);
+  }
+  return bytes;
+}
+
+bool DeadRows::CompactBetween(const std::string& begin, const std::string& end, const std::function<bool()>& should_stop) {
+  return MoveDown([&](const Table& table, size_t) { return Touches(table, begin, end); }, should_stop);
+}
+
+bool DeadRows::MoveDown(const std::function<bool(const Table&, size_t level)>& is_chosen, const std::function<bool()>& should_stop) {
   const size_t last = tables_.levels.size() - 1;
   ListTables();
   uint64_t newest_file = 0;
@@ -109,7 +133,7 @@ bool DeadRows::Compact(const std::function<bool()>& should_stop) {
       if (should_stop() || !status_.ok()) return false;
       // This pass has written the table, and would free nothing more.
       if (level == last && table.file_number > newest_file) continue;
-      if (!IsWasteful(table) && !CoversWaste(table, level)) continue;
+      if (!is_chosen(table, level)) continue;
       // The tables of level 0 overlap, so they move together.
       if (!CompactTables(database_, family_, level == 0 ? tables : std::vector{table}, tables_.levels[target])) return false;
       if (level == 0) break;

@@ -24,6 +24,10 @@ class DeadRows {
   uint64_t EstimateBytes();
   /** Moves newer rows down to the wasteful tables, level by level. Returns whether it has done all that. */
   bool Compact(const std::function<bool()>& should_stop);
+  /** An estimate of the bytes that CompactBetween writes. */
+  uint64_t CostBetween(const std::string& begin, const std::string& end) const;
+  /** Like Compact, but moves all rows of this range to the last level, where deletions vanish. */
+  bool CompactBetween(const std::string& begin, const std::string& end, const std::function<bool()>& should_stop);
   /** The first read that has failed. */
   const Status& status() const { return status_; }
 
@@ -31,6 +35,7 @@ class DeadRows {
   using Table = rocksdb::SstFileMetaData;
 
   void ListTables();
+  bool MoveDown(const std::function<bool(const Table&, size_t level)>& is_chosen, const std::function<bool()>& should_stop);
   double DeadShare(const Table& table, size_t max_samples);
   bool IsWasteful(const Table& table);
   bool CoversWaste(const Table& table, size_t level);

@@ -7,6 +7,7 @@
 
 #include "base/thread-urgency.h"
 #include "formats/row-format.h"
+#include "gaps/skipping-database.h"
 #include "rocksdb/experimental.h"
 #include "space/dead-rows.h"
 
@@ -28,6 +29,8 @@ struct Threshold {
 constexpr Threshold kWhenQuiet{uint64_t{4} << 20, 0.2};
 /** Ordinary compactions will come, too. */
 constexpr Threshold kUnderLoad{uint64_t{64} << 20, 1.0 / 3};
+/** A jump over a gap takes longer than a compaction of this many bytes. */
+constexpr uint64_t kBytesPerJump = 256;
 
 /** The keys of all groups that this node does not have. Tables may still hold the rows of those that it had. */
 std::vector<DeletedRange> RangesBetween(std::vector<uint32_t> groups) {
@@ -98,6 +101,7 @@ void Reclaimer::Run() {
       CompactLoneLevel0();
     } else {
       if (work != Work::kRanges) is_unfinished_ = !ReclaimRows(work);
+      CompactRiddledRange();
       ReclaimRanges();
     }
   }
@@ -116,11 +120,30 @@ bool Reclaimer::ReclaimRows(Work work) {
     if (rows.table_bytes() >= least && rows.EstimateBytes() >= least) {
       is_done &= Flush() && rows.Compact([this] { return stopping_ || events_->failed(); });
     }
-    if (rows.status().ok()) continue;
-    events_->Fail(Outcome(FailureCode(rows.status()),
-                          "A read of applied data failed (" + rows.status().ToString() + "); the node must stop."));
+    CheckRead(rows.status());
   }
   return is_done;
+}
+
+void Reclaimer::CompactRiddledRange() {
+  rocksdb::DB* const database = instances_->data();
+  Gaps& gaps = GapsOf(database, instances_->key_values);
+  uint64_t unflushed_bytes = 0;
+  database->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &unflushed_bytes);
+  std::optional<DeadRows> rows;
+  const auto due = gaps.riddled.Take([&](const RiddledRanges::Range& range) {
+    if (!rows) rows.emplace(database, instances_->key_values);
+    return range.jumps * kBytesPerJump >= unflushed_bytes + rows->CostBetween(range.begin, range.end);
+  });
+  if (due && Flush() && rows->CompactBetween(due->begin, due->end, [this] { return stopping_ || events_->failed(); })) {
+    gaps.Forget(due->begin, due->end);
+  }
+  if (rows) CheckRead(rows->status());
+}
+
+void Reclaimer::CheckRead(const Status& status) {
+  if (status.ok()) return;
+  events_->Fail(Outcome(FailureCode(status), "A read of applied data failed (" + status.ToString() + "); the node must stop."));
 }
 
 void Reclaimer::ReclaimRanges() {

@@ -47,6 +47,8 @@ class Reclaimer {
   void Run();
   /** Returns false if it should run again, even if nothing more is written. */
   bool ReclaimRows(Work work);
+  void CompactRiddledRange();
+  void CheckRead(const Status& status);
   void ReclaimRanges();
   void CompactLoneLevel0();
   bool Flush();

@@ -105,6 +105,28 @@ describe("rows that were written one by one", () => {
     ),
   );
 
+  test("are compacted when readers keep jumping over a few deleted ones", () =>
+    withRows(
+      (name, at) => (at >= 1800 && at % 4 !== 0 ? [remove(name)] : []),
+      async (node, path) => {
+        const request = {
+          lower: row("18"),
+          upper: row("2"),
+          maxRows: ROWS,
+          maxBytes: MEGABYTE,
+          valuePrefixBytes: 1,
+        };
+        const scan = (): unknown => node.storage.scan(GROUP, request, "anywhere");
+        const before = scan();
+        await eventually(FREED_MS, "the deleted rows are still there", () => {
+          for (let read = 0; read < 100; read++) scan();
+          node.storage.reclaimDeletions();
+          return fileBytes(path, "data") < FLUSHES * ROWS * 700 ? true : undefined;
+        });
+        expect(scan()).toEqual(before);
+      },
+    ));
+
   test("are not rewritten when few are deleted", () =>
     withRows(
       (name, at) => (at % 20 === 0 ? [remove(name)] : []),
