@@ -38,7 +38,7 @@ export interface NodeOptions {
   /** The parts of the Redis server that concern the process and its files. */
   readonly redis: Pick<
     RedisServerOptions,
-    "version" | "dataDirectory" | "shutdown" | "allocator" | "userFile" | "configuredUsers"
+    "version" | "cores" | "dataDirectory" | "shutdown" | "allocator" | "userFile" | "configuredUsers"
   >;
   readonly tuning?: NodeTuning;
 }

@@ -22,8 +22,8 @@ import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
 import { metricsTlsOf } from "./api-ports/tls-handshakes";
 import { LOOPBACK, withPrivatePeers } from "./cores/core-config";
-import { metricsOfCores, whyCoresAreNotReady } from "./cores/monitoring";
-import type { AskCores } from "./cores/monitoring";
+import { coresForRedis, metricsOfCores, whyCoresAreNotReady } from "./cores/one-server";
+import type { AskCores } from "./cores/one-server";
 import { apiConnectionsWithin, clientsWithin, openFilesLimit, tablesIn } from "./descriptor-limit";
 import { DiskReserve } from "./disks/disk-reserve";
 import { Repair } from "./disks/repair";
@@ -85,6 +85,7 @@ interface Surroundings {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly tracer: Tracer | undefined;
+  readonly askCores: AskCores | undefined;
 }
 
 /** Tests pass `openStorage` to replace RocksDB. */
@@ -100,6 +101,7 @@ export async function startServer(
     config,
     logger,
     tracer,
+    askCores,
     clock: new SystemClock(),
     scheduler: new EventLoopScheduler(),
   };
@@ -271,6 +273,7 @@ async function openNode(
       pool: new OutputBlockPool(),
       redis: {
         ...users,
+        cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
         version: packageVersion(),
         dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
         allocator: loadAddon().allocator,

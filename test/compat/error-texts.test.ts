@@ -203,7 +203,8 @@ test("every error text of the sources is asserted", () => {
     ...["scripting/libraries", "several-groups/one-moment"],
   ];
   const manager = join(REPOSITORY, "test", "integration", "manager", "manager.test.ts");
-  const rare = errorTextsOf([manager, ...rareTests.map((name) => join(units, `${name}.test.ts`))]);
+  const cores = join(REPOSITORY, "test", "integration", "cores", "one-server.test.ts");
+  const rare = errorTextsOf([manager, cores, ...rareTests.map((name) => join(units, `${name}.test.ts`))]);
   // Errors of scripts end with the place in the script.
   const given = ALL.map(({ text }) => text.replace(/ script: .*$/, ""));
   const asserted = [...given, ...rare.map(({ shown: text }) => text)];

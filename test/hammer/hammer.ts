@@ -25,6 +25,7 @@ export interface HammerOptions {
   readonly seconds: number;
   readonly connections: number;
   readonly nodes: number;
+  readonly cores: number;
   /** The keys are distributed over this many Raft groups. */
   readonly shards: number;
   /** Keys move between the shards of the cluster. */
@@ -55,7 +56,9 @@ export async function hammer(options: HammerOptions, say: (line: string) => void
   // All servers inherit these variables.
   Object.assign(process.env, stacks.environment);
   const server =
-    nodes === 1 ? new SingleServer(shards, alarm) : new ClusterUnderTest(nodes, shards, alarm, mover);
+    nodes === 1
+      ? new SingleServer(shards, options.cores, alarm)
+      : new ClusterUnderTest(nodes, shards, alarm, mover);
   const answers = setInterval(() => {
     clock.advance([...server.nodes.map(({ processId }) => processId), process.pid]);
     const entry = journal.overdue(answerLimitMs);

@@ -22,6 +22,7 @@ const help = {
       placeholder: "N",
       meaning: "over which the keys are distributed; by default one for each node",
     },
+    cores: { placeholder: "N", meaning: "of a single server", fallback: "1" },
     moves: { meaning: "move keys between the shards of the cluster all the time" },
     lenient: { meaning: "for a slow machine: fail at a hang, but not at a slow answer" },
   },
@@ -39,10 +40,11 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
   if (moves && (nodes === 1 || shards === 1))
     throw new BasaltError("USAGE", "--moves needs several nodes and shards.");
   const isLenient = options.has("lenient");
-  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --shards ${shards}${moves ? " --moves" : ""}${isLenient ? " --lenient" : ""}`;
+  const cores = options.integer("cores", 1, nodes === 1 ? 8 : 1);
+  const again = `npm run hammer -- --seed ${seed} --seconds ${seconds} --connections ${connections} --nodes ${nodes} --cores ${cores} --shards ${shards}${moves ? " --moves" : ""}${isLenient ? " --lenient" : ""}`;
   say(again);
   try {
-    await hammer({ seed, seconds, connections, nodes, shards, moves, isLenient }, say);
+    await hammer({ seed, seconds, connections, nodes, cores, shards, moves, isLenient }, say);
     say("Everything was answered, and nothing was lost.");
     return 0;
   } catch (error) {

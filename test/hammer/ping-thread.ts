@@ -14,7 +14,7 @@ import type { ServingNode } from "./server/server-under-test";
 const INTERVAL_MS = 50;
 const TICK_MS = 10;
 
-const { port, processId } = workerData as ServingNode;
+const { port, ownPort = port, processId } = workerData as ServingNode;
 
 let isAnswered = true;
 let sentMs = 0;
@@ -65,7 +65,7 @@ function watchOwnPauses(): void {
 async function sendPings(): Promise<void> {
   for (;;) {
     try {
-      const client = await RedisClient.connect(port);
+      const client = await RedisClient.connect(ownPort);
       for (;;) {
         begin();
         await client.send("PING");

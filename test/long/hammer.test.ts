@@ -14,3 +14,11 @@ test.each([1, 3])(
   },
   (SECONDS + 600) * 1000,
 );
+
+test(
+  "so it is with three cores",
+  async () => {
+    await hammerFor(SECONDS / 4, 1, ["--cores", "3"]);
+  },
+  (SECONDS + 600) * 1000,
+);

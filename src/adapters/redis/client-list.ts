@@ -1,5 +1,6 @@
 // Creates the connections of a server, and knows those that count as clients. There are four kinds: sockets that were accepted,
 // requests of other protocols, stand-ins for the clients of other nodes, and repetitions of commands whose leader was lost.
+import { coreOf } from "../../base/index";
 import type { ClientName, Retries } from "../../dispatch/index";
 import type { Placement } from "../../kv/index";
 import type { OutputBlockPool } from "../../resp/index";
@@ -20,7 +21,7 @@ export class ClientList {
   readonly all: ReadonlyMap<number, Connection> = this.connections;
   readonly strangers: Strangers;
   private readonly refused: RefusedClients;
-  private lastId = 0;
+  private idsTotal = 0;
   private standInCount = 0;
 
   /** Of the server, only its clock and scheduler need to exist yet. */
@@ -33,11 +34,14 @@ export class ClientList {
   }
 
   get freePlaces(): number {
-    return this.server.maxClients - (this.connections.size - this.standInCount);
+    const { maxClients, cores } = this.server;
+    return Math.ceil(maxClients / (cores?.count ?? 1)) - (this.connections.size - this.standInCount);
   }
 
+  /** The cores of a server take turns, so that their ids differ. */
   newId(): number {
-    return ++this.lastId;
+    const { cores, nodeId } = this.server;
+    return this.idsTotal++ * (cores?.count ?? 1) + coreOf(nodeId);
   }
 
   accept(socket: ClientSocket): SocketHandler {

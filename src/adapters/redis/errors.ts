@@ -268,6 +268,8 @@ export const ERR_NO_SUCH_MASTER = "ERR No such master with that name";
 export const ERR_NO_FILE = "ERR The server is running without a config file";
 export const ERR_DEBUG_NOT_ALLOWED =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';
+export const ERR_SAVE_CORES =
+  "ERR a checkpoint would have the data of only one core. Use basalt backup or basalt export";
 export const ERR_SAVE_RUNS = "ERR Background save already in progress";
 export const ERR_SAVE_LAGS =
   "TRYAGAIN This node cannot catch up with the leaders, so its checkpoint would lack acknowledged writes. Use another node, or send READONLY first to save what this node has";

@@ -36,3 +36,6 @@ export type { RequestFailure, RequestOutcome } from "./requests/request-outcome"
 export type { CommandRequest } from "./requests/request-socket";
 export { ParameterRegistry } from "./parameters/parameter-registry";
 export { redisParameters } from "./parameters/redis-parameters";
+export { shownClients } from "./cluster/cores";
+export type { CoreQuestion, Cores } from "./cluster/cores";
+export { answerForCore } from "./commands/server/all-cores";

@@ -1,4 +1,5 @@
 // Everything that a Redis server is made of.
+import type { Cores } from "./cluster/cores";
 import type { Allocator } from "../../addon/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import { SinglePlacement } from "../../kv/index";
@@ -45,6 +46,8 @@ export interface RedisServerOptions {
   /** For DEBUG SET-ACTIVE-EXPIRE. Absent if nothing reclaims expired keys. */
   readonly setActiveExpiry?: (active: boolean) => void;
   readonly version: string;
+  /** Absent if the server has only one. */
+  readonly cores?: Cores | undefined;
   readonly nodeId: number;
   readonly dataDirectory: string;
   /** Asks for a clean stop of the process. */

@@ -119,6 +119,7 @@ export class RedisServer implements ConnectionServer {
   readonly configFile: string | undefined;
   readonly setActiveExpiry: (active: boolean) => void;
   readonly version: string;
+  readonly cores: RedisServerOptions["cores"];
   readonly nodeId: number;
   readonly dataDirectory: string;
   readonly shutdown: (request: ShutdownRequest) => void;
@@ -187,7 +188,7 @@ export class RedisServer implements ConnectionServer {
       ],
       options.rewriteConfig,
     );
-    this.accounting = new CommandAccounting(settings, clock);
+    this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
     this.configFile = options.configFile;
     this.setActiveExpiry = options.setActiveExpiry ?? (() => undefined);
@@ -215,6 +216,7 @@ export class RedisServer implements ConnectionServer {
     this.tracking = new Tracking({
       settings,
       clients: this.clients,
+      cores: options.cores,
       listen: (isWanted) => {
         for (const { evaluator } of this.placement.all)
           if (evaluator !== undefined) this.changeFeeds.listen(evaluator, this.tracking, isWanted);
@@ -235,6 +237,7 @@ export class RedisServer implements ConnectionServer {
       configured: options.configuredUsers,
     });
     this.version = options.version;
+    this.cores = options.cores;
     this.nodeId = options.nodeId;
     this.dataDirectory = options.dataDirectory;
     this.shutdown = options.shutdown;

@@ -1,4 +1,5 @@
 // Administration of this node's Raft groups: what the RaftAdmin service does. Every change is logged.
+import { coreOf, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type {
   Addition,
@@ -103,6 +104,7 @@ export class GroupAdministration implements RaftAdministration {
   add(id: number, { id: node, address, isVoter, previousIndex }: Addition): Change {
     return this.asFirstLeader(id, previousIndex, async (group) => {
       const { directory } = this.options;
+      if (this.isFurtherCore(node)) return followsItsServer(node);
       if (directory.isLeaving(node)) {
         return refused("FAILED_PRECONDITION", `Node ${node} is being removed. Add it again afterwards.`);
       }
@@ -133,6 +135,7 @@ export class GroupAdministration implements RaftAdministration {
   promote(id: number, { id: node, previousIndex, minAppliedIndex, isUnchecked }: Promotion): Change {
     return this.asFirstLeader(id, previousIndex, async (group) => {
       const { voters, learners } = group.configuration;
+      if (this.isFurtherCore(node)) return followsItsServer(node);
       if (voters.includes(node)) return refused("FAILED_PRECONDITION", `Node ${node} is already a voter.`);
       if (!learners.includes(node)) {
         return refused("NOT_FOUND", `Node ${node} is not a member of the group. Add it first.`);
@@ -222,6 +225,10 @@ export class GroupAdministration implements RaftAdministration {
 
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
+  private isFurtherCore(node: number): boolean {
+    return coreOf(node) > 1 && this.addressOf(machineOf(node)) !== "";
+  }
+
   /** The same for changes of the members, which all groups take over from group 1. */
   private asFirstLeader(id: number, previousIndex: number, act: (group: RaftGroup) => Change): Change {
     if (id === FIRST_GROUP) return this.asLeader(id, previousIndex, act);
@@ -256,6 +263,13 @@ export class GroupAdministration implements RaftAdministration {
     const { scheduler, logger } = this.options;
     return changeMembers(group, kind, node, { scheduler, logger, addressOf: this.addressOf });
   }
+}
+
+function followsItsServer(core: number): Refused {
+  return refused(
+    "FAILED_PRECONDITION",
+    `Node ${core} is core ${coreOf(core)} of node ${machineOf(core)}. It joins by --cores, and a server has only one vote.`,
+  );
 }
 
 /** Refuses if the caller expects another configuration, or if the present one is about to change. */

@@ -1,5 +1,5 @@
 // `basalt nodes` and `basalt balancer`. Any node shows nodes and health. Everything else needs the leader of group 1.
-import { Level } from "../../base/index";
+import { Level, machineCount, machineOf, sharesMachine } from "../../base/index";
 import type { ClusterLevel } from "../../base/index";
 import type {
   Answer,
@@ -138,10 +138,12 @@ function whyNotDraining(node: number, { copies, nodes }: Surveyed): string | und
   if (copies === undefined) {
     return "Every node of this cluster holds every shard, so no node can be drained. Set the number of copies first (basalt replicas set), or remove the node (basalt raft remove).";
   }
-  const others = nodes.filter(
-    (other) => other.node !== node && other.mayVote && !other.isDraining && other.state !== "lost",
-  ).length;
-  if (others >= copies) return undefined;
+  const staying = nodes
+    .filter(({ mayVote, isDraining, state }) => mayVote && !isDraining && state !== "lost")
+    .map((other) => other.node)
+    .filter((other) => other !== node && machineOf(other) !== node);
+  const others = machineCount(staying);
+  if (others >= copies || sharesMachine(node, staying)) return undefined;
   return `Each shard has ${copies} copies, but only ${others} other ${others === 1 ? "node" : "nodes"} could hold them. Add a node, or lower the number of copies (basalt replicas set).`;
 }
 

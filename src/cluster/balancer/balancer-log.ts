@@ -1,4 +1,5 @@
 // Tells operators what the balancer does: in the log, in `basalt balancer status`, and as counts for metrics.
+import { machineOf } from "../../base/index";
 import type { Audit } from "../../access/index";
 import type { Clock } from "../../base/index";
 import type { Logger } from "../../observability/index";
@@ -115,7 +116,9 @@ function newsOf({ node, state, isDraining, isLeaving }: SurveyedNode, picture: S
 /** Whether no shard needs the node any more. Shard 1 stays on every node, but its keys do not. */
 export function isEmptied(node: number, { shards }: Surveyed): boolean {
   return shards.every(({ shard, replicas, members, leader }) =>
-    shard === FIRST_GROUP ? leader !== node : !replicas.includes(node) && !members.includes(node),
+    shard === FIRST_GROUP
+      ? leader !== node
+      : ![...replicas, ...members].some((id) => id === node || machineOf(id) === node),
   );
 }
 

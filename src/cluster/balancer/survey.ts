@@ -1,5 +1,5 @@
 // Draws the planner's picture from the catalog, the reports, and what the balancer has done lately. Every node can do so.
-import { machineCount } from "../../base/index";
+import { machineCount, machineOf } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
 import { shownHealthOf } from "../health/problems";
@@ -10,7 +10,7 @@ import { TroubleKind } from "../health/troubles";
 import { SILENT_MS } from "../reports/cluster-reports";
 import type { ClusterReports, ReportedGroup } from "../reports/cluster-reports";
 import type { BalancedCluster, Member, Roster, ShardLayout } from "./balanced-cluster";
-import type { BalancerSettings, Settings } from "./balancer-settings";
+import type { BalancerSettings } from "./balancer-settings";
 import type { NodePicture, Picture, ShardPicture } from "./planner/picture";
 import type { RecentSteps } from "./recent-steps";
 
@@ -95,6 +95,11 @@ export class Survey {
     const { cluster, splitBytes } = this.options;
     const layout = cluster.layout();
     const settings = this.options.settings.read();
+    const drained = settings.draining
+      .filter(({ node, incarnation }) =>
+        layout.members.some((each) => each.node === node && each.incarnation === incarnation),
+      )
+      .map(({ node }) => node);
     const voting = layout.members.filter(({ mayVote }) => mayVote).map(({ node }) => node);
     // A cluster with fewer machines than copies is healthy with one copy on each.
     const possible = layout.copies && Math.min(layout.copies, machineCount(voting));
@@ -105,21 +110,20 @@ export class Survey {
       splitBytes,
       hasJob: layout.hasJob,
       hasGivenUp: this.options.recent.isRestingSince(layout.givenUpMs),
-      nodes: layout.members.map((member) => this.nodeOf(member, settings)),
+      nodes: layout.members.map((member) => this.nodeOf(member, drained)),
       shards: layout.shards.map((shard) => this.shardOf(shard, possible)),
     };
   }
 
-  private nodeOf(member: Member, { draining }: Settings): SurveyedNode {
+  private nodeOf(member: Member, drained: readonly number[]): SurveyedNode {
     const { reports, replaceAfterMs, clock } = this.options;
     const report = reports.nodes.get(member.node);
     const watched = this.watched.get(member.node);
     const nowMs = clock.monotonicMs();
     const silentMs = nowMs - (report?.heardMs ?? watched?.sinceMs ?? nowMs);
     const isUp = report !== undefined && silentMs <= SILENT_MS;
-    const isDrained = draining.some(
-      ({ node, incarnation }) => node === member.node && incarnation === member.incarnation,
-    );
+    // A server is drained with all its cores.
+    const isDrained = drained.includes(member.node) || drained.includes(machineOf(member.node));
     return {
       node: member.node,
       incarnation: member.incarnation,

@@ -9,6 +9,7 @@
 //
 // A group that is on some nodes only follows its replica set instead (`../replicas/`). It is polled here, too, so that the two ways
 // never change one group at the same time.
+import { machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { NOT_STARTED, isFurtherCore } from "../nodes/node-row";
 import { departedIncarnation, noteDeparture } from "../nodes/departures";
@@ -72,7 +73,10 @@ export class MembershipUpkeep {
 
   /** Whether all groups except group 1 have removed the node, so that none of them will let it in again. */
   hasLeftOthers(row: NodeRow): boolean {
-    const { replicas, placed } = this.options;
+    const { replicas, placed, directory } = this.options;
+    // A server ends when its first core is removed. Another core may still have the only copy of a group.
+    for (const { node, isLeaving } of directory.nodes.values())
+      if (isLeaving && node !== row.node && machineOf(node) === row.node) return false;
     if (!this.knowsAllGroups || placed.groupsHolding(row.node)?.length !== 0) return false;
     return replicas.slice(1).every(({ raft }) => placed.isPlaced(raft.id) || this.hasLeft(raft, row));
   }

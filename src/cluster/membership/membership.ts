@@ -1,8 +1,8 @@
 // The nodes of the cluster: lets them join, and carries out what an administrator decides about them. The members of group 1 are those of
 // the cluster. membership-upkeep.ts brings the other groups in line.
-import { BasaltError } from "../../base/index";
+import { BasaltError, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { NOT_STARTED } from "../nodes/node-row";
+import { NOT_STARTED, isFurtherCore } from "../nodes/node-row";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
 import type { Logger } from "../../observability/index";
@@ -88,9 +88,12 @@ export class Membership implements MemberDirectory {
     }
     if (known?.isRemoved === false && !isSame && known.incarnation !== NOT_STARTED) {
       throw refusal(
-        `Node ${node} is a member already. Choose another --node-id, or remove the old node first (basalt raft remove ${node}).`,
+        isFurtherCore(node, directory.nodes)
+          ? `Node ${node} has lost its folder in cores/. Put it back. If other servers have copies of its shards, you can instead run: basalt raft remove ${node}`
+          : `Node ${node} is a member already. Choose another --node-id, or remove the old node first (basalt raft remove ${node}).`,
       );
     }
+    if (isFurtherCore(node, directory.nodes)) this.checkServerOf(node);
     // An administrator may have decided already whether the node gets a vote.
     const becomesVoter = known?.isRemoved === false ? known.becomesVoter : row.becomesVoter;
     if (!(await this.write({ ...row, becomesVoter }))) {
@@ -100,6 +103,21 @@ export class Membership implements MemberDirectory {
     const addressOf = (id: number): string => this.addressOf(id);
     const answer = await changeMembers(this.first, "addLearner", node, { scheduler, logger, addressOf });
     if ("refusal" in answer) throw notNow(answer.refusal.reason);
+  }
+
+  /** A first core that keeps every group would share its machine with each replica of a further core. */
+  private checkServerOf(core: number): void {
+    const { directory, placed } = this.options;
+    const { node, becomesVoter, isLeaving, isRemoved } = directory.nodes.get(machineOf(core))!;
+    if (isLeaving || isRemoved) throw notNow(`Node ${node}, the first core, is no member at the moment.`);
+    if (!becomesVoter && !this.first.configuration.voters.includes(node))
+      throw refusal(
+        `Node ${node} is a learner, so it keeps every shard. Start it without --cores, and run: basalt raft promote ${node}`,
+      );
+    if (placed.hasNoFactor)
+      throw refusal(
+        "Every node of this cluster keeps every shard. Start without --cores, and run: basalt replicas set 3",
+      );
   }
 
   addressOf(node: number): string {
@@ -143,7 +161,15 @@ export class Membership implements MemberDirectory {
     );
   }
 
+  /** A server leaves with all its cores, and they begin together. Otherwise the replicas of one would move to the next. */
   async leave(node: number): Promise<Refused | undefined> {
+    const { nodes } = this.options.directory;
+    const cores = [...nodes.keys()].filter((id) => id !== node && machineOf(id) === node);
+    const refusals = await Promise.all([...cores, node].map((id) => this.leaveGroups(id)));
+    return refusals.find((each) => each !== undefined);
+  }
+
+  private async leaveGroups(node: number): Promise<Refused | undefined> {
     const { directory, replicas, upkeep, placed } = this.options;
     // The row of a first member is written after the first election. Written after the removal, it would keep the id taken.
     if (!directory.nodes.has(node) && isMember(this.first.configuration, node))

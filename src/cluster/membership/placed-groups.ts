@@ -4,6 +4,8 @@ import type { Replica } from "../shards/shard-groups";
 export interface PlacedGroups {
   /** The nodes outnumber the replication factor, or have done so. */
   readonly isPlacing: boolean;
+  /** The cluster was upgraded, and keeps every group on every node until it gets a replication factor. */
+  readonly hasNoFactor: boolean;
   /** The catalog has a replica set for the group. */
   isPlaced(group: number): boolean;
   /** Whether the group follows its replica set, or is about to. Otherwise it follows the members of group 1. */

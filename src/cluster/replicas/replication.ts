@@ -117,6 +117,10 @@ export class Replication implements PlacedGroups {
     return this.control.isPlacing;
   }
 
+  get hasNoFactor(): boolean {
+    return (this.control.factor ?? firstFactorOf(this.options.config, this.options.storage)) === undefined;
+  }
+
   governs(group: number, isPlacing: boolean): boolean {
     const { catalog, storage } = this.options;
     if (group === FIRST_GROUP) return false;

@@ -63,3 +63,9 @@ export function named(noun: string, ids: readonly string[]): string {
 export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+/** "7", or "7, core 2" for the node 1000007002. */
+export function nodeName(id: string): string {
+  const [, server, core] = /^100(?!0000)([0-9]{4})0([0-6][0-9])$/.exec(id) ?? [];
+  return server === undefined ? id : `${Number(server)}, core ${Number(core)}`;
+}

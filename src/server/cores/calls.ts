@@ -1,4 +1,5 @@
 // What the supervisor and its cores ask of each other.
+import type { CoreQuestion } from "../../adapters/redis/index";
 import type { ServerConfig } from "../../config/index";
 import type { TcpHandle } from "./channel";
 
@@ -16,7 +17,8 @@ export interface StartedCore {
 }
 
 /** Each core answers these for itself. */
-export type Question = { readonly kind: "metrics" | "whyNotReady" };
+export type Question =
+  { readonly kind: "metrics" | "whyNotReady" } | ({ readonly kind: "redis" } & CoreQuestion);
 
 export type CoreCalls = {
   start(config: ServerConfig): Promise<StartedCore>;
@@ -32,7 +34,7 @@ export type CoreCalls = {
 };
 
 export type SupervisorCalls = {
-  /** The answers of all cores, in their order. A core that is down or too slow has undefined. */
+  /** The answers of all cores, in their order. A core that is down or too slow has undefined, and one that was removed null. */
   askAll(question: Question): Promise<readonly unknown[]>;
   requestStop(): void;
   /** The core is about to exit, for this reason. */

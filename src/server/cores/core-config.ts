@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { ioThreadsOf } from "../../config/index";
 import { MAX_CORES, nodeOfCore } from "../../base/index";
 import { addressOf } from "../../cluster/index";
 import type { ServerConfig } from "../../config/index";
@@ -44,6 +45,7 @@ export function configOfCore(
     memory: part(server.memory ?? defaultMemory()),
     cacheBytes: part(server.cacheBytes),
     hotRowsBytes: part(server.hotRowsBytes),
+    ioThreads: ioThreadsOf(server, availableParallelism() / cores),
     scrubRate: part(server.scrubRate)!,
   };
   if (first === undefined) return config;

@@ -1,6 +1,7 @@
 // The entry point of a core's process. It runs one node, and takes its orders from the supervisor.
 import { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { answerForCore } from "../../adapters/redis/index";
 import { loadAddon } from "../../addon/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
@@ -39,6 +40,7 @@ const supervisor: Channel<SupervisorCalls> = new Channel(process, {
   },
   answer(question) {
     const { node, metrics } = server!;
+    if (question.kind === "redis") return [answerForCore(node.redis, question)];
     return question.kind === "metrics" ? metrics?.text() : (node.whyNotReady() ?? "");
   },
   drain: () => server!.drain(),
@@ -55,7 +57,7 @@ async function start(config: ServerConfig): Promise<StartedCore> {
   void server.failed.then(fail);
   void server.stopRequested.then(requestStop);
   const { ports, consoleUrl, node } = server;
-  logger.info({ node: config.nodeId, pid: process.pid }, "a core has started");
+  logger.info({ node: config.nodeId, pid: process.pid, redisPort: ports["redis"] }, "a core has started");
   const { start: how } = node.options.disk;
   return {
     ...{ ports, consoleUrl },

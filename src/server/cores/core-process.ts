@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { ServerConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
+import { CoreExit } from "./calls";
 import type { CoreCalls, Question, SharedPort, StartedCore, SupervisorCalls } from "./calls";
 import { Channel } from "./channel";
 import type { TcpHandle } from "./channel";
@@ -62,6 +63,7 @@ export class CoreProcess {
 
   /** Resolves with undefined if the core does not answer. */
   async ask(question: Question): Promise<unknown> {
+    if (this.child.exitCode === CoreExit.removed) return null;
     if (!this.isAnswering) return undefined;
     return within(STALLED_MS, this.watched(this.channel.call("answer", question)));
   }

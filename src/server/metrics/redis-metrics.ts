@@ -1,7 +1,7 @@
 // Defines the Prometheus metrics of the Redis adapter. Commands and error codes appear once they have occurred, because
 // hundreds of empty histograms would slow down every scrape.
 import type { Metrics, SeriesReader } from "../../observability/index";
-import { memoryFigures } from "../../adapters/redis/index";
+import { memoryFigures, shownClients } from "../../adapters/redis/index";
 import type { Command, RedisServer } from "../../adapters/redis/index";
 
 export function addRedisMetrics(metrics: Metrics, redis: RedisServer): void {
@@ -116,7 +116,7 @@ function addCommandMetrics(metrics: Metrics, redis: RedisServer): void {
 
 function addConnectionMetrics(metrics: Metrics, redis: RedisServer): void {
   const { statistics } = redis;
-  metrics.gauge("basalt_redis_connections", "Open connections", () => redis.clients.size);
+  metrics.gauge("basalt_redis_connections", "Open connections", () => shownClients(redis).length);
   metrics.gauge("basalt_redis_connections_max", "Limit on open connections", () => redis.maxClients);
   metrics.total("basalt_redis_connections_total", "Connections accepted", () => statistics.connectionsTotal);
   metrics.total("basalt_redis_connections_rejected_total", "Connections refused because of the limit", () => {

@@ -52,3 +52,6 @@ export const ONLY_ON_LEADER: Readonly<Record<string, string>> = {
   slaveof: FOLLOWS,
   "slaveof no-one": FOLLOWS,
 };
+
+/** A server with several cores makes no checkpoints. */
+export const NEEDS_ONE_CORE = /^(?:bg)?save\b/;

@@ -2,7 +2,7 @@
 // alone would need more than a minute for that.
 import type { SeededRandom } from "../../../src/base/index";
 import type { DocumentedCommand } from "./documentation";
-import { MAY_NEVER_SUCCEED, NEVER_SENT, ONLY_ON_LEADER } from "./exceptions";
+import { MAY_NEVER_SUCCEED, NEEDS_ONE_CORE, NEVER_SENT, ONLY_ON_LEADER } from "./exceptions";
 import type { HammerClient, Workshop } from "../hammer-client";
 import { optionsOf } from "./options";
 
@@ -81,5 +81,6 @@ export function uncovered(
     .filter(({ name }) => NEVER_SENT[name] === undefined)
     .flatMap((command) => [command.name, ...optionsOf(command).map(({ label }) => label)])
     .filter((label) => MAY_NEVER_SUCCEED[label] === undefined && coverage.of(label).succeeded === 0)
+    .filter((label) => (server.cores ?? 1) === 1 || !NEEDS_ONE_CORE.test(label))
     .filter((label) => !server.isCluster || ONLY_ON_LEADER[label] === undefined);
 }

@@ -4,11 +4,14 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BasaltProcess, temporaryDirectory } from "../../integration/support/basalt-process";
 import type { Exit } from "../../integration/support/basalt-process";
+import { coresOf, killWhole } from "../../integration/support/core-servers";
 import type { Alarm } from "../alarm";
 
 /** A process that serves clients. */
 export interface ServingNode {
   readonly port: number;
+  /** The port that leads to this process, if it shares `port` with other cores. */
+  readonly ownPort?: number;
   readonly processId: number;
 }
 
@@ -27,6 +30,7 @@ export interface ServerUnderTest {
   readonly nodes: readonly ServingNode[];
   /** Whether several nodes elect a leader. Commands may be refused meanwhile, or have an unknown outcome. */
   readonly isCluster: boolean;
+  readonly cores?: number;
   /** Kills one node under load and starts it again. Does nothing if no other node can serve the clients. */
   loseNode(): Promise<void>;
   /** The last lines of its log. */
@@ -35,7 +39,7 @@ export interface ServerUnderTest {
 
 const OUTPUT_SHOWN = 4000;
 
-/** One process, started with the users' command line. It has a configuration file, because CONFIG REWRITE needs one. */
+/** One server, started with the users' command line. It has a configuration file, because CONFIG REWRITE needs one. */
 export class SingleServer implements ServerUnderTest {
   readonly isCluster = false;
   private process: BasaltProcess | undefined;
@@ -46,6 +50,7 @@ export class SingleServer implements ServerUnderTest {
 
   constructor(
     private readonly shards: number,
+    readonly cores: number,
     private readonly alarm: Alarm,
   ) {
     mkdirSync(this.data);
@@ -56,7 +61,7 @@ export class SingleServer implements ServerUnderTest {
     this.isEndExpected = false;
     const started = await BasaltProcess.start({
       directory: this.data,
-      flags: ["--config", this.configFile, "--shards", String(this.shards)],
+      flags: ["--config", this.configFile, "--shards", String(this.shards), "--cores", String(this.cores)],
     });
     this.process = started;
     void started.exited.then((exit) => {
@@ -75,7 +80,7 @@ export class SingleServer implements ServerUnderTest {
 
   async kill(): Promise<void> {
     this.isEndExpected = true;
-    await this.process?.kill();
+    if (this.process !== undefined) await killWhole(this.process);
   }
 
   async remove(): Promise<void> {
@@ -89,6 +94,12 @@ export class SingleServer implements ServerUnderTest {
 
   get nodes(): readonly ServingNode[] {
     if (this.process === undefined || this.isEndExpected) return [];
+    if (this.cores > 1)
+      return coresOf(this.process).map(({ pid, redisPort }) => ({
+        port: this.port(),
+        ownPort: redisPort,
+        processId: pid,
+      }));
     return [{ port: this.port(), processId: this.process.pid }];
   }
 

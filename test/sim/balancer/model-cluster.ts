@@ -1,6 +1,6 @@
 // A cluster without data: shards are sizes and loads, and a copy takes the time that its size needs. The reports, their format, the
 // survey, the planner and the balancer are the production code.
-import { SeededRandom, assert } from "../../../src/base/index";
+import { SeededRandom, assert, machineCount, sharesMachine } from "../../../src/base/index";
 import type { BalancedCluster, Layout, Roster } from "../../../src/cluster/balancer/balanced-cluster";
 import { Balancer } from "../../../src/cluster/balancer/balancer";
 import type { Settings } from "../../../src/cluster/balancer/balancer-settings";
@@ -94,9 +94,9 @@ export class ModelCluster implements BalancedCluster {
     this.balancer.start();
   }
 
-  join(zone = ""): ModelNode {
+  join(zone = "", id = this.nodes.size + 1): ModelNode {
     const node = {
-      node: this.nodes.size + 1,
+      node: id,
       zone,
       isUp: true,
       diskBytes: 4096 * GiB,
@@ -197,6 +197,7 @@ export class ModelCluster implements BalancedCluster {
       const shard = this.shards.get(action.shard)!;
       assert(!shard.wanted.includes(action.to), "a node gets one copy of a shard");
       shard.wanted = [...shard.wanted, action.to].filter((node) => node !== action.from && node !== 0);
+      assert(machineCount(shard.wanted) === shard.wanted.length, "a machine gets one copy of a shard");
       shard.copying = 1 + shard.bytes / COPY_BYTES_PER_SECOND;
     } else {
       assert(this.job === undefined, "one job runs at a time");
@@ -245,14 +246,16 @@ export class ModelCluster implements BalancedCluster {
   private newShard(): ModelShard {
     const nodes = [...this.nodes.keys()].filter((node) => this.isUp(node));
     nodes.sort((one, other) => this.bytesOn(one) - this.bytesOn(other));
-    return this.addShard(nodes.slice(0, this.copies), { slots: 0, isBalancerMade: true });
+    const apart = nodes.filter((node, at) => !sharesMachine(node, nodes.slice(0, at)));
+    return this.addShard(apart.slice(0, this.copies), { slots: 0, isBalancerMade: true });
   }
 
   private finish(action: Job, target: ModelShard): void {
     this.job = undefined;
     const { data } = this;
     const source = this.shards.get("shard" in action ? action.shard : 1)!;
-    if (action.kind === "addShard")
+    // The model adds several shards one by one.
+    if (action.kind === "addShard" || (action.kind === "addShards" && source.slots === 0))
       for (const shard of data) this.transfer(shard, target, 1 / (data.length + 1));
     else this.transfer(source, target, action.kind === "split" ? 0.5 : 1);
     if (action.kind === "merge") this.shards.delete(source.shard);

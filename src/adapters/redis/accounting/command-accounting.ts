@@ -21,6 +21,7 @@ export interface AccountedClient {
   readonly args: Arguments;
   readonly reply: ReplyWriter;
   readonly name: string;
+  readonly isStandIn?: boolean;
   readonly socket: { readonly remoteAddress: string };
   /** When the current command began, or the first of the commands that are timed together. */
   commandStartedMs: number;
@@ -47,7 +48,12 @@ export class CommandAccounting {
   private readonly settings: LiveSettings;
   private readonly clock: Clock;
 
-  constructor(settings: LiveSettings, clock: Clock) {
+  constructor(
+    settings: LiveSettings,
+    clock: Clock,
+    /** Set if the figures of several cores are added up. A forwarded command then counts only on the core of its client. */
+    private readonly summed?: { commandsTotal: number },
+  ) {
     this.settings = settings;
     this.clock = clock;
     this.slowLog = new SlowLog(settings.slowlogMaxEntries);
@@ -59,6 +65,12 @@ export class CommandAccounting {
    */
   answered(client: AccountedClient, command: Command, replyAt: number, goesOn: boolean): void {
     const { timedTogether } = client;
+    if (this.summed !== undefined && client.isStandIn === true) {
+      const startedMs = client.commandStartedMs;
+      client.commandStartedMs = this.clock.monotonicMs();
+      if (this.summed.commandsTotal > 0) this.summed.commandsTotal--;
+      return this.noteIfSlow(client, command, client.args, (client.commandStartedMs - startedMs) * 1000);
+    }
     if (goesOn && command.isShort && !this.timesEach) {
       this.noteReply(client, command, replyAt);
       timedTogether.add(command);
@@ -83,9 +95,13 @@ export class CommandAccounting {
 
   /** Records a command whose time is known. EXEC calls this for each queued command, with that command's `args`. */
   note(client: AccountedClient, command: Command, args: Arguments, replyAt: number, elapsedUs: number): void {
-    const { settings } = this;
     this.noteReply(client, command, replyAt);
     this.noteTime(command, elapsedUs);
+    this.noteIfSlow(client, command, args, elapsedUs);
+  }
+
+  private noteIfSlow(client: AccountedClient, command: Command, args: Arguments, elapsedUs: number): void {
+    const { settings } = this;
     if (command.isStandIn) return;
     if (settings.slowlogSlowerThanUs >= 0 && elapsedUs >= settings.slowlogSlowerThanUs) {
       this.noteSlow(client, command, args, elapsedUs);

@@ -1,7 +1,7 @@
 // The filters of CLIENT KILL. A client is selected if it passes all given filters.
 import type { Arguments } from "../../../resp/index";
 import type { ByteString } from "../../../base/index";
-import type { User, Users } from "../../../access/index";
+import type { Users } from "../../../access/index";
 import type { ClientContext } from "../table/context";
 import {
   ERR_AGE_NOT_INTEGER,
@@ -19,7 +19,7 @@ export interface ClientFilter {
   type?: ClientType;
   address?: ByteString;
   localAddress?: ByteString;
-  user?: User;
+  user?: ByteString;
   /** MAXAGE: spares the clients that are younger. */
   minAgeMs?: number;
   /** Spares the client that sent the command. */
@@ -52,7 +52,7 @@ export function parseFilter(args: Arguments, from: number, users: Users): Client
     } else if (args.isWord(i, "USER")) {
       const user = users.get(args.string(value));
       if (user === undefined) return noSuchUser(args.string(value));
-      filter.user = user;
+      filter.user = user.name;
     } else if (args.isWord(i, "SKIPME") && args.isWord(value, "YES")) {
       filter.skipsMe = true;
     } else if (args.isWord(i, "SKIPME") && args.isWord(value, "NO")) {
@@ -64,16 +64,11 @@ export function parseFilter(args: Arguments, from: number, users: Users): Client
   return filter;
 }
 
-export function isMeant(
-  connection: ClientContext,
-  filter: ClientFilter,
-  me: ClientContext,
-  nowMs: number,
-): boolean {
+export function isMeant(connection: ClientContext, filter: ClientFilter, me: number, nowMs: number): boolean {
   if (filter.minAgeMs !== undefined && nowMs - connection.createdAtMs < filter.minAgeMs) return false;
-  if (filter.skipsMe && connection === me) return false;
+  if (filter.skipsMe && connection.id === me) return false;
   if (filter.id !== undefined && connection.id !== filter.id) return false;
-  if (filter.user !== undefined && connection.user !== filter.user) return false;
+  if (filter.user !== undefined && connection.user.name !== filter.user) return false;
   if (filter.type !== undefined && typeOf(connection) !== filter.type) return false;
   if (filter.address !== undefined && connection.socket.remoteAddress !== filter.address) return false;
   return filter.localAddress === undefined || connection.socket.localAddress === filter.localAddress;

@@ -37,7 +37,7 @@ export class SwitchMessages {
     const before = this.announced;
     const now = (this.announced = topology.endpointOf(master, subscriber));
     if (before === undefined || (before.host === now.host && before.port === now.port)) return;
-    const replicas = topology.replicas.map((member) => topology.endpointOf(member, subscriber));
+    const replicas = topology.replicaServers.map((member) => topology.endpointOf(member, subscriber));
     for (const name of this.names.all) {
       this.publish("+switch-master", `${name} ${before.host} ${before.port} ${now.host} ${now.port}`);
       for (const { host, port } of replicas) {

@@ -4,6 +4,7 @@
 // While no node leads, the last leader is shown as a master that has failed. Redis does the same until a replica has
 // taken over.
 import { createHash } from "node:crypto";
+import { coreOf } from "../../../base/index";
 import type { ClusterMember, ClusterView } from "./cluster-view";
 
 const ID_DIGITS = 40;
@@ -63,6 +64,11 @@ export class Topology {
   get replicas(): readonly ClusterMember[] {
     const { master } = this;
     return this.others(master?.id ?? 0);
+  }
+
+  /** The same with each server once, whatever its cores. */
+  get replicaServers(): readonly ClusterMember[] {
+    return this.replicas.filter(({ id }) => coreOf(id) === 1);
   }
 
   /** All members except one, by id. */

@@ -198,7 +198,7 @@ export class SpreadCommands {
       if (its === undefined) break;
       if (typeof its === "string") reply.error(its);
       else reply.bytesFrom(its, 0, its.length);
-      if (isOwn) server.statistics.commandsTotal--;
+      if (isOwn && server.cores === undefined) server.statistics.commandsTotal--;
       else server.accounting.forwarded(connection, command, replies.replyAt, elapsedUs);
       execution.answeredElsewhere(command);
       count++;

@@ -1,5 +1,6 @@
 // The parts of the server and of a client that command functions may use. Commands import these interfaces instead of
 // the classes `RedisServer` and `Connection`, which avoids import cycles.
+import type { Cores } from "../cluster/cores";
 import type { Allocator } from "../../../addon/index";
 import type { KeyWait } from "../blocking/key-wait";
 import type { ByteString, Clock, ClusterLevel, Scheduler, SeededRandom, Span } from "../../../base/index";
@@ -93,6 +94,8 @@ export interface ServerContext {
   readonly level: ClusterLevel;
   /** The cluster, as Redis clients see it. */
   readonly topology: Topology;
+  /** Absent if the server has only one. */
+  readonly cores: Cores | undefined;
   /** Which member serves which slots. */
   readonly slotMap: SlotMap;
   readonly leaderWaits: LeaderWaits;
@@ -150,6 +153,7 @@ export interface ServerContext {
   readonly allocator: Allocator | undefined;
   /** The port of the Redis protocol; 0 if it is closed. */
   readonly port: number;
+  readonly tlsPort: number;
   /** The system interface that serves the sockets: io_uring or epoll. */
   readonly multiplexingApi: string;
   readonly setActiveExpiry: (active: boolean) => void;

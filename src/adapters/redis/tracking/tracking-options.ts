@@ -26,7 +26,7 @@ export interface TrackingOptions {
 export function trackingOptionsOf(
   args: Arguments,
   present: TrackedClient | undefined,
-  clients: ReadonlyMap<number, unknown>,
+  isClient: (id: number) => boolean,
 ): TrackingOptions | string {
   const mode = { broadcasts: false, optsIn: false, optsOut: false, skipsOwn: false, redirect: 0 };
   const prefixes: ByteString[] = [];
@@ -36,7 +36,7 @@ export function trackingOptionsOf(
       if (mode.redirect !== 0) return ERR_REDIRECTED_TWICE;
       const id = args.safeInteger(++i) ?? args.bigInteger(i);
       if (id === undefined) return ERR_NOT_INTEGER;
-      if (!clients.has(Number(id))) return ERR_REDIRECT_ABSENT;
+      if (!isClient(Number(id))) return ERR_REDIRECT_ABSENT;
       mode.redirect = Number(id);
     } else if (args.isWord(i, "BCAST")) mode.broadcasts = true;
     else if (args.isWord(i, "OPTIN")) mode.optsIn = true;

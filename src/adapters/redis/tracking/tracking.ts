@@ -6,6 +6,7 @@
 //
 // A node looks at its own log, and asks the leaders only of groups that it has no replica of (remote-changes.ts). When a
 // leader changes or is lost, all copies count as outdated, because this node may have missed changes for a while.
+import type { Cores } from "../cluster/cores";
 import type { ByteString } from "../../../base/index";
 import type { KeyChangeListener } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
@@ -19,6 +20,7 @@ import type { Outdated, TrackingConnection, TrackingMode } from "./tracked-clien
 export interface TrackingScope {
   readonly settings: LiveSettings;
   readonly clients: ReadonlyMap<number, TrackingConnection>;
+  readonly cores?: Cores | undefined;
   /** Begins or ends to receive the changes of keys. */
   readonly listen: (isWanted: boolean) => void;
   /** Changes when a group has another leader, or none. */
@@ -26,6 +28,16 @@ export interface TrackingScope {
   /** A text that no other client of the cluster has. */
   readonly newAuthor: () => ByteString;
 }
+
+export interface Redirected {
+  readonly keys: Outdated;
+  /** The id of the receiver, or 0. */
+  readonly redirect: number;
+  /** That of the client that has read the keys. */
+  readonly protocol: 2 | 3;
+}
+
+type Delivery = "sent" | "slow" | "absent";
 
 interface QueuedCommand {
   readonly command: Command<never>;
@@ -41,6 +53,8 @@ interface PrefixGroup {
 
 /** Groups tell of the same transaction within a moment, so few need to be remembered. */
 const MAX_KNOWN_TRANSACTIONS = 16;
+
+const MAX_CROSSING = 1000;
 
 const NO_KEYS: readonly ByteString[] = [];
 
@@ -58,6 +72,8 @@ export class Tracking implements KeyChangeListener {
   private readonly knownTransactions: ByteString[] = [];
 
   private leader = "";
+  /** Messages on their way to other cores. */
+  private crossing = 0;
 
   constructor(private readonly scope: TrackingScope) {}
 
@@ -263,17 +279,34 @@ export class Tracking implements KeyChangeListener {
     const { connection, mode } = client;
     const { redirect } = mode;
     if (!client.isOn) return;
-    const receiver = redirect === 0 ? connection : this.scope.clients.get(redirect);
-    const isSlow = receiver?.replies.isOver(this.scope.settings.outputLimitBytes) === true;
-    if (isSlow || this.slow.has(client)) {
-      // The client has missed this message, too.
-      this.slow.add(client);
-    } else if (receiver === undefined) {
-      client.isRedirectBroken = true;
-      if (connection.protocol === 3) connection.push(brokenRedirection(redirect));
-    } else if (receiver.protocol === 3 || (redirect !== 0 && receiver.isSubscribed)) {
-      receiver.push(invalidation(keys, connection.protocol, receiver.protocol));
-    }
+    if (this.slow.has(client)) return;
+    const { clients, cores } = this.scope;
+    const message = { keys, redirect, protocol: connection.protocol };
+    if (redirect === 0) return this.delivered(client, this.push(message, connection));
+    if (cores === undefined || clients.has(redirect)) return this.delivered(client, this.push(message));
+    if (this.crossing >= MAX_CROSSING) return this.delivered(client, "slow");
+    this.crossing++;
+    cores.ask({ name: "invalidate", argument: message }, (answers) => {
+      this.crossing--;
+      const found = (answers as readonly Delivery[]).find((answer) => answer !== "absent");
+      if (client.isOn) this.delivered(client, found ?? (answers.length < cores.count ? "slow" : "absent"));
+    });
+  }
+
+  /** Sends a message to a connection of this node. */
+  push({ keys, redirect, protocol }: Redirected, receiver = this.scope.clients.get(redirect)): Delivery {
+    if (receiver === undefined) return "absent";
+    if (receiver.replies.isOver(this.scope.settings.outputLimitBytes)) return "slow";
+    if (receiver.protocol === 3 || (redirect !== 0 && receiver.isSubscribed))
+      receiver.push(invalidation(keys, protocol, receiver.protocol));
+    return "sent";
+  }
+
+  private delivered(client: TrackedClient, delivery: Delivery): void {
+    if (delivery === "slow") this.slow.add(client);
+    if (delivery !== "absent") return;
+    client.isRedirectBroken = true;
+    if (client.connection.protocol === 3) client.connection.push(brokenRedirection(client.mode.redirect));
   }
 }
 

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { ClusterNode, Shard } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { bytes, compact, percent, whole } from "../../model/format";
+import { bytes, compact, percent, whole, nodeName } from "../../model/format";
 import { hueOf, stateOfNode } from "../../model/tones";
 import { Filter } from "../../parts/filter";
 import { Card, Empty, Meter, Status } from "../../parts/marks";
@@ -39,7 +39,7 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
       title: "Node",
       cell: ({ id, zone, endpoint }) => (
         <div class="two-lines">
-          <strong>Node {id}</strong>
+          <strong>Node {nodeName(id)}</strong>
           <span>{[zone, endpoint].filter(Boolean).join(" · ")}</span>
         </div>
       ),

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { KeyRange, Shard, ShardMember } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { bytes, capitalized, compact, duration, whole } from "../../model/format";
+import { bytes, capitalized, compact, duration, whole, nodeName } from "../../model/format";
 import { HEALTH_TONES } from "../../model/tones";
 import { shown, withoutCutCharacter } from "../../model/values";
 import { Dialog } from "../../parts/dialog";
@@ -22,7 +22,7 @@ export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
   const { id, leader } = shard;
   const close = (): void => location.replace("#/shards");
   const columns: TableColumn<ShardMember>[] = [
-    { title: "Copy", cell: ({ node }) => <strong>Node {node}</strong> },
+    { title: "Copy", cell: ({ node }) => <strong>Node {nodeName(node)}</strong> },
     {
       title: "Role",
       cell: ({ node, voter }) => (node === leader ? "Leader" : voter ? "Follower" : "Learner"),

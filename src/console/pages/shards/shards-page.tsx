@@ -4,7 +4,7 @@ import { useRef, useState } from "preact/hooks";
 import type { Shard } from "../../../client/index";
 import { isOpen } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import { bytes, capitalized, compact, counted, whole } from "../../model/format";
+import { bytes, capitalized, compact, counted, whole, nodeName } from "../../model/format";
 import { HEALTH_TONES } from "../../model/tones";
 import { Filter } from "../../parts/filter";
 import { Card, Empty, PageHead, Pending, Status, Trouble } from "../../parts/marks";
@@ -47,7 +47,7 @@ export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PagePr
     { title: "State", cell: (shard) => <ShardState shard={shard} isMoving={moving.has(shard.id)} /> },
     {
       title: "Leader",
-      cell: ({ leader }) => (leader === null ? <span class="soft">none</span> : `Node ${leader}`),
+      cell: ({ leader }) => (leader === null ? <span class="soft">none</span> : `Node ${nodeName(leader)}`),
     },
     { title: "Size", kind: "number", order: (shard) => shard.bytes, cell: (shard) => bytes(shard.bytes) },
     { title: "Rows/s", kind: "number", order: ({ load }) => load, cell: ({ load }) => compact(load) },

@@ -1,4 +1,5 @@
 // Tests the balancer's decisions on a model of a cluster.
+import { machineOf, nodeOfCore } from "../../../../src/base/index";
 import { FULL_LOAD, GiB, ModelCluster } from "../../../sim/balancer/model-cluster";
 import type { ModelShard } from "../../../sim/balancer/model-cluster";
 
@@ -37,6 +38,20 @@ async function expectRest(cluster: ModelCluster): Promise<void> {
 }
 
 describe("growing", () => {
+  test("each core comes to lead a shard, and no repair puts two copies on one machine", async () => {
+    const cluster = clusterOf(3, 1, { bytes: 1000 });
+    for (const machine of FIRST_NODES) for (const core of [2, 3]) cluster.join("", nodeOfCore(machine, core));
+    await cluster.pass(40 * MINUTE);
+    expect(leadersOf(cluster)).toEqual(Array(9).fill(1));
+    await expectRest(cluster);
+    cluster.nodes.get(nodeOfCore(2, 2))!.isUp = false;
+    await cluster.pass(10 * MINUTE);
+    expect(cluster.data.flatMap(({ voters }) => voters)).not.toContain(nodeOfCore(2, 2));
+    for (const node of cluster.nodes.values()) if (machineOf(node.node) === 3) node.isUp = false;
+    await cluster.pass(10 * MINUTE);
+    for (const { voters } of cluster.data) expect(voters.map(machineOf).sort()).toEqual(FIRST_NODES);
+  });
+
   test("three new nodes get half of the copies and leaders, beginning at once, with no needless copy", async () => {
     const cluster = clusterOf(3, 6);
     await cluster.pass(MINUTE);

@@ -3,6 +3,7 @@ import type { PlacedGroups } from "../../../../src/cluster/membership/placed-gro
 /** Every node has every group. */
 export const NO_PLACED_GROUPS: PlacedGroups = {
   isPlacing: false,
+  hasNoFactor: false,
   isPlaced: () => false,
   governs: () => false,
   advance: () => Promise.resolve(),

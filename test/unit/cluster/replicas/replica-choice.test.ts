@@ -37,3 +37,12 @@ test("a node that was added as a learner gets a copy, and keeps it after its pro
   expect(choice().mended({ voters: [1, 2], learners: [5] })).toEqual({ voters: [1, 2, 5], learners: [] });
   expect(choice().mended({ voters: [1, 2, 3], learners: [5] })).toEqual({ voters: [1, 2, 3], learners: [] });
 });
+
+test("a group rather has too few copies than two on the cores of one server", () => {
+  const cores = choice({ votingNodes: [1, 7, 1000001002, 1000007002, 1000007064] });
+  expect([cores.forNewGroup(), cores.forNewGroup()]).toEqual([
+    [1, 7],
+    [1000001002, 1000007002],
+  ]);
+  expect(cores.mended({ voters: [1, 3], learners: [] }).voters).toEqual([1, 1000007064]);
+});

@@ -1,5 +1,7 @@
 // ACL: the rows of its subcommands, and those that concern no user.
 import { randomBytes } from "node:crypto";
+import type { Steps } from "../../../../kv/index";
+import { onAllCores } from "../server/all-cores";
 import { CATEGORIES } from "../../../../access/index";
 import { ERR_GENPASS_BITS, ERR_NOT_INTEGER, unknownCategory, wrongSubcommandWords } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
@@ -41,34 +43,40 @@ function genpass({ args, reply }: CommandContext): void {
 const DEFAULT_LOG_ENTRIES = 10;
 
 /** LOG [count | RESET]: what users were denied lately, the newest first. */
-function log({ args, reply, server }: CommandContext): void {
+function log(context: CommandContext): void | Steps {
+  const { args, reply, server } = context;
   if (args.count > 3) return reply.error(wrongSubcommandWords("ACL", args.string(1)));
   if (args.count === 3 && args.isWord(2, "RESET")) {
-    server.access.log.clear();
-    return reply.ok();
+    return onAllCores(context, "clearDenials", undefined, () => reply.ok());
   }
   const count = args.count === 3 ? (args.safeInteger(2) ?? args.bigInteger(2)) : DEFAULT_LOG_ENTRIES;
   if (count === undefined) return reply.error(ERR_NOT_INTEGER);
-  const nowMs = server.clock.wallMs();
-  const entries = server.access.log.newest(Math.max(0, Number(count)));
-  reply.array(entries.length);
-  for (const entry of entries) {
-    reply.map(7);
-    reply.bulk("count");
-    reply.integer(entry.count);
-    reply.bulk("reason");
-    reply.bulk(entry.reason);
-    reply.bulk("context");
-    reply.bulk(entry.context);
-    reply.bulk("object");
-    reply.bulk(entry.object);
-    reply.bulk("username");
-    reply.bulk(entry.user);
-    reply.bulk("age-seconds");
-    reply.double((nowMs - entry.atMs) / 1000);
-    reply.bulk("client-info");
-    reply.bulk(entry.client);
-  }
+  const most = Math.max(0, Number(count));
+  return onAllCores(context, "denials", most, (logs) => {
+    const nowMs = server.clock.wallMs();
+    const entries = logs
+      .flat()
+      .sort((one, other) => other.atMs - one.atMs)
+      .slice(0, most);
+    reply.array(entries.length);
+    for (const entry of entries) {
+      reply.map(7);
+      reply.bulk("count");
+      reply.integer(entry.count);
+      reply.bulk("reason");
+      reply.bulk(entry.reason);
+      reply.bulk("context");
+      reply.bulk(entry.context);
+      reply.bulk("object");
+      reply.bulk(entry.object);
+      reply.bulk("username");
+      reply.bulk(entry.user);
+      reply.bulk("age-seconds");
+      reply.double((nowMs - entry.atMs) / 1000);
+      reply.bulk("client-info");
+      reply.bulk(entry.client);
+    }
+  });
 }
 
 const FOR_EVERYBODY = {

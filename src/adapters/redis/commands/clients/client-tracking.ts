@@ -1,4 +1,5 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: for clients that cache what they have read.
+import { onAllCores } from "../server/all-cores";
 import type { Steps } from "../../../../kv/index";
 import { ERR_CACHING_NO, ERR_CACHING_WITHOUT_TRACKING, ERR_CACHING_YES, ERR_SYNTAX } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
@@ -14,16 +15,24 @@ function tracking(context: CommandContext): Steps | void {
   const { remoteChanges } = server;
   if (remoteChanges?.areOpen === false && args.isWord(2, "ON") && !connection.transaction.isRunning)
     return afterOpening(context, remoteChanges);
-  setTracking(context);
+  return setTracking(context);
 }
 
 function* afterOpening(context: CommandContext, remoteChanges: RemoteChanges): Steps {
   yield (resume) => remoteChanges.whenOpen(resume);
-  setTracking(context);
+  yield* setTracking(context) ?? [];
 }
 
-function setTracking({ args, connection, reply, server }: CommandContext): void {
-  const options = trackingOptionsOf(args, connection.tracking, server.clients);
+/** The connection that REDIRECT names may belong to another core. */
+function setTracking(context: CommandContext): void | Steps {
+  let receiver = 0;
+  trackingOptionsOf(context.args, context.connection.tracking, (id) => (receiver = id) !== 0);
+  if (receiver === 0) return applyOptions(context, false);
+  return onAllCores(context, "hasClient", receiver, (found) => applyOptions(context, found.includes(true)));
+}
+
+function applyOptions({ args, connection, reply, server }: CommandContext, hasReceiver: boolean): void {
+  const options = trackingOptionsOf(args, connection.tracking, () => hasReceiver);
   if (typeof options === "string") return reply.error(options);
   if (options.isOn) server.tracking.enable(connection, options.mode, options.prefixes);
   else server.tracking.disable(connection);

@@ -1,8 +1,11 @@
 // The subcommands of CLIENT: a connection's own settings, the list of clients, and ways to end or pause them.
-import type { ClientContext, CommandContext, CommandSpec } from "../../table/context";
+import type { Steps } from "../../../../kv/index";
+import type { ClientType } from "../../clients/client-listing";
+import { onAllCores, sumOf } from "../server/all-cores";
+import type { CommandContext, CommandSpec } from "../../table/context";
 import { isMeant, parseFilter } from "../../clients/client-filter";
 import type { ClientFilter } from "../../clients/client-filter";
-import { clientTypeNamed, lineOf, typeOf } from "../../clients/client-listing";
+import { clientTypeNamed, lineOf } from "../../clients/client-listing";
 import { TRACKING_SUBCOMMANDS } from "./client-tracking";
 import {
   ERR_CLIENT_ID,
@@ -55,45 +58,42 @@ function info({ reply, connection }: CommandContext): void {
 }
 
 /** CLIENT LIST [TYPE type | ID id …]. */
-function list({ args, reply, server }: CommandContext): void {
-  let meant: readonly ClientContext[] = [...server.clients.values()].filter(({ isClosed }) => !isClosed);
+function list(context: CommandContext): void | Steps {
+  const { args, reply } = context;
+  const wanted: { type?: ClientType; ids?: number[] } = {};
   if (args.count === 4 && args.isWord(2, "TYPE")) {
     const type = clientTypeNamed(args.string(3));
     if (type === undefined) return reply.error(unknownClientType(args.string(3)));
-    meant = meant.filter((connection) => typeOf(connection) === type);
+    wanted.type = type;
   } else if (args.count > 3 && args.isWord(2, "ID")) {
-    const found: ClientContext[] = [];
+    wanted.ids = [];
     for (let i = 3; i < args.count; i++) {
-      const wanted = args.safeInteger(i);
-      if (wanted === undefined) return reply.error(ERR_CLIENT_ID);
-      const connection = server.clients.get(wanted);
-      if (connection?.isClosed === false) found.push(connection);
+      const id = args.safeInteger(i);
+      if (id === undefined) return reply.error(ERR_CLIENT_ID);
+      wanted.ids.push(id);
     }
-    meant = found;
   } else if (args.count > 2) {
     return reply.error(ERR_SYNTAX);
   }
-  reply.verbatim("txt", meant.map((connection) => `${lineOf(connection)}\n`).join(""));
+  return onAllCores(context, "listClients", wanted, (lists) => reply.verbatim("txt", lists.join("")));
 }
 
 /** CLIENT KILL addr | filter value …: a client that ends itself still gets its reply. */
-function kill(context: CommandContext): void {
+function kill(context: CommandContext): void | Steps {
   const { args, reply, connection: me, server } = context;
   const isOldForm = args.count === 3;
   const filter: ClientFilter | string = isOldForm
     ? { address: args.string(2), skipsMe: false }
     : parseFilter(args, 2, server.access.users);
   if (typeof filter === "string") return reply.error(filter);
-  let killed = 0;
-  for (const connection of server.clients.values()) {
-    if (connection.isClosed || !isMeant(connection, filter, me, server.clock.wallMs())) continue;
-    killed++;
-    if (connection === me) me.closeAfterReply();
-    else connection.cutOff();
-  }
-  if (!isOldForm) reply.integer(killed);
-  else if (killed > 0) reply.ok();
-  else reply.error(ERR_NO_SUCH_CLIENT);
+  const killsMe = server.clients.has(me.id) && isMeant(me, filter, me.id, server.clock.wallMs());
+  return onAllCores(context, "killClients", { filter, me: me.id }, (counts) => {
+    const killed = sumOf(counts);
+    if (killsMe) me.closeAfterReply();
+    if (!isOldForm) reply.integer(killed);
+    else if (killed > 0) reply.ok();
+    else reply.error(ERR_NO_SUCH_CLIENT);
+  });
 }
 
 /** CLIENT PAUSE milliseconds [WRITE | ALL]. */
@@ -151,15 +151,16 @@ function noTouch(context: CommandContext): void {
 }
 
 /** CLIENT UNBLOCK id [TIMEOUT | ERROR]. */
-function unblock({ args, reply, server }: CommandContext): void {
+function unblock(context: CommandContext): void | Steps {
+  const { args, reply } = context;
   if (args.count > 4) return reply.error(wrongSubcommandWords("CLIENT", args.string(1)));
   const withError = args.count === 4 && args.isWord(3, "ERROR");
   if (args.count === 4 && !withError && !args.isWord(3, "TIMEOUT")) return reply.error(ERR_UNBLOCK_REASON);
   const wanted = args.safeInteger(2);
   if (wanted === undefined && args.bigInteger(2) === undefined) return reply.error(ERR_NOT_INTEGER);
-  const end = wanted === undefined ? undefined : server.clients.get(wanted)?.unblock;
-  end?.(withError);
-  reply.integer(end === undefined ? 0 : 1);
+  return onAllCores(context, "unblock", { id: wanted ?? 0, withError }, (counts) =>
+    reply.integer(sumOf(counts)),
+  );
 }
 
 const OF_CLIENT = {

@@ -1,17 +1,19 @@
 // ROLE, REPLICAOF and SLAVEOF, and the sections Replication and Cluster of INFO. Offsets are log indexes.
+import { coreOf, sharesMachine } from "../../../../base/index";
 import type { ClusterMember } from "../../cluster/cluster-view";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
 import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
 
 /** Whether the node calls itself a master. Every node accepts writes, so it may always do so. */
-export function isMaster({ evaluator, settings }: ServerContext): boolean {
-  return evaluator.available || settings.isAlwaysMaster;
+export function isMaster({ evaluator, settings, topology }: ServerContext): boolean {
+  const { leader, self } = topology.view;
+  return evaluator.available || settings.isAlwaysMaster || sharesMachine(self, [leader]);
 }
 
 /** Only the leader knows how far the other members are. */
 function replicasOf({ evaluator, topology }: ServerContext): readonly ClusterMember[] {
   return evaluator.available
-    ? topology.others(topology.view.self).filter(({ isConnected }) => isConnected)
+    ? topology.others(topology.view.self).filter(({ id, isConnected }) => isConnected && coreOf(id) === 1)
     : [];
 }
 

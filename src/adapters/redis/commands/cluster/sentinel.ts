@@ -58,7 +58,7 @@ function masterFields(context: CommandContext, master: ClusterMember, name: Byte
     ["flags", topology.hasLeader ? "master" : "master,s_down,o_down"],
     ["role-reported", "master"],
     ["config-epoch", topology.view.term],
-    ["num-slaves", topology.replicas.length],
+    ["num-slaves", topology.replicaServers.length],
     ["num-other-sentinels", voters(context).filter(({ id }) => id !== topology.view.self).length],
     ["quorum", majority(context)],
   ];
@@ -107,7 +107,7 @@ function replicas(context: CommandContext): void {
   const leader = topology.master;
   const { host, port } =
     leader === undefined ? { host: "", port: 0 } : topology.endpointOf(leader, connection.socket);
-  const members = topology.replicas.filter((member) => topology.serves(member, connection.socket));
+  const members = topology.replicaServers.filter((member) => topology.serves(member, connection.socket));
   reply.array(members.length);
   for (const member of members) {
     const isUp = topology.isHealthy(member);

@@ -1,6 +1,6 @@
 // CONFIG SET name value [name value …]: sets all parameters or none. In a cluster, the leader of group 1 stores those that all nodes
 // share (parameters/shared-settings.ts). The others belong to the node to which the client is connected.
-import { Level } from "../../../../base/index";
+import { Level, machineOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
@@ -86,13 +86,16 @@ function* store(context: CommandContext): Steps {
   reply.ok();
 }
 
-/** The values have been checked. */
+/** The values have been checked. All cores of the client's server take them. */
 function setOnHomeNode({ connection, server }: CommandContext, pairs: readonly Pair[]): void {
   const { homeNode } = connection;
-  if (homeNode !== undefined && server.broadcasts.peers.includes(homeNode)) {
-    server.broadcasts.tell(homeNode, encodeOwnSettings(pairs));
+  const { peers } = server.broadcasts;
+  const machine = machineOf(homeNode !== undefined && peers.includes(homeNode) ? homeNode : server.nodeId);
+  for (const core of peers.filter((node) => machineOf(node) === machine)) {
+    server.broadcasts.tell(core, encodeOwnSettings(pairs));
     connection.awaitsAllNodes = true;
-  } else server.parameters.set(pairs);
+  }
+  if (machine === machineOf(server.nodeId)) server.parameters.set(pairs);
 }
 
 export const CONFIG_SET: EvaluatedFunction = { kind: "evaluated", run: store, withoutLeader };

@@ -1,5 +1,6 @@
 // CONFIG: reads and sets parameters, writes changes to the configuration file, and resets the
 // counters.
+import { onAllCores } from "./all-cores";
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
@@ -34,9 +35,8 @@ function get(context: CommandContext): void | Steps {
   return atOnceIfFewPatterns(context.args, getSteps(context));
 }
 
-function resetstat({ reply, server }: CommandContext): void {
-  server.resetStatistics();
-  reply.ok();
+function resetstat(context: CommandContext): void | Steps {
+  return onAllCores(context, "resetStatistics", undefined, () => context.reply.ok());
 }
 
 /** CONFIG REWRITE: writes the values that CONFIG SET has changed, and leaves the rest of the file as it is. */

@@ -1,6 +1,7 @@
 // The sections of INFO that describe the present state: Server, Clients, Memory, Persistence, CPU, Storage.
 import * as os from "node:os";
 import * as path from "node:path";
+import { shownClients } from "../../cluster/cores";
 import { groupFigures } from "../../accounting/group-figures";
 import { memoryFigures } from "../../accounting/memory-figures";
 import type { MemoryFigures } from "../../accounting/memory-figures";
@@ -23,10 +24,10 @@ export function serverLines(server: ServerContext): Lines {
     "arch_bits:64",
     `multiplexing_api:${server.multiplexingApi}`,
     `node_version:${process.versions.node}`,
-    `process_id:${process.pid}`,
+    `process_id:${server.cores?.processId ?? process.pid}`,
     "process_supervised:no",
     `run_id:${runId(server)}`,
-    `tcp_port:${server.port}`,
+    `tcp_port:${server.cores?.port ?? server.port}`,
     `server_time_usec:${Math.floor(nowMs * 1000)}`,
     `uptime_in_seconds:${uptimeSeconds}`,
     `uptime_in_days:${Math.floor(uptimeSeconds / 86_400)}`,
@@ -36,6 +37,7 @@ export function serverLines(server: ServerContext): Lines {
     `config_file:${server.configFile === undefined ? "" : path.resolve(server.configFile)}`,
     `io_threads_active:${Math.min(1, server.settings.ioThreads)}`,
     `node_id:${server.nodeId}`,
+    `cores:${server.cores?.count ?? 1}`,
     `data_directory:${server.dataDirectory}`,
   ];
 }
@@ -51,13 +53,14 @@ export function clientLines(server: ServerContext): Lines {
   let maxInput = 0;
   let maxOutput = 0;
   let blocked = 0;
-  for (const connection of server.clients.values()) {
+  const clients = shownClients(server);
+  for (const connection of clients) {
     if (connection.isBlocked) blocked++;
     maxInput = Math.max(maxInput, connection.parser.pendingBytes);
     maxOutput = Math.max(maxOutput, connection.replies.pendingBytes);
   }
   return [
-    `connected_clients:${server.clients.size}`,
+    `connected_clients:${clients.length}`,
     "cluster_connections:0",
     `maxclients:${server.maxClients}`,
     `client_recent_max_input_buffer:${maxInput}`,

@@ -5,12 +5,20 @@
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
-import { ERR_NO_SHUTDOWN, ERR_SAVE_LAGS, ERR_SAVE_RUNS, ERR_SHUTDOWN, ERR_SYNTAX } from "../../errors";
+import {
+  ERR_NO_SHUTDOWN,
+  ERR_SAVE_CORES,
+  ERR_SAVE_LAGS,
+  ERR_SAVE_RUNS,
+  ERR_SHUTDOWN,
+  ERR_SYNTAX,
+} from "../../errors";
 import { ADMINISTRATION } from "./administration";
 
 /** SAVE: replies when the checkpoint is complete. Other connections are served meanwhile. */
 function* save(context: CommandContext): Steps {
   const { reply, server } = context;
+  if (server.cores !== undefined) return reply.error(ERR_SAVE_CORES);
   if (mustCatchUp(context) && !(yield* catchUp(context))) return reply.error(ERR_SAVE_LAGS);
   if (server.checkpoints.isRunning) return reply.error(ERR_SAVE_RUNS);
   const failure = yield* answerOf<Error | undefined>((done) => server.checkpoints.begin(done));
@@ -22,6 +30,7 @@ function* save(context: CommandContext): Steps {
 function bgsave(context: CommandContext): void | Steps {
   const { args, reply } = context;
   if (args.count > 2 || (args.count === 2 && !args.isWord(1, "SCHEDULE"))) return reply.error(ERR_SYNTAX);
+  if (context.server.cores !== undefined) return reply.error(ERR_SAVE_CORES);
   return mustCatchUp(context) ? beginWhenCurrent(context) : beginCheckpoint(context);
 }
 
@@ -93,6 +102,7 @@ function* shutdown(context: CommandContext): Steps {
     server.shutdown({ force });
   };
   if (!given.has("SAVE")) return stop();
+  if (server.cores !== undefined) return force ? stop() : reply.error(ERR_SAVE_CORES);
   // The server stops even if this client does not wait for it.
   const hasStopped = yield* answerOf<boolean>((done) => {
     let isAborted = false;

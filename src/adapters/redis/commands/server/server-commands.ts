@@ -4,17 +4,23 @@ import type { Reader, Steps } from "../../../../kv/index";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_NOT_INTEGER } from "../../errors";
 import { readAllGroups, readSteps } from "../read-steps";
-import { infoText, sectionsOf } from "./info-report";
+import { onAllCores } from "./all-cores";
+import { summedInfo } from "./info-sums";
+import { sectionsOf } from "./info-report";
 import type { KeyspaceFigures } from "./info-report";
 import { drawing } from "./lolwut";
 
 function* info(context: CommandContext): Steps {
-  const { args, reply, server } = context;
+  const { args, reply } = context;
   const words = Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1).toLowerCase());
   const sections = sectionsOf(words);
   const keyspace = sections.has("keyspace") ? yield* countAllKeys(context) : undefined;
   if (sections.has("memory")) yield* refreshLibraries(context);
-  reply.verbatim("txt", infoText(server, sections, keyspace));
+  yield* (
+    onAllCores(context, "info", { sections, keyspace }, (texts) =>
+      reply.verbatim("txt", summedInfo(texts)),
+    ) ?? []
+  );
 }
 
 /** Another node may have changed the function libraries. The figures of memory describe the copy of this node. */

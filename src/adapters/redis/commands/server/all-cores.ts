@@ -1,0 +1,83 @@
+// The parts of commands that each core of a server does for itself. Arguments and results are plain data, because they cross processes.
+import type { ByteString } from "../../../../base/index";
+import { answerOf } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
+import { isMeant } from "../../clients/client-filter";
+import type { ClientFilter } from "../../clients/client-filter";
+import { lineOf, typeOf } from "../../clients/client-listing";
+import type { ClientType } from "../../clients/client-listing";
+import { shownClients } from "../../cluster/cores";
+import type { CoreQuestion } from "../../cluster/cores";
+import type { CommandContext, ServerContext } from "../../table/context";
+import type { Redirected } from "../../tracking/tracking";
+import { infoText } from "./info-report";
+import type { KeyspaceFigures } from "./info-report";
+
+const PARTS = {
+  info: (
+    server,
+    asked: { sections: ReadonlySet<string>; keyspace: readonly KeyspaceFigures[] | undefined },
+  ) => infoText(server, asked.sections, asked.keyspace),
+  listClients(server, { type, ids }: { type?: ClientType; ids?: readonly number[] }): ByteString {
+    const clients = ids?.flatMap((id) => server.clients.get(id) ?? []) ?? shownClients(server);
+    const meant = clients.filter((client) => !client.isClosed && typeOf(client) === (type ?? typeOf(client)));
+    return meant.map((client) => `${lineOf(client)}\n`).join("");
+  },
+  /** It counts the client `me`, but leaves it open for its reply. */
+  killClients(server, { filter, me }: { filter: ClientFilter; me: number }): number {
+    const nowMs = server.clock.wallMs();
+    const meant = shownClients(server).filter(
+      (client) => !client.isClosed && isMeant(client, filter, me, nowMs),
+    );
+    for (const client of meant) if (client.id !== me) client.cutOff();
+    return meant.length;
+  },
+  unblock(server, { id, withError }: { id: number; withError: boolean }): number {
+    const end = server.clients.get(id)?.unblock;
+    end?.(withError);
+    return end === undefined ? 0 : 1;
+  },
+  hasClient: (server, id: number) => server.clients.has(id),
+  invalidate: (server, message: Redirected) => server.tracking.push(message),
+  slowCommands: (server, count: number) => server.accounting.slowLog.newest(count),
+  slowLogLength: (server) => server.accounting.slowLog.length,
+  clearSlowLog: (server) => server.accounting.slowLog.clear(),
+  denials: (server, count: number) => server.access.log.newest(count),
+  clearDenials: (server) => server.access.log.clear(),
+  resetStatistics: (server) => server.resetStatistics(),
+} satisfies Record<string, (server: ServerContext, argument: never) => unknown>;
+
+type Parts = typeof PARTS;
+
+export function answerForCore(server: ServerContext, { name, argument }: CoreQuestion): unknown {
+  return PARTS[name as keyof Parts](server, argument as never);
+}
+
+/** Runs a part on all cores, and gives the results to `reply`. With one core, that happens within this call. */
+export function onAllCores<Name extends keyof Parts>(
+  { connection, server }: CommandContext,
+  name: Name,
+  argument: Parameters<Parts[Name]>[1],
+  reply: (results: readonly ReturnType<Parts[Name]>[]) => void,
+): void | Steps {
+  const { cores } = server;
+  const question = { name, argument };
+  const finish = (results: readonly unknown[]): void =>
+    reply((results.length > 0 ? results : [answerForCore(server, question)]) as ReturnType<Parts[Name]>[]);
+  // A transaction cannot wait. A cluster client uses the port of each core, and adds up the replies itself.
+  const isOwnPort = (port: number): boolean => connection.socket.localAddress.endsWith(`:${port}`);
+  if (
+    cores === undefined ||
+    connection.transaction.isRunning ||
+    isOwnPort(server.port) ||
+    isOwnPort(server.tlsPort)
+  )
+    return finish([]);
+  return (function* (): Steps {
+    finish(yield* answerOf<readonly unknown[]>((done) => cores.ask(question, done)));
+  })();
+}
+
+export function sumOf(counts: readonly number[]): number {
+  return counts.reduce((sum, count) => sum + count, 0);
+}
