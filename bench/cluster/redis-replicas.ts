@@ -9,8 +9,15 @@ import type { MeasuredServer } from "./running-cluster";
 
 const ASK_EVERY_MS = 100;
 const MAX_QUESTIONS = 300;
-/** Replicas get their first copy at once, and are never dropped for lagging. */
-const SETTINGS = ["--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica 0 0 0"];
+/** Replicas get their first copy at once, and are never dropped for lagging. Timeouts of 5 ms are kept. */
+const SETTINGS = [
+  "--repl-diskless-sync-delay",
+  "0",
+  "--client-output-buffer-limit",
+  "replica 0 0 0",
+  "--hz",
+  "200",
+];
 
 /** The installed version, if it has WAITAOF. */
 export function versionWithWaitAof(redis: ServerKind): string | undefined {
@@ -48,4 +55,22 @@ export async function startRedisReplicas(
     questions.close();
   }
   throw new BasaltError("SERVER_FAILED", "The replicas of Redis do not sync.");
+}
+
+/**
+ * When all clients wait, as at the end of a run, Redis can stand still for up to a second, until its replicas report by themselves.
+ * That would flatter Basalt. So one more client keeps asking for more replicas than there are, which makes the primary ask for reports.
+ */
+export async function withoutStalls<T>(port: number, run: () => Promise<T>): Promise<T> {
+  const questions = await Questions.connect(port);
+  let hasEnded = false;
+  const keepAsking = async (): Promise<void> => {
+    while (!hasEnded) await questions.ask("WAITAOF", "0", String(MEMBERS), "5");
+  };
+  try {
+    const [result] = await Promise.all([run().finally(() => (hasEnded = true)), keepAsking()]);
+    return result;
+  } finally {
+    questions.close();
+  }
 }

@@ -15,7 +15,7 @@ import type { ServerKind } from "../servers/index";
 import { loads, specOf } from "./loads";
 import type { LoadName, System } from "./loads";
 import { basaltCluster, etcdCluster } from "./members";
-import { startRedisReplicas } from "./redis-replicas";
+import { startRedisReplicas, withoutStalls } from "./redis-replicas";
 import { RunningCluster } from "./running-cluster";
 import type { MeasuredServer } from "./running-cluster";
 
@@ -126,7 +126,8 @@ export class Session {
         const generator = await this.connected(name, server);
         const members = this.membersOf(system);
         const before = members.map(cpuUs);
-        const result = await generator.closedLoop(seconds);
+        const load = (): Promise<LoadResult> => generator.closedLoop(seconds);
+        const result = await (system === "Redis" ? withoutStalls(server.port, load) : load());
         await Promise.all(members.map(({ pid }) => untilQuiet(pid, QUIET_WINDOW_MS, quietLimitMs)));
         const used = members.map((member, at) => cpuUs(member) - before[at]!);
         const own = used[members.indexOf(server)]!;
