@@ -19,6 +19,11 @@ constexpr uint64_t kBusyLogBytes = uint64_t{64} << 20;
 constexpr int kMaxPostponedTicks = 11;
 /** With fewer written rows between two ticks, the node is quiet. */
 constexpr uint64_t kQuietRows = 1000;
+/**
+ * With more, deleted ranges get no compactions of their own, which would take the processor and the disk from clients. They
+ * count as dead rows, and ordinary compactions drop them, too.
+ */
+constexpr uint64_t kLoadedRows = 10'000;
 constexpr int kTicksBetweenEstimates = 6;
 
 /** Dead rows are compacted when they reach both figures. With a share of a third, two bytes are written to free one. */
@@ -52,7 +57,9 @@ bool Reclaimer::Tick() {
   const uint64_t logged = statistics_->log_bytes;
   const bool is_busy = logged - std::exchange(logged_at_tick_, logged) > kBusyLogBytes;
   const uint64_t sequence = instances_->data()->GetLatestSequenceNumber();
-  const bool is_quiet = sequence - std::exchange(sequence_at_tick_, sequence) < kQuietRows && !is_busy;
+  const uint64_t rows = sequence - std::exchange(sequence_at_tick_, sequence);
+  const bool is_quiet = rows < kQuietRows && !is_busy;
+  is_loaded_ = rows > kLoadedRows;
   ticks_since_estimate_ = std::min(ticks_since_estimate_ + 1, kTicksBetweenEstimates);
   if (is_busy && ++postponed_ticks_ <= kMaxPostponedTicks) return false;
   postponed_ticks_ = 0;
@@ -102,7 +109,7 @@ void Reclaimer::Run() {
     } else {
       if (work != Work::kRanges) is_unfinished_ = !ReclaimRows(work);
       CompactRiddledRange();
-      ReclaimRanges();
+      if (!is_loaded_) ReclaimRanges();
     }
   }
 }

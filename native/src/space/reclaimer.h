@@ -71,6 +71,8 @@ class Reclaimer {
   /** Only ReclaimRows uses this: the sequence number of the oldest snapshot at its last call. */
   uint64_t oldest_snapshot_ = 0;
   std::atomic<bool> is_unfinished_{false};
+  /** As of the last tick. */
+  std::atomic<bool> is_loaded_{false};
 
   std::mutex mutex_;
   std::condition_variable wake_;

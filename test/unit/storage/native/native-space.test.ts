@@ -63,6 +63,30 @@ test.each([
   }
 });
 
+test("a deleted range waits for its compaction until the load has ended", async () => {
+  const directory = new TemporaryDirectory();
+  const node = new NativeNode({ directory: directory.path, nodeId: 1 });
+  const value = new SeededRandom(1).bytes(50_000).toString("latin1");
+  try {
+    await node.write(...Array.from({ length: 240 }, (_, at) => put(row(`large:${at}`), value)));
+    await node.flush();
+    await node.write(...ONE_RANGE);
+    for (let tick = 0; tick < 7; tick++) {
+      await node.write(...Array.from({ length: 11_000 }, (_, at) => put(row(`small:${at}`), "")));
+      node.storage.reclaimDeletions();
+    }
+    expect(fileBytes(directory.path, "data")).toBeGreaterThan(10 * MEGABYTE);
+    await eventually(FREED_MS, "the space of the deleted rows is still occupied", async () => {
+      node.storage.reclaimDeletions();
+      await pause(20);
+      return fileBytes(directory.path, "data") < MEGABYTE ? true : undefined;
+    });
+  } finally {
+    await node.storage.close();
+    directory.remove();
+  }
+});
+
 describe("rows that were written one by one", () => {
   const ROWS = 2000;
   const names = (flush: number): string[] => Array.from({ length: ROWS }, (_, at) => row(`${at}:${flush}`));
