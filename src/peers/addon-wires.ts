@@ -71,6 +71,7 @@ function idleDescriptorOf(socket: Socket): number | undefined {
 
 class AddonWire extends EventEmitter implements TrunkWire {
   readonly connecting = false;
+  readonly copiesAtOnce = true;
   writable = true;
   private isDestroyed = false;
   /** The callbacks of writes that the kernel has not taken yet. */

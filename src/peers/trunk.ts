@@ -23,6 +23,8 @@ const MAX_MISSED_SIGNS = 3;
 const LINGER_MS = 200;
 const MAX_REASON_BYTES = 1000;
 const NO_BYTES: Buffer = Buffer.alloc(0);
+/** A new buffer for each write would cost page faults and garbage collections. */
+const REUSED = Buffer.allocUnsafeSlow(SHARE_BYTES);
 
 type Ended = (reason: string) => void;
 
@@ -159,7 +161,7 @@ export class Trunk {
       }
     });
     if (this.mayChangeSocket) this.changeSocket();
-    this.socket.write(joined(kinds, pieces), this.sent);
+    this.socket.write(joined(kinds, pieces, this.socket.copiesAtOnce), this.sent);
   };
 
   private changeSocket(): void {
@@ -229,10 +231,10 @@ export class Trunk {
 }
 
 /** The pieces, each behind its header. */
-function joined(kinds: readonly number[], pieces: readonly Buffer[]): Buffer {
+function joined(kinds: readonly number[], pieces: readonly Buffer[], mayReuse = false): Buffer {
   let length = 0;
   for (const piece of pieces) length += HEADER_BYTES + piece.length;
-  const bytes = Buffer.allocUnsafe(length);
+  const bytes = mayReuse && length <= REUSED.length ? REUSED.subarray(0, length) : Buffer.allocUnsafe(length);
   let at = 0;
   pieces.forEach((piece, index) => {
     bytes[at] = kinds[index]!;

@@ -14,6 +14,8 @@ export interface Timers {
 export interface TrunkWire {
   readonly connecting: boolean;
   readonly writable: boolean;
+  /** `write` keeps no reference to its bytes. */
+  readonly copiesAtOnce?: boolean;
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "connect" | "end" | "close", listener: () => void): unknown;

@@ -12,6 +12,17 @@ export const bytes = (field: number): number => (field << 3) | 2;
 const LONGEST_VARINT = 10;
 const MAX_UINT32 = 0xffff_ffff;
 
+/** The lengths of whole fields whose numbers are below 16, so that their tags have one byte. */
+export const DOUBLE_LENGTH = 9;
+export const integerLength = (value: number): number => (value === 0 ? 0 : 1 + varintLength(value));
+export const bytesLength = (count: number): number => 1 + varintLength(count) + count;
+
+function varintLength(value: number): number {
+  let length = 1;
+  for (let limit = 0x80; value >= limit; limit *= 0x80) length++;
+  return length;
+}
+
 /** Proto3 does not write fields that are zero. */
 export function putInteger(writer: Writer, tag: number, value: number): void {
   if (value !== 0) writeInteger(writer.uint32(tag), value);

@@ -74,11 +74,7 @@ export function encodeRaftBatch(batch: RaftBatch<RaftMessage>, messages = batch.
   putDouble(writer, FRAME.sentMs, sentMs);
   putDouble(writer, FRAME.echoMs, echoMs);
   putDouble(writer, FRAME.wallMs, wallMs);
-  for (const { group, message } of messages) {
-    writer.uint32(FRAME.messages).fork();
-    writeMessage(writer, group, message);
-    writer.ldelim();
-  }
+  for (const { group, message } of messages) writeMessage(writer.uint32(FRAME.messages), group, message);
   if (snapshot !== undefined) {
     writer.uint32(FRAME.snapshot).fork();
     writeSnapshotPart(writer, snapshot);

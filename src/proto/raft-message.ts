@@ -2,8 +2,11 @@
 // not import. So the core's objects are written as they are, and received messages are read into new ones.
 import type { Reader, Writer } from "protobufjs/minimal";
 import {
+  DOUBLE_LENGTH,
   bytes,
+  bytesLength,
   double,
+  integerLength,
   putDouble,
   putInteger,
   readBytes,
@@ -60,7 +63,9 @@ const MESSAGE = {
 
 const ENTRY = { term: varint(1), index: varint(2), type: varint(3), data: bytes(4) } as const;
 
+/** Writes the message after its length. Lengths are computed first, because `Writer.ldelim` would move the payloads once for each level. */
 export function writeMessage(writer: Writer, group: number, message: RaftMessage): void {
+  writer.uint32(messageLength(group, message));
   putInteger(writer, MESSAGE.group, group);
   putInteger(writer, MESSAGE.type, message.type);
   putInteger(writer, MESSAGE.to, message.to);
@@ -73,9 +78,8 @@ export function writeMessage(writer: Writer, group: number, message: RaftMessage
   if (message.reject) writer.uint32(MESSAGE.reject).bool(true);
   putInteger(writer, MESSAGE.rejectHint, message.rejectHint);
   for (const entry of message.entries) {
-    writer.uint32(MESSAGE.entries).fork();
+    writer.uint32(MESSAGE.entries).uint32(entryLength(entry));
     writeEntry(writer, entry);
-    writer.ldelim();
   }
   if (message.context !== null) writer.uint32(MESSAGE.context).bytes(message.context);
   putDouble(writer, MESSAGE.stamp, message.stamp);
@@ -86,6 +90,24 @@ function writeEntry(writer: Writer, { term, index, type, data }: RaftEntry): voi
   putInteger(writer, ENTRY.index, index);
   putInteger(writer, ENTRY.type, type);
   if (data !== null) writer.uint32(ENTRY.data).bytes(data);
+}
+
+function messageLength(group: number, message: RaftMessage): number {
+  const { type, to, from, term, logTerm, index, commit, vote, reject, rejectHint, context, stamp } = message;
+  let length = integerLength(group) + integerLength(type) + integerLength(to) + integerLength(from);
+  length += integerLength(term) + integerLength(logTerm) + integerLength(index) + integerLength(commit);
+  length += integerLength(vote) + integerLength(Number(reject)) + integerLength(rejectHint);
+  for (const entry of message.entries) length += bytesLength(entryLength(entry));
+  return length + (context === null ? 0 : bytesLength(context.length)) + (stamp === 0 ? 0 : DOUBLE_LENGTH);
+}
+
+function entryLength({ term, index, type, data }: RaftEntry): number {
+  return (
+    integerLength(term) +
+    integerLength(index) +
+    integerLength(type) +
+    (data === null ? 0 : bytesLength(data.length))
+  );
 }
 
 /** Reads a message into the object that `create` returns. Its fields must be zero, empty or null. */

@@ -8,6 +8,7 @@
 
 #include "base/assertion.h"
 #include "base/thread-urgency.h"
+#include "memtable/memtable.h"
 #include "rocksdb/options.h"
 
 namespace basalt {
@@ -29,9 +30,19 @@ constexpr int kLooksBeforeSleep = 20;
  * (perf-reports/replication.md). There is no pause after only a few operations, or after large writes.
  */
 constexpr auto kPause = std::chrono::milliseconds(8);
+constexpr auto kLongPause = std::chrono::milliseconds(24);
+constexpr size_t kMinOperationsBeforeLongPause = 32;
 constexpr auto kHurry = std::chrono::milliseconds(100);
 constexpr size_t kMinOperationsBeforePause = 8;
 constexpr size_t kMaxBytesBeforePause = size_t{1} << 20;
+
+Status Insert(const Instances& instances, rocksdb::WriteBatch* batch) {
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  const InsertHint hint(*batch);
+  std::lock_guard<std::mutex> changing(instances.row_changes);
+  return instances.data()->Write(options, batch);
+}
 
 }  // namespace
 
@@ -111,7 +122,8 @@ void ApplyThread::Stop(bool drain) {
 void ApplyThread::WaitForWork(std::unique_lock<std::mutex>* lock) {
   const auto has_work = [this] { return stopping_ || !targets_.empty() || !releases_.empty(); };
   if (recent_operations_ >= kMinOperationsBeforePause && recent_bytes_ < kMaxBytesBeforePause) {
-    wake_.wait_for(*lock, kPause, [this] { return stopping_ || std::chrono::steady_clock::now() < hurries_until_; });
+    const auto pause = recent_operations_ < kMinOperationsBeforeLongPause ? kPause : kLongPause;
+    wake_.wait_for(*lock, pause, [this] { return stopping_ || std::chrono::steady_clock::now() < hurries_until_; });
   }
   recent_operations_ = recent_bytes_ = 0;
   for (int look = 0; look < kLooksBeforeSleep && !has_work(); look++) {
@@ -196,11 +208,7 @@ bool ApplyThread::Write(uint32_t group, GroupApplier* applier) {
     events_->Fail(Outcome(FailureCode(counted), "A read of applied data failed (" + counted.ToString() + "); the node must stop."));
     return false;
   }
-  rocksdb::WriteOptions options;
-  options.disableWAL = true;
-  std::unique_lock<std::mutex> changing(instances_->row_changes);
-  const Status status = instances_->data()->Write(options, &batch_);
-  changing.unlock();
+  const Status status = Insert(*instances_, &batch_);
   if (!status.ok()) {
     events_->Fail(Outcome("STORAGE_FAILED", "A write of applied data failed (" + status.ToString() +
                                                 "); no later entry was applied, and the node must stop."));

@@ -95,6 +95,7 @@ DBOptions DataInstanceOptions() {
 ColumnFamilyOptions RaftLogOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
   ColumnFamilyOptions options;
   options.write_buffer_size = 32 * kMiB;
+  options.memtable_factory = IndexedMemtables();
   options.max_write_buffer_number = 3;
   // Entries are appended in order and deleted from the front. Compactions find nothing to merge, and compression would
   // be wasted on data that is soon deleted.
@@ -116,6 +117,8 @@ ColumnFamilyOptions RaftLogOptions(const std::shared_ptr<rocksdb::Cache>& cache)
 ColumnFamilyOptions SmallFamilyOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
   ColumnFamilyOptions options;
   options.write_buffer_size = 2 * kMiB;
+  // Each sync of the log overwrites the same few rows, which this memtable finds without a search.
+  options.memtable_factory = IndexedMemtables();
   options.max_write_buffer_number = 3;
   options.compression = rocksdb::kNoCompression;
   options.level_compaction_dynamic_level_bytes = true;

@@ -12,7 +12,6 @@
 #include "instances/instance-options.h"
 #include "instances/table-file-system.h"
 #include "instances/table-samples.h"
-#include "memtable/memtable.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/listener.h"
 
@@ -234,7 +233,6 @@ Outcome Instances::OpenData(const EngineOptions& options, const std::string& pat
   rocksdb::ColumnFamilyOptions local = SmallFamilyOptions(cache_);
   // A full memtable flushes every family, so this one must rarely be the first.
   local.write_buffer_size = options.write_buffer_bytes;
-  local.memtable_factory = IndexedMemtables();
   local.table_properties_collector_factories = {SampleCollectors()};
   Outcome outcome = OpenInstance(instance, path,
                                  {{rocksdb::kDefaultColumnFamilyName, local},

@@ -133,6 +133,31 @@ MemtableIndex::Row* MemtableIndex::FindRow(Slice key, uint32_t hash) const {
   }
 }
 
+void MemtableIndex::Prefetch(std::span<const Slice> keys) const {
+  const Table* table = table_.load(std::memory_order_relaxed);
+  const size_t count = std::min(keys.size(), kPrefetchedKeys);
+  uint32_t hashes[kPrefetchedKeys];
+  const Row* rows[kPrefetchedKeys];
+  size_t found = 0;
+  for (size_t at = 0; at < count; at++) {
+    hashes[at] = HashOf(keys[at]);
+    __builtin_prefetch(&table->slots[hashes[at] & table->mask]);
+  }
+  for (const uint32_t hash : std::span(hashes, count)) {
+    for (size_t slot = hash; const uint64_t value = table->slots[slot & table->mask].load(std::memory_order_relaxed); slot++) {
+      if (value >> kAddressBits != hash >> 16) continue;
+      const Row* row = rows[found++] = reinterpret_cast<const Row*>(value & kAddressMask);
+      __builtin_prefetch(row);
+      __builtin_prefetch(&row->oldest);
+      break;
+    }
+  }
+  for (const Row* row : std::span(rows, found)) {
+    __builtin_prefetch(row->oldest->entry());
+    __builtin_prefetch(row->oldest->entry() + 2 * sizeof(Head));
+  }
+}
+
 void MemtableIndex::AddToTable(Row* row) {
   const Table* table = table_.load(std::memory_order_relaxed);
   const uint64_t address = reinterpret_cast<uintptr_t>(row);

@@ -26,6 +26,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "base/bytes.h"
@@ -79,6 +80,9 @@ class MemtableIndex {
   char* MakeEntry(size_t bytes);
   /** Returns false if the row already has this version. Only for the inserting thread. */
   bool Insert(char* entry);
+  static constexpr size_t kPrefetchedKeys = 16;
+  /** Fetches the memory that the inserts of the first kPrefetchedKeys keys will read. Only for the inserting thread. */
+  void Prefetch(std::span<const Slice> keys) const;
 
   /** The newest version of row `key` whose tag is at most `tag`, or no place. */
   Place Find(Slice key, uint64_t tag) const;

@@ -48,6 +48,24 @@ class IteratorMemory {
 
 thread_local IteratorMemory iterator_memory;
 
+/** The keys of this thread's InsertHint, and how many of them are inserted. */
+thread_local struct {
+  std::span<const Slice> keys;
+  size_t inserted = 0;
+} hinted;
+
+/** Deleted ranges go to a table of RocksDB's own. */
+struct KeyCollector : rocksdb::WriteBatch::Handler {
+  rocksdb::Status PutCF(uint32_t family, const Slice& key, const Slice&) override { return DeleteCF(family, key); }
+  rocksdb::Status DeleteCF(uint32_t, const Slice& key) override {
+    keys.push_back(key);
+    return {};
+  }
+  rocksdb::Status DeleteRangeCF(uint32_t, const Slice&, const Slice&) override { return {}; }
+
+  std::vector<Slice> keys;
+};
+
 class RowIterator : public MemTableRep::Iterator {
  public:
   /** With `only_equal`, Seek finds only versions of exactly that row. */
@@ -101,7 +119,11 @@ class IndexedMemtable : public MemTableRep {
 
   KeyHandle Allocate(const size_t length, char** buffer) override { return *buffer = index_.MakeEntry(length); }
   void Insert(KeyHandle handle) override { InsertKey(handle); }
-  bool InsertKey(KeyHandle handle) override { return index_.Insert(static_cast<char*>(handle)); }
+  bool InsertKey(KeyHandle handle) override {
+    const size_t at = hinted.inserted++;
+    if (at % MemtableIndex::kPrefetchedKeys == 0 && at < hinted.keys.size()) index_.Prefetch(hinted.keys.subspan(at));
+    return index_.Insert(static_cast<char*>(handle));
+  }
   bool Contains(const char* key) const override {
     const Slice internal = UserAndTag(key);
     const MemtableIndex::Place place = index_.Find(KeyOf(internal), TagOf(internal));
@@ -141,6 +163,17 @@ class IndexedMemtableFactory : public rocksdb::MemTableRepFactory {
 };
 
 }  // namespace
+
+InsertHint::InsertHint(const rocksdb::WriteBatch& batch) {
+  KeyCollector collector;
+  collector.keys.reserve(batch.Count());
+  // An operation of another kind only ends the hint early.
+  batch.Iterate(&collector).PermitUncheckedError();
+  keys_ = std::move(collector.keys);
+  hinted = {keys_, 0};
+}
+
+InsertHint::~InsertHint() { hinted = {}; }
 
 std::shared_ptr<rocksdb::MemTableRepFactory> IndexedMemtables() { return std::make_shared<IndexedMemtableFactory>(); }
 

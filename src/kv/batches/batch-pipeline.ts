@@ -24,13 +24,17 @@ const MIN_BUFFER_BYTES = 1024;
 const BATCHES_IN_BUFFER = 3;
 /**
  * While many operations wait for their commit, a small open batch collects more: fewer and larger batches cost all nodes less CPU
- * time. With few clients, or when commits take long, batches never wait (perf-reports/replication.md).
+ * time. Between distant nodes with few clients, or when commits take long, batches never wait (perf-reports/replication.md).
  */
 const MANY_UNCOMMITTED_OPERATIONS = 128;
 const LARGE_BATCH_OPERATIONS = 256;
 const LONG_COMMIT_MS = 50;
-/** Where commits are this quick, a few waiting operations are reason enough. */
+/**
+ * Where commits are this quick, a few waiting operations are reason enough. A quick commit proves that the voters are near, so it counts for
+ * a long time. Slower ones then come from load, and more batches would only add to it.
+ */
 const QUICK_COMMIT_MS = 4;
+const QUICK_COUNTS_MS = 60_000;
 const SOME_UNCOMMITTED_OPERATIONS = 4;
 
 /** The evaluator, as the pipeline sees it. */
@@ -79,8 +83,7 @@ export class BatchPipeline {
   private waitsForLog = false;
   private cancelLingering: (() => void) | undefined;
   private uncommittedOperations = 0;
-  /** The last commit was quick. */
-  private wasQuick = false;
+  private lastQuickCommitMs = -Infinity;
   /** The likely size of the next batch. It falls slowly, because small and large batches often alternate. */
   private expectedBytes = 0;
   /** The latest time at which an applied batch judged expiry. */
@@ -150,9 +153,11 @@ export class BatchPipeline {
     const oldest = this.uncommitted.peek();
     const { isAwaited, operationCount } = this.overlay.open;
     if (oldest === undefined || operationCount >= LARGE_BATCH_OPERATIONS) return false;
-    const enough = this.wasQuick ? SOME_UNCOMMITTED_OPERATIONS : MANY_UNCOMMITTED_OPERATIONS;
+    const nowMs = this.parts.clock.monotonicMs();
+    const areVotersNear = nowMs - this.lastQuickCommitMs < QUICK_COUNTS_MS;
+    const enough = areVotersNear ? SOME_UNCOMMITTED_OPERATIONS : MANY_UNCOMMITTED_OPERATIONS;
     if (isAwaited && this.uncommittedOperations < enough) return false;
-    return this.parts.clock.monotonicMs() - oldest.sealedAtMs < LONG_COMMIT_MS;
+    return nowMs - oldest.sealedAtMs < LONG_COMMIT_MS;
   }
 
   /** The log thread has ended a sync. Everything that was evaluated during that sync becomes one entry. */
@@ -236,7 +241,7 @@ export class BatchPipeline {
       this.uncommittedOperations -= batch.operationCount;
       this.unapplied.push(batch);
       statistics.commitUs.record((nowMs - batch.sealedAtMs) * 1000);
-      this.wasQuick = nowMs - batch.sealedAtMs < QUICK_COMMIT_MS;
+      if (nowMs - batch.sealedAtMs < QUICK_COMMIT_MS) this.lastQuickCommitMs = nowMs;
       owner.onCommit?.(nowMs - batch.sealedAtMs);
       overlay.committedSequence = batch.sequence;
       this.committedClockMs = batch.clockMs;

@@ -76,6 +76,27 @@ describe("batches", () => {
     expect(node.group.lastIndex).toBe(first + 4);
   });
 
+  test.each([
+    { sinceQuickMs: 1000, batches: 1 },
+    { sinceQuickMs: 61_000, batches: 2 },
+  ])(
+    "$sinceQuickMs ms after a quick commit, and after a slow one, $batches small batches wait",
+    ({ sinceQuickMs, batches }) => {
+      const node = new KvNode();
+      const write = (): number => {
+        for (let at = 0; at < 4; at++) put(node, KEY, String(at));
+        node.endTurn();
+        return node.group.lastIndex;
+      };
+      node.commit(write());
+      const slow = write();
+      node.clock.monotonic += sinceQuickMs;
+      node.commit(slow);
+      write();
+      expect(write()).toBe(slow + batches);
+    },
+  );
+
   test("a small batch is marked as awaited if at least four evaluations wait for each one that can proceed", () => {
     const node = new KvNode({ isInMemory: (key) => key !== "\x20absent" });
     const waiter = { released: (): void => undefined, lost: (): void => undefined };

@@ -6,8 +6,9 @@
 //   follower          ◀───── synced 8
 //                            └─ "committed: 8" is held back, and then not needed
 //
-// Entries for a *spare* follower (spare-followers.ts) leave once in a beat, together with those of all other groups. So that node syncs
-// once for many batches. The first entries after a pause go to all followers at once.
+// Entries for a *spare* follower (spare-followers.ts) leave at every third beat, together with those of all other groups. So that node syncs
+// once for many batches. They leave sooner if their group has committed nothing for a beat, because a needed follower may have died.
+// The first entries after a pause go to all followers at once.
 import type { Scheduler } from "../../../base/index";
 import { MessageType } from "../../core/index";
 import type { Message } from "../../core/index";
@@ -15,6 +16,7 @@ import type { Message } from "../../core/index";
 /** The first beat after a pause, and those that follow while there is work. */
 const FIRST_BEAT_MS = 5;
 const BEAT_MS = 10;
+const BEATS_FOR_ENTRIES = 3;
 /** A sync of this much is worth its cost. */
 const MAX_HELD_BYTES = 256 * 1024;
 
@@ -22,12 +24,13 @@ interface Held {
   readonly group: number;
   readonly message: Message;
   readonly bytes: number;
-  /** A notice waits for a whole beat, because entries will probably follow. */
+  /** More entries will probably follow: this is a new notice, or the commit index has risen since the last beat. */
   skipsBeat: boolean;
 }
 
 export class HeldAppends {
   private held: Held[] = [];
+  private beats = 0;
   private cancelBeat: (() => void) | undefined;
 
   constructor(
@@ -49,7 +52,10 @@ export class HeldAppends {
       this.outbox.collect(group, earlier.message);
     }
     const isBeating = this.cancelBeat !== undefined;
-    const skipsBeat = message.entries.length === 0 && (earlier?.skipsBeat ?? isBeating);
+    const skipsBeat =
+      earlier === undefined
+        ? isBeating && isNotice
+        : earlier.skipsBeat || message.commit > earlier.message.commit;
     if (isNotice || (isSpare && isBeating && bytes < MAX_HELD_BYTES))
       this.held.push({ group, message, bytes, skipsBeat });
     else this.outbox.collect(group, message);
@@ -70,10 +76,12 @@ export class HeldAppends {
   private readonly beat = (): void => {
     const { held, outbox } = this;
     this.cancelBeat = held.length > 0 ? this.scheduler.after(BEAT_MS, this.beat) : undefined;
-    this.held = held.filter(({ skipsBeat }) => skipsBeat);
+    const isDue = ++this.beats % BEATS_FOR_ENTRIES === 0;
+    this.held = [];
     for (const each of held) {
-      if (each.skipsBeat) each.skipsBeat = false;
+      if (each.skipsBeat && !(isDue && each.message.entries.length > 0)) this.held.push(each);
       else outbox.collect(each.group, each.message);
+      each.skipsBeat = false;
     }
     outbox.flush();
   };

@@ -66,7 +66,11 @@ describe("while entries follow each other", () => {
     const last = Array.from({ length: 10 }, write).at(-1)!;
     const commits = () => [1, 2, 3].map((id) => last - cluster.node(id).group.status.commitIndex);
     const batchesTo = (id: number) => cluster.sent.filter(({ to, lane }) => to === id && lane === "bulk");
-    return { cluster, write, commits, batchesTo };
+    const passOnLeader = (ms: number): void => {
+      for (let passed = 0; passed < ms; passed++) leader.pass(1);
+      cluster.settle();
+    };
+    return { cluster, write, commits, batchesTo, passOnLeader };
   }
 
   test("no message only tells what is committed", () => {
@@ -79,20 +83,31 @@ describe("while entries follow each other", () => {
 
   test("a spare follower gets many of them in one message", () => {
     const { cluster, batchesTo } = busyCluster();
-    cluster.pass(TICK_MS);
+    cluster.pass(2 * TICK_MS);
     const lengths = batchesTo(3).flatMap(({ messages }) =>
       messages.map(({ message }) => message.entries.length),
     );
     expect(lengths).toEqual([1, 9]);
   });
 
+  test("while commits go on, a spare follower gets a message every 30 ms", () => {
+    const { cluster, write, batchesTo, passOnLeader } = busyCluster();
+    cluster.sent = [];
+    for (let ms = 0; ms < 90; ms++) {
+      write();
+      passOnLeader(1);
+    }
+    const messages = batchesTo(3).flatMap((batch) => batch.messages);
+    expect(messages.slice(1).map(({ message }) => message.entries.length)).toEqual([30, 30]);
+  });
+
   test("the spare follower takes the place of one that dies", () => {
-    const { cluster, write } = busyCluster();
+    const { cluster, write, passOnLeader } = busyCluster();
     const { group } = cluster.node(1);
     cluster.isolate(2);
     const first = write();
     expect(group.status.commitIndex).toBe(first - 1);
-    cluster.pass(TICK_MS);
+    passOnLeader(20);
     expect([write(), write()].at(-1)).toBe(group.status.commitIndex);
   });
 
@@ -103,11 +118,11 @@ describe("while entries follow each other", () => {
     { voters: [1, 2, 3, 4, 5], dead: [2, 3] },
     { voters: [1, 2, 3, 4, 5], dead: [3, 4] },
   ])("with the voters $voters, of which $dead die, at most one commit waits", ({ voters, dead }) => {
-    const { cluster, write } = busyCluster(voters);
+    const { cluster, write, passOnLeader } = busyCluster(voters);
     const { group } = cluster.node(1);
     for (const id of dead) cluster.isolate(id);
     write();
-    cluster.pass(TICK_MS);
+    passOnLeader(20);
     expect([write(), write(), write()].at(-1)).toBe(group.status.commitIndex);
   });
 
