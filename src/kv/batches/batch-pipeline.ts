@@ -207,7 +207,9 @@ export class BatchPipeline {
 
   private batchAfter(sealed: Batch): Batch {
     const recentBytes = Math.max(sealed.length, this.expectedBytes * 0.75);
-    this.expectedBytes = Math.max(MIN_BUFFER_BYTES, Math.min(this.limits.maxBatchBytes, recentBytes)) | 0;
+    // A full batch exceeds its limit by a part of its last command.
+    const fullBytes = this.limits.maxBatchBytes * 1.25;
+    this.expectedBytes = Math.max(MIN_BUFFER_BYTES, Math.min(fullBytes, recentBytes)) | 0;
     const newBytes = this.expectedBytes * BATCHES_IN_BUFFER;
     // The open batch of an idle group must not keep the buffer of a huge one alive.
     const isUseful =

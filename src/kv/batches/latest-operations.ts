@@ -70,6 +70,8 @@ export function latestOperations(operations: EncodedOperations): EncodedOperatio
     kept.push(at);
     keptBytes += (starts[at + 1] ?? length) - starts[at]!;
   }
+  // The estimate errs for the chunks of long strings, whose keys end alike.
+  if (keptBytes === length) return operations;
   const copy = Buffer.allocUnsafeSlow(keptBytes);
   let end = PAYLOAD_HEADER_BYTES;
   for (const at of kept.reverse()) end += bytes.copy(copy, end, starts[at], starts[at + 1] ?? length);

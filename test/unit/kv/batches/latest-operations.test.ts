@@ -44,6 +44,12 @@ test("a batch that changes each row once, or few rows at all, is logged as it is
   expect(latestOperations(batch)).toBe(batch);
 });
 
+test("a batch whose keys only end alike is not copied", () => {
+  const batch = new Batch(1, 1024);
+  for (let i = 10; i < 50; i++) batch.put(`string ${i}, chunk 0`, "value");
+  expect(latestOperations(batch)).toBe(batch);
+});
+
 test("a batch is logged as it is if it says who has made which changes, because that names operations by their position", () => {
   const batch = new Batch(1, 1024);
   for (let i = 0; i < 100; i++) batch.put("same", String(i));
