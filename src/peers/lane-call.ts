@@ -9,7 +9,7 @@ export interface MessageListener {
 export interface LaneCall {
   /** First the handshake listens, then the lane. */
   listener: MessageListener;
-  /** Calls `written` when the network has taken the message. */
+  /** Calls `written` when the network has taken the message. Its bytes may then be overwritten. */
   write(message: Buffer, written?: () => void): void;
   /** Both sides have accepted the other's hello. */
   greeted?(): void;

@@ -13,6 +13,7 @@ const WINDOW_BYTES = 1024 * 1024;
 const PART_BYTES = 4 * 1024 * 1024;
 /** Longest received frame. A reply may have 128 MiB, and a few short events share its frame. */
 const MAX_FRAME_BYTES = 160 * 1024 * 1024;
+const MAX_REUSED_BYTES = 512 * 1024;
 
 const SIGN_OF_LIFE = Buffer.alloc(0);
 
@@ -29,6 +30,7 @@ export interface StreamUser {
 
 export class LaneStream {
   private unwrittenBytes = 0;
+  private reused = Buffer.alloc(0);
   /** The rest of a long frame that is being sent in parts. */
   private rest: Buffer | undefined;
   private received: Buffer[] = [];
@@ -44,6 +46,17 @@ export class LaneStream {
   ) {
     call.listener = { received: (bytes) => this.take(bytes), ended: () => this.ended() };
   }
+
+  /**
+   * Memory for the frame that `pump` takes next. If all earlier frames have left, it is the same as before: V8 collects its whole
+   * heap after every 64 MiB of new buffers.
+   */
+  readonly allocateNext = (bytes: number): Buffer => {
+    if (this.unwrittenBytes > 0 || bytes > MAX_REUSED_BYTES) return Buffer.allocUnsafe(bytes);
+    if (bytes > this.reused.length)
+      this.reused = Buffer.allocUnsafeSlow(Math.min(2 * bytes, MAX_REUSED_BYTES));
+    return this.reused;
+  };
 
   /** Sends frames until the lane has none or the network is busy. */
   pump(): void {

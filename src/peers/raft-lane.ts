@@ -64,7 +64,11 @@ export class RaftLane extends Lane {
       return stream.pump();
     }
     for (const messages of split(batch.messages)) {
-      const frame = encodeRaftBatch(batch, messages);
+      const frame = encodeRaftBatch(
+        batch,
+        messages,
+        this.queue.length === 0 ? stream.allocateNext : undefined,
+      );
       this.queue.push(frame);
       this.queuedBytes += frame.length;
     }

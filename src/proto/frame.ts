@@ -61,8 +61,12 @@ export function encodeHello(hello: Hello): Buffer {
   return finished(writer.ldelim());
 }
 
-/** `messages`: those of the batch that this frame carries. */
-export function encodeRaftBatch(batch: RaftBatch<RaftMessage>, messages = batch.messages): Buffer {
+/** `messages`: those of the batch that this frame carries. `allocate` returns at least as many bytes as it is asked for. */
+export function encodeRaftBatch(
+  batch: RaftBatch<RaftMessage>,
+  messages = batch.messages,
+  allocate?: (bytes: number) => Buffer,
+): Buffer {
   const { sentMs, echoMs, wallMs, snapshot, pulse, pulseAnswer } = batch;
   let payloadBytes =
     snapshot === undefined ? 0 : MESSAGE_BYTES + snapshot.configuration.length + snapshot.bytes.length;
@@ -70,7 +74,7 @@ export function encodeRaftBatch(batch: RaftBatch<RaftMessage>, messages = batch.
     payloadBytes += MESSAGE_BYTES;
     for (const { data } of message.entries) payloadBytes += ENTRY_BYTES + (data?.length ?? 0);
   }
-  const writer = writerOf(payloadBytes);
+  const writer = writerOf(payloadBytes, allocate);
   putDouble(writer, FRAME.sentMs, sentMs);
   putDouble(writer, FRAME.echoMs, echoMs);
   putDouble(writer, FRAME.wallMs, wallMs);
@@ -122,9 +126,9 @@ export function encodePart(part: Buffer, isLast: boolean): Buffer {
 }
 
 /** A writer that need not grow if the frame has at most this length. */
-function writerOf(bytes: number): Writer {
+function writerOf(bytes: number, allocate?: (bytes: number) => Buffer): Writer {
   const writer = Writer.create();
-  writer.buf = Buffer.allocUnsafe(bytes);
+  writer.buf = allocate?.(bytes) ?? Buffer.allocUnsafe(bytes);
   return writer;
 }
 

@@ -35,6 +35,21 @@ test("10,000 small batches, one per turn, arrive in order", async () => {
   expect(one.arrivals.unreachable).toEqual([]);
 });
 
+test.each(["bulk", "urgent"] as const)(
+  "no frame of the %s lane overwrites one that has not left",
+  async (lane) => {
+    const [one, two] = await startPair();
+    const payloads = Array.from({ length: 90 }, (_, at) => Buffer.alloc((at * 77_777) % 600_000, at));
+    for (const [at, data] of payloads.entries()) {
+      one.links.send(batchOf(1, 2, lane, at, data));
+      if (at % 2 === 0) await new Promise(setImmediate);
+      if (at % 5 === 4) await eventually(() => two.arrivals.batches.length > at);
+    }
+    const arrived = two.arrivals.batches.map(({ messages }) => messages[0]!.message.entries[0]!.data!);
+    expect(payloads.findIndex((data, at) => !data.equals(arrived[at]!))).toBe(-1);
+  },
+);
+
 test("log entries overtake the parts of a snapshot that wait for the network", async () => {
   const [one, two] = await startPair();
   const part = (position: number): PeerBatch => ({

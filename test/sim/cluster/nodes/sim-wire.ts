@@ -74,6 +74,8 @@ export class SimWire implements Wire {
     this.listeners.set(event, [...(this.listeners.get(event) ?? []), listener]);
   }
 
+  readonly copiesAtOnce = true;
+
   write(bytes: Buffer, written?: () => void): void {
     if (!this.writable) return;
     this.send(Buffer.from(bytes));
