@@ -40,7 +40,7 @@ const help = {
     },
     loads: { placeholder: "NAMES", meaning: `only some loads, of ${LOAD_NAMES.join(",")}` },
     peers: {
-      meaning: "only the main comparisons with Redis and etcd, without failovers: about three minutes",
+      meaning: "only the main comparisons with Redis and etcd, without failovers: about four minutes",
     },
     dir: { placeholder: "DIR", meaning: "directory of the servers' data, on a disk" },
     "no-report": { meaning: "write no report" },
