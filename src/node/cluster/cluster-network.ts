@@ -186,7 +186,8 @@ export class ClusterNetwork {
   connect({ node, address, isRemoved }: NodeRow): void {
     if (isRemoved) this.options.reports.forgetNode(node);
     if (isRemoved) this.links.removeNode(node);
-    else this.links.setAddress(node, this.currentAddress(node, address));
+    // A core joins before the system has chosen its port.
+    else if (!address.endsWith(":0")) this.links.setAddress(node, this.currentAddress(node, address));
   }
 
   /** The first core of this server may have a new port, and only through it can this core learn new addresses. */

@@ -1,7 +1,11 @@
 // A data directory gains and loses cores, and keeps its data through crashes.
-import { cpSync, renameSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { mkdirSync, cpSync, renameSync } from "node:fs";
 import { nodeOfCore } from "../../../src/base/index";
-import { BasaltProcess } from "../support/basalt-process";
+import { readSample } from "../../upgrade/sample-data";
+import { RedisClient } from "../support/redis-client";
+import { BasaltProcess, REPOSITORY } from "../support/basalt-process";
 import {
   CoreServers,
   basalt,
@@ -94,4 +98,20 @@ test("a core that cannot start again ends the server with an error", async () =>
   process.kill(coresOf(server)[1]!.pid, "SIGKILL");
   expect((await server.exited).code).toBe(70);
   await until("the server gives no reason", () => /Core 2: .*lost its folder/.test(server.output));
+});
+
+test("a directory of the first release grows, and gets the level that older releases refuse", async () => {
+  const [archive, directory] = [
+    join(REPOSITORY, "test/vectors/released-directory.tar.gz"),
+    servers.pathOf("released"),
+  ];
+  mkdirSync(directory);
+  execFileSync("tar", ["-xzf", archive, "-C", directory]);
+  const lone = await servers.start("released", 1);
+  const before = await readSample(await RedisClient.connect(lone.redisPort));
+  await lone.stop();
+  const grown = await servers.start("released", 2);
+  await until("no keys have moved", () => grown.output.includes("a resharding job has ended"));
+  expect(await readSample(await RedisClient.connect(grown.redisPort))).toEqual(before);
+  expect(await send(grown, "INFO", "server")).toContain("basalt_level:5");
 });
