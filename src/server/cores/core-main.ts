@@ -6,7 +6,6 @@ import { loadAddon } from "../../addon/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import { createLogger, flushLogger } from "../../observability/index";
-import { ProcessRestart } from "../disks/process-restart";
 import { startServer } from "../start-server";
 import type { RunningNode } from "../start-server";
 import { CoreExit } from "./calls";
@@ -15,84 +14,93 @@ import { Channel } from "./channel";
 import { admitCores, isSettled } from "./growth";
 
 const POLL_MS = 20;
-const logger = createLogger("info");
-let server: RunningNode | undefined;
 
-const supervisor: Channel<SupervisorCalls> = new Channel(process, {
-  start,
-  async admitCores() {
-    while (server === undefined || !(await admitCores(server.node))) await sleep(POLL_MS);
-  },
-  async settle({ hasShard }) {
-    while (server === undefined || !isSettled(server.node, hasShard)) await sleep(POLL_MS);
-  },
-  adopt(name, handle) {
-    // The process had no file descriptor left for it.
-    if (handle === undefined) return;
-    const { port, server: listener } = server!.listeners.get(name)!;
-    if (listener === undefined) {
-      loadAddon().system.handOver(port, handle.fd);
-      return handle.close();
-    }
-    const isRedis = name.startsWith("redis");
-    const options = { handle, allowHalfOpen: isRedis, pauseOnCreate: !isRedis };
-    listener.emit("connection", new Socket(options));
-  },
-  answer(question) {
-    const { node, metrics } = server!;
-    if (question.kind === "redis") return [answerForCore(node.redis, question)];
-    return question.kind === "metrics" ? metrics?.text() : (node.whyNotReady() ?? "");
-  },
-  drain: () => server!.drain(),
-  stop: () => void server!.stop().then(() => exit(CoreExit.stopped), fail),
-} satisfies CoreCalls);
+class Core {
+  private readonly logger = createLogger("info");
+  private server: RunningNode | undefined;
+  private readonly supervisor: Channel<SupervisorCalls> = new Channel(process, {
+    start: (config) => this.start(config),
+    admitCores: async () => {
+      while (this.server === undefined || !(await admitCores(this.server.node))) await sleep(POLL_MS);
+    },
+    settle: async ({ hasShard }) => {
+      while (this.server === undefined || !isSettled(this.server.node, hasShard)) await sleep(POLL_MS);
+    },
+    adopt: (name, handle) => {
+      // The process had no file descriptor left for it.
+      if (handle === undefined) return;
+      const { port, server: listener } = this.server!.listeners.get(name)!;
+      if (listener === undefined) {
+        loadAddon().system.handOver(port, handle.fd);
+        return handle.close();
+      }
+      const isRedis = name.startsWith("redis");
+      const options = { handle, allowHalfOpen: isRedis, pauseOnCreate: !isRedis };
+      listener.emit("connection", new Socket(options));
+    },
+    answer: (question) => {
+      const { node, metrics } = this.server!;
+      if (question.kind === "redis") return [answerForCore(node.redis, question)];
+      return question.kind === "metrics" ? metrics?.text() : (node.whyNotReady() ?? "");
+    },
+    drain: () => this.server!.drain(),
+    stop: () => void this.server!.stop().then(() => this.exit(CoreExit.stopped), this.fail),
+  } satisfies CoreCalls);
 
-async function start(config: ServerConfig): Promise<StartedCore> {
-  logger.level = config.logLevel;
-  try {
-    server = await startServer(config, logger, undefined, (question) => supervisor.call("askAll", question));
-  } catch (error) {
-    return fail(error);
+  watchProcess(): void {
+    // If the supervisor has died before this line, the channel is closed, and nothing keeps the process alive.
+    loadAddon().system.dieWithParent();
+    // Terminals and service managers signal all processes. The supervisor decides about the order.
+    process.on("SIGTERM", this.requestStop).on("SIGINT", this.requestStop);
+    process.on("uncaughtException", (error) => {
+      this.logger.fatal({ err: error }, "unexpected error");
+      // A broken invariant allows no further turn, so this does not wait for the answer.
+      this.supervisor.call("failing", errorText(error)).catch(() => undefined);
+      process.exit(CoreExit.failed);
+    });
   }
-  void server.failed.then(fail);
-  void server.stopRequested.then(requestStop);
-  const { ports, consoleUrl, node } = server;
-  logger.info({ node: config.nodeId, pid: process.pid, redisPort: ports["redis"] }, "a core has started");
-  const { start: how } = node.options.disk;
-  return {
-    ...{ ports, consoleUrl },
-    isPrivate: node.options.config.peerHost !== undefined,
-    isFounding: how.kind === "founding",
-    isAlone: how.kind === "member" && how.isAlone,
+
+  private async start(config: ServerConfig): Promise<StartedCore> {
+    this.logger.level = config.logLevel;
+    try {
+      this.server = await startServer(config, this.logger, undefined, (question) =>
+        this.supervisor.call("askAll", question),
+      );
+    } catch (error) {
+      return this.fail(error);
+    }
+    void this.server.failed.then(this.fail);
+    void this.server.stopRequested.then(this.requestStop);
+    const { ports, consoleUrl, node } = this.server;
+    this.logger.info(
+      { node: config.nodeId, pid: process.pid, redisPort: ports["redis"] },
+      "a core has started",
+    );
+    const { start: how } = node.options.disk;
+    return {
+      ...{ ports, consoleUrl },
+      isPrivate: node.options.config.peerHost !== undefined,
+      isFounding: how.kind === "founding",
+      isAlone: how.kind === "member" && how.isAlone,
+    };
+  }
+
+  private readonly requestStop = (): void => {
+    void this.supervisor.call("requestStop");
   };
+
+  private readonly fail = async (error: unknown): Promise<never> => {
+    if (!(error instanceof BasaltError)) this.logger.fatal({ err: error }, "unexpected error");
+    await this.supervisor.call("failing", errorText(error));
+    return this.exit(
+      error instanceof BasaltError && error.code === "NODE_REMOVED" ? CoreExit.removed : CoreExit.failed,
+    );
+  };
+
+  private async exit(code: number): Promise<never> {
+    await flushLogger(this.logger);
+    process.exit(code);
+  }
 }
 
-function requestStop(): void {
-  void supervisor.call("requestStop");
-}
-
-async function fail(error: unknown): Promise<never> {
-  if (!(error instanceof BasaltError)) logger.fatal({ err: error }, "unexpected error");
-  await supervisor.call("failing", errorText(error));
-  return exit(
-    error instanceof BasaltError && error.code === "NODE_REMOVED" ? CoreExit.removed : CoreExit.failed,
-  );
-}
-
-async function exit(code: number): Promise<never> {
-  await flushLogger(logger);
-  process.exit(code);
-}
-
-// If the supervisor has died before this line, the channel is closed, and nothing keeps the process alive.
-loadAddon().system.dieWithParent();
-// A new program image would have no channel.
-ProcessRestart.replace = (): void => void (process.exitCode = CoreExit.startAgain);
-// Terminals and service managers signal all processes. The supervisor decides about the order.
-process.on("SIGTERM", requestStop).on("SIGINT", requestStop);
-process.on("uncaughtException", (error) => {
-  logger.fatal({ err: error }, "unexpected error");
-  // A broken invariant allows no further turn, so this does not wait for the answer.
-  supervisor.call("failing", errorText(error)).catch(() => undefined);
-  process.exit(CoreExit.failed);
-});
+new Core().watchProcess();

@@ -27,7 +27,7 @@ export class CoreProcess {
   constructor(
     readonly core: number,
     calls: Omit<SupervisorCalls, "failing">,
-    logger: Logger,
+    private readonly logger: Logger,
   ) {
     const child = (this.child = fork(join(__dirname, "core-main.js"), [String(core)], {
       stdio: ["ignore", "pipe", "inherit", "ipc"],
@@ -81,7 +81,11 @@ export class CoreProcess {
   /** These calls fail when the process ends, which `ended` reports. */
   private async watched<T>(call: Promise<T>): Promise<T | undefined> {
     if (this.unanswered++ === 0) this.heardMs = performance.now();
-    const answer = await call.catch(() => undefined);
+    const answer = await call.catch((error: unknown) => {
+      if (this.channel.isOpen)
+        this.logger.error({ core: this.core, err: error }, "a call to a core has failed");
+      return undefined;
+    });
     this.unanswered--;
     this.heardMs = performance.now();
     return answer;

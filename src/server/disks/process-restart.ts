@@ -3,10 +3,9 @@
 // A storage that has failed ends the process in many ways, also by an exception in a timer. All of them pass the event `exit`. A new
 // program image leaves no timer, socket or thread of the old node behind.
 import { loadAddon } from "../../addon/index";
+import { CoreExit } from "../cores/calls";
 
 export class ProcessRestart {
-  /** Runs while the process exits. */
-  static replace = (command: readonly string[]): void => loadAddon().system.execute(command);
   /** The operator wants the process to end. */
   isStopping = false;
   private isWanted = false;
@@ -20,12 +19,15 @@ export class ProcessRestart {
   }
 
   /** If the process ends with an error, it starts again. */
-  afterFailure(): void {
+  afterFailure(isCore: boolean): void {
     if (this.isWanted) return;
     this.isWanted = true;
     this.watchSignals();
     process.on("exit", (code) => {
-      if (code !== 0 && !this.isStopping) ProcessRestart.replace(this.command);
+      if (code === 0 || this.isStopping) return;
+      // A new program image would have no channel to the supervisor of the cores.
+      if (isCore) process.exitCode = CoreExit.startAgain;
+      else loadAddon().system.execute(this.command);
     });
   }
 

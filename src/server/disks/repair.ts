@@ -20,7 +20,7 @@ import { MemberDirectory } from "./member-directory";
 import { ProcessRestart } from "./process-restart";
 
 export interface RepairOptions {
-  readonly config: Pick<ServerConfig, "dataDir" | "nodeId">;
+  readonly config: Pick<ServerConfig, "dataDir" | "nodeId" | "core">;
   readonly logger: Logger;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -230,7 +230,7 @@ export class Repair {
   stoppedBy({ message }: Error): void {
     if (this.isOpening || this.hasStopped) return;
     this.hasStopped = true;
-    if (this.note(message, 1)) this.restart.afterFailure();
+    if (this.note(message, 1)) this.restart.afterFailure(this.options.config.core !== undefined);
   }
 
   /** Adds the next step to an error that ends the process. */

@@ -108,6 +108,8 @@ test("a directory of the first release grows, and gets the level that older rele
   mkdirSync(directory);
   execFileSync("tar", ["-xzf", archive, "-C", directory]);
   const lone = await servers.start("released", 1);
+  // The first PFCOUNT stores its result, which changes a digest.
+  await send(lone, "PFCOUNT", "visitors");
   const before = await readSample(await RedisClient.connect(lone.redisPort));
   await lone.stop();
   const grown = await servers.start("released", 2);
