@@ -41,12 +41,12 @@ export const Level = {
   earlyEnds: 4,
   /** Signs of life from a node whose JavaScript thread is busy. */
   busySigns: 4,
-  /** The GETs of many clients in one question to their leader. */
-  quickReads: 4,
   /** A time that is far ahead is set back, by a new era of the hybrid clocks. */
   eras: 5,
   /** A third node relays between two that cannot reach each other. Signs of life are frequent, so a silent link is given up soon. It is enough that these nodes know it. */
   relays: 5,
+  /** The commands of many clients in one request to their leader. */
+  sharedRequests: 5,
   /** A lane of the audit log for commands that delete whole databases or tables. */
   dataAudit: 5,
   /** A size limit and an eviction policy among the shared settings. */

@@ -76,6 +76,13 @@ export class ClientList {
     });
   }
 
+  /** Creates the context in which the shared requests of another node run. It is no client, and its socket stays unused. */
+  sharedStandIn(client: ClientName): Connection {
+    const { connection } = this.standIn(client, this.server.placement);
+    connection.user = this.server.access.userOfOtherNode(undefined);
+    return connection;
+  }
+
   newRepetition(
     commands: readonly KeptCommand[],
     retries: Retries,

@@ -46,8 +46,8 @@ import type { DocumentedCommand } from "./documentation/documented-command";
 import { documentation } from "./documentation/index";
 import type { Repetition } from "./connection/recovery/repetition";
 import { CommandForwarder } from "./forwarding/command-forwarder";
-import { QUICK_READ_SERVICE } from "./forwarding/quick-reads/messages";
-import { QuickReadService } from "./forwarding/quick-reads/quick-read-service";
+import { SHARED_SERVICE } from "./forwarding/shared/messages";
+import { SharedService } from "./forwarding/shared/shared-service";
 import type { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import { VIEW_SERVICE } from "./keyspace/view-messages";
@@ -148,7 +148,6 @@ export class RedisServer implements ConnectionServer {
   /** Stands for AWAIT, which only nodes send. */
   readonly awaits = placeholderCommand("await");
   readonly pool: OutputBlockPool;
-  readonly quickReadService = new QuickReadService(this);
   readonly allocator: Allocator | undefined;
   private readonly ports: Ports;
   readonly clientList: ClientList;
@@ -333,10 +332,10 @@ export class RedisServer implements ConnectionServer {
     if (this.tracking.clientCount > 0) this.changeFeeds.listen(evaluator, this.tracking, true);
   }
 
-  /** Lets other nodes read a group here, and follow its changes. */
-  offerServices({ services }: Pick<Receiver, "services">): void {
+  /** Lets other nodes read a group here, follow its changes, and send shared requests. */
+  offerServices({ receipts, services }: Pick<Receiver, "receipts" | "services">): void {
     services.set(VIEW_SERVICE, this.viewService).set(CHANGE_SERVICE, this.changeFeeds);
-    services.set(QUICK_READ_SERVICE, this.quickReadService);
+    services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts));
   }
 
   get documentation(): ReadonlyMap<string, DocumentedCommand> {

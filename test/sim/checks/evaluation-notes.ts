@@ -126,9 +126,9 @@ export class EvaluationNotes {
     return { ...this.order(this.evaluator["overlay"].open.sequence, false), wrote: true };
   }
 
-  /** The position of a read of committed data that is being evaluated now. */
-  get committedOrder(): Order {
-    return this.order(this.evaluator.releasedSequence, true);
+  /** The connection's next command comes from another client. */
+  forgetOrderOf({ id }: Connection): void {
+    this.lastOrders.delete(id);
   }
 
   /** The same command, wrapped so that its evaluation is noted. Subcommands are wrapped, too. */

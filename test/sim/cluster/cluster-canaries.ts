@@ -7,6 +7,7 @@ import { MemberLogs } from "../../../src/cluster/membership/member-logs";
 import { Space, u32String } from "../../../src/storage/keys";
 import { OrderedMap } from "../../../src/storage/memory/ordered-map";
 import { keepLostRows } from "../canaries";
+import { sharedServiceOf } from "./clients/shared-operations";
 import { EXACTLY_ONCE_CANARIES } from "./exactly-once-canaries";
 import { GROUP } from "./nodes/cluster-process";
 import type { ClusterSabotage } from "./nodes/cluster-process";
@@ -285,17 +286,18 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
     },
   },
   {
-    name: "a quick read takes a key for absent if it would have to wait for it",
-    sabotage: ({ server, evaluator: { session } }) => {
-      const service = server.quickReadService;
-      const read = service["read"].bind(service);
+    name: "a shared request takes a key for absent if it would have to wait for it",
+    sabotage: (process) => {
+      const { session } = process.evaluator;
+      const service = sharedServiceOf(process);
+      const run = service["run"].bind(service);
       const headerOf = session.headerOf.bind(session);
-      service["read"] = (...given): void => {
+      service["run"] = (...given): void => {
         session.headerOf = (...key) => {
           const header = headerOf(...key);
           return header === notReady ? null : header;
         };
-        read(...given);
+        run(...given);
         Reflect.deleteProperty(session, "headerOf");
       };
     },

@@ -255,23 +255,14 @@ export class CommandExecution {
     if (replyLog !== undefined && !replyLog.mayRun(command, evaluator)) return this.notRun(command);
     if (!confirmed && !evaluator.isCurrent) return this.evaluateConfirmed(command, attempt, evaluator);
     const mark = reply.length;
-    const { statistics } = connection.server;
-    const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
     // A command that may wait must see everything: nobody would tell it of earlier effects when they are committed.
     let committed = command.isRead && replies.isUngated && !command.mayBlock;
-    const mayHold = definition.mayChangeHeld !== undefined && this.mayChangeHeld(definition.mayChangeHeld);
     for (;;) {
       if (!committed && evaluator.busy) return this.evaluateWhenIdle(command, attempt, evaluator);
-      const session = committed
-        ? evaluator.beginCommitted(attempt, this.momentIsRead)
-        : evaluator.beginLatest(attempt, this.momentIsRead, mayHold);
-      this.momentIsRead = true;
-      const outcome = this.runInTurn(definition, attempt);
+      const outcome = this.runOnce(definition, evaluator, committed, attempt);
       if (outcome === undefined) break;
       reply.rollback(mark);
-      statistics.keyspaceHitsTotal = keyspaceHitsTotal;
-      statistics.keyspaceMissesTotal = keyspaceMissesTotal;
-      if (session.latestNeeded) {
+      if (evaluator.session.latestNeeded) {
         evaluator.abandon();
         committed = false;
         continue;
@@ -292,6 +283,39 @@ export class CommandExecution {
     if (connection.author !== undefined) connection.session.sign(connection.author);
     if (replyLog !== undefined) replyLog.evaluated(command, connection.session);
     this.finished(command, evaluator.finish());
+  }
+
+  /**
+   * Runs a command of a shared request. The caller then finishes the evaluation. Returns false if the command would have to wait: its effects are
+   * taken back, and the caller must drop its reply.
+   */
+  runAtOnce(command: Command, evaluator: Evaluator): boolean {
+    const definition = command.spec.function;
+    assert(definition.kind === "evaluated", "only an evaluated command is evaluated");
+    this.seed = undefined;
+    if (this.runOnce(definition, evaluator, command.isRead, 0) === undefined) return true;
+    evaluator.abandon();
+    return false;
+  }
+
+  /** Begins an evaluation, and runs the command in it. Hits and misses count only if the command ends. */
+  private runOnce(
+    definition: EvaluatedFunction,
+    evaluator: Evaluator,
+    committed: boolean,
+    attempt: number,
+  ): void | NotReady | TooLong {
+    const { statistics } = this.connection.server;
+    const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
+    const mayHold = definition.mayChangeHeld !== undefined && this.mayChangeHeld(definition.mayChangeHeld);
+    if (committed) evaluator.beginCommitted(attempt, this.momentIsRead);
+    else evaluator.beginLatest(attempt, this.momentIsRead, mayHold);
+    this.momentIsRead = true;
+    const outcome = this.runInTurn(definition, attempt);
+    if (outcome === undefined) return;
+    statistics.keyspaceHitsTotal = keyspaceHitsTotal;
+    statistics.keyspaceMissesTotal = keyspaceMissesTotal;
+    return outcome;
   }
 
   /** A long argument may exceed the limit of a row. The changes of a client with a mark must be told from those of others. */

@@ -1,5 +1,5 @@
-// Sends the commands of one connection to the node that leads their group. Most travel in a pipeline (forwarding/pipeline.ts);
-// EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
+// Sends the commands of one connection to the node that leads their group. Most travel in a shared request (shared-command.ts) or in a
+// pipeline (forwarding/pipeline.ts); EXEC, WATCH and blocking commands travel alone. While no node leads, they wait for an election.
 import { waiting } from "../../../base/index";
 import { Retries } from "../../../dispatch/index";
 import { ForwardedCommand } from "../forwarding/forwarded-command";
@@ -8,11 +8,11 @@ import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
 import type { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
-import { QuickGet } from "./quick-get";
-import type { GetExecution } from "./quick-get";
+import { SharedCommand } from "./shared-command";
+import type { SharingExecution } from "./shared-command";
 
 /** The execution of the connection's commands. */
-interface ForwardingExecution extends GetExecution {
+interface ForwardingExecution extends SharingExecution {
   readonly waits: CommandWaits;
   runOverGroups(command: Command): void;
   notRun(command: Command): void;
@@ -26,7 +26,7 @@ export class CommandForwarding {
   ownRetries: Retries | undefined;
   /** The leader has given this command back, because it needs keys of other groups. */
   private farCommand: Command | undefined;
-  private quickGet: QuickGet | undefined;
+  private shared: SharedCommand | undefined;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -45,9 +45,9 @@ export class CommandForwarding {
     const to = forwarder.targetOf(connection.site.leader);
     if (to === undefined) return this.awaitLeader(command, () => execution.notRun(command));
     if (command.isPipelined && !connection.transaction.hasWatched) {
-      if (command.name === "get") {
-        this.quickGet ??= new QuickGet(connection, execution, forwarder.quickReads, command);
-        if (this.quickGet.run(to)) return;
+      if (command.isShared) {
+        this.shared ??= new SharedCommand(connection, execution, forwarder.sharedRequests);
+        if (this.shared.run(command, to)) return;
       }
       this.pipeline ??= this.newPipeline(forwarder);
       return this.pipeline.add(command, connection.args, to);

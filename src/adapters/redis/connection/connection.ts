@@ -388,9 +388,9 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     if (this.isClosed) return;
     // A closing connection still reads, and drops the bytes. Unread bytes would keep the socket from closing.
     const { isSuspended, waits } = this.execution;
-    // A client that waits for data may leave, which only a reader learns.
+    // A client that waits for data may leave, which only a reader learns. Most others send nothing before their reply, and need no pause.
     const holdsBack =
-      (isSuspended && waits.blocked === undefined) ||
+      (isSuspended && waits.blocked === undefined && this.parser.pendingBytes > 0) ||
       ((isSuspended || this.recovery !== undefined) && this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
     const stop = !this.closing && (holdsBack || this.pace.isOverLimit);
     if (stop === this.paused) return;
@@ -412,9 +412,13 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.args = this.input.args;
   }
 
+  get hasCommandsAhead(): boolean {
+    return this.input.pendingBytes > 0;
+  }
+
   /** A parser for the commands that have arrived behind the present one. Undefined if nothing has. */
   ahead(): CommandParser | undefined {
-    return this.input.pendingBytes === 0 ? undefined : this.input.ahead();
+    return this.hasCommandsAhead ? this.input.ahead() : undefined;
   }
 
   /** Passes over commands that `ahead` has found. Something else runs them. */

@@ -53,6 +53,8 @@ export interface ExecutingClient extends PipelinedClient {
   awaited: KeyWait | undefined;
   /** The keys of the present command lie in several groups. */
   spansGroups: boolean;
+  /** Bytes have arrived behind the present command. */
+  readonly hasCommandsAhead: boolean;
   /** A parser for the commands that have arrived behind the present one. Undefined if nothing has. */
   ahead(): CommandParser | undefined;
   /** Passes over commands that `ahead` has found. Something else runs them. */

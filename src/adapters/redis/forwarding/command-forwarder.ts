@@ -13,7 +13,7 @@ import type {
   WatchedState,
 } from "../../../dispatch/index";
 import type { Placement, Site } from "../../../kv/index";
-import { QuickReads } from "./quick-reads/quick-reads";
+import { SharedRequests } from "./shared/shared-requests";
 
 /** A client whose commands run elsewhere. */
 export interface AskingClient {
@@ -64,14 +64,14 @@ export class CommandForwarder {
   >();
   /** The sum of the terms of all groups that have a leader. */
   private terms = 0;
-  readonly quickReads: QuickReads;
+  readonly sharedRequests: SharedRequests;
 
   constructor(
     readonly nodes: Forwarder,
     private readonly placement: Placement,
     scheduler: Scheduler,
   ) {
-    this.quickReads = new QuickReads(nodes, scheduler);
+    this.sharedRequests = new SharedRequests(nodes, scheduler);
   }
 
   /** The leader of a group, if it is another node; otherwise undefined. */
@@ -151,7 +151,7 @@ export class CommandForwarder {
     const terms = this.placement.all.reduce((sum, { leader, term }) => sum + (leader === 0 ? 0 : term), 0);
     if (terms === this.terms) return;
     this.terms = terms;
-    this.quickReads.giveUp();
+    this.sharedRequests.giveUpReads();
     for (const { to, site, end } of [...this.awaiting.values()])
       if (site.leader !== 0 && site.leader !== to) end();
   }

@@ -74,7 +74,7 @@ export class StandIn implements ClientSocket {
   readonly fileDescriptor = -1;
   readonly bufferedBytes = 0;
   private readonly pool: OutputBlockPool;
-  private readonly connection: Connection;
+  readonly connection: Connection;
   private readonly counter = new ReplyCounter();
   /** The request whose replies come next, and those behind it. */
   private running: Running | undefined;

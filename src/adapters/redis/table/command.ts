@@ -217,6 +217,8 @@ export class Command<Context = never> {
   readonly isShort: boolean;
   /** May be sent to the leader before the client's earlier commands are answered. */
   readonly isPipelined: boolean;
+  /** May travel to the leader in one request with the commands of other clients. */
+  readonly isShared: boolean;
   /** Represents requests that are not in the table, such as unknown commands. */
   readonly isStandIn: boolean;
   /** From the arrival of its bytes to the release of its reply. */
@@ -265,6 +267,7 @@ export class Command<Context = never> {
     // The replies of a pipeline pass the audit log by.
     this.isPipelined =
       this.touchesKeys && spec.function.kind === "evaluated" && !this.mayBlock && !this.isAudited;
+    this.isShared = this.isPipelined && this.hasOneKey && !this.hasMovableKeys;
     this.isStandIn = isStandIn;
   }
 

@@ -3,12 +3,14 @@ import { assert } from "../../../../src/base/index";
 import type { ForwardAnswer, ForwardedRequest } from "../../../../src/dispatch/index";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import type { KeptCommand } from "../../../../src/adapters/redis/connection/replies/reply-gate";
+import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
 import type { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
 import { READPOINT } from "../../../../src/adapters/redis/keyspace/read-points";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation } from "../../checks/history";
 import { ReplyCount } from "../../checks/reply-count";
 import type { ClusterProcess } from "../nodes/cluster-process";
+import { SharedOperations } from "./shared-operations";
 
 /** The commands that a stand-in was given, in order. */
 interface Given {
@@ -37,6 +39,7 @@ export class ForwardedOperations {
   count = 0;
   /** The number of commands that ran again, because their own node had lost their batch. */
   repeated = 0;
+  private readonly shared = new SharedOperations();
   private readonly operations = new WeakMap<ForwardedRequest, readonly Operation[]>();
   /** The number of a client's commands up to the last one that is under way to another node. */
   private readonly sentUpTo = new WeakMap<Origin, number>();
@@ -48,6 +51,11 @@ export class ForwardedOperations {
   /** A process forwards commands of one of its clients to another node. */
   sent(process: ClusterProcess, request: ForwardedRequest): readonly Operation[] {
     const { client, isFirst, count } = request;
+    if (request.operation === SHARED_SERVICE) {
+      this.operations.set(request, this.shared.sending);
+      this.count += count;
+      return this.shared.sending;
+    }
     if (request.isInquiry === true || request.operation !== undefined) return [];
     if (request.command.includes(READPOINT)) {
       const question = [unrecordedOperation()];
@@ -97,11 +105,12 @@ export class ForwardedOperations {
   watch(process: ClusterProcess): void {
     const { server } = process;
     this.watchRepetitions(process);
+    this.shared.watch(process, (request) => this.operations.get(request)!);
     const create = server.clientList.standIn.bind(server.clientList);
     server.clientList.standIn = (...client) => {
       const standIn = create(...client);
       const operations: Operation[] = [];
-      this.given.set(standIn, { operations, replied: new ReplyCount(standIn["connection"]) });
+      this.given.set(standIn, { operations, replied: new ReplyCount(standIn.connection) });
       const run = standIn.run.bind(standIn);
       standIn.run = (request, done): void => {
         // A part of a pipeline that stays on the client's node has not passed the network.
@@ -128,7 +137,7 @@ export class ForwardedOperations {
 
   runningOn(standIn: StandIn): Operation {
     const given = this.given.get(standIn);
-    const operation = given?.operations[given.replied.value];
+    const operation = this.shared.running.get(standIn.connection) ?? given?.operations[given.replied.value];
     assert(operation !== undefined, "a stand-in runs only commands that it was given");
     return operation;
   }

@@ -37,7 +37,7 @@ import type { ClusterNode } from "./cluster-node";
 import type { Origin } from "../clients/forwarded-operations";
 import { ForwardingPath } from "../clients/forwarding-path";
 import type { PathSurroundings } from "../clients/forwarding-path";
-import { encourageQuickReads, noteQuickReads } from "../clients/quick-read-notes";
+import { encourageSharing } from "../clients/shared-operations";
 import { NodeLinks } from "./node-links";
 import type { LinksSurroundings } from "./node-links";
 import type { ProcessBasis } from "./process-basis";
@@ -177,7 +177,6 @@ export class ClusterProcess implements Replica {
     this.placement = shards.placement;
     this.offers = shards.offers;
     surroundings.path.forwarded.watch(this);
-    noteQuickReads(this);
     this.noteGivingUp();
     surroundings.sabotage?.(this);
     agenda.begin(() => this.run());
@@ -323,7 +322,7 @@ export class ClusterProcess implements Replica {
   replyingTo(link: ClusterLink): void {
     this.surroundings.path.forwarded.replying(link);
     this.replying(link.running);
-    encourageQuickReads(link.connection);
+    encourageSharing(link.connection);
   }
 
   /** Whether this process may have lost track of a command that was sent at this step. */

@@ -22,6 +22,10 @@ test("commands that arrive in several turns leave before the first one is answer
   cluster.lead(1);
   const follower = cluster.connect(2);
   const { statistics } = cluster.node(2).forwarder;
+  // From now on, the client is known to pipeline.
+  follower.sendAll(["GET", "key"], ["GET", "key"]);
+  later(cluster, follower);
+  statistics.answered = 0;
   for (let i = 0; i < 10; i++) follower.send("APPEND", "key", i);
   expect(statistics.answered).toBe(0);
   expect(cluster.node(2).server.clients.values().next().value?.isReading).toBe(true);

@@ -1,0 +1,53 @@
+// Finds the clients' operations for the commands of shared requests.
+import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
+import type { Sharer } from "../../../../src/adapters/redis/forwarding/shared/shared-requests";
+import type { SharedService } from "../../../../src/adapters/redis/forwarding/shared/shared-service";
+import type { ForwardedRequest } from "../../../../src/dispatch/index";
+import type { Operation } from "../../checks/history";
+import type { ClusterProcess } from "../nodes/cluster-process";
+
+export class SharedOperations {
+  /** Of the request that is leaving. */
+  sending: readonly Operation[] = [];
+  /** By the leader's connection for a node. */
+  readonly running = new WeakMap<Connection, Operation>();
+
+  watch(process: ClusterProcess, operationsOf: (request: ForwardedRequest) => readonly Operation[]): void {
+    const requests = process.server.forwarder!.sharedRequests;
+    const added = new WeakMap<Sharer, Operation>();
+    const add = requests.add.bind(requests);
+    requests.add = (node, site, client, sharer): void => {
+      added.set(sharer, process.operationOf(client as Connection));
+      add(node, site, client, sharer);
+    };
+    const send = requests["send"].bind(requests);
+    requests["send"] = (shared): void => {
+      this.sending = shared.sharers.map((sharer) => added.get(sharer)!);
+      send(shared);
+    };
+    const service = sharedServiceOf(process);
+    let served: readonly Operation[] = [];
+    const serve = service.serve.bind(service);
+    service.serve = (request, done): void => {
+      served = operationsOf(request);
+      serve(request, done);
+    };
+    const run = service["run"].bind(service);
+    service["run"] = (connection, command, position, writes): void => {
+      this.running.set(connection, served[position]!);
+      for (const { notes } of process.replicas) notes.forgetOrderOf(connection);
+      run(connection, command, position, writes);
+    };
+  }
+}
+
+export function sharedServiceOf({ cluster }: ClusterProcess): SharedService {
+  return cluster["network"]["options"].receiver.services.get(SHARED_SERVICE) as SharedService;
+}
+
+/** Simulated clients often pipeline, which would make shared requests rare. So two of three connections forget that at once. */
+export function encourageSharing({ execution, id }: Connection): void {
+  const shared = execution.forwarding["shared"];
+  if (shared !== undefined && id % 3 !== 0) shared["usualCommands"] = 0;
+}

@@ -1,0 +1,34 @@
+"""Test vectors for shared requests, written from their description in src/adapters/redis/README.md.
+
+Run as `python3 test/vectors/shared-requests.py > test/vectors/shared-requests.json`. The format is frozen: lines may be added, but not changed.
+"""
+import json
+import struct
+
+# A command, its reply, and whether it has effects.
+COMMANDS = [
+    (["SET", "\xff\x00", "v" * 300], "+OK\r\n", True),
+    (["HDEL", "absent", "field"], ":0\r\n", False),
+    (["GETDEL", "\xff\x00"], "$300\r\n" + "v" * 300 + "\r\n", True),
+    (["INCR", "counter"], ":1\r\n", True),
+]
+
+
+def command(words):
+    return (f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode("latin1")
+
+
+def records(only_effects):
+    return b"".join(
+        struct.pack(">BI", position, len(reply)) + reply.encode("latin1")
+        for position, (_, reply, has_effects) in enumerate(COMMANDS)
+        if has_effects or not only_effects
+    ).hex()
+
+
+print(json.dumps({
+    "commands": [words for words, _, _ in COMMANDS],
+    "request": (b"\x01" + b"".join(command(words) for words, _, _ in COMMANDS)).hex(),
+    "answer": records(False),
+    "answerToInquiry": records(True),
+}, indent=2))
