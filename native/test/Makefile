@@ -1,7 +1,8 @@
 # Builds the C++ tests of everything except the addon. Called by ./run.
 #
 # The plain tests link the libraries that scripts/build-native has built for the addon. SANITIZE=1 compiles the sources
-# again, with the sanitizers for addresses and undefined behaviour.
+# again, with the sanitizers for addresses and undefined behaviour. RACES=1 builds only the I/O threads' tests, with
+# ThreadSanitizer: it cannot see the atomics inside Debian's RocksDB.
 #
 # Objects go to $(OUT), which is relative, so that the checkout's path may contain spaces.
 ROOT := $(abspath ../..)
@@ -12,6 +13,9 @@ SOURCES := $(wildcard *.cc harness/*.cc)
 ifdef SANITIZE
 FLAGS += -O1 -g1 -D_FILE_OFFSET_BITS=64 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 SOURCES += $(filter-out ../src/addon/%,$(wildcard ../src/*/*.cc))
+else ifdef RACES
+FLAGS += -O1 -g1 -fsanitize=thread
+SOURCES := io-threads-test.cc harness/harness.cc harness/socket-clients.cc $(wildcard ../src/sockets/*.cc)
 else
 LIBRARIES := $(addprefix ../build/Release/obj.target/,basalt_faults.a basalt_common.a)
 endif

@@ -90,7 +90,7 @@ class AddonWire extends EventEmitter implements TrunkWire {
     const result = this.native.send(this.id, bytes, bytes.length);
     if (result < 0) return this.destroy();
     if (written === undefined) return;
-    if (result === 0) process.nextTick(written);
+    if (result === 0) written();
     else this.waiting.push(written);
   }
 

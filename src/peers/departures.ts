@@ -1,4 +1,4 @@
-// Decides when the events of a lane leave. Those of one callback of the event loop always share a frame.
+// Decides when the events of a lane leave. Those of one turn share a frame.
 //
 // If many requests are not answered, the next ones wait for the answers to the last frame, but no longer than a moment. So they share a frame,
 // too, which saves both nodes CPU time (perf-reports/replication.md). A client that is alone never waits.
@@ -33,11 +33,11 @@ export class Departures {
     this.cancelGathering ??= this.timers.after(GATHERING_MS, () => this.now());
   }
 
-  /** Everything that waits leaves at the end of the present callback. */
+  /** Everything that waits leaves at the end of the turn, in the same write as its log entries. */
   soon(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    this.timers.afterCallback(() => {
+    this.timers.atTurnEnd("evaluate", () => {
       this.isScheduled = false;
       this.now();
     });

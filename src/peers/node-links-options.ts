@@ -1,5 +1,5 @@
 // The options of `NodeLinks`, and its statistics.
-import type { Clock } from "../base/index";
+import type { Clock, Scheduler } from "../base/index";
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import type { Logger } from "../observability/index";
 import type { GroupLog, Hello, LaneName } from "../proto/index";
@@ -46,6 +46,7 @@ export interface NodeLinksOptions {
   /** Further services on the same port, such as `adminServices`. */
   readonly services?: readonly PortService[];
   readonly clock: Clock;
+  readonly scheduler: Scheduler;
   readonly logger: Logger;
   /** Raft messages have arrived: call `NodeHost.receive`. */
   readonly received: (batch: PeerBatch) => void;

@@ -20,6 +20,8 @@ export class PeerDialling {
   private readonly others: readonly Dialler[];
   private readonly route: Route;
   private trunk: Trunk | undefined;
+  /** Set if the last attempt of the urgent lane was a trunk on the direct link. If that was refused, the next one is a gRPC call. */
+  private urgentTrunk: Trunk | undefined;
   private knowsTrunks = false;
 
   constructor(
@@ -37,7 +39,11 @@ export class PeerDialling {
     const mayDial = (): boolean => urgent.isConnected;
     const greeted = (greeting: Greeting): void => this.greeted(greeting);
     this.others = others.map((lane) => new Dialler({ ...common, lane, mayDial }, address));
-    const ways = { isDetour: () => route.relay !== undefined, tryAnother: () => route.failed() };
+    const needsGrpc = (): boolean => this.urgentTrunk?.isRefused === true;
+    const ways = {
+      isDetour: () => needsGrpc() || route.relay !== undefined,
+      tryAnother: () => needsGrpc() || route.failed(),
+    };
     this.urgent = new Dialler({ ...common, lane: urgent, greeted, ways }, address);
   }
 
@@ -87,13 +93,16 @@ export class PeerDialling {
     const { route } = this;
     const { wires } = this.options;
     const isDirect = route.relay === undefined;
-    // A proxy between the nodes may pass only gRPC.
-    if (isDirect && (name === "urgent" || !this.knowsTrunks || this.trunk?.isRefused === true))
-      return (listener, ended) => wires.call(address, listener, ended);
-    // The hello names the lane, so any channel will do.
-    if (name === "urgent")
-      return (listener, ended) =>
-        new Trunk(route.connect(address), wires).open(CHANNELS.bulk, listener, ended);
+    const grpc: OpenCall = (listener, ended) => wires.call(address, listener, ended);
+    // The first release knows no trunks, and a proxy between the nodes may pass only gRPC.
+    if (name === "urgent") {
+      const wasRefused = isDirect && this.urgentTrunk?.isRefused === true;
+      const own = wasRefused ? undefined : new Trunk(route.connect(address), wires);
+      this.urgentTrunk = isDirect ? own : undefined;
+      // The hello names the lane, so any channel will do.
+      return own === undefined ? grpc : (listener, ended) => own.open(CHANNELS.bulk, listener, ended);
+    }
+    if (isDirect && (!this.knowsTrunks || this.trunk?.isRefused === true)) return grpc;
     if (this.trunk?.hasEnded !== false) this.trunk = new Trunk(route.connect(address), wires);
     const { trunk } = this;
     return (listener, ended) => trunk.open(CHANNELS[name], listener, ended);

@@ -7,7 +7,7 @@ import type { NodeLinksOptions } from "./node-links-options";
 import { connectionOptions } from "./tls";
 import type { Timers, Wires } from "./wires";
 
-export const SYSTEM_TIMERS: Timers = {
+export const SYSTEM_TIMERS: Omit<Timers, "atTurnEnd"> = {
   after(delayMs, task) {
     const timer = setTimeout(task, delayMs).unref();
     return () => clearTimeout(timer);
@@ -16,13 +16,13 @@ export const SYSTEM_TIMERS: Timers = {
     const immediate = setImmediate(task);
     return () => clearImmediate(immediate);
   },
-  afterCallback: (task) => process.nextTick(task),
 };
 
-export function socketWires({ tls, ioThreads }: Pick<NodeLinksOptions, "tls" | "ioThreads">): Wires {
+export function socketWires({ tls, ioThreads, scheduler }: NodeLinksOptions): Wires {
   const addon = tls === undefined && ioThreads !== undefined ? new AddonWires(ioThreads) : undefined;
   return {
     ...SYSTEM_TIMERS,
+    atTurnEnd: (phase, task) => scheduler.atTurnEnd(phase, task),
     takeOver: (wire) => addon?.takeOver(wire),
     connect(address) {
       const { hostname, port } = new URL(`tcp://${address}`);

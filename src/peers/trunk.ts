@@ -7,7 +7,7 @@ import type { TrunkWire, TrunkWires, Wire } from "./wires";
 
 /** Both sides begin with it. The last byte is the format. HTTP/2 begins with another letter. */
 export const TRUNK_PREFACE = Buffer.from("BASALT\0\x01", "latin1");
-/** The lanes of a trunk, with the numbers of their channels. Heartbeats keep a connection of their own. */
+/** The lanes of a trunk, with the numbers of their channels. Heartbeats have a trunk of their own. */
 export const CHANNELS = { bulk: 1, commands: 2, transactions: 3 } as const;
 
 const LAST_CHANNEL = 3;
@@ -42,9 +42,7 @@ export class Trunk {
   /** The other side has sent its preface. */
   isUnderstood = false;
   private readonly channels = Array.from({ length: LAST_CHANNEL + 1 }, () => new Channel());
-  /** A write is planned, or under way. */
-  private isSending = false;
-  private cancelPlanned: (() => void) | undefined;
+  private phase: "idle" | "planned" | "writing" = "idle";
   private afterWrite: (() => void)[] = [];
   /** The beginning of the preface or of a header, whose rest has not arrived. */
   private held = NO_BYTES;
@@ -90,7 +88,7 @@ export class Trunk {
       listener,
       write: (message, written) => this.write(channel, message, written),
       greeted: () => void (this.mayChangeSocket = true),
-      hurry: () => this.hurry(),
+      hurry: this.send,
       chunksTotal: () => this.chunksTotal,
       end: (reason) => this.end(reason),
     };
@@ -127,20 +125,14 @@ export class Trunk {
   private write(channel: number, message: Buffer, written: (() => void) | undefined): void {
     if (this.hasEnded) return;
     this.channels[channel]!.unsent.push({ rest: message, written });
-    if (this.isSending) return;
-    this.isSending = true;
-    this.cancelPlanned = this.wires.afterTurn(this.send);
-  }
-
-  private hurry(): void {
-    if (this.cancelPlanned === undefined) return;
-    this.cancelPlanned();
-    this.send();
+    if (this.phase !== "idle") return;
+    this.phase = "planned";
+    this.wires.atTurnEnd("send", this.send);
   }
 
   private readonly send = (): void => {
-    this.cancelPlanned = undefined;
-    if (this.hasEnded) return;
+    if (this.phase !== "planned" || this.hasEnded) return;
+    this.phase = "writing";
     const kinds: number[] = [];
     const pieces: Buffer[] = [];
     this.channels.forEach(({ unsent }, channel) => {
@@ -177,8 +169,8 @@ export class Trunk {
     const { afterWrite } = this;
     this.afterWrite = [];
     for (const written of afterWrite) written();
-    this.isSending = this.channels.some(({ unsent }) => unsent.length > 0);
-    if (this.isSending) this.cancelPlanned = this.wires.afterTurn(this.send);
+    this.phase = this.channels.some(({ unsent }) => unsent.length > 0) ? "planned" : "idle";
+    if (this.phase === "planned") this.wires.afterTurn(this.send);
   };
 
   // ── Receiving ─────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -1,13 +1,11 @@
 // The timers and connections that lanes, trunks and relays use. `socket-wires.ts` has the real ones, and the simulators have their own.
+import type { Scheduler } from "../base/index";
 import type { LaneCall, MessageListener } from "./lane-call";
 
-/** None of these keeps the process alive for long. The first two return a function that cancels the task. */
-export interface Timers {
-  after(delayMs: number, task: () => void): () => void;
-  /** Runs `task` when the input of this turn has been handled. */
+/** None of these keeps the process alive for long. `after` and `afterTurn` return a function that cancels the task. */
+export interface Timers extends Scheduler {
+  /** Runs `task` when the input of this turn has been handled. Unlike `atTurnEnd`, it never prolongs a turn that is ending. */
   afterTurn(task: () => void): () => void;
-  /** Runs `task` at the end of the present callback. */
-  afterCallback(task: () => void): void;
 }
 
 /** The part of a TCP or TLS socket that a running trunk uses. */
@@ -19,7 +17,7 @@ export interface TrunkWire {
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "connect" | "end" | "close", listener: () => void): unknown;
-  /** `written` is called when the network has taken the bytes. */
+  /** `written` is called when the network has taken the bytes, possibly during this call. */
   write(bytes: Buffer, written?: (error?: Error | null) => void): unknown;
   end(bytes: Buffer): unknown;
   destroy(): unknown;

@@ -6,3 +6,7 @@ const TIME_LIMIT_MS = 1_800_000;
 test("the C++ tests pass under address and undefined-behaviour sanitizers", () => {
   runNativeTests(["--sanitize"], TIME_LIMIT_MS);
 });
+
+test("the I/O threads pass under ThreadSanitizer", () => {
+  runNativeTests(["--races"], TIME_LIMIT_MS);
+});

@@ -90,7 +90,7 @@ void IoThread::TakeInput(SocketInput* target) {
 }
 
 bool IoThread::HasRoom() const {
-  return input_.bytes.size() < SocketSet::kHarvestBytes && input_.events.size() < SocketSet::kMaxEvents;
+  return input_.bytes.size() < set_.harvest_bytes() && input_.events.size() < SocketSet::kMaxEvents;
 }
 
 // ── The thread ────────────────────────────────────────────────────────────────────────────────────────────────────────

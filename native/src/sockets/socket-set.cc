@@ -77,7 +77,7 @@ class SocketSet::Harvester {
       set_.next_ = 0;
       set_.ready_count_ = found > 0 ? static_cast<size_t>(found) : 0;
     }
-    while (set_.next_ < set_.ready_count_ && bytes_ < kHarvestBytes) {
+    while (set_.next_ < set_.ready_count_ && bytes_ < set_.harvest_bytes()) {
       if (ReadTogether()) continue;
       const epoll_event& ready = set_.ready_[set_.next_++];
       if (ready.data.u64 == kListenerTag) {

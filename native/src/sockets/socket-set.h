@@ -60,7 +60,7 @@ class SocketSet final : public ConnectionIo {
   struct Options {
     /** One system call serves many sockets, if the kernel supports it. */
     bool batches = true;
-    /** For a few busy connections: every read has room for `kValueChunkBytes`. */
+    /** For a few busy connections: every read has room for `kValueChunkBytes`, and a harvest for several of them. */
     bool reads_large = false;
     /** Tells other threads how much output is queued. */
     QueueGauges* gauges = nullptr;
@@ -73,6 +73,7 @@ class SocketSet final : public ConnectionIo {
   SocketSet& operator=(const SocketSet&) = delete;
 
   const Options& options() const { return options_; }
+  size_t harvest_bytes() const { return options_.reads_large ? 4 * kValueChunkBytes : kHarvestBytes; }
   int epoll_fd() const { return epoll_fd_; }
 
   /** Returns 0 or an errno. */

@@ -241,7 +241,7 @@ export class RedisServer implements ConnectionServer {
     this.dataDirectory = options.dataDirectory;
     this.shutdown = options.shutdown;
     this.placement = options.placement ?? placementOfOneGroup(options);
-    const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement, scheduler);
+    const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement, options);
     this.forwarder = forwarder;
     this.tracer = options.tracer;
     this.leaderWaits =

@@ -109,6 +109,7 @@ export class ClusterNetwork {
       introduced: (introduction, purpose) =>
         purpose === "meet" ? this.met(introduction) : this.joined(introduction),
       clock,
+      scheduler: options.scheduler,
       logger,
       received: (batch) => host.receive(batch),
       unreachable: (node) => host.reportUnreachable(node),

@@ -6,12 +6,26 @@ export class ReplyCount {
   value = 0;
 
   /** `replying` is called before each reply counts. */
-  constructor({ replies }: Connection, replying: () => void = () => undefined) {
+  constructor(connection: Connection, replying: () => void = () => undefined) {
+    const { replies } = connection;
     const answered = replies.answered.bind(replies);
     replies.answered = (...details): void => {
       replying();
       this.value++;
       answered(...details);
+    };
+    // The replies to a quiet connection pass by its stream.
+    const share = connection.share.bind(connection);
+    connection.share = (...given): boolean => {
+      const isShared = (connection.share = share)(...given);
+      const shared = connection["shared"]!;
+      const replyToSocket = shared["replyToSocket"].bind(shared);
+      shared["replyToSocket"] = (...reply): void => {
+        replying();
+        this.value++;
+        replyToSocket(...reply);
+      };
+      return isShared;
     };
   }
 }

@@ -53,7 +53,7 @@ test("each outcome of a stand-in is passed on, and answers may come in another o
 test("while many requests wait for an answer, further ones share a frame, which leaves when the last frame is answered, or soon", async () => {
   const never = (): void => undefined;
   const lane = new CommandLane(1, new LaneStatistics(), {
-    timers: SYSTEM_TIMERS,
+    timers: { ...SYSTEM_TIMERS, atTurnEnd: (_, task) => process.nextTick(task) },
     forwarded: never,
     released: never,
     heard: never,

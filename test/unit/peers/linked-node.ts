@@ -7,6 +7,7 @@ import type { ClientName, ForwardAnswer, ForwardedRequest } from "../../../src/d
 import { createLogger } from "../../../src/observability/index";
 import { Message, MessageType } from "../../../src/raft/core/index";
 import type { PeerBatch } from "../../../src/raft/host/index";
+import { EventLoopScheduler } from "../../../src/server/event-loop";
 
 const NO_BYTES = Buffer.alloc(0);
 const PATIENCE_MS = 20_000;
@@ -58,6 +59,7 @@ export async function startNode(
     nodeId,
     host: "127.0.0.1",
     port: 0,
+    scheduler: new EventLoopScheduler(),
     // One side of most links has an I/O thread.
     ioThreads: nodeId % 2,
     addresses: new Map(Object.entries(addresses).map(([node, address]) => [Number(node), address])),

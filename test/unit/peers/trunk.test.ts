@@ -19,7 +19,10 @@ function trunkInMemory() {
   const heard: string[] = [];
   const write = (bytes: Buffer, _: string, done: () => void) => void (writes.push(bytes), done());
   const socket = Object.assign(new Duplex({ read: () => undefined, write }), { setNoDelay: () => undefined });
-  const trunk = new Trunk(socket as unknown as Socket, SYSTEM_TIMERS);
+  const trunk = new Trunk(socket as unknown as Socket, {
+    ...SYSTEM_TIMERS,
+    atTurnEnd: (_, task) => void setImmediate(task),
+  });
   const calls = [1, 2].map((channel) =>
     trunk.open(channel, { received: (bytes) => heard.push(`${channel} ${String(bytes)}`) }, (reason) =>
       heard.push(`${channel} ends: ${reason}`),
@@ -82,9 +85,9 @@ test("a trunk of a stranger gets the reason for a refusal, and cannot send much"
 });
 
 test.each([
-  ["both know trunks", 4, true, "BP"],
-  ["the other node is older", 3, true, "PPPP"],
-  ["a proxy passes only HTTP/2", 4, false, "BPPPP"],
+  ["both know trunks", 4, true, "BB"],
+  ["the other node is older", 3, true, "BPPP"],
+  ["a proxy passes only HTTP/2", 4, false, "BBPPPP"],
 ])("all lanes work if %s", async (_, highestLevel, passesTrunks, firstBytes) => {
   const one = await startNode(1, {}, { levels: () => ({ highestLevel, clusterLevel: 2 }) });
   const seen: string[] = [];

@@ -72,7 +72,7 @@ export class CommandAccounting {
       return this.noteIfSlow(client, command, client.args, (client.commandStartedMs - startedMs) * 1000);
     }
     if (goesOn && command.isShort && !this.timesEach) {
-      this.noteReply(client, command, replyAt);
+      this.noteReply(client.reply, command, replyAt);
       timedTogether.add(command);
       return;
     }
@@ -95,7 +95,7 @@ export class CommandAccounting {
 
   /** Records a command whose time is known. EXEC calls this for each queued command, with that command's `args`. */
   note(client: AccountedClient, command: Command, args: Arguments, replyAt: number, elapsedUs: number): void {
-    this.noteReply(client, command, replyAt);
+    this.noteReply(client.reply, command, replyAt);
     this.noteTime(command, elapsedUs);
     this.noteIfSlow(client, command, args, elapsedUs);
   }
@@ -121,8 +121,8 @@ export class CommandAccounting {
   }
 
   /** Records a command that the leader has run. The leader's slow log has it if it was slow. */
-  forwarded(client: AccountedClient, command: Command, replyAt: number, elapsedUs: number): void {
-    this.noteReply(client, command, replyAt);
+  forwarded(reply: ReplyWriter, command: Command, replyAt: number, elapsedUs: number): void {
+    this.noteReply(reply, command, replyAt);
     this.noteTime(command, elapsedUs);
   }
 
@@ -136,10 +136,10 @@ export class CommandAccounting {
     runs.clear();
   }
 
-  private noteReply(client: AccountedClient, command: Command, replyAt: number): void {
+  private noteReply(reply: ReplyWriter, command: Command, replyAt: number): void {
     command.callsTotal++;
-    if (replyAt < 0 || client.reply.byteAt(replyAt) !== MINUS) return;
-    this.errors.count(client.reply.written, replyAt + 1);
+    if (replyAt < 0 || reply.byteAt(replyAt) !== MINUS) return;
+    this.errors.count(reply.written, replyAt + 1);
     command.failedTotal++;
   }
 

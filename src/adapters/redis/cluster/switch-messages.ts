@@ -9,6 +9,9 @@ import type { ByteString } from "../../../base/index";
 import type { MasterNames } from "./master-names";
 import type { Endpoint, Topology } from "./topology";
 
+/** Finding an address is costly, and that of the same leader hardly ever changes. */
+const CALLS_PER_ADDRESS_CHECK = 10;
+
 interface MessagePublisher {
   deliver(kind: "channel", channel: ByteString, payload: ByteString): void;
 }
@@ -19,6 +22,8 @@ export class SwitchMessages {
   private readonly publisher: MessagePublisher;
   /** The last leader that clients know. */
   private announced: Endpoint | undefined;
+  private announcedNode = 0;
+  private calls = 0;
 
   constructor(topology: Topology, names: MasterNames, publisher: MessagePublisher) {
     this.topology = topology;
@@ -29,11 +34,13 @@ export class SwitchMessages {
   /** The leader, or what is known about it, may have changed. */
   leaderChanged(): void {
     const { topology } = this;
+    if (topology.view.leader === this.announcedNode && ++this.calls % CALLS_PER_ADDRESS_CHECK !== 0) return;
     const { master } = topology;
     if (!topology.hasLeader || master === undefined) return;
     // All subscribers get the same message. It names ports with TLS only if there are no others.
     const subscriber = { localAddress: "", isEncrypted: master.redisPort === 0 };
     if (!topology.serves(master, subscriber)) return;
+    this.announcedNode = master.id;
     const before = this.announced;
     const now = (this.announced = topology.endpointOf(master, subscriber));
     if (before === undefined || (before.host === now.host && before.port === now.port)) return;

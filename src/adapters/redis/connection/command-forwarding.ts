@@ -8,11 +8,12 @@ import { Pipeline } from "../forwarding/pipeline";
 import type { Command } from "../table/context";
 import type { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
-import { SharedCommand } from "./shared-command";
-import type { SharingExecution } from "./shared-command";
 
 /** The execution of the connection's commands. */
-interface ForwardingExecution extends SharingExecution {
+interface ForwardingExecution {
+  readonly startedMs: number;
+  suspend(wait: (resume: () => void) => void, again: () => void): void;
+  runAgain(command: Command): void;
   readonly waits: CommandWaits;
   runOverGroups(command: Command): void;
   notRun(command: Command): void;
@@ -26,7 +27,6 @@ export class CommandForwarding {
   ownRetries: Retries | undefined;
   /** The leader has given this command back, because it needs keys of other groups. */
   private farCommand: Command | undefined;
-  private shared: SharedCommand | undefined;
 
   constructor(
     private readonly connection: ExecutingClient,
@@ -45,10 +45,7 @@ export class CommandForwarding {
     const to = forwarder.targetOf(connection.site.leader);
     if (to === undefined) return this.awaitLeader(command, () => execution.notRun(command));
     if (command.isPipelined && !connection.transaction.hasWatched) {
-      if (command.isShared) {
-        this.shared ??= new SharedCommand(connection, execution, forwarder.sharedRequests);
-        if (this.shared.run(command, to)) return;
-      }
+      if (command.isShared && connection.share(command, to)) return;
       this.pipeline ??= this.newPipeline(forwarder);
       return this.pipeline.add(command, connection.args, to);
     }

@@ -27,7 +27,6 @@ import type { ExecutingClient } from "./executing-client";
 
 export interface IntakeClient extends ExecutingClient {
   readonly execution: CommandExecution;
-  lastCommand: string | undefined;
   trace: CommandTrace | undefined;
   readonly isRequest: boolean;
   readonly mustAuthenticate: boolean;

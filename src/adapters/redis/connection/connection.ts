@@ -36,6 +36,7 @@ import type { Loss } from "./replies/lost-replies";
 import { OutputPace } from "./replies/output-pace";
 import { ReplyStream } from "./replies/reply-stream";
 import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
+import { SharedCommand } from "./shared-command";
 import { TracedIntake } from "./traced-intake";
 import { TransactionState } from "./transaction-state";
 
@@ -79,6 +80,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   replyLog: ReplyLog | undefined = undefined;
   /** Set while the outcome of earlier commands is in doubt. */
   recovery: Recovery | undefined = undefined;
+  /** Created for the first command that could travel in a shared request. */
+  private shared: SharedCommand | undefined = undefined;
   private readonly intake: CommandIntake;
   private readonly pace = new OutputPace(this);
   /** Short commands that were answered but not timed yet. They share the time that all of them took. */
@@ -152,9 +155,24 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
 
   /** A command is running, waits for its commit, or was sent to the leader. */
   get isBusy(): boolean {
-    return (
-      this.execution.isSuspended || !this.replies.isUngated || this.execution.pipeline?.isEmpty === false
-    );
+    return this.isWaiting || !this.replies.isUngated || this.execution.pipeline?.isEmpty === false;
+  }
+
+  /** The present command has not ended, so no later one may run. */
+  private get isWaiting(): boolean {
+    return this.execution.isSuspended || this.shared?.command !== undefined;
+  }
+
+  get isQuiet(): boolean {
+    const { execution, parser, replies, transaction } = this;
+    if (execution.isSuspended || execution.pipeline?.isEmpty === false || this.recovery !== undefined)
+      return false;
+    if (this.input !== parser || parser.pendingBytes > 0 || this.reply.length > 0 || this.paused)
+      return false;
+    if (transaction.isOpen || transaction.hasWatched || !replies.mode.isOn || this.acceptsStaleReads)
+      return false;
+    const staysOpen = !this.inputEnded && this.leavesAfterMs === Number.POSITIVE_INFINITY;
+    return staysOpen && this.authenticated && !this.isRequest && this.server.tracer === undefined;
   }
 
   get isReading(): boolean {
@@ -173,6 +191,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   leave(): void {
     if (this.execution.waits.callOff()) return this.finishAndClose();
     this.leavesAfterMs = this.isBusy ? 0 : this.server.clock.monotonicMs();
+    this.shared?.review();
   }
 
   private get mayLeave(): boolean {
@@ -253,6 +272,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     statistics.netInputBytesTotal += end - start;
     if (this.closing || this.isClosed) return;
     const nowMs = (this.lastInteractionMs = clock.monotonicMs());
+    if (this.shared?.takes(bytes, start, end, nowMs) === true) return;
     const { authenticated } = this;
     if (!authenticated) this.parser.setAuthenticated(!this.mustAuthenticate);
     this.parser.push(bytes, start, end);
@@ -327,7 +347,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     if (!execution.isSuspended) this.commandStartedMs = nowMs;
     const startedMs = this.commandStartedMs;
     execution.isResumed = execution.momentIsRead = false;
-    while (!execution.isSuspended && !this.closing && this.recovery === undefined && this.mayGoOn()) {
+    while (!this.isWaiting && !this.closing && this.recovery === undefined && this.mayGoOn()) {
       const status = this.input.next();
       if (status === ParseStatus.needMore) {
         if (this.input !== this.parser) {
@@ -371,6 +391,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
       this.socket.end();
     }
     this.adjustReading();
+    this.shared?.review();
   }
 
   /** False while the client has to catch up. */
@@ -387,11 +408,11 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   private adjustReading(): void {
     if (this.isClosed) return;
     // A closing connection still reads, and drops the bytes. Unread bytes would keep the socket from closing.
-    const { isSuspended, waits } = this.execution;
+    const { execution, isWaiting } = this;
     // A client that waits for data may leave, which only a reader learns. Most others send nothing before their reply, and need no pause.
     const holdsBack =
-      (isSuspended && waits.blocked === undefined && this.parser.pendingBytes > 0) ||
-      ((isSuspended || this.recovery !== undefined) && this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
+      (isWaiting && execution.waits.blocked === undefined && this.parser.pendingBytes > 0) ||
+      ((isWaiting || this.recovery !== undefined) && this.parser.pendingBytes >= BLOCKED_INPUT_BYTES);
     const stop = !this.closing && (holdsBack || this.pace.isOverLimit);
     if (stop === this.paused) return;
     this.paused = stop;
@@ -432,6 +453,11 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.input.unread();
   }
 
+  share(command: Command, to: number): boolean {
+    this.shared ??= new SharedCommand(this, this.server.forwarder!.sharedRequests);
+    return this.shared.run(command, to, this.execution.startedMs);
+  }
+
   place(command: Command): string | undefined {
     return this.intake.place(command);
   }
@@ -443,8 +469,10 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   private roomMade(): void {
     if (this.closing) {
       if (!this.running) this.flush();
-    } else if (this.paused && !this.execution.isSuspended) {
+    } else if (this.paused && !this.isWaiting) {
       this.server.scheduler.atTurnEnd("evaluate", () => this.run());
+    } else {
+      this.shared?.review();
     }
   }
 }

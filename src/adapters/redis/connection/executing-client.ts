@@ -10,6 +10,7 @@ import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
 import type { ReplyLog } from "../forwarding/reply-log";
 import type { RequestRunner } from "../forwarding/spanning-command";
+import type { ClientSocket } from "../sockets/socket-layer";
 import type { ClientContext, Command, ServerContext } from "../table/context";
 import type { RecoveringClient, Recovery } from "./recovery/recovery";
 import type { HotKeys } from "./spanning/hot-keys";
@@ -42,6 +43,7 @@ export interface ConnectionServer extends ServerContext {
 /** A connection, as the execution of its commands sees it. */
 export interface ExecutingClient extends PipelinedClient {
   readonly server: ConnectionServer;
+  readonly socket: ClientSocket;
   session: Session;
   reader: Reader;
   /** The client of another node. Its commands are never forwarded again. */
@@ -53,6 +55,11 @@ export interface ExecutingClient extends PipelinedClient {
   awaited: KeyWait | undefined;
   /** The keys of the present command lie in several groups. */
   spansGroups: boolean;
+  lastCommand: string | undefined;
+  /** No input, command or reply waits, and no state of the client changes the way of its next command. A shared command does not count. */
+  readonly isQuiet: boolean;
+  /** Sends the present command to node `to` in a shared request. Returns false if it must be forwarded as usual. */
+  share(command: Command, to: number): boolean;
   /** Bytes have arrived behind the present command. */
   readonly hasCommandsAhead: boolean;
   /** A parser for the commands that have arrived behind the present one. Undefined if nothing has. */

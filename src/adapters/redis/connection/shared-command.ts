@@ -1,86 +1,143 @@
-// Sends a command of one connection in a shared request (forwarding/shared/), where that pays.
+// Sends a command of one connection in a shared request (forwarding/shared/). Later commands of the client must wait for it, because it may be
+// declined and run again. So this is only for clients that wait for each reply anyway.
 //
-// Later commands of the client must wait for it, because it may be declined and run again. So it is only for clients that wait for each reply anyway.
-import { Level } from "../../../base/index";
-import { ERR_LEADER_LOST } from "../dispatch-errors";
+// A connection is *quiet* while it has nothing else to do. Then the bytes go straight from its socket into the request, and from the answer to its
+// socket. They pass by its parser, execution and reply stream, which are rarely in the processor's cache (perf-reports/replication.md).
+//
+//   chunk ── quiet, and one command for another node ──┐            ┌── quiet ──────────────▶ socket
+//     └─▶ parser ─▶ intake ─▶ execution ─▶ forwarding ─┴─▶ request ─┼── otherwise ──────────▶ reply stream
+//                                                                   └── it has not run ─────▶ parser
+import { Level, slotOf } from "../../../base/index";
+import type { Site } from "../../../kv/index";
+import type { Arguments } from "../../../resp/index";
+import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
+import { encodeArguments } from "../forwarding/command-forwarder";
 import type { SharedRequests, Sharer } from "../forwarding/shared/shared-requests";
 import type { Command } from "../table/context";
+import { refusalOf } from "./admission";
 import type { ExecutingClient } from "./executing-client";
 
 /** After a command that was declined or had others behind it, this many are forwarded as usual. */
 const USUAL_COMMANDS = 32;
-/** A longer command would delay those of other clients, and gains little. */
-const MAX_COMMAND_BYTES = 20 * 1024;
-const LOST_REPLY = Buffer.from(`-${ERR_LEADER_LOST}\r\n`, "latin1");
-
-/** The execution of the connection's commands. */
-export interface SharingExecution {
-  readonly startedMs: number;
-  readonly current: Command | undefined;
-  suspend(wait: (resume: () => void) => void, again: () => void): void;
-  runAgain(command: Command): void;
-  answeredElsewhere(command: Command): void;
-}
+/** A longer command would delay those of other clients, and gains little. A longer reply has to meet the client's output limits. */
+const MAX_BYTES = 20 * 1024;
 
 export class SharedCommand implements Sharer {
+  /** The command that is under way. */
+  command: Command | undefined = undefined;
+  database = 0;
+  protocol: 2 | 3 = 2;
+  private isQuiet = false;
   private usualCommands = 0;
-  private resume: (() => void) | undefined;
-  /** The answer, and the place of the reply in it. undefined if the command has not run. */
-  private answer: Buffer | undefined;
-  private start = 0;
-  private end = 0;
 
   constructor(
     private readonly connection: ExecutingClient,
-    private readonly execution: SharingExecution,
     private readonly requests: SharedRequests,
   ) {}
 
-  /** Sends the present command to node `to`. Returns false if it must be forwarded as usual. */
-  run(command: Command, to: number): boolean {
+  /** Call this whenever the connection has done something. */
+  review(): void {
     const { connection } = this;
-    const { args, placement, replies, server, site, trace, tracking } = connection;
-    if (connection.hasCommandsAhead) this.usualCommands = USUAL_COMMANDS;
+    this.database = connection.database;
+    this.protocol = connection.protocol;
+    this.isQuiet = this.usualCommands === 0 && connection.isQuiet && this.isPossible;
+  }
+
+  /** A shared request says nothing about its clients. This node checks their rights. */
+  private get isPossible(): boolean {
+    const { author, replies, server, trace, tracking } = this.connection;
+    if (tracking !== undefined || trace !== undefined || author !== undefined) return false;
+    return replies.isUngated && server.level.current >= Level.sharedRequests;
+  }
+
+  /** Sends the present command to node `to`. Returns false if it must be forwarded as usual. */
+  run(command: Command, to: number, startedMs: number): boolean {
+    const { args, hasCommandsAhead, placement, site } = this.connection;
+    if (hasCommandsAhead) this.usualCommands = USUAL_COMMANDS;
     if (this.usualCommands > 0) {
       this.usualCommands--;
       return false;
     }
-    // A shared request says nothing about its clients. This node has checked their rights.
-    if (tracking !== undefined || trace !== undefined || connection.author !== undefined) return false;
-    const isShort = args.end(args.count - 1) - args.start(0) <= MAX_COMMAND_BYTES;
-    if (!isShort || !replies.isUngated || server.level.current < Level.sharedRequests) return false;
+    if (args.end(args.count - 1) - args.start(0) > MAX_BYTES || !this.isPossible) return false;
+    this.review();
+    this.command = command;
+    const bytes = encodeArguments(args);
     // A connection keeps its site while there is only one group.
-    this.requests.add(to, command.isRead ? undefined : (placement.only ?? site), connection, this);
-    this.execution.suspend(this.wait, this.reply);
+    const written = command.isRead ? undefined : (placement.only ?? site);
+    this.requests.join(this, to, written, startedMs).add(bytes, 0, bytes.length);
     return true;
   }
 
-  replied(answer: Buffer, start: number, end: number): void {
-    this.answer = answer;
-    this.start = start;
-    this.end = end;
-    this.resume!();
+  /** Sends a chunk as it is. Returns false if the connection must parse it. */
+  takes(bytes: Buffer, start: number, end: number, nowMs: number): boolean {
+    if (!this.isQuiet || this.command !== undefined || end - start > MAX_BYTES) return false;
+    const { connection, requests } = this;
+    const { server } = connection;
+    const args = requests.onlyCommandIn(bytes, start, end);
+    const command = args && server.table.resolve(args);
+    if (args === undefined || args.count < 2 || command?.isShared !== true) return false;
+    const site = this.siteOf(args);
+    const to = requests.nodes.targetOf(site.leader);
+    if (to === undefined || server.settings.clusterMode || server.pause.isActive) return false;
+    if (connection.socket.bufferedBytes > 0 || refusalOf(connection, command, args) !== undefined)
+      return false;
+    server.statistics.commandsTotal++;
+    connection.lastCommand = command.name;
+    this.command = command;
+    requests.join(this, to, command.isRead ? undefined : site, nowMs).add(bytes, start, end);
+    return true;
   }
 
-  failed(outcome: "notRun" | "unknown"): void {
-    if (outcome === "unknown") this.replied(LOST_REPLY, 0, LOST_REPLY.length);
-    else this.resume!();
+  private siteOf(args: Arguments): Site {
+    const { placement } = this.connection;
+    return placement.only ?? placement.siteOf(slotOf(args.buffer, args.start(1), args.end(1)));
   }
 
-  private readonly wait = (resume: () => void): void => {
-    this.resume = resume;
-  };
+  replied(answer: Buffer, start: number, end: number, elapsedUs: number): void {
+    if (this.isQuiet && !this.connection.isClosing && end - start <= MAX_BYTES)
+      this.replyToSocket(answer, start, end, elapsedUs);
+    else this.replyToStream(answer.subarray(start, end), elapsedUs);
+  }
 
-  private readonly reply = (): void => {
-    const { answer, connection, execution } = this;
+  lost(elapsedUs: number): void {
+    this.replyToStream(ERR_LEADER_LOST, elapsedUs);
+  }
+
+  notRun(command: Buffer, elapsedUs: number): void {
+    const { connection } = this;
+    if (connection.isClosing) return this.replyToStream(ERR_NOT_PROPOSED, elapsedUs);
+    this.command = undefined;
+    this.usualCommands = USUAL_COMMANDS;
+    connection.server.statistics.commandsTotal--;
+    connection.runCommand(() => connection.repeat(command));
+  }
+
+  private replyToSocket(answer: Buffer, start: number, end: number, elapsedUs: number): void {
+    const { server, socket } = this.connection;
+    const { writer } = this.requests;
+    const command = this.command!;
+    this.command = undefined;
+    writer.bytesFrom(answer, start, end);
+    server.accounting.forwarded(writer, command, 0, elapsedUs);
+    command.latencyUs.record(elapsedUs);
+    server.statistics.writesTotal++;
+    server.statistics.netOutputBytesTotal += end - start;
+    socket.write(writer.take()!);
+  }
+
+  /** A string is an error. */
+  private replyToStream(its: Buffer | string, elapsedUs: number): void {
+    const { connection } = this;
     const { replies, reply, server } = connection;
-    const command = execution.current!;
-    this.answer = undefined;
-    if (answer === undefined || connection.hasCommandsAhead) this.usualCommands = USUAL_COMMANDS;
-    if (answer === undefined) return execution.runAgain(command);
-    reply.bytesFrom(answer, this.start, this.end);
-    const elapsedUs = (server.clock.monotonicMs() - execution.startedMs) * 1000;
-    server.accounting.forwarded(connection, command, replies.replyAt, elapsedUs);
-    execution.answeredElsewhere(command);
-  };
+    const command = this.command!;
+    this.command = undefined;
+    if (connection.isClosed) return;
+    if (connection.hasCommandsAhead) this.usualCommands = USUAL_COMMANDS;
+    connection.runCommand(() => {
+      if (typeof its === "string") reply.error(its);
+      else reply.bytesFrom(its, 0, its.length);
+      server.accounting.forwarded(reply, command, replies.replyAt, elapsedUs);
+      replies.answered(command, 0, server.clock.monotonicMs() - elapsedUs / 1000);
+    });
+  }
 }

@@ -199,7 +199,7 @@ export class SpreadCommands {
       if (typeof its === "string") reply.error(its);
       else reply.bytesFrom(its, 0, its.length);
       if (isOwn && server.cores === undefined) server.statistics.commandsTotal--;
-      else server.accounting.forwarded(connection, command, replies.replyAt, elapsedUs);
+      else server.accounting.forwarded(connection.reply, command, replies.replyAt, elapsedUs);
       execution.answeredElsewhere(command);
       count++;
     }

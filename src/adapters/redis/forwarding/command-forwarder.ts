@@ -1,6 +1,6 @@
 // Turns the commands of this node's clients into requests for the forwarder (dispatch/forwarder.ts), and knows where each client has a
 // stand-in. Which node watches keys for a client is kept in the client's TransactionState.
-import type { ByteString, Scheduler, Span } from "../../../base/index";
+import type { ByteString, Span } from "../../../base/index";
 import { encodeCommand, roomFor, writeArguments } from "../../../resp/index";
 import type { Arguments } from "../../../resp/index";
 import type { User } from "../../../access/index";
@@ -14,6 +14,7 @@ import type {
 } from "../../../dispatch/index";
 import type { Placement, Site } from "../../../kv/index";
 import { SharedRequests } from "./shared/shared-requests";
+import type { SharingSurroundings } from "./shared/shared-requests";
 
 /** A client whose commands run elsewhere. */
 export interface AskingClient {
@@ -69,9 +70,9 @@ export class CommandForwarder {
   constructor(
     readonly nodes: Forwarder,
     private readonly placement: Placement,
-    scheduler: Scheduler,
+    surroundings: SharingSurroundings,
   ) {
-    this.sharedRequests = new SharedRequests(nodes, scheduler);
+    this.sharedRequests = new SharedRequests(nodes, surroundings);
   }
 
   /** The leader of a group, if it is another node; otherwise undefined. */

@@ -226,7 +226,7 @@ export class Pipeline {
 
   private answered(command: Command, startedMs: number, elapsedUs: number): void {
     const { client } = this.scope;
-    client.server.accounting.forwarded(client, command, client.replies.replyAt, elapsedUs);
+    client.server.accounting.forwarded(client.reply, command, client.replies.replyAt, elapsedUs);
     // The client's next command may belong to another group. This reply must not share the fate of that group's gate.
     const { replies } = client;
     const { source } = replies;

@@ -167,7 +167,7 @@ export class NativeSockets implements SocketGroup {
     if (!socket.isOpen) return;
     copyWords(block, 0, length, this.output, this.outputBytes);
     const last = this.writeCount - 1;
-    if (this.writers[last] === socket && last >= 0) {
+    if (last >= 0 && this.writers[last] === socket) {
       this.writes[last * WRITE_WORDS + 2]! += length;
     } else {
       const at = this.writeCount * WRITE_WORDS;

@@ -1,5 +1,6 @@
 // Finds the clients' operations for the commands of shared requests.
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
+import type { SharedCommand } from "../../../../src/adapters/redis/connection/shared-command";
 import { SHARED_SERVICE } from "../../../../src/adapters/redis/forwarding/shared/messages";
 import type { Sharer } from "../../../../src/adapters/redis/forwarding/shared/shared-requests";
 import type { SharedService } from "../../../../src/adapters/redis/forwarding/shared/shared-service";
@@ -16,10 +17,10 @@ export class SharedOperations {
   watch(process: ClusterProcess, operationsOf: (request: ForwardedRequest) => readonly Operation[]): void {
     const requests = process.server.forwarder!.sharedRequests;
     const added = new WeakMap<Sharer, Operation>();
-    const add = requests.add.bind(requests);
-    requests.add = (node, site, client, sharer): void => {
-      added.set(sharer, process.operationOf(client as Connection));
-      add(node, site, client, sharer);
+    const join = requests.join.bind(requests);
+    requests.join = (sharer, ...rest) => {
+      added.set(sharer, process.operationOf((sharer as SharedCommand)["connection"] as Connection));
+      return join(sharer, ...rest);
     };
     const send = requests["send"].bind(requests);
     requests["send"] = (shared): void => {
@@ -47,7 +48,7 @@ export function sharedServiceOf({ cluster }: ClusterProcess): SharedService {
 }
 
 /** Simulated clients often pipeline, which would make shared requests rare. So two of three connections forget that at once. */
-export function encourageSharing({ execution, id }: Connection): void {
-  const shared = execution.forwarding["shared"];
-  if (shared !== undefined && id % 3 !== 0) shared["usualCommands"] = 0;
+export function encourageSharing(connection: Connection): void {
+  const shared = connection["shared"];
+  if (shared !== undefined && connection.id % 3 !== 0) shared["usualCommands"] = 0;
 }

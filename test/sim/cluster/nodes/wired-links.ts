@@ -51,7 +51,7 @@ export class WiredLinks extends NodeLinks {
     const wires: Wires = {
       after: (delayMs, task) => life.after(delayMs, task),
       afterTurn: soon,
-      afterCallback: soon,
+      atTurnEnd: (phase, task) => life.atTurnEnd(phase, task),
       connect: (address) => {
         const to = Number(endpointOf(address).host.slice(1));
         const wire = this.newWire(to);

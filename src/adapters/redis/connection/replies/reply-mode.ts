@@ -7,6 +7,10 @@ export class ReplyMode {
   private skips = false;
   private skipsNext = false;
 
+  get isOn(): boolean {
+    return !this.isOff && !this.skips;
+  }
+
   set(mode: "on" | "off" | "skip"): void {
     if (mode === "skip") this.skipsNext = !this.isOff;
     else {

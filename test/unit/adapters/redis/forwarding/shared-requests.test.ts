@@ -301,3 +301,62 @@ test("pipelines and clusters below level 5 forward as usual", () => {
   expect(older.cluster.connect(2).call("GET", "key")).toBe("value");
   expect(kindsOf(older.messages)).toEqual(["usual"]);
 });
+
+describe("a quiet connection", () => {
+  function quiet() {
+    const { cluster, leader } = ledByOne();
+    const client = cluster.connect(2);
+    client.call("GET", "key");
+    const { server } = cluster.node(2);
+    const [connection] = server.clients.values();
+    return { cluster, leader, client, server, connection: connection! };
+  }
+
+  test("passes by its parser and reply stream, and its commands still count", () => {
+    const { client, connection, server } = quiet();
+    const push = jest.spyOn(connection.parser, "push");
+    expect([client.call("INCR", "n"), client.call("INCR", "key")]).toEqual([
+      1,
+      expect.stringMatching(/^ERR/),
+    ]);
+    expect(push).not.toHaveBeenCalled();
+    expect(connection).toMatchObject({ lastCommand: "incr", isBusy: false, replies: { answeredCount: 0 } });
+    expect(server.table.byName("incr")).toMatchObject({ callsTotal: 2, failedTotal: 1 });
+    expect(server.statistics.commandsTotal).toBe(3);
+  });
+
+  test("follows SELECT, MULTI, CLIENT REPLY and a pause", () => {
+    const { client, cluster, server } = quiet();
+    expect([client.call("SELECT", 1), client.call("GET", "key")]).toEqual(["OK", null]);
+    expect([client.call("MULTI"), client.call("INCR", "n"), client.call("EXEC")]).toEqual([
+      "OK",
+      "QUEUED",
+      [1],
+    ]);
+    client.send("CLIENT", "REPLY", "SKIP");
+    client.send("INCR", "n");
+    expect(repliesOf(cluster, [client])).toEqual([]);
+    server.pause.pause("write", ELECTION_MS);
+    client.send("INCR", "n");
+    expect(repliesOf(cluster, [client])).toEqual([]);
+    server.pause.unpause();
+    expect(repliesOf(cluster, [client])).toEqual([3]);
+  });
+
+  test("keeps the order if more commands come", () => {
+    const { client, cluster } = quiet();
+    for (const words of [["INCR", "n"], ["PING"], ["GET", "n"]]) client.send(...words);
+    expect(repliesOf(cluster, [client])).toEqual([1, "PONG", "1"]);
+  });
+
+  test.each(["finishAndClose", "leave", "peerEnded"] as const)(
+    "gets its reply before it ends by %s",
+    (end) => {
+      const { client, cluster, connection } = quiet();
+      client.send("INCR", "n");
+      connection[end]();
+      expect(repliesOf(cluster, [client])).toEqual([1]);
+      expect(connection["endSent"]).toBe(true);
+    },
+  );
+});
