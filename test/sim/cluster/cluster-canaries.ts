@@ -7,7 +7,7 @@ import { MemberLogs } from "../../../src/cluster/membership/member-logs";
 import { Space, u32String } from "../../../src/storage/keys";
 import { OrderedMap } from "../../../src/storage/memory/ordered-map";
 import { keepLostRows } from "../canaries";
-import { sharedServiceOf } from "./clients/shared-operations";
+import { withSharedService } from "./clients/shared-operations";
 import { EXACTLY_ONCE_CANARIES } from "./exactly-once-canaries";
 import { GROUP } from "./nodes/cluster-process";
 import type { ClusterSabotage } from "./nodes/cluster-process";
@@ -287,20 +287,20 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   },
   {
     name: "a shared request takes a key for absent if it would have to wait for it",
-    sabotage: (process) => {
-      const { session } = process.evaluator;
-      const service = sharedServiceOf(process);
-      const run = service["run"].bind(service);
-      const headerOf = session.headerOf.bind(session);
-      service["run"] = (...given): void => {
-        session.headerOf = (...key) => {
-          const header = headerOf(...key);
-          return header === notReady ? null : header;
+    sabotage: (process) =>
+      withSharedService(process, (service) => {
+        const { session } = process.evaluator;
+        const run = service["run"].bind(service);
+        const headerOf = session.headerOf.bind(session);
+        service["run"] = (...given): void => {
+          session.headerOf = (...key) => {
+            const header = headerOf(...key);
+            return header === notReady ? null : header;
+          };
+          run(...given);
+          Reflect.deleteProperty(session, "headerOf");
         };
-        run(...given);
-        Reflect.deleteProperty(session, "headerOf");
-      };
-    },
+      }),
   },
   {
     name: "a leader always believes that it holds a lease",

@@ -1,7 +1,7 @@
 // Canaries for the rules by which a command runs exactly once (src/dispatch/README.md, "Schedules that break simpler versions").
 import type { Receipts } from "../../../src/dispatch/index";
 import { noteLosses } from "../checks/process-notes";
-import { sharedServiceOf } from "./clients/shared-operations";
+import { withSharedService } from "./clients/shared-operations";
 import type { ClusterSabotage } from "./nodes/cluster-process";
 
 /** Changes the receipts of every term that the process leads. */
@@ -35,17 +35,17 @@ export const EXACTLY_ONCE_CANARIES: readonly { name: string; sabotage: ClusterSa
     },
     {
       name: "the writes of a shared request leave no receipts",
-      sabotage: (process) => {
-        const service = sharedServiceOf(process);
-        const runAll = service["runAll"].bind(service);
-        service["runAll"] = (request, writes) => {
-          if (writes === undefined) return runAll(request, writes);
-          writes.receipts.add = (): void => undefined;
-          const answer = runAll(request, writes);
-          Reflect.deleteProperty(writes.receipts, "add");
-          return answer;
-        };
-      },
+      sabotage: (process) =>
+        withSharedService(process, (service) => {
+          const runAll = service["runAll"].bind(service);
+          service["runAll"] = (request, writes) => {
+            if (writes === undefined) return runAll(request, writes);
+            writes.receipts.add = (): void => undefined;
+            const answer = runAll(request, writes);
+            Reflect.deleteProperty(writes.receipts, "add");
+            return answer;
+          };
+        }),
     },
     {
       name: "a request still runs after its inquiry",

@@ -27,7 +27,14 @@ export class SharedOperations {
       this.sending = shared.sharers.map((sharer) => added.get(sharer)!);
       send(shared);
     };
-    const service = sharedServiceOf(process);
+    withSharedService(process, (service) => this.watchService(process, service, operationsOf));
+  }
+
+  private watchService(
+    process: ClusterProcess,
+    service: SharedService,
+    operationsOf: (request: ForwardedRequest) => readonly Operation[],
+  ): void {
     let served: readonly Operation[] = [];
     const serve = service.serve.bind(service);
     service.serve = (request, done): void => {
@@ -43,8 +50,16 @@ export class SharedOperations {
   }
 }
 
-export function sharedServiceOf({ cluster }: ClusterProcess): SharedService {
-  return cluster["network"]["options"].receiver.services.get(SHARED_SERVICE) as SharedService;
+/** Calls `change` when the process begins to serve other nodes. */
+export function withSharedService(
+  { server }: ClusterProcess,
+  change: (service: SharedService) => void,
+): void {
+  const offer = server.offerServices.bind(server);
+  server.offerServices = (receiver): void => {
+    offer(receiver);
+    change(receiver.services.get(SHARED_SERVICE) as SharedService);
+  };
 }
 
 /** Simulated clients often pipeline, which would make shared requests rare. So two of three connections forget that at once. */
