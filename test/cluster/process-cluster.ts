@@ -150,13 +150,18 @@ export class ProcessCluster {
     const host = this.places.hostOf(node);
     const { flags = [], flagsOf = () => [], environment, redisPort = 0 } = this.options;
     const own = ["--node-id", String(node), "--host", host, ...member.origin];
+    // Faults meet nodes with and without I/O threads, whatever the machine. Other entries may be older releases.
+    const threads =
+      entry === undefined && process.env["BASALT_SOCKET_LAYER"] !== "net"
+        ? { BASALT_IO_THREADS: String(node % 3) }
+        : {};
     const starting = BasaltProcess.start({
       directory: this.directoryOf(node),
       redisPort: String(redisPort),
       flags: [...own, ...flags, ...flagsOf(node)],
       launcher: this.places.launcherOf(node, this.directoryOf(node)),
       spawned: (process) => this.watch(node, member, process),
-      ...(environment !== undefined && { environment }),
+      environment: { ...threads, ...environment },
       ...(entry !== undefined && { entry }),
     });
     await within(START_MS, `node ${node} is not ready`, starting);
