@@ -2,8 +2,9 @@
 // acknowledged writes must be there. Each round begins with an empty server, which bounds the stored data.
 import { setTimeout as sleep } from "node:timers/promises";
 import { EVICTION_POLICIES } from "../../src/base/index";
+import type { Reply } from "../../src/resp/index";
 import { eventually } from "../cluster/deadlines";
-import { RedisClient } from "../integration/support/redis-client";
+import { ConnectionLost, RedisClient } from "../integration/support/redis-client";
 import { differences, stopExpiry, takePicture } from "./data-picture";
 import { playEpisode } from "./episodes";
 import type { HammerClient, Workshop } from "./hammer-client";
@@ -55,14 +56,14 @@ export async function playCacheRound(
   workshop: Workshop,
   seconds: number,
 ): Promise<string> {
-  const admin = await RedisClient.connect(workshop.server.port(0));
+  const adminPort = workshop.server.port(0);
   let isOver = false;
   const playing = clients.map(async (client) => {
     while (!isOver) await playEpisode(client);
   });
   // Clients set these parameters back now and then.
   const limit = (bytes: number, policy: string): Promise<unknown> =>
-    admin.send("CONFIG", "SET", "maxmemory", bytes, "maxmemory-policy", policy);
+    ask(adminPort, "CONFIG", "SET", "maxmemory", String(bytes), "maxmemory-policy", policy);
   const changePolicies = async (): Promise<void> => {
     for (const policy of EVICTION_POLICIES) {
       await limit(CACHE_BYTES, policy);
@@ -72,13 +73,32 @@ export async function playCacheRound(
   await Promise.all([...playing, changePolicies().finally(() => (isOver = true))]);
   await limit(CACHE_BYTES, "allkeys-lru");
   const used = await eventually(EVICTION_LIMIT_MS, "the data stays above its limit", async () => {
-    const bytes = Number(/used_data:(\d+)/.exec((await admin.send("INFO", "memory")) as string)?.[1]);
+    const bytes = Number(/used_data:(\d+)/.exec((await ask(adminPort, "INFO", "memory")) as string)?.[1]);
     return bytes <= CACHE_BYTES ? bytes : undefined;
   });
   await limit(0, "noeviction");
-  await admin.close();
+  // A client's CONFIG REWRITE may have saved the limit. The next start would then evict acknowledged writes.
+  for (const { port } of workshop.server.nodes) {
+    const reply = await ask(port, "CONFIG", "REWRITE");
+    if (reply !== "OK") workshop.alarm.raise(`CONFIG REWRITE is answered with ${String(reply)}`);
+  }
   await beginAnew(clients, workshop);
   return `${used} of ${CACHE_BYTES} bytes are in use`;
+}
+
+/** Repeats the command if its connection ends, because clients send CLIENT KILL. */
+function ask(port: number, ...words: readonly string[]): Promise<Reply> {
+  return eventually(EVICTION_LIMIT_MS, `${words.join(" ")} is not answered`, async () => {
+    const client = await RedisClient.connect(port);
+    try {
+      const reply = await client.send(...words);
+      await client.close();
+      return reply;
+    } catch (error) {
+      if (error instanceof ConnectionLost) return undefined;
+      throw error;
+    }
+  });
 }
 
 /** Kills the nodes of a cluster one after another. Resolves after this time, when all of them are running. */
