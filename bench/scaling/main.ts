@@ -102,13 +102,17 @@ async function measure(names: readonly SetupName[], plan: Plan, setting: Setting
     await generator.connect(setup.specOf("set"));
     await generator.preload(keys);
   }
+  const having = (load: LoadName): typeof running => running.filter(([name]) => hasLoad(setups[name], load));
   for (const load of plan.loads) {
-    const turns = running.filter(([name]) => hasLoad(setups[name], load));
-    for (const [name, setup] of turns) {
+    for (const [name, setup] of having(load)) {
       say(`${loads[load].title}: ${setups[name].title}`);
       await setup.warmUp(generator, load, plan.warmUpSeconds * setups[name].threads);
       results.set(`${load} ${name}`, []);
     }
+  }
+  for (const [, setup] of running) setup.cap();
+  for (const load of plan.loads) {
+    const turns = having(load);
     // The order alternates, so that no setup always has the quieter moment.
     for (let repetition = 0; repetition < plan.repetitions; repetition++, turns.reverse())
       for (const [name, setup] of turns)

@@ -8,10 +8,10 @@ import { ShardedCluster, commandSpec } from "../shards/sharded-cluster";
 import type { Setting } from "../shards/sharded-cluster";
 import { CLIENTS_PER_THREAD, loads } from "./plan";
 import type { LoadName, Setup } from "./plan";
-import { javaScriptCpuUs, machineIdleUs, processTree, withCaps } from "./thread-caps";
+import { cap, evaluatingProcesses, javaScriptCpuUs, machineIdleUs } from "./thread-caps";
 
-/** New connections are accepted and get their first replies before the caps apply. */
-const SETTLE_SECONDS = 0.1;
+/** New connections are accepted and get their first replies before a run begins. */
+const SETTLE_SECONDS = 0.3;
 
 export interface CappedRun {
   readonly perSecond: number;
@@ -56,12 +56,15 @@ export class RunningSetup {
     });
   }
 
+  cap(): void {
+    this.servers.pids.flatMap(evaluatingProcesses).forEach(cap);
+  }
+
   run(generator: GeneratorProcess, load: LoadName, seconds: number): Promise<CappedRun> {
     return this.servers.withSteadyLeaders(async (slots) => {
       await generator.connect(this.specOf(load, slots));
       await generator.closedLoop(SETTLE_SECONDS);
-      const pids = this.servers.pids.flatMap(processTree);
-      return withCaps(pids, () => measured(pids, generator, seconds));
+      return measured(this.servers.pids.flatMap(evaluatingProcesses), generator, seconds);
     });
   }
 }
