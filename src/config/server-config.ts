@@ -34,6 +34,8 @@ interface CoreConfig {
   readonly server: ServerConfig & { readonly cores: number };
   /** Only the cores of this server know it. */
   readonly secret: string;
+  /** How often the server has started this core before. */
+  readonly restarts: number;
   /** The core's own ports. */
   readonly peerPort: number;
   readonly redisPort: number;

@@ -38,10 +38,10 @@ export class ClientList {
     return Math.ceil(maxClients / (cores?.count ?? 1)) - (this.connections.size - this.standInCount);
   }
 
-  /** The cores of a server take turns, so that their ids differ. */
+  /** The cores of a server take turns, so that their ids differ. Clients of other cores may remember an id, so a restart leaves a gap. */
   newId(): number {
     const { cores, nodeId } = this.server;
-    return this.idsTotal++ * (cores?.count ?? 1) + coreOf(nodeId);
+    return ((cores?.restarts ?? 0) * 2 ** 32 + this.idsTotal++) * (cores?.count ?? 1) + coreOf(nodeId);
   }
 
   accept(socket: ClientSocket): SocketHandler {

@@ -80,3 +80,6 @@ export function wrongArity(name: string): string {
 function oneLine(text: string): string {
   return text.replace(/[\r\n]/g, " ");
 }
+
+export const ERR_CORE_SILENT =
+  "UNKNOWN A core did not answer, so the command may have taken effect only on the others";

@@ -34,6 +34,7 @@ export function configOfCore(
   core: number,
   secret: string,
   first: StartedCore | undefined,
+  restarts: number,
 ): ServerConfig {
   const { cores, corePorts, host } = server;
   const part = (bytes: number | undefined): number | undefined => bytes && Math.ceil(bytes / cores);
@@ -41,7 +42,7 @@ export function configOfCore(
   const peerPort = (core === 1 ? first?.ports["grpc"] : undefined) ?? ownPort(0);
   const config: ServerConfig = {
     ...server,
-    core: { secret, peerPort, redisPort: ownPort(1), redisTlsPort: ownPort(2), server },
+    core: { secret, restarts, peerPort, redisPort: ownPort(1), redisTlsPort: ownPort(2), server },
     memory: part(server.memory ?? defaultMemory()),
     cacheBytes: part(server.cacheBytes),
     hotRowsBytes: part(server.hotRowsBytes),

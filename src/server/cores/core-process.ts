@@ -26,6 +26,7 @@ export class CoreProcess {
 
   constructor(
     readonly core: number,
+    readonly restarts: number,
     calls: Omit<SupervisorCalls, "failing">,
     private readonly logger: Logger,
   ) {

@@ -8,11 +8,17 @@ export type AskCores = SupervisorCalls["askAll"];
 export function coresForRedis({ core, redisPort }: ServerConfig, ask: AskCores): Cores {
   return {
     count: core!.server.cores,
+    restarts: core!.restarts,
     processId: process.ppid,
     port: redisPort === "off" ? 0 : redisPort,
     // Each answer comes in a list, because undefined is an answer, too.
     ask: (question, done) =>
-      void ask({ kind: "redis", ...question }).then((answers) => done(answers.flatMap((each) => each ?? []))),
+      void ask({ kind: "redis", ...question }).then((answers) =>
+        done(
+          answers.flatMap((each) => each ?? []),
+          !answers.includes(undefined),
+        ),
+      ),
   };
 }
 

@@ -111,14 +111,15 @@ class Supervisor {
 
   private startCore(core: number): Promise<StartedCore> {
     return this.onCore(core, (process) =>
-      process.start(configOfCore(this.config, core, this.secret, this.first)),
+      process.start(configOfCore(this.config, core, this.secret, this.first, process.restarts)),
     );
   }
 
   private spawn(core: number): void {
     const askAll = (question: Question): Promise<unknown[]> =>
       Promise.all(this.processes.map((each) => each.ask(question)));
-    const process = new CoreProcess(core, { askAll, requestStop: this.requestStop }, this.logger);
+    const restarts = (this.processes[core - 1]?.restarts ?? -1) + 1;
+    const process = new CoreProcess(core, restarts, { askAll, requestStop: this.requestStop }, this.logger);
     this.processes[core - 1] = process;
     void process.ended.then((end) => this.ended(process, end));
   }

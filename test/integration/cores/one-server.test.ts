@@ -141,12 +141,28 @@ test("a second server gets neither the port nor the directory", async () => {
   await expect(servers.start("data", 3)).rejects.toThrow(/exited \(1\).*is in use by process/s);
 });
 
+test("CLIENT KILL does not claim success while a core is silent", async () => {
+  const client = await RedisClient.connect(server.redisPort);
+  // The cores take turns at the ids, so this is the core after the client's.
+  const { pid } = coresOf(server)[Number(await client.send("CLIENT", "ID")) % 3]!;
+  process.kill(pid, "SIGSTOP");
+  const reply = await client.send("CLIENT", "KILL", "ID", 1e9).finally(() => process.kill(pid, "SIGCONT"));
+  expect(String(reply)).toContain(
+    "UNKNOWN A core did not answer, so the command may have taken effect only on the others",
+  );
+  await until("the core is not back", () => isReady(server));
+});
+
 test.each([1, 3])("core %i starts again after a crash, with its keys", async (core) => {
   await writeKeys(server);
   const { pid } = coresOf(server)[core - 1]!;
   process.kill(pid, "SIGKILL");
   await until("the core is not back", () => coresOf(server)[core - 1]!.pid !== pid && isReady(server));
   for (let turn = 0; turn < 3; turn++) await expectKeys(server);
+  await until("the core uses the ids of its earlier clients", async () => {
+    const id = Number(await send(server, "CLIENT", "ID"));
+    return id % 3 === core % 3 && id > 2 ** 32;
+  });
   await until("a shard is not healthy", async () =>
     (await basalt(server, "nodes", "health")).includes("4 healthy"),
   );

@@ -9,11 +9,13 @@ export interface CoreQuestion {
 
 export interface Cores {
   readonly count: number;
+  /** How often the server has started this core before. */
+  readonly restarts: number;
   /** The supervisor's process, and its port for Redis. */
   readonly processId: number;
   readonly port: number;
-  /** Asks all cores, this one too. The answers are in the order of the cores. Those of cores that are down are missing. */
-  ask(question: CoreQuestion, done: (answers: readonly unknown[]) => void): void;
+  /** Asks all cores, this one too. The answers are in the order of the cores. Unless `isComplete`, some are missing, and those cores may still act. */
+  ask(question: CoreQuestion, done: (answers: readonly unknown[], isComplete: boolean) => void): void;
 }
 
 interface Clients<Client> {

@@ -286,10 +286,10 @@ export class Tracking implements KeyChangeListener {
     if (cores === undefined || clients.has(redirect)) return this.delivered(client, this.push(message));
     if (this.crossing >= MAX_CROSSING) return this.delivered(client, "slow");
     this.crossing++;
-    cores.ask({ name: "invalidate", argument: message }, (answers) => {
+    cores.ask({ name: "invalidate", argument: message }, (answers, isComplete) => {
       this.crossing--;
       const found = (answers as readonly Delivery[]).find((answer) => answer !== "absent");
-      if (client.isOn) this.delivered(client, found ?? (answers.length < cores.count ? "slow" : "absent"));
+      if (client.isOn) this.delivered(client, found ?? (isComplete ? "absent" : "slow"));
     });
   }
 

@@ -8,6 +8,7 @@ import { lineOf, typeOf } from "../../clients/client-listing";
 import type { ClientType } from "../../clients/client-listing";
 import { shownClients } from "../../cluster/cores";
 import type { CoreQuestion } from "../../cluster/cores";
+import { ERR_CORE_SILENT } from "../../dispatch-errors";
 import type { CommandContext, ServerContext } from "../../table/context";
 import type { Redirected } from "../../tracking/tracking";
 import { infoText } from "./info-report";
@@ -49,6 +50,15 @@ const PARTS = {
 
 type Parts = typeof PARTS;
 
+/** These are done only if every core has done them. The others report what the answering cores know. */
+const CHANGES: readonly (keyof Parts)[] = [
+  "killClients",
+  "unblock",
+  "clearSlowLog",
+  "clearDenials",
+  "resetStatistics",
+];
+
 export function answerForCore(server: ServerContext, { name, argument }: CoreQuestion): unknown {
   return PARTS[name as keyof Parts](server, argument as never);
 }
@@ -74,7 +84,11 @@ export function onAllCores<Name extends keyof Parts>(
   )
     return finish([]);
   return (function* (): Steps {
-    finish(yield* answerOf<readonly unknown[]>((done) => cores.ask(question, done)));
+    const [results, isComplete] = yield* answerOf<[readonly unknown[], boolean]>((done) =>
+      cores.ask(question, (...answer) => done(answer)),
+    );
+    if (isComplete || !CHANGES.includes(name)) finish(results);
+    else connection.reply.error(ERR_CORE_SILENT);
   })();
 }
 
