@@ -147,7 +147,8 @@ test("CLIENT KILL does not claim success while a core is silent", async () => {
   const { pid } = coresOf(server)[Number(await client.send("CLIENT", "ID")) % 3]!;
   process.kill(pid, "SIGSTOP");
   const reply = await client.send("CLIENT", "KILL", "ID", 1e9).finally(() => process.kill(pid, "SIGCONT"));
-  expect(String(reply)).toContain(
+  expect(reply).toHaveProperty(
+    "message",
     "UNKNOWN A core did not answer, so the command may have taken effect only on the others",
   );
   await until("the core is not back", () => isReady(server));
