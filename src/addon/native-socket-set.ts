@@ -45,6 +45,8 @@ export interface NativeSocketSet {
   flush(count: number): number;
   /** Sends immediately. Returns 0 if everything was sent, 1 if a part is queued, −1 if the connection is gone. */
   send(id: number, bytes: Uint8Array, length: number): number;
+  /** The same for several buffers. */
+  sendParts(id: number, ...parts: readonly Uint8Array[]): number;
   queuedBytes(id: number): number;
   /** Tells that the next `bytes` bytes belong to one value. They may then arrive in larger chunks. */
   expect(id: number, bytes: number): void;

@@ -40,6 +40,7 @@ Napi::Function SocketsObject::Define(Napi::Env env) {
                          InstanceMethod<&SocketsObject::Addresses>("addresses"),
                          InstanceMethod<&SocketsObject::Flush>("flush"),
                          InstanceMethod<&SocketsObject::Send>("send"),
+                         InstanceMethod<&SocketsObject::SendParts>("sendParts"),
                          InstanceMethod<&SocketsObject::QueuedBytes>("queuedBytes"),
                          InstanceMethod<&SocketsObject::Expect>("expect"),
                          InstanceMethod<&SocketsObject::Pause>("pause"),
@@ -245,6 +246,19 @@ Napi::Value SocketsObject::Send(const Info& info) {
   BASALT_ASSERT(length <= bytes.size(), "the bytes to send lie in their buffer");
   const int32_t result = io_ ? ResultOf(io_->Send(ToId(env, info[0]), bytes.data(), length)) : kResultGone;
   return Value(env, FromDouble(env, result));
+}
+
+/** sendParts(id, ...parts): the same for several buffers. */
+Napi::Value SocketsObject::SendParts(const Info& info) {
+  const napi_env env = info.Env();
+  if (io_ == nullptr) return Value(env, FromDouble(env, kResultGone));
+  std::vector<iovec> parts;
+  parts.reserve(info.Length());
+  for (size_t at = 1; at < info.Length(); at++) {
+    const Slice bytes = ToBytes(env, info[at]);
+    parts.push_back({const_cast<char*>(bytes.data()), bytes.size()});
+  }
+  return Value(env, FromDouble(env, ResultOf(io_->SendParts(ToId(env, info[0]), parts.data(), parts.size()))));
 }
 
 Napi::Value SocketsObject::QueuedBytes(const Info& info) {

@@ -39,6 +39,7 @@ class SocketsObject : public Napi::ObjectWrap<SocketsObject>, private SlabSink {
   Value Addresses(const Info& info);
   Value Flush(const Info& info);
   Value Send(const Info& info);
+  Value SendParts(const Info& info);
   Value QueuedBytes(const Info& info);
   Value Expect(const Info& info);
   Value Pause(const Info& info);

@@ -1,6 +1,8 @@
 // The calls on open connections. A SocketSet makes them at once. IoThreads passes them to its threads, in order.
 #pragma once
 
+#include <sys/uio.h>
+
 #include <cstddef>
 #include <cstdint>
 
@@ -23,6 +25,8 @@ class ConnectionIo {
    * that the connection is closed.
    */
   virtual SendResult Send(int32_t id, const char* bytes, size_t length) = 0;
+  /** The same for bytes that lie in several places. */
+  virtual SendResult SendParts(int32_t id, iovec* parts, size_t count) = 0;
   /** The same for many sends. Several may be for one connection. */
   virtual void SendMany(const Outgoing* sends, size_t count, SendResult* results) = 0;
   /** The bytes that the kernel has not accepted. */

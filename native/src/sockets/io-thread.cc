@@ -135,7 +135,8 @@ void IoThread::CarryOut(const Orders& orders) {
         if (!set_.Attach(id, static_cast<int>(number))) harvested_.events.push_back({id, kGone, 0, 0});
         break;
       case Action::kSend:
-        sends_.push_back({id, bytes, number});
+        if (sends_.empty() || sends_.back().id != id) sends_.push_back({id, bytes, 0});
+        sends_.back().length += number;
         bytes += number;
         break;
       case Action::kExpect:

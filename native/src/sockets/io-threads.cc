@@ -34,6 +34,15 @@ IoThreads::SendResult IoThreads::Send(int32_t id, const char* bytes, size_t leng
   return ResultOf(id);
 }
 
+IoThreads::SendResult IoThreads::SendParts(int32_t id, iovec* parts, size_t count) {
+  IoThread& thread = ThreadOf(id);
+  for (size_t at = 0; at < count; at++) {
+    thread.Add(Action::kSend, id, parts[at].iov_len, static_cast<const char*>(parts[at].iov_base));
+  }
+  thread.Submit();
+  return ResultOf(id);
+}
+
 void IoThreads::SendMany(const Outgoing* sends, size_t count, SendResult* results) {
   for (size_t at = 0; at < count; at++) {
     const auto& [id, bytes, length] = sends[at];

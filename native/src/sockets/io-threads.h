@@ -33,6 +33,7 @@ class IoThreads final : public ConnectionIo {
   size_t Harvest(SocketEvent* events, SlabSink* slabs);
 
   SendResult Send(int32_t id, const char* bytes, size_t length) override;
+  SendResult SendParts(int32_t id, iovec* parts, size_t count) override;
   void SendMany(const Outgoing* sends, size_t count, SendResult* results) override;
   size_t QueuedBytes(int32_t id) override { return gauges_.Get(id); }
   void Expect(int32_t id, size_t bytes) override { Order(Action::kExpect, id, bytes); }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "base/assertion.h"
@@ -321,6 +322,24 @@ SocketSet::SendResult SocketSet::Send(int32_t id, const char* bytes, size_t leng
   connection->unsent->Append(bytes, length);
   NoteQueue(connection);
   return SendResult::kQueued;
+}
+
+SocketSet::SendResult SocketSet::SendParts(int32_t id, iovec* parts, size_t count) {
+  const Connection* const connection = Open(id);
+  size_t sent = 0;
+  if (connection != nullptr && !connection->ending && !connection->unsent) {
+    msghdr message = {};
+    message.msg_iov = parts;
+    message.msg_iovlen = count;
+    sent = static_cast<size_t>(std::max<ssize_t>(0, sendmsg(connection->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT)));
+  }
+  // `Send` queues the rest, or finds that the connection is broken.
+  SendResult result = SendResult::kSent;
+  for (const auto& [bytes, length] : std::span(parts, count)) {
+    if (sent < length) result = Send(id, static_cast<const char*>(bytes) + sent, length - sent);
+    sent -= std::min(sent, length);
+  }
+  return result;
 }
 
 void SocketSet::SendMany(const Outgoing* sends, size_t count, SendResult* results) {

@@ -97,6 +97,7 @@ class SocketSet final : public ConnectionIo {
   bool batches() const { return ring_ != nullptr; }
 
   SendResult Send(int32_t id, const char* bytes, size_t length) override;
+  SendResult SendParts(int32_t id, iovec* parts, size_t count) override;
   void SendMany(const Outgoing* sends, size_t count, SendResult* results) override;
   size_t QueuedBytes(int32_t id) override;
   void Expect(int32_t id, size_t bytes) override;

@@ -57,6 +57,34 @@ describe.each([
     expect(await sendAndEnd(basalt.redisPort, "")).toBe("");
   });
 
+  test.each([20_000, 900_000])(
+    "a GET of %i bytes keeps its place and its value, also for a late reader",
+    async (bytes) => {
+      const valueOf = (round: number): string => Buffer.alloc(bytes, `value ${round};`).toString("latin1");
+      const client = await RedisClient.connect(basalt.redisPort);
+      const slow = await RawConnection.open(basalt.redisPort);
+      const calls = async (): Promise<unknown> =>
+        /cmdstat_get:calls=\d+/.exec(String(await client.send("INFO", "commandstats")))?.[0];
+      slow.stopReading();
+      let expected = "";
+      for (let round = 0; round < 12; round++) {
+        await client.send("SET", "page", valueOf(round));
+        expect((await client.send("GET", "page")) === valueOf(round)).toBe(true);
+        const before = await calls();
+        slow.send(Buffer.from(round % 4 === 3 ? "SET other 1\r\nGET page\r\n" : "GET page\r\n"));
+        expected += `${round % 4 === 3 ? "+OK\r\n" : ""}$${bytes}\r\n${valueOf(round)}\r\n`;
+        while ((await calls()) === before);
+      }
+      slow.goOnReading();
+      await slow.until((received) => received.length >= expected.length);
+      expect(slow.received === expected).toBe(true);
+      slow.close();
+      expect(await client.send("EVAL_RO", "return #redis.call('GET', KEYS[1])", 1, "page")).toBe(bytes);
+      expect(await sendAndEnd(basalt.redisPort, "CLIENT REPLY SKIP\r\nGET page\r\n")).toBe("");
+      await client.close();
+    },
+  );
+
   test("carries large values in both directions, even to a client that reads late", async () => {
     const value = Buffer.alloc(8 * MIB, "0123456789abcdef").toString("latin1");
     const client = await RedisClient.connect(basalt.redisPort);

@@ -14,6 +14,8 @@ export interface SocketGroup {
   collect(socket: NativeSocket, block: OutputBlock): void;
   /** Sends all collected bytes. */
   flush(): void;
+  /** Takes the result of a send. */
+  sent(socket: NativeSocket, result: number): void;
   /** Closes a socket. */
   lose(socket: NativeSocket): void;
 }
@@ -69,6 +71,11 @@ export class NativeSocket implements ClientSocket {
   write(block: OutputBlock): void {
     if (this.phase === Phase.open) this.layer.collect(this, block);
     this.layer.pool.release(block);
+  }
+
+  writeBorrowed(parts: readonly Buffer[]): void {
+    this.sendPending();
+    if (this.phase === Phase.open) this.layer.sent(this, this.layer.native.sendParts(this.id, ...parts));
   }
 
   expect(bytes: number): void {

@@ -202,7 +202,7 @@ export class NativeSockets implements SocketGroup {
     }
   }
 
-  private sent(socket: NativeSocket, result: number): void {
+  sent(socket: NativeSocket, result: number): void {
     if (result === RESULT_GONE) this.lose(socket);
     else if (result !== 0) socket.backedUp();
   }

@@ -18,6 +18,8 @@ export interface ClientSocket {
   readonly bufferedBytes: number;
   /** Takes ownership of the block. */
   write(block: OutputBlock): void;
+  /** Sends bytes that are valid only during the call. */
+  writeBorrowed?(parts: readonly Buffer[]): void;
   /** Tells that the next `bytes` bytes of input belong to one value. They may then arrive in larger chunks. */
   expect?(bytes: number): void;
   /** Stops reading until `resume`. Chunks that were read already may still arrive. */

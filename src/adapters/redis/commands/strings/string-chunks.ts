@@ -85,29 +85,19 @@ function readChunks(reader: Reader, prefix: ByteString, from: number, to: number
   return isReady ? chunks : notReady;
 }
 
-/** Replies with a string of a few chunks, without making text of them. Returns false, without a reply, unless all are in memory and full. */
-export function replyFromHotRows(
-  session: Session,
-  reply: ReplyWriter,
-  { database, key, header }: StoredString,
-): boolean {
+/** The bytes of a string of a few chunks, valid until the evaluation ends. undefined unless all chunks are in memory and full. */
+export function hotChunks(session: Session, { database, key, header }: StoredString): Buffer[] | undefined {
   const { length } = header;
-  if (length > LONG_STRING_BYTES) return false;
+  if (length > LONG_STRING_BYTES) return undefined;
   const prefix = elementsOf(database, key, header);
-  const mark = reply.length;
-  reply.raw(`$${length}\r\n`);
-  reply.makeRoom(length + 2);
+  const chunks: Buffer[] = [];
   for (let start = 0; start < length; start += CHUNK_BYTES) {
     const bytes = Math.min(CHUNK_BYTES, length - start);
     const chunk = session.elementBytes(prefix + u32String(start / CHUNK_BYTES), bytes);
-    if (chunk?.length !== bytes) {
-      reply.rollback(mark);
-      return false;
-    }
-    reply.bytesFrom(chunk, 0, chunk.length);
+    if (chunk?.length !== bytes) return undefined;
+    chunks.push(chunk);
   }
-  reply.raw("\r\n");
-  return true;
+  return chunks;
 }
 
 /** Replies with the bytes [from, to) of a string. */

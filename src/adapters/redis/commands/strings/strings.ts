@@ -12,7 +12,8 @@ import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType } from "../lookup";
 import { Pace } from "../pace";
 import { putArgument, putShortArgument } from "./long-strings";
-import { LONG_STRING_BYTES, eachChunk, replyFromHotRows, replyWithString } from "./string-chunks";
+import { LARGE_REPLY_BYTES, replyWithLarge } from "./large-reply";
+import { LONG_STRING_BYTES, eachChunk, hotChunks, replyWithString } from "./string-chunks";
 import type { StoredString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import type { StringOptions } from "./string-options";
@@ -36,9 +37,15 @@ function getShort(context: CommandContext): void | NotReady | UseSteps {
   if (header === null) {
     reply.null();
   } else if (!isWrongType(context, header, ValueType.string)) {
-    if (header.encoding === ValueEncoding.inline)
-      reply.bulkViewed(header.segment, header.restStart, header.restEnd);
-    else if (!replyFromHotRows(session, reply, { database, key: args.string(1), header })) return useSteps;
+    if (header.encoding !== ValueEncoding.inline) {
+      const chunks = hotChunks(session, { database, key: args.string(1), header });
+      if (chunks === undefined) return useSteps;
+      replyWithLarge(context, chunks);
+    } else {
+      const { segment, restStart, restEnd } = header;
+      if (restEnd - restStart < LARGE_REPLY_BYTES) reply.bulkViewed(segment, restStart, restEnd);
+      else replyWithLarge(context, [segment.bytes.subarray(restStart, restEnd)]);
+    }
   }
   countLookup(context, header !== null);
 }

@@ -271,6 +271,17 @@ export class ReplyStream implements ReleaseWaiter {
     this.send();
   }
 
+  /** Sends the whole present reply without a copy. It must be true already. Returns false if it has to be written as usual. */
+  sendBorrowed(parts: readonly Buffer[]): boolean {
+    const { socket, statistics } = this.scope;
+    const isNext = this.isUngated && this.writer.length === 0 && this.mode.isOn && !this.isClosed;
+    if (!isNext || socket.writeBorrowed === undefined) return false;
+    statistics.writesTotal++;
+    for (const { length } of parts) statistics.netOutputBytesTotal += length;
+    socket.writeBorrowed(parts);
+    return true;
+  }
+
   /** Sends all bytes before the first closed gate, in one write. `readMs` is the clock, if it was just read. */
   send(readMs?: number): void {
     if (this.isClosed) return;
