@@ -1,4 +1,4 @@
-// What the supervisor and its cores ask of each other.
+// The calls between the supervisor and its cores.
 import type { CoreQuestion } from "../../adapters/redis/index";
 import type { ServerConfig } from "../../config/index";
 import type { TcpHandle } from "./channel";
