@@ -22,6 +22,8 @@ export interface Sizes {
   readonly bytes: number;
   /** The nodes of the case `growth`. One node alone is both source and target. */
   readonly growthNodes: number;
+  /** Runs of the case `throughput`. */
+  readonly repetitions: number;
 }
 
 const MIB = 1024 * 1024;
@@ -136,6 +138,20 @@ function throughput(place: Place, { bytes }: Sizes): Promise<readonly Row[]> {
   );
 }
 
+/** A run compares different moments of a noisy machine, so single runs differ by a factor of two. */
+async function medianThroughput(place: Place, sizes: Sizes): Promise<readonly Row[]> {
+  const runs: (readonly Row[])[] = [];
+  while (runs.length < sizes.repetitions) runs.push(await throughput(place, sizes));
+  return runs[0]!.map((_, at) => {
+    const rows = runs.map((run) => run[at]!).sort((a, b) => a.value - b.value);
+    const middle = rows[(rows.length - 1) >> 1]!;
+    return {
+      ...middle,
+      detail: `${middle.detail}; the median of ${rows.map(({ value }) => value.toFixed(2)).join(", ")}`,
+    };
+  });
+}
+
 /** All keys of the only shard go to a new one. */
 async function moveAll(session: Session): Promise<JobRun> {
   await session.addEmptyShard();
@@ -200,7 +216,7 @@ function share(place: Place): Promise<readonly Row[]> {
 
 export const CASES = {
   cutover,
-  throughput,
+  throughput: medianThroughput,
   snapshot: (place: Place, sizes: Sizes) => snapshot(place, sizes, 3),
   oneCopy: (place: Place, sizes: Sizes) => snapshot(place, sizes, 1),
   growth,

@@ -29,6 +29,7 @@ const help = {
       meaning: "data of the cases about speed; the largest move has five times as much",
       fallback: "1000",
     },
+    repeat: { placeholder: "N", meaning: "runs of the case throughput", fallback: "1" },
     "growth-nodes": {
       placeholder: "N",
       meaning: "nodes of the case growth; three need a quarter of an hour more, and 50 GB of disk",
@@ -42,6 +43,7 @@ const help = {
 async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
   const bytes = options.integer("megabytes", 1, 1_000_000) * 1e6;
   const growthNodes = options.integer("growth-nodes", 1, 3);
+  const repetitions = options.integer("repeat", 1, 100);
   const wanted = options.list("cases", NAMES);
   const chosen = NAMES.filter((name) => wanted?.includes(name) !== false);
   const { basalt } = serverKinds(ROOT);
@@ -55,7 +57,7 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
     const rows: Row[] = [];
     for (const name of chosen) {
       const place = { basalt, children, dataDir: data.path, flags: [] };
-      const measured = await CASES[name](place, { bytes, growthNodes });
+      const measured = await CASES[name](place, { bytes, growthNodes, repetitions });
       for (const row of measured) say(rowText(row));
       rows.push(...measured);
     }
@@ -83,7 +85,7 @@ function reportOf(rows: readonly Row[], environment: Environment): string {
 
 Three nodes and the load generator shared one machine and one disk. Each node had a replica of every shard, so every moved byte was written three times.
 The row with one copy had a single node, and the rows about growth say how many they had.
-Values had ${VALUE_BYTES} random bytes, and a load had ${CLIENTS} clients. Each case ran once, on a cluster of its own.
+Values had ${VALUE_BYTES} random bytes, and a load had ${CLIENTS} clients. Each run had a cluster of its own. A case ran once, unless its row lists several results.
 
 | what | measured | floor | aim | reached | details |
 | --- | ---: | ---: | ---: | --- | --- |

@@ -27,6 +27,9 @@ const help = {
   options: {
     setups: { placeholder: "NAMES", meaning: `only some setups, of ${SETUP_NAMES.join(",")}` },
     loads: { placeholder: "NAMES", meaning: `only some loads, of ${LOAD_NAMES.join(",")}` },
+    "no-io-threads": {
+      meaning: "sockets stay on the capped thread, as on machines with fewer than four cores",
+    },
     repeat: { placeholder: "N", meaning: "repetitions of each load", fallback: "5" },
     seconds: { placeholder: "N", meaning: "duration of each load", fallback: "1.5" },
     "warm-up-seconds": {
@@ -42,6 +45,7 @@ const help = {
 
 interface Plan {
   readonly loads: readonly LoadName[];
+  readonly ioThreads: number;
   readonly repetitions: number;
   readonly seconds: number;
   readonly warmUpSeconds: number;
@@ -50,11 +54,16 @@ interface Plan {
 async function main(options: GivenOptions<keyof typeof help.options>): Promise<number> {
   const plan: Plan = {
     loads: LOAD_NAMES.filter((name) => options.list("loads", LOAD_NAMES)?.includes(name) ?? true),
+    ioThreads: options.has("no-io-threads") ? 0 : 1,
     repetitions: options.integer("repeat", 1, 1000),
     seconds: options.number("seconds", 0.1, 600),
     warmUpSeconds: options.number("warm-up-seconds", 0.01, 600),
   };
-  const chosen = options.list("setups", SETUP_NAMES) ?? SETUP_NAMES;
+  const chosen =
+    options.list("setups", SETUP_NAMES) ??
+    SETUP_NAMES.filter((name) => name !== "inline" || plan.ioThreads > 0);
+  if (plan.ioThreads === 0 && chosen.includes("inline"))
+    throw usage("With --no-io-threads, inline is the same as alone.");
   const names = SETUP_NAMES.filter(
     (name) => chosen.includes(name) && plan.loads.some((load) => hasLoad(setups[name], load)),
   );
@@ -76,12 +85,13 @@ async function main(options: GivenOptions<keyof typeof help.options>): Promise<n
       ...(await measure(clusters, plan, setting)),
       ...(await measure(singles, plan, setting)),
     ]);
-    const chart = `${reportStem(environment, "scaling")}-ratios.svg`;
-    const text = renderReport(results, environment, plan.seconds, chart);
+    const report = plan.ioThreads === 0 ? "scaling-inline" : "scaling";
+    const chart = `${reportStem(environment, report)}-ratios.svg`;
+    const text = renderReport(results, environment, plan, chart);
     say(`\n${text}`);
     if (!options.has("no-report")) {
       const charts = [[chart, renderChart(results)]] as const;
-      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, "scaling", text, charts)}`);
+      say(`report: ${replaceReport(join(ROOT, "perf-reports"), environment, report, text, charts)}`);
     }
   } finally {
     await children.stop();
@@ -94,7 +104,8 @@ async function measure(names: readonly SetupName[], plan: Plan, setting: Setting
   const { children, keys } = setting;
   const results = new Map<CaseName, CappedRun[]>();
   const running: (readonly [SetupName, RunningSetup])[] = [];
-  for (const name of names) running.push([name, await RunningSetup.start(setups[name], setting)]);
+  for (const name of names)
+    running.push([name, await RunningSetup.start({ ioThreads: plan.ioThreads, ...setups[name] }, setting)]);
   const firstSpec = running[0]?.[1].specOf("set");
   if (firstSpec === undefined) return results;
   const generator = await children.started(GeneratorProcess.start(firstSpec, children.environment));

@@ -8,19 +8,19 @@ export interface Setup {
   readonly title: string;
   /** JavaScript threads that run commands: nodes of a cluster, or cores of one server. */
   readonly threads: number;
-  readonly ioThreads: number;
+  /** Absent if the run chooses it. */
+  readonly ioThreads?: number;
   /** Absent for a server that is alone. */
   readonly layout?: LayoutName;
 }
 
-/** A capped node stands for a machine with spare cores, so it has an I/O thread. */
 export const setups = {
-  one: { title: "3 nodes, 1 shard", threads: 3, ioThreads: 1, layout: "one" },
-  three: { title: "3 nodes, 3 shards", threads: 3, ioThreads: 1, layout: "three" },
-  six: { title: "6 nodes, 6 shards", threads: 6, ioThreads: 1, layout: "six" },
+  one: { title: "3 nodes, 1 shard", threads: 3, layout: "one" },
+  three: { title: "3 nodes, 3 shards", threads: 3, layout: "three" },
+  six: { title: "6 nodes, 6 shards", threads: 6, layout: "six" },
   inline: { title: "1 node, no I/O thread", threads: 1, ioThreads: 0 },
-  alone: { title: "1 node", threads: 1, ioThreads: 1 },
-  cores: { title: "1 server, 4 cores", threads: 4, ioThreads: 1 },
+  alone: { title: "1 node", threads: 1 },
+  cores: { title: "1 server, 4 cores", threads: 4 },
 } as const satisfies Record<string, Setup>;
 export type SetupName = keyof typeof setups;
 export const SETUP_NAMES = Object.keys(setups) as readonly SetupName[];

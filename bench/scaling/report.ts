@@ -21,7 +21,7 @@ function speeds(results: Results): FiguresOf<CaseName> {
 export function renderReport(
   results: Results,
   environment: Environment,
-  seconds: number,
+  { seconds, ioThreads }: { readonly seconds: number; readonly ioThreads: number },
   chart: string,
 ): string {
   const { startedAt, commit, modified, processor, cores, kernel, node, dataFileSystem, loadAverage } =
@@ -30,6 +30,7 @@ export function renderReport(
   return `# Scaling, ${startedAt.slice(0, 10)}
 
 Each JavaScript thread was capped at ${percent(CORE_SHARE)} of a core, so each node ran like a slow machine of its own. Other threads were not capped.
+${ioThreads === 0 ? "The capped threads also served the sockets." : "Each node had I/O threads for its sockets."}
 There were ${CLIENTS_PER_THREAD} clients for each node or core, without pipelines. Plain clients send any key to any node. The others send each key to its leader.
 Each run took ${seconds} s. Ratios were formed within a repetition, and the tables show medians.
 

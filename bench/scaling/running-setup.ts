@@ -69,7 +69,7 @@ export class RunningSetup {
   }
 }
 
-function configured(basalt: ServerKind, { ioThreads, threads, layout }: Setup): ServerKind {
+function configured(basalt: ServerKind, { ioThreads = 0, threads, layout }: Setup): ServerKind {
   const cores = layout === undefined && threads > 1 ? ["--cores", String(threads)] : [];
   const args = (port: number, dataDir: string): string[] => [
     `BASALT_IO_THREADS=${ioThreads}`,

@@ -29,7 +29,12 @@ test("the report on scaling judges the median of the pairs, and shows only measu
     ["set one", runs(100, 200, 400)],
     ["set three", runs(130, 600, 400)],
   ]);
-  const text = renderReport(results, readEnvironment(process.cwd(), [], "ext4", "bench"), 1, "chart.svg");
+  const text = renderReport(
+    results,
+    readEnvironment(process.cwd(), [], "ext4", "bench"),
+    { seconds: 1, ioThreads: 1 },
+    "chart.svg",
+  );
   expect(text).toContain("SET, plain clients | **1.30 ×** | 1.00 × – 3.00 × | 3 | 1.20 × | 1.70 × | floor |");
   expect(text).toContain("| 3 nodes, 3 shards | 400 | 20.0 | 50.0 | 50 % | 20 % | 70 % |");
   expect(text + renderChart(results)).not.toContain("GET");
