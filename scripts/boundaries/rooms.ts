@@ -72,6 +72,7 @@ const TABLE: readonly Line[] = [
   { rooms: [room("transactions", "deterministic")] },
   { rooms: [room("dispatch", "deterministic")] },
   { rooms: [room("access", "deterministic", "node:crypto", "jose")] },
+  { rooms: [room("database", "deterministic", "node:crypto", "node:v8")] },
   { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
   { rooms: [room("cluster", "free", "node:crypto")] },
   // These come first, because they lie inside other rooms. Every node loads them, and they load no protocol.
@@ -96,6 +97,7 @@ const TABLE: readonly Line[] = [
     ],
   },
   { rooms: [room("node", "deterministic")] },
+  { rooms: [room("protocols", "deterministic")] },
   {
     rooms: [
       room(

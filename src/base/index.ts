@@ -69,3 +69,4 @@ export {
   nodeOfCore,
   sharesMachine,
 } from "./core-id";
+export { listenFailure } from "./listen-failure";

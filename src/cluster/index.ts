@@ -33,7 +33,7 @@ export { leave } from "./membership/leaving";
 export { MemberLogs } from "./membership/member-logs";
 export { MembershipUpkeep } from "./membership/membership-upkeep";
 export { Membership } from "./membership/membership";
-export type { GroupState, MoveStatistics } from "./moves/move-scope";
+export type { MoveStatistics } from "./moves/move-scope";
 export { MOVE_SERVICE, NodeMoves } from "./moves/node-moves";
 export type { MoveNetwork } from "./moves/node-moves";
 export { departedIncarnation } from "./nodes/departures";

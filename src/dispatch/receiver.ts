@@ -11,7 +11,7 @@ export interface RequestServer {
 
 export class Receiver implements RequestServer {
   /** Serves the commands of Redis clients. Undefined until this node is ready for them. */
-  commands: RequestServer | undefined;
+  commands: (RequestServer & { release(client: ForwardedRequest["client"]): void }) | undefined;
   operations: RequestServer | undefined;
   /** Parts of the control plane, by the name that stands in place of an operation. */
   readonly services = new Map<string, RequestServer>();

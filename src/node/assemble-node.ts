@@ -1,37 +1,49 @@
 // Builds a node from a clock, a disk and a network. The server and all simulators call this function, so they run the same wiring.
 //
-//   adapters     Redis, ordered keys, tables
+//   protocols    given by the caller
+//   database     transactions, users, settings
 //   cluster      members, connections to other nodes        only with a network
 //   shards       groups, transactions, catalog
 //   Raft host
 //
 // Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
-import { TableStore } from "../adapters/dynamodb/store/index";
-import { OrderedStore } from "../adapters/grpc/ordered/index";
-import { ALL_COMMANDS, CommandTable, RedisServer, UNMEASURED_DISK } from "../adapters/redis/index";
-import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
+import type { TableCommand } from "../access/index";
 import { MOVE_SERVICE, snapshotLog, timeLog } from "../cluster/index";
+import { Database, UNMEASURED_DISK } from "../database/index";
+import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
 import { NodeHost } from "../raft/host/index";
 import { LeaderWaits, NodeReceipts, Operations, Receiver, plainRequest } from "../dispatch/index";
 import { assert } from "../base/index";
-import { orderedRangesOf } from "../routing/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
-import { multiKeyCallsOf } from "./cluster/multi-key-calls";
 import { NO_NETWORK } from "./cluster/lone-links";
 import { newAccess } from "./node-access";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
 import { Node } from "./node";
 import type { NodeOptions } from "./node-options";
 import { NodeShards } from "./node-shards";
-import { configRewriter, parametersOf, settingsOf } from "./redis-config";
+import { configRewriter, parametersOf, settingsOf } from "./configured-settings";
 import { isReadableRow } from "./restored-rows";
 
+/** Called when the first groups are open, and before the database exists. */
+export type ProtocolMaker<P extends Protocol = Protocol> = () => {
+  /** The commands that it adds to those which the rules of users can name. */
+  readonly commands?: readonly TableCommand[];
+  attach(node: Node): P;
+};
+
+type Makers = Readonly<Record<string, ProtocolMaker>>;
+
+/** A node, and its protocols by name. */
+export type NodeWith<M extends Makers> = Node & {
+  readonly [Name in keyof M]: M[Name] extends ProtocolMaker<infer P> ? P : never;
+};
+
 interface Above {
+  protocols: readonly Protocol[];
   cluster?: Cluster | undefined;
   /** The same, or the control plane of a node without a network, once it is needed. */
   control?: Cluster | undefined;
-  redis?: RedisServer;
   node?: Node;
 }
 
@@ -41,12 +53,9 @@ interface Dispatch {
   readonly receiver: Receiver;
 }
 
-/** The levels of redis.log: debug, verbose, notice, warning. */
-const SCRIPT_LOG_LEVELS = ["debug", "debug", "info", "warn"] as const;
-
 /** The node does nothing until `start`. Throws a BasaltError if the options cannot work. The storage then stays open. */
-export function assembleNode(machine: NodeOptions): Node {
-  const above: Above = {};
+export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M): NodeWith<M> {
+  const above: Above = { protocols: [] };
   const host = newHost(machine, above);
   // Only the host reads the machine's wall clock, which may jump.
   const options = { ...machine, clock: host.time };
@@ -62,13 +71,19 @@ export function assembleNode(machine: NodeOptions): Node {
     // Nobody has asked a node that is alone to split its shards.
     const tuning = { balancer: { isOnAtFirst: false }, ...options.tuning };
     const loneControl = (): Cluster => newControl({ ...options, network: NO_NETWORK, tuning })!;
-    const redis = (above.redis = newRedis(shards, cluster, { settings, diskSpace, ...dispatch }, options));
-    const operations = newOperations(shards, redis, dispatch.receiver, options);
-    const ordered = newOrdered(shards, operations, options);
-    const tables = newTables(shards, operations, options);
-    const access = newAccess(redis, operations, shards.times, options);
-    const parts = { shards, monitor, cluster, loneControl, redis, operations, ordered, tables, access };
-    return (above.node = new Node(parts, options));
+    const made = Object.entries(makers).map(([name, make]) => [name, make()] as const);
+    const commands = made.flatMap(([, protocol]) => protocol.commands ?? []);
+    const database = newDatabase(shards, cluster, { settings, diskSpace, commands, ...dispatch }, options);
+    const operations = newOperations(database, dispatch.receiver);
+    const access = newAccess(database, operations, shards.times, options);
+    const node = (above.node = new Node(
+      { shards, monitor, cluster, loneControl, database, operations, access },
+      options,
+    ));
+    const protocols = Object.fromEntries(made.map(([name, protocol]) => [name, protocol.attach(node)]));
+    database.protocols.push(...Object.values(protocols));
+    above.protocols = database.protocols;
+    return Object.assign(node, protocols) as NodeWith<M>;
   } catch (error) {
     shards.stop();
     throw error;
@@ -84,7 +99,7 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
     clock,
     random: random.fork(),
     transport: { send: (batch) => above.cluster?.send(batch) },
-    beforeWaiting: () => above.redis?.flushSockets(),
+    beforeWaiting: () => above.protocols.forEach((each) => each.flushSockets?.()),
     snapshotEvent: snapshotLog(logger),
     timeEvent: timeLog(logger),
     diskRoom: {
@@ -117,15 +132,19 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
       },
       broadcast: (message) => void above.cluster?.broadcast(message),
     },
+    groupState: groupStateOf(above),
     requests: () =>
-      (above.redis?.statistics.commandsTotal ?? 0) + (above.node?.operations.requestsTotal ?? 0),
-    isHeld: () => above.redis?.pause.isActive === true,
+      above.protocols.reduce(
+        (sum, each) => sum + (each.requestsTotal ?? 0),
+        above.node?.operations.requestsTotal ?? 0,
+      ),
+    isHeld: () => above.node?.database.isHeld === true,
     elected: () => {
       above.control?.reporter.soon();
       above.control?.jobs.elected();
     },
     opened: (group) => {
-      above.redis?.serve(group.evaluator);
+      for (const protocol of above.protocols) protocol.serve?.(group.evaluator);
       tuning?.opened?.(group);
     },
   });
@@ -187,109 +206,83 @@ function newCluster(
     times,
     troubles: () => above.node!.troubles,
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
-    calls: () => multiKeyCallsOf(above.redis!),
-    newLock: () => new AllKeysLock(above.redis!.coordinator!),
-    isReadableRow: (key, value) => isReadableRow(above.redis!, key, value),
+    calls: () => callsOf(above.protocols),
+    newLock: () => new AllKeysLock(above.node!.database.coordinator!),
+    isReadableRow: (key, value) => isReadableRow(above.node!.database, key, value),
     readOnly: placement.readOnly,
-    access: () => above.redis!.access,
+    access: () => above.node!.database.access,
     audit: (event) => above.node!.access.audit.record(event),
     traffic: () => above.node!.traffic,
     spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,
     transactions: transactions.router,
     ...shared,
-    maxStandIns: tuning?.maxStandIns,
     failed: (error) => above.node?.fail(error),
   });
 }
 
-function newRedis(
-  { first, groups, placement, transactions }: NodeShards,
+function newDatabase(
+  { first, placement, transactions }: NodeShards,
   cluster: Cluster | undefined,
+  shared: Pick<DatabaseOptions, "settings" | "diskSpace" | "commands" | "leaderWaits">,
   {
-    settings,
-    diskSpace,
-    leaderWaits,
-  }: Dispatch & { readonly settings: LiveSettings; readonly diskSpace: DiskSpace },
-  { config, logger, clock, scheduler, random, processNumber, disk, pool, redis, tuning, tracer }: NodeOptions,
-): RedisServer {
-  return new RedisServer({
-    ...redis,
-    evaluator: first.evaluator,
-    placement,
-    transactions: { processNumber, transport: transactions.router },
-    level: disk.level,
-    leaderWaits,
-    tracer,
-    storage: disk.storage,
+    config,
+    logger,
     clock,
     scheduler,
+    random,
+    processNumber,
+    disk: { storage, level },
+    users,
+    tracer,
+  }: NodeOptions,
+): Database {
+  return new Database({
+    ...{ clock, scheduler, tracer, storage, level, placement },
+    ...shared,
+    ...users,
+    nodeId: config.nodeId,
     random: random.fork(),
-    pool,
-    table: new CommandTable(tuning?.commands?.(ALL_COMMANDS) ?? ALL_COMMANDS),
-    settings,
-    diskSpace: cluster?.space ?? diskSpace,
+    evaluator: first.evaluator,
+    transactions: { processNumber, transport: transactions.router },
+    diskSpace: cluster?.space ?? shared.diskSpace,
     parameters: parametersOf(config.core?.server ?? config, logger),
     rewriteConfig: configRewriter(config),
-    configFile: config.configFile,
-    setActiveExpiry: (active) => void (groups.expires = active),
-    nodeId: config.nodeId,
-    socketLayer: config.socketLayer,
-    scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),
-    ...(cluster !== undefined && { forwarder: cluster.forwarder, cluster: cluster.view, bus: cluster }),
+    network: cluster && { forwarder: cluster.forwarder, view: cluster.view, bus: cluster },
   });
 }
 
-/** Operations share the coordinator of Redis, so that all attempts of this process have different numbers. */
-function newOperations(
-  { placement }: NodeShards,
-  { coordinator, diskSpace: disks, forwarder, leaderWaits }: RedisServer,
-  receiver: Receiver,
-  { clock, scheduler, tracer }: NodeOptions,
-): Operations {
+function newOperations({ coordinator, options }: Database, receiver: Receiver): Operations {
   assert(coordinator !== undefined, "a node coordinates transactions");
-  const forwarding = { leaderWaits, receipts: receiver.receipts, forwarder: forwarder?.nodes };
-  const operations = new Operations({
-    placement,
-    coordinator,
-    clock,
-    scheduler,
-    disks,
-    tracer,
+  const forwarding = { receipts: receiver.receipts, forwarder: options.network?.forwarder };
+  return (receiver.operations = new Operations({
+    ...options,
     ...forwarding,
-  });
-  receiver.operations = operations;
-  return operations;
+    coordinator,
+    disks: options.diskSpace,
+  }));
 }
 
-function newOrdered(
-  { groups, catalog }: NodeShards,
-  runner: Operations,
-  { config, clock, scheduler, disk: { storage, level }, tuning }: NodeOptions,
-): OrderedStore {
-  return new OrderedStore({
-    ...{ runner, storage, level, clock, scheduler },
-    routes: () => orderedRangesOf(catalog.routes.catalog),
-    ledGroups: () => ledGroupsOf(groups),
-    retentionMs: config.versionRetention * 1000,
-    rowsPerSecond: config.sweepRate,
-    transactionLifeMs: tuning?.transactionLifeMs,
-  });
+/** The messages of a move have room for the facts of one protocol. */
+function groupStateOf(above: Above): GroupState {
+  const states = (): Partial<GroupState>[] => above.protocols.flatMap((each) => each.groupState ?? []);
+  const withFacts = (): Partial<GroupState> | undefined => {
+    const found = states().filter((each) => "factsOf" in each);
+    assert(found.length <= 1, "only one protocol hands facts to the new owner of keys");
+    return found[0];
+  };
+  return {
+    mayRelease: (session) =>
+      states()
+        .map((each) => each.mayRelease?.(session) ?? true)
+        .find((answer) => answer !== true) ?? true,
+    factsOf: (...given) => withFacts()?.factsOf?.(...given) ?? "",
+    adopt: (...given) => withFacts()?.adopt?.(...given),
+  };
 }
 
-function newTables(
-  { groups, catalog, times: eras }: NodeShards,
-  runner: Operations,
-  { config, clock, scheduler, disk: { storage, level } }: NodeOptions,
-): TableStore {
-  return new TableStore({
-    ...{ runner, storage, level, clock, scheduler, eras },
-    catalog: () => catalog.routes.catalog,
-    ledGroups: () => ledGroupsOf(groups),
-    rowsPerSecond: config.sweepRate,
-  });
-}
-
-function ledGroupsOf(groups: NodeShards["groups"]): readonly number[] {
-  return groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group);
+function callsOf(protocols: readonly Protocol[]): { all: number; multiKey: number } {
+  const calls = protocols.flatMap((each) => each.calls?.() ?? []);
+  const total = (kind: "all" | "multiKey"): number => calls.reduce((sum, each) => sum + each[kind], 0);
+  return { all: total("all"), multiKey: total("multiKey") };
 }

@@ -3,7 +3,7 @@
 // A write that fails because the disk is full ends the node. So the leader refuses commands that add data before that
 // happens. What remains of the disk is needed for deletions, and by the compactions that turn them into free space.
 import type { Scheduler } from "../base/index";
-import type { DiskSpace, LiveSettings } from "../adapters/redis/index";
+import type { DiskSpace, LiveSettings } from "../database/index";
 
 const READING_INTERVAL_MS = 1000;
 /** The interval while less than `NEAR` times the minimum is free. A fast disk takes a gigabyte in a second. */

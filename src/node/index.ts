@@ -4,3 +4,4 @@ export type { CreateLinks, Links, LinksOptions } from "./cluster/links";
 export type { DiskReading } from "./disk-space-monitor";
 export type { Node } from "./node";
 export type { DamageState, NodeDisk, NodeNetwork, NodeOptions, NodeTuning } from "./node-options";
+export type { NodeWith, ProtocolMaker } from "./assemble-node";

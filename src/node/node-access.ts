@@ -1,7 +1,7 @@
 // The tokens and the audit log of a node. Their rows lie in group 1, and operations reach them.
 import type { Eras } from "../base/index";
 import { AuditLog, Tokens, addSigningKey, readSigningKeys } from "../access/index";
-import type { RedisServer } from "../adapters/redis/index";
+import type { Database } from "../database/index";
 import type { Operations } from "../dispatch/index";
 import type { NodeOptions } from "./node-options";
 
@@ -11,14 +11,15 @@ export interface NodeAccess {
 }
 
 export function newAccess(
-  redis: RedisServer,
+  database: Database,
   runner: Operations,
   eras: Eras,
   options: NodeOptions,
 ): NodeAccess {
   const { config, clock, scheduler, logger } = options;
   const { storage, level } = options.disk;
-  const { evaluator: first, access } = redis;
+  const { access } = database;
+  const first = database.options.evaluator;
   const shared = { runner, level, clock };
   runner.register(readSigningKeys);
   runner.register(addSigningKey);

@@ -1,5 +1,4 @@
 // Everything that a node gets from outside.
-import type { CommandSpec, RedisServerOptions } from "../adapters/redis/index";
 import type { Clock, Scheduler, SeededRandom, Tracer } from "../base/index";
 import type {
   BalancerTuning,
@@ -10,9 +9,9 @@ import type {
   ShardGroupsOptions,
 } from "../cluster/index";
 import type { ServerConfig } from "../config/index";
+import type { DatabaseOptions } from "../database/index";
 import type { Logger } from "../observability/index";
 import type { NodeHostOptions } from "../raft/host/index";
-import type { OutputBlockPool } from "../resp/index";
 import type { Storage } from "../storage/index";
 import type { CreateLinks } from "./cluster/links";
 import type { DiskReading } from "./disk-space-monitor";
@@ -33,13 +32,7 @@ export interface NodeOptions {
   readonly network: NodeNetwork | undefined;
   /** The memory for cached rows of all groups. */
   readonly hotRowsBytes: number;
-  /** The buffers of replies. Sockets return them when they are sent. */
-  readonly pool: OutputBlockPool;
-  /** The parts of the Redis server that concern the process and its files. */
-  readonly redis: Pick<
-    RedisServerOptions,
-    "version" | "cores" | "dataDirectory" | "shutdown" | "allocator" | "userFile" | "configuredUsers"
-  >;
+  readonly users?: Pick<DatabaseOptions, "userFile" | "configuredUsers">;
   readonly tuning?: NodeTuning;
 }
 
@@ -75,8 +68,6 @@ export interface NodeTuning {
   readonly transactionLifeMs?: number | undefined;
   /** Hears of each group before it does anything. Group 1 comes first. */
   readonly opened?: (group: OpenGroup) => void;
-  /** Replaces the Redis commands. Called once, after the first groups are open. */
-  readonly commands?: (all: readonly CommandSpec[]) => readonly CommandSpec[];
   /** A further group that is not in the catalog. It owns no keys, but follows the members. Only beside a single shard. */
   readonly keylessGroup?: number | undefined;
 }

@@ -15,11 +15,11 @@ import {
   TransactionGroups,
 } from "../cluster/index";
 import type { MoveNetwork, OpenGroup } from "../cluster/index";
+import type { GroupState } from "../database/index";
 import { EvaluatorStatistics, NodeMemory, SweeperStatistics } from "../kv/index";
 import type { NodeHost } from "../raft/host/index";
 import { FIRST_GROUP } from "../routing/index";
 import type { TransactionTransport } from "../transactions/index";
-import { GROUP_STATE } from "./group-state";
 import type { NodeOptions } from "./node-options";
 
 /** The parts that are built on top of the shards. */
@@ -27,6 +27,7 @@ export interface ShardUsers {
   /** Leads to the groups of other nodes. */
   readonly network: TransactionTransport;
   readonly moveNetwork: MoveNetwork;
+  readonly groupState: GroupState;
   /** The number of requests of clients so far. */
   readonly requests: () => number;
   /** Whether clients are paused. */
@@ -60,7 +61,7 @@ export class NodeShards {
   constructor(
     readonly host: NodeHost,
     options: NodeOptions,
-    { network, moveNetwork, requests, isHeld, opened, elected }: ShardUsers,
+    { network, moveNetwork, groupState, requests, isHeld, opened, elected }: ShardUsers,
   ) {
     const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
     const { storage, start } = options.disk;
@@ -132,7 +133,7 @@ export class NodeShards {
       placement,
       network: moveNetwork,
       requests,
-      state: GROUP_STATE,
+      state: groupState,
       logger,
       chunkBytes: tuning.moves?.chunkBytes,
     });
@@ -149,6 +150,9 @@ export class NodeShards {
     routes.watch({ changed: follow, replaced: follow });
     if (awaitsCatalog) this.joinPoint = new JoinPoint({ storage, catalog, scheduler, reached: follow });
   }
+
+  readonly ledGroups = (): readonly number[] =>
+    this.groups.all.filter(({ evaluator }) => evaluator.available).map(({ group }) => group);
 
   private follow(): void {
     if (this.isStopped) return;

@@ -1,7 +1,4 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
-import type { TableStore } from "../adapters/dynamodb/store/index";
-import type { OrderedStore } from "../adapters/grpc/ordered/index";
-import type { RedisServer } from "../adapters/redis/index";
 import {
   BalancerSettings,
   isFinished,
@@ -11,6 +8,7 @@ import {
   refuseIncompleteCheckpoint,
 } from "../cluster/index";
 import type { RedisPorts, TrafficSample, Trouble } from "../cluster/index";
+import type { Database } from "../database/index";
 import type { Operations } from "../dispatch/index";
 import type { Cluster } from "./cluster/cluster";
 import { CrashCount } from "./crash-count";
@@ -20,7 +18,7 @@ import type { NodeOptions } from "./node-options";
 import type { NodeShards } from "./node-shards";
 import { troublesOf } from "./node-troubles";
 import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readiness";
-import { loadRedisTable, tellOfStoredSettings } from "./redis-config";
+import { loadRedisTable, tellOfStoredSettings } from "./configured-settings";
 
 export interface NodeParts {
   readonly shards: NodeShards;
@@ -30,20 +28,16 @@ export interface NodeParts {
   /** Builds the control plane for a node without a network. */
   readonly loneControl: () => Cluster;
   readonly access: NodeAccess;
-  readonly redis: RedisServer;
+  readonly database: Database;
   readonly operations: Operations;
-  readonly ordered: OrderedStore;
-  readonly tables: TableStore;
 }
 
 export class Node {
   readonly shards: NodeShards;
   readonly cluster: Cluster | undefined;
-  readonly redis: RedisServer;
+  readonly database: Database;
   /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
   readonly operations: Operations;
-  readonly ordered: OrderedStore;
-  readonly tables: TableStore;
   readonly access: NodeAccess;
   /** The samples of the last minutes, oldest first. The server takes them. */
   traffic: readonly TrafficSample[] = [];
@@ -63,16 +57,14 @@ export class Node {
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, redis, operations, ordered, tables, access, loneControl }: NodeParts,
+    { shards, monitor, cluster, database, operations, access, loneControl }: NodeParts,
     readonly options: NodeOptions,
   ) {
     this.shards = shards;
     this.monitor = monitor;
     this.cluster = cluster;
-    this.redis = redis;
+    this.database = database;
     this.operations = operations;
-    this.ordered = ordered;
-    this.tables = tables;
     this.access = access;
     this.loneControl = loneControl;
     this.crashes = new CrashCount(options.disk.storage, options.scheduler);
@@ -82,7 +74,7 @@ export class Node {
 
   /** Resolves when clients may connect. If it rejects, call `stop`. */
   async start(): Promise<void> {
-    const { shards, monitor, redis } = this;
+    const { shards, monitor, database } = this;
     const { config, logger } = this.options;
     this.crashes.start();
     if (this.isAlone) {
@@ -92,14 +84,12 @@ export class Node {
       void shards.catalog.start();
     }
     shards.startUpkeep();
-    this.ordered.start();
-    this.tables.start();
     this.access.audit.start();
     shards.placement.readOnly.refresh();
     if (monitor !== undefined) await monitor.start();
-    loadRedisTable(config, redis);
-    redis.start();
-    tellOfStoredSettings(redis, logger);
+    loadRedisTable(config, database);
+    database.start();
+    tellOfStoredSettings(database, logger);
   }
 
   /** A node alone applies its whole log first, so that no client sees an older state. */
@@ -124,7 +114,7 @@ export class Node {
     await foundShards(config, catalog, storage, logger);
     await groups.leading();
     // The log may have changed users and passwords.
-    this.redis.access.refresh();
+    this.database.access.refresh();
     return undefined;
   }
 
@@ -133,10 +123,10 @@ export class Node {
    * are told to try again. `ports` are those for Redis clients, which other nodes learn.
    */
   async listen(ports: RedisPorts): Promise<void> {
-    const { cluster, redis, shards } = this;
+    const { cluster, database, shards } = this;
     this.ports = ports;
     if (cluster === undefined) return void (this.hasControlWork && this.control);
-    await cluster.listen(redis, ports);
+    await cluster.listen(database, ports);
     if (this.isAlone) return;
     void cluster
       .connected()
@@ -148,7 +138,7 @@ export class Node {
   get control(): Cluster | undefined {
     if (this.cluster === undefined && this.lone === undefined && !this.isStopping) {
       this.lone = this.loneControl();
-      this.lone.listen(this.redis, this.ports).catch(this.fail);
+      this.lone.listen(this.database, this.ports).catch(this.fail);
     }
     return this.cluster ?? this.lone;
   }
@@ -163,7 +153,7 @@ export class Node {
   /** Resolves when all connected nodes have applied this entry of group 1, and have taken its users and read-only shards. */
   spread(index: number): Promise<void> {
     return new Promise((released) =>
-      this.redis.confirmations.afterEntry(index).waitFor(1, { released, lost: () => released() }),
+      this.database.confirmations.afterEntry(index).waitFor(1, { released, lost: () => released() }),
     );
   }
 
@@ -191,25 +181,23 @@ export class Node {
     (this.cluster ?? this.lone)?.halt();
     this.crashes.halt();
     this.access.audit.stop();
-    this.ordered.stop();
-    this.tables.stop();
+    for (const protocol of this.database.protocols) protocol.stop?.();
     this.shards.halt();
     this.shards.catalog.stop();
     this.shards.offers.stop();
     this.shards.moves.stop();
     // Every unanswered command has received its error reply by now. Closing the server lets the sockets send them.
-    void this.redis.close().finally(() => this.fail(error));
+    void this.database.close().finally(() => this.fail(error));
   }
 
   /** Hands over leadership, finishes the commands under way, and closes the storage. Rejects if the storage has failed. */
   async stop(): Promise<void> {
-    const { cluster, redis } = this;
+    const { cluster, database } = this;
     const { scheduler, disk } = this.options;
     this.isStopping = true;
-    this.ordered.stop();
-    this.tables.stop();
-    await cluster?.leave(redis);
-    await redis.close();
+    for (const protocol of this.database.protocols) protocol.stop?.();
+    await cluster?.leave(database);
+    await database.close();
     this.access.audit.stop();
     this.monitor?.stop();
     this.shards.stop();

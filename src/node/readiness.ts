@@ -1,6 +1,6 @@
 // Decides whether a node can serve clients. Load balancers ask for this under /ready.
+import type { ClusterView } from "../database/index";
 import type { Evaluator, Site } from "../kv/index";
-import type { ClusterView } from "../adapters/redis/index";
 
 type Cluster = Pick<ClusterView, "clusterId" | "self" | "leader" | "members">;
 

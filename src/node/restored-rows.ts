@@ -1,37 +1,16 @@
 // Checks the rows of a backup before they are stored, and gives its users and settings a new version.
 import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX, decodeAccessKey } from "../access/index";
 import type { AccessKey } from "../access/index";
-import { isValidItemRow, isValidTableRow } from "../adapters/dynamodb/store/index";
-import { checkOrderedRow } from "../adapters/grpc/ordered/index";
-import {
-  SETTINGS_KEY,
-  decodeLibrary,
-  decodeSettings,
-  encodeSettings,
-  isValidHeader,
-} from "../adapters/redis/index";
-import type { RedisServer } from "../adapters/redis/index";
 import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { RenewRow } from "../cluster/index";
+import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../database/index";
+import type { Database } from "../database/index";
 import { notReady } from "../kv/index";
-import {
-  MetaField,
-  Space,
-  VERSION_BYTES,
-  databaseOfKey,
-  decodeValueHeader,
-  elementPrefixLength,
-  headerKey,
-  isTableRow,
-  metaKey,
-  userKeyOfHeader,
-  versionBytes,
-} from "../storage/index";
+import { VERSION_BYTES, versionBytes } from "../storage/index";
 
-type Readers = Pick<RedisServer, "parameters" | "access">;
+type Readers = Pick<Database, "parameters" | "access" | "protocols">;
 
-const LIBRARIES_VERSION = metaKey(MetaField.library);
 const FORMAT = "\x01";
 
 /**
@@ -47,28 +26,20 @@ export function isReadableRow(readers: Readers, key: ByteString, value: ByteStri
   }
 }
 
-function read({ parameters, access }: Readers, key: ByteString, value: ByteString): boolean {
+function read({ parameters, access, protocols }: Readers, key: ByteString, value: ByteString): boolean {
   if (key === SETTINGS_KEY)
     return decodeSettings(value).every((setting) => {
       const parameter = parameters.find(setting.name);
       return parameter?.isShared === true && !("problem" in parameter.judge(setting.value));
     });
-  if (key === USERS_VERSION || key === LIBRARIES_VERSION)
+  if (key === USERS_VERSION)
     return value.startsWith(FORMAT) && value.length === FORMAT.length + VERSION_BYTES;
   if (key.startsWith(ACCESS_KEY_PREFIX)) {
     const found = decodeAccessKey(value) as AccessKey | null;
     return [found?.id, found?.secret, found?.user].every((field) => typeof field === "string");
   }
-  if (isTableRow(key)) return isValidTableRow(key, value);
-  if (key.charCodeAt(0) === Space.header)
-    return (
-      key === headerKey(databaseOfKey(key), userKeyOfHeader(key)) && isValidHeader(decodeValueHeader(value))
-    );
-  if (key.charCodeAt(0) === Space.element) return elementPrefixLength(key) > 0;
   if (key.startsWith(USER_PREFIX)) access.users.rulesOf(key.slice(USER_PREFIX.length), value);
-  else if (key.startsWith(LIBRARIES_VERSION)) decodeLibrary(key.slice(LIBRARIES_VERSION.length), value);
-  else checkOrderedRow(key, value);
-  return isValidItemRow(key, value);
+  return protocols.every((protocol) => protocol.isReadableRow(key, value));
 }
 
 /** Nodes take users and settings only if they are newer than those that they know. */

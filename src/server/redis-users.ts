@@ -5,8 +5,8 @@ import * as path from "node:path";
 import { BasaltError, errorText } from "../base/index";
 import { replaceFile, utf8Of } from "../config/index";
 import type { ServerConfig } from "../config/index";
+import type { Database } from "../database/index";
 import type { Logger } from "../observability/index";
-import type { RedisServer } from "../adapters/redis/index";
 import type { UserFile, UserSource } from "../access/index";
 
 export interface ConfiguredUsers {
@@ -53,8 +53,8 @@ function userFileAt(file: string, logger: Logger): UserFile {
 }
 
 /** Says so if the configured users or password have no effect, or contradict each other. */
-export function warnOfUnusedAccess(config: ServerConfig, redis: RedisServer, logger: Logger): void {
-  const { hasStoredUsers, configuresNoPassword, users } = redis.access;
+export function warnOfUnusedAccess(config: ServerConfig, { access }: Database, logger: Logger): void {
+  const { hasStoredUsers, configuresNoPassword, users } = access;
   if (hasStoredUsers && (config.aclfile !== undefined || (config.redisUsers?.size ?? 0) > 0)) {
     logger.info(
       {},

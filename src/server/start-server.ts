@@ -13,9 +13,11 @@ import type { AskToJoin } from "../cluster/index";
 import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
-import type { DiskReading, Node, NodeDisk } from "../node/index";
+import type { DiskReading, NodeDisk } from "../node/index";
 import { startMetricsServer } from "../observability/index";
 import type { Logger, MetricsServer, MetricsServerOptions, Metrics } from "../observability/index";
+import type { FullNode } from "../protocols/index";
+import { allProtocols } from "../protocols/index";
 import { OutputBlockPool } from "../resp/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
@@ -64,7 +66,7 @@ export interface RunningServer {
 
 /** With the parts that the process of a core needs. */
 export interface RunningNode extends RunningServer {
-  readonly node: Node;
+  readonly node: FullNode;
   readonly metrics: Metrics | undefined;
   readonly listeners: ReadonlyMap<string, OwnPort>;
   /** Ends the connections of clients after their replies. `stop` must follow. */
@@ -118,7 +120,7 @@ export async function startServer(
   const { redis, cluster } = node;
   const scrubber = new TableScrubber({
     ...surroundings,
-    tables: redis.storage.tables,
+    tables: node.options.disk.storage.tables,
     bytesPerSecond: config.scrubRate,
     found: (reason) => repair.found(reason),
   });
@@ -151,7 +153,7 @@ export async function startServer(
   };
   try {
     await node.start();
-    warnOfUnusedAccess(config, redis, logger);
+    warnOfUnusedAccess(config, node.database, logger);
     if ((config.core?.server ?? config).routerMetricsPort !== "off")
       metrics = metricsOf(node, { apis, mirror, scrubber });
     if (config.routerMetricsPort !== "off") {
@@ -221,7 +223,7 @@ async function loadTracer(
 }
 
 function mirrorOf(
-  node: Node,
+  node: FullNode,
   router: NodeRouter,
   { config, logger }: Surroundings,
 ): CatalogMirror | undefined {
@@ -243,7 +245,7 @@ async function openNode(
   openStorage: OpenStorage,
   repair: Repair,
   shutdown: () => void,
-): Promise<Node> {
+): Promise<FullNode> {
   const { config, logger, clock } = surroundings;
   const { nodeId, fsync, dataDir } = config;
   const { cacheBytes, writeBufferBytes, hotRowsBytes } = memoryShares(config);
@@ -258,7 +260,15 @@ async function openNode(
     const disk = await diskOf({ storage, repair, reserve }, surroundings, openStorage);
     const isClosed = disk.start.kind === "member" && disk.start.isAlone && grpcPortOf(config, true) === "off";
     const withPeers = isClosed && config.core !== undefined ? withPrivatePeers(config) : config;
-    return assembleNode({
+    const protocols = allProtocols({
+      pool: new OutputBlockPool(),
+      cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
+      version: packageVersion(),
+      dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
+      allocator: loadAddon().allocator,
+      shutdown,
+    });
+    const machine = {
       ...surroundings,
       config: withPeers,
       random: new SeededRandom(randomInt(2 ** 47)),
@@ -270,16 +280,9 @@ async function openNode(
       disk,
       network: await loadNetwork(withPeers, disk.start, clock, logger),
       hotRowsBytes,
-      pool: new OutputBlockPool(),
-      redis: {
-        ...users,
-        cores: surroundings.askCores && coresForRedis(config, surroundings.askCores),
-        version: packageVersion(),
-        dataDirectory: path.resolve((config.core?.server ?? config).dataDir),
-        allocator: loadAddon().allocator,
-        shutdown,
-      },
-    });
+      users,
+    };
+    return assembleNode(machine, protocols);
   } catch (error) {
     await storage.close();
     throw error;
@@ -317,7 +320,7 @@ export async function readDisk(directory: string): Promise<DiskReading> {
 }
 
 function metricsOf(
-  node: Node,
+  node: FullNode,
   { apis, mirror, scrubber }: { apis: ApiPorts; mirror: CatalogMirror | undefined; scrubber: TableScrubber },
 ): Metrics {
   const { shards, redis, cluster } = node;
@@ -332,7 +335,7 @@ function metricsOf(
 }
 
 function listenForMetrics(
-  node: Node,
+  node: FullNode,
   metrics: Metrics,
   askCores: AskCores | undefined,
   listener: Pick<MetricsServerOptions, "host" | "port" | "tls">,

@@ -3,8 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defaultOf, optionName, serverOptions } from "../../src/config/index";
 import type { OptionTable } from "../../src/config/index";
-import { ALL_COMMANDS, settingsWith } from "../../src/adapters/redis/index";
-import { redisParameters } from "../../src/adapters/redis/parameters/redis-parameters";
+import { ALL_COMMANDS } from "../../src/adapters/redis/index";
+import { settingsWith } from "../../src/database/settings/live-settings";
+import { redisParameters } from "../../src/database/settings/redis-parameters";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../integration/support/basalt-process";
 
 const STORAGE = "basalt_storage_";
@@ -71,8 +72,7 @@ export function optionsTable(): string {
 export function parametersTable(): string {
   const nothing = (): void => undefined;
   const parameters = redisParameters(settingsWith({}), {
-    parserLimitsChanged: nothing,
-    slowlogLengthChanged: nothing,
+    limitsChanged: nothing,
     dataLimitChanged: nothing,
     hasOwnPassword: () => false,
   }).filter(({ access }) => access === "mutable");

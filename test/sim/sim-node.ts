@@ -12,8 +12,10 @@ import type { OpenGroup } from "../../src/cluster/index";
 import { serverConfigWith } from "../../src/config/index";
 import type { Evaluator, Sweeper } from "../../src/kv/index";
 import { assembleNode } from "../../src/node/index";
-import type { Node, NodeDisk } from "../../src/node/index";
+import type { NodeDisk } from "../../src/node/index";
 import { createLogger } from "../../src/observability/index";
+import type { FullNode } from "../../src/protocols/index";
+import { allProtocols } from "../../src/protocols/index";
 import type { RaftGroup } from "../../src/raft/host/index";
 import { OutputBlockPool } from "../../src/resp/index";
 import { MemoryDisk, MemoryStorage } from "../../src/storage/memory/index";
@@ -67,7 +69,7 @@ export interface NodeSurroundings {
 export class SimProcess {
   readonly scheduler: SimScheduler;
   readonly storage: MemoryStorage;
-  readonly assembled: Node;
+  readonly assembled: FullNode;
   readonly server: RedisServer;
   /** The parts of the only group. They are set while the node is assembled. */
   group!: RaftGroup;
@@ -103,28 +105,32 @@ export class SimProcess {
     });
     noteCommits(this.storage, GROUP, (entry) => committed.record(entry));
     sabotage.storage?.(this.storage);
-    this.assembled = assembleNode({
-      config: serverConfigWith({ ...configuredLimits(limits), nodeId }),
-      logger: SILENT,
-      clock,
-      scheduler: this.scheduler,
-      random: random.fork(),
-      processNumber: node.epoch,
-      disk: diskOfOneNode(this.storage, nodeId),
-      network: undefined,
-      hotRowsBytes: limits.hotRowsBytes,
-      pool: this.pool,
-      redis: SIMULATED_PROCESS,
-      tuning: {
-        host: { compaction: { keepEntries: limits.keepEntries }, maxLogBytes: limits.maxLogBytes },
-        evaluator: (nodeTime) => ({
-          ...evaluatorLimits(limits),
-          clock: new WorkingClock(nodeTime, time, random.fork(), limits.slowSteps),
-        }),
-        opened: (group) => this.watch(group, random.fork()),
-        commands: (all) => [...all, STAGED_HASH].map((spec) => this.notes.observed(spec)),
+    this.assembled = assembleNode(
+      {
+        config: serverConfigWith({ ...configuredLimits(limits), nodeId }),
+        logger: SILENT,
+        clock,
+        scheduler: this.scheduler,
+        random: random.fork(),
+        processNumber: node.epoch,
+        disk: diskOfOneNode(this.storage, nodeId),
+        network: undefined,
+        hotRowsBytes: limits.hotRowsBytes,
+        tuning: {
+          host: { compaction: { keepEntries: limits.keepEntries }, maxLogBytes: limits.maxLogBytes },
+          evaluator: (nodeTime) => ({
+            ...evaluatorLimits(limits),
+            clock: new WorkingClock(nodeTime, time, random.fork(), limits.slowSteps),
+          }),
+          opened: (group) => this.watch(group, random.fork()),
+        },
       },
-    });
+      allProtocols({
+        ...SIMULATED_PROCESS,
+        pool: this.pool,
+        commands: (all) => [...all, STAGED_HASH].map((spec) => this.notes.observed(spec)),
+      }),
+    );
     this.server = this.assembled.redis;
     this.assembled.start().then(
       () => (this.isStarting = false),

@@ -2,7 +2,14 @@
 // they need besides their data: settings, statistics, subscriptions, monitors.
 import type { Allocator } from "../../addon/index";
 import { randomBytes } from "node:crypto";
-import { HIGHEST_LEVEL, fixedLevel } from "../../base/index";
+import {
+  AccessControl,
+  Broadcasts,
+  Confirmations,
+  ParameterRegistry,
+  SharedSettings,
+} from "../../database/index";
+import type { BusMessage, Database, DiskSpace, LiveSettings, Protocol } from "../../database/index";
 import { LeaderWaits } from "../../dispatch/index";
 import type { Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
@@ -11,18 +18,15 @@ import { DataLimit, SinglePlacement } from "../../kv/index";
 import type { Evaluator, Placement } from "../../kv/index";
 import type { OutputBlockPool, ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
-import { AccessControl } from "./access/access-control";
-import { MissedChanges } from "./access/missed-changes";
+import { memoryFigures } from "./accounting/memory-figures";
 import { ClientList } from "./client-list";
 import { ClientPause } from "./clients/client-pause";
+import { ClientWatch } from "./clients/client-watch";
 import { UserConnections } from "./clients/user-connections";
 import { drain } from "./clients/draining";
 import { PushedOutput } from "./clients/pushed-output";
 import type { Strangers } from "./clients/strangers";
 import { Monitors } from "./clients/monitors";
-import { Broadcasts } from "./cluster/broadcasts";
-import { CatchUp } from "./cluster/catch-up";
-import { Confirmations } from "./cluster/confirmations";
 import { Failover } from "./cluster/failover";
 import { LoneNode } from "./cluster/lone-node";
 import { MasterNames } from "./cluster/master-names";
@@ -30,6 +34,8 @@ import { deliver } from "./cluster/received-messages";
 import { SlotMap } from "./cluster/slot-map";
 import { SwitchMessages } from "./cluster/switch-messages";
 import { Topology } from "./cluster/topology";
+import { StandIns } from "./forwarding/stand-ins";
+import { isReadableRow } from "./readable-rows";
 import type { CommandTable } from "./table/command-table";
 import { HotKeys } from "./connection/spanning/hot-keys";
 import type { Connection } from "./connection/connection";
@@ -37,8 +43,6 @@ import type { ConnectionServer } from "./connection/executing-client";
 import type { ClientContext, CommandContext, ShutdownRequest } from "./table/context";
 import { Checkpoints } from "./accounting/checkpoints";
 import { CommandAccounting } from "./accounting/command-accounting";
-import { UNMEASURED_DISK } from "./accounting/disk-space";
-import type { DiskSpace } from "./accounting/disk-space";
 import { placeholderCommand } from "./accounting/placeholder-command";
 import { newStatistics, resetStatistics } from "./accounting/server-statistics";
 import { TrafficRates } from "./accounting/traffic-rates";
@@ -52,12 +56,6 @@ import type { StandIn } from "./forwarding/stand-in";
 import { GroupReads } from "./keyspace/group-reads";
 import { VIEW_SERVICE } from "./keyspace/view-messages";
 import { ViewService } from "./keyspace/view-service";
-import type { LiveSettings } from "./parameters/live-settings";
-import { ParameterRegistry } from "./parameters/parameter-registry";
-import { redisParameters } from "./parameters/redis-parameters";
-import { SharedSettings } from "./parameters/shared-settings";
-import { encodeGroupSizes } from "./cluster/bus-message";
-import { PeriodicWork } from "./periodic-work";
 import { RandomPools } from "./commands/collections/random-pools";
 import { KeySampler } from "./commands/keyspace/key-sampler";
 import { Notifications } from "./pubsub/notifications";
@@ -69,15 +67,18 @@ import { ScriptEngine } from "./scripting/script-engine";
 import { CHANGE_SERVICE, ChangeFeeds } from "./tracking/change-feeds";
 import { RemoteChanges } from "./tracking/remote-changes";
 import { Tracking } from "./tracking/tracking";
-import { placementOfOneGroup } from "./redis-server-options";
-import type { RedisServerOptions, TransactionLinks } from "./redis-server-options";
+import type { RedisServerOptions } from "./redis-server-options";
 import { Ports } from "./sockets/ports";
 import type { ClientSocket, Listener, SocketHandler, TlsCertificates } from "./sockets/socket-layer";
 
 /** How long a clean stop waits for commands under way and for clients. */
 const CLOSING_MS = 2000;
+/** Measuring memory takes a tenth of a millisecond, so it is done less often. */
+const TICKS_PER_MEMORY_SAMPLE = 20;
+const MULTI_KEY =
+  /^(mget|mset|msetnx|exec|eval.*|fcall.*|rename.*|copy|b?lmove|b?rpoplpush|smove|[sz](inter|union|diff).*)$/;
 
-export class RedisServer implements ConnectionServer {
+export class RedisServer implements ConnectionServer, Protocol {
   readonly evaluator: Evaluator;
   readonly placement: Placement;
   readonly groupReads: GroupReads;
@@ -108,7 +109,9 @@ export class RedisServer implements ConnectionServer {
   readonly settings: LiveSettings;
   readonly parameters: ParameterRegistry;
   readonly sharedSettings: SharedSettings;
-  readonly missedChanges: MissedChanges;
+  readonly userListener = new UserConnections(this);
+  readonly isReadableRow = isReadableRow;
+  private readonly maxStandIns: number | undefined;
   readonly accounting: CommandAccounting;
   readonly scripts: ScriptEngine;
   readonly checkpoints: Checkpoints;
@@ -155,16 +158,18 @@ export class RedisServer implements ConnectionServer {
   readonly strangers: Strangers;
   /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
   parserLimitsVersion = 0;
-  private isStarted = false;
-  /** The storage may have failed, so nothing may use it unasked. */
-  isStopped = false;
-  private readonly periodicWork = new PeriodicWork(this);
+  private ticks = 0;
+  private readonly clientWatch = new ClientWatch(this);
   private readonly pushedOutput: PushedOutput;
 
-  constructor(options: RedisServerOptions) {
+  constructor(
+    readonly database: Database,
+    own: RedisServerOptions,
+  ) {
+    const options = { ...database.options, ...own };
     this.evaluator = options.evaluator;
     this.storage = options.storage;
-    this.level = options.level ?? fixedLevel(HIGHEST_LEVEL);
+    this.level = options.level;
     this.clock = options.clock;
     this.scheduler = options.scheduler;
     this.pool = options.pool;
@@ -174,29 +179,16 @@ export class RedisServer implements ConnectionServer {
     this.strangers = this.clientList.strangers;
     const { settings, clock } = options;
     this.settings = settings;
-    this.parameters = new ParameterRegistry(
-      settings,
-      [
-        ...redisParameters(settings, {
-          parserLimitsChanged: () => this.applyParserLimits(),
-          hasOwnPassword: () => !this.access.users.defaultUser.rules.usesServerPassword,
-          dataLimitChanged: () => this.dataLimit.changed(),
-          slowlogLengthChanged: () => this.accounting.slowLog.setMaxEntries(settings.slowlogMaxEntries),
-        }),
-        ...(options.parameters ?? []),
-      ],
-      options.rewriteConfig,
-    );
+    this.parameters = database.parameters;
     this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
     this.configFile = options.configFile;
     this.setActiveExpiry = options.setActiveExpiry ?? (() => undefined);
     this.rates = new TrafficRates(clock.monotonicMs());
-    const broadcasts = (this.broadcasts = new Broadcasts(options.bus, this.level));
+    const broadcasts = (this.broadcasts = database.broadcasts);
     const { nodeId, scheduler } = options;
-    this.confirmations = new Confirmations(nodeId, broadcasts, scheduler, this.level, new CatchUp(this));
-    this.missedChanges = new MissedChanges(this);
-    this.sharedSettings = new SharedSettings(this);
+    this.confirmations = database.confirmations;
+    this.sharedSettings = database.sharedSettings;
     this.subscriptionFeed = new SubscriptionFeed(
       nodeId,
       clock.wallMs(),
@@ -208,7 +200,7 @@ export class RedisServer implements ConnectionServer {
     if (broadcasts.areWanted && !settings.clusterMode)
       this.subscriptions.onChange = (kind, name) => this.subscriptionFeed.changed(kind, name);
     this.publisher = new Publisher(this.subscriptions, this.broadcasts);
-    this.notifications = new Notifications(settings, this.publisher);
+    this.notifications = database.keyEvents = new Notifications(settings, this.publisher);
     this.monitors = new Monitors(clock, this.broadcasts);
     this.pause = new ClientPause(clock, options.scheduler);
     this.pushedOutput = new PushedOutput(options.scheduler);
@@ -224,30 +216,20 @@ export class RedisServer implements ConnectionServer {
       leader: () => this.leaders,
       newAuthor: () => randomBytes(12).toString("latin1"),
     });
-    this.access = new AccessControl({
-      commands: options.table.all,
-      clock,
-      settings,
-      storage: options.storage,
-      broadcasts: this.broadcasts,
-      listener: new UserConnections(this),
-      missedChanges: this.missedChanges,
-      file: options.userFile,
-      configured: options.configuredUsers,
-    });
+    this.access = database.access;
+    this.maxStandIns = options.maxStandIns;
     this.version = options.version;
     this.cores = options.cores;
     this.nodeId = options.nodeId;
     this.dataDirectory = options.dataDirectory;
     this.shutdown = options.shutdown;
-    this.placement = options.placement ?? placementOfOneGroup(options);
-    const forwarder = options.forwarder && new CommandForwarder(options.forwarder, this.placement, options);
+    this.placement = options.placement;
+    const forwarder =
+      options.network && new CommandForwarder(options.network.forwarder, this.placement, options);
     this.forwarder = forwarder;
     this.tracer = options.tracer;
-    this.leaderWaits =
-      options.leaderWaits ?? new LeaderWaits({ nodeId, clock, scheduler, level: this.level });
-    this.coordinator =
-      options.transactions === undefined ? undefined : this.newCoordinator(options.transactions);
+    this.leaderWaits = options.leaderWaits;
+    this.coordinator = database.coordinator;
     this.hotKeys = new HotKeys(scheduler);
     this.changeFeeds = new ChangeFeeds(this.placement, scheduler);
     this.remoteChanges =
@@ -261,15 +243,10 @@ export class RedisServer implements ConnectionServer {
       });
     this.viewService = new ViewService(this.placement, scheduler);
     this.groupReads = new GroupReads({
-      nodeId: options.nodeId,
-      placement: this.placement,
+      ...options,
       forwarder,
-      clock,
-      scheduler: options.scheduler,
-      leaderWaits: this.leaderWaits,
       coordinator: this.coordinator,
-      level: this.level,
-      isStopped: () => this.isStopped,
+      isStopped: () => database.isStopped,
     });
     for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
     const clusterId = options.storage.incarnation.toString(16);
@@ -277,7 +254,7 @@ export class RedisServer implements ConnectionServer {
       redisPort: this.port,
       redisTlsPort: this.tlsPort,
     }));
-    this.topology = new Topology(options.cluster ?? alone);
+    this.topology = new Topology(options.network?.view ?? alone);
     this.slotMap = new SlotMap(this.topology, () => this.placement);
     this.failover = new Failover({ ...options, topology: this.topology, placement: this.placement });
     this.masterNames = new MasterNames(settings);
@@ -291,37 +268,17 @@ export class RedisServer implements ConnectionServer {
       freePlaces: () => this.clientList.freePlaces,
     });
     this.allocator = options.allocator;
-    this.diskSpace = options.diskSpace ?? UNMEASURED_DISK;
+    this.diskSpace = options.diskSpace;
     this.random = options.random;
-    this.dataLimit = new DataLimit({
-      ...{ settings, scheduler, placement: this.placement, storage: options.storage, random: options.random },
-      isHeld: () => this.pause.isActive,
-      tell: (sizes) => broadcasts.peers.forEach((node) => broadcasts.tell(node, encodeGroupSizes(sizes))),
-    });
+    this.dataLimit = database.dataLimit;
     this.keySampler = new KeySampler(options.random);
-    this.startedAtMs = options.clock.wallMs();
+    this.startedAtMs = database.startedAtMs;
     this.checkpoints = new Checkpoints({
       storage: options.storage,
       clock,
       settings,
       operations: () => options.evaluator.statistics.operationsTotal,
       ended: (ms) => this.accounting.noteLatency("checkpoint", ms),
-    });
-  }
-
-  private newCoordinator(links: TransactionLinks): Coordinator {
-    const { clock, evaluator, level, nodeId: node, notifications: events, placement, scheduler } = this;
-    const { statistics } = evaluator;
-    return new Coordinator({
-      ...links,
-      leaderWaits: this.leaderWaits,
-      clock,
-      events,
-      level,
-      node,
-      placement,
-      scheduler,
-      statistics,
     });
   }
 
@@ -332,8 +289,10 @@ export class RedisServer implements ConnectionServer {
     if (this.tracking.clientCount > 0) this.changeFeeds.listen(evaluator, this.tracking, true);
   }
 
-  /** Lets other nodes read a group here, follow its changes, and send shared requests. */
-  offerServices({ receipts, services }: Pick<Receiver, "receipts" | "services">): void {
+  /** Lets other nodes forward commands, read a group here, and follow its changes. */
+  offerServices(receiver: Receiver): void {
+    const { receipts, services } = receiver;
+    receiver.commands = new StandIns(this.clientList, receipts, this.maxStandIns);
     services.set(VIEW_SERVICE, this.viewService).set(CHANGE_SERVICE, this.changeFeeds);
     services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts));
   }
@@ -378,33 +337,51 @@ export class RedisServer implements ConnectionServer {
 
   /** Opens the port. Throws BasaltError LISTEN_FAILED. */
   listen(host: string, port: number): Promise<Listener> {
-    this.start();
     return this.ports.listen(host, port);
   }
 
   /** Opens the port for clients that use TLS. Throws BasaltError LISTEN_FAILED. */
   listenTls(host: string, port: number, certificates: TlsCertificates): Promise<Listener> {
-    this.start();
     return this.ports.listenTls(host, port, certificates);
   }
 
-  /** Takes the stored settings, and begins the periodic work. Opening a port does this, too. */
   start(): void {
-    if (this.isStarted) return;
-    this.isStarted = true;
-    this.sharedSettings.start();
-    this.dataLimit.start();
-    this.periodicWork.start();
+    this.clientWatch.start();
   }
 
-  /** Ends the periodic work. `close` does this, too. */
-  stop(): void {
-    this.isStopped = true;
-    this.viewService.stop();
-    this.changeFeeds.stop();
-    this.remoteChanges?.stop();
-    this.dataLimit.stop();
-    this.periodicWork.stop();
+  tick(): void {
+    this.leaderChanged();
+    this.forwarder?.checkLeaders();
+    this.tracking.catchUp();
+    this.monitors.refresh();
+    if (this.broadcasts.areWanted && !this.settings.clusterMode) {
+      this.subscriptionFeed.refresh();
+      this.remoteSubscriptions.refresh();
+    }
+    this.rates.sample(this.statistics, this.clock.monotonicMs());
+    if (this.ticks++ % TICKS_PER_MEMORY_SAMPLE === 0) memoryFigures(this);
+    this.strangers.expire();
+  }
+
+  get isHeld(): boolean {
+    return this.pause.isActive;
+  }
+
+  get requestsTotal(): number {
+    return this.statistics.commandsTotal;
+  }
+
+  calls(): { all: number; multiKey: number } {
+    const calls = { all: 0, multiKey: 0 };
+    for (const { name, callsTotal } of this.table.all) {
+      calls.all += callsTotal;
+      if (callsTotal > 0 && MULTI_KEY.test(name)) calls.multiKey += callsTotal;
+    }
+    return calls;
+  }
+
+  requireLogins(): void {
+    for (const client of this.clients.values()) client.authenticated = false;
   }
 
   /** Accepts a new connection. The simulation calls this with its own sockets. */
@@ -423,7 +400,7 @@ export class RedisServer implements ConnectionServer {
   }
 
   get repeatsCommands(): boolean {
-    return this.forwarder?.nodes.hasReceipts === true && !this.isStopped;
+    return this.forwarder?.nodes.hasReceipts === true && !this.database.isStopped;
   }
 
   newRepetition(...given: Parameters<ClientList["newRepetition"]>): Repetition {
@@ -445,8 +422,7 @@ export class RedisServer implements ConnectionServer {
     return only === undefined ? all.map(({ leader }) => leader).join() : String(this.topology.view.leader);
   }
 
-  /** Takes a message that the server of another member has broadcast. */
-  receive(message: Buffer): void {
+  receive(message: BusMessage): void {
     deliver(message, this);
   }
 
@@ -461,7 +437,8 @@ export class RedisServer implements ConnectionServer {
     resetStatistics(this, [this.unknownCommands, this.rejectedCommands, this.protocolErrors]);
   }
 
-  private applyParserLimits(): void {
+  limitsChanged(): void {
+    this.accounting.slowLog.setMaxEntries(this.settings.slowlogMaxEntries);
     this.parserLimitsVersion++;
     for (const connection of this.clients.values()) connection.parser.setLimits(this.parserLimits);
   }
@@ -480,7 +457,6 @@ export class RedisServer implements ConnectionServer {
     this.pushedOutput.flushAtTurnEnd(connection);
   }
 
-  /** Stops accepting, and lets each client get all its replies before its connection ends. `close` must follow. */
   drain(): Promise<void> {
     void this.ports.close();
     return drain(this.clients, this.clock, this.scheduler);
@@ -491,10 +467,12 @@ export class RedisServer implements ConnectionServer {
    * unless they or their clients take longer than `CLOSING_MS`.
    */
   async close(): Promise<void> {
-    this.stop();
+    this.viewService.stop();
+    this.changeFeeds.stop();
+    this.remoteChanges?.stop();
+    this.clientWatch.stop();
     const closed = this.ports.close();
     for (const connection of this.clients.values()) connection.finishAndClose();
-    for (const { evaluator } of this.placement.all) evaluator?.doubt?.giveUp();
     this.pause.unpause();
     this.scheduler.after(CLOSING_MS, () => this.clientList.disconnect());
     await closed;

@@ -1,7 +1,7 @@
 // What the parts of a move share on the leader of one group.
 import { createHash } from "node:crypto";
-import type { ByteString } from "../../base/index";
-import type { NotReady, PinnedView, Session } from "../../kv/index";
+import type { GroupState } from "../../database/index";
+import type { PinnedView } from "../../kv/index";
 import type { Logger } from "../../observability/index";
 import type { KeySet } from "../../routing/index";
 import type { RowStorage } from "../../storage/index";
@@ -11,16 +11,6 @@ import type { RowSource } from "./key-rows";
 import type { Ask, MovedKeys } from "./move-messages";
 import type { Tenure } from "./tenure";
 import type { Throttle } from "./throttle";
-
-/** The state of a protocol that belongs to a group and not to a key. */
-export interface GroupState {
-  /** false while the rows of the group are not ready to leave. */
-  mayRelease(session: Session): boolean | NotReady;
-  /** What the new owner of these keys has to know. */
-  factsOf(session: Session, group: number, keys: KeySet): ByteString | NotReady;
-  /** Takes such facts, in the evaluation with which the group begins to own the keys. */
-  adopt(session: Session, group: number, facts: ByteString): void | NotReady;
-}
 
 export class MoveStatistics {
   sentBytesTotal = 0;

@@ -1,5 +1,6 @@
 // The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
 import type { Clock, Scheduler } from "../../base/index";
+import type { GroupState } from "../../database/index";
 import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../dispatch/index";
 import type { Evaluator } from "../../kv/index";
 import type { Logger } from "../../observability/index";
@@ -10,7 +11,7 @@ import type { RoutePlacement } from "../catalog/route-placement";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
 import type { AnswerOf, Ask, CallName, Envelope, MovedKeys } from "./move-messages";
 import { MoveStatistics } from "./move-scope";
-import type { GroupState, MoveScope } from "./move-scope";
+import type { MoveScope } from "./move-scope";
 import { MoveSource } from "./move-source";
 import { MoveTarget } from "./move-target";
 import { findEmpty, findMiddle } from "./surveys";

@@ -5,6 +5,7 @@ import type { Clock, Scheduler } from "../../base/index";
 import { ioThreadsOf } from "../../config/index";
 import type { ServerConfig } from "../../config/index";
 import type { AdministeredNode } from "../../adapters/grpc/index";
+import type { Database } from "../../database/index";
 import type { Introduction } from "../../peers/index";
 import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } from "../../dispatch/index";
 import type {
@@ -23,8 +24,6 @@ import type {
 import type { TransactionRouter } from "../../transactions/index";
 import type { Logger } from "../../observability/index";
 import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
-import { StandIns } from "../../adapters/redis/index";
-import type { RedisServer } from "../../adapters/redis/index";
 import type { Storage } from "../../storage/index";
 import { FirstMeeting, NodeStarts, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { ClusterSpace } from "./cluster-space";
@@ -62,7 +61,6 @@ export interface ClusterNetworkOptions {
   /** A number that differs between successive processes of this node. */
   readonly processNumber: number;
   readonly receiver: Receiver;
-  readonly maxStandIns?: number | undefined;
 }
 
 const NEW_MEMBER = { isRemoved: false, isLeaving: false, becomesVoter: false } as const;
@@ -72,10 +70,9 @@ const EXCLUSIONS = ["NODE_REMOVED", "OLD_COPY", "NODE_TAKEN"];
 type Hello = Parameters<LinksOptions["greeted"]>[0];
 
 export class ClusterNetwork {
-  private redis: RedisServer | undefined;
+  private database: Database | undefined;
   /** The number of forwarded requests that have arrived. */
   servedRequests = 0;
-  private standIns: StandIns | undefined;
   /** The cluster to which this node belongs. */
   private record: ClusterRecord | undefined;
   private readonly meeting: FirstMeeting;
@@ -116,13 +113,13 @@ export class ClusterNetwork {
       busy: (node) => host.reportBusy(node),
       forwarded: (request, done) => this.serve(request, done),
       transactionRequested: (to, request, done) => options.transactions.serve(to, request, done),
-      released: (client) => this.standIns?.release(client),
+      released: (client) => options.receiver.commands?.release(client),
       heard: (message) => {
         if (options.space.receive(message) || options.peerLevels.receive(message)) return;
         if (options.reports.receive(message) || options.moves.receive(message)) return;
         if (options.handovers.receive(message)) return;
         if (options.replication.receive(message)) return;
-        this.redis?.receive(message);
+        this.database?.receive(message);
       },
     };
     this.links = options.createLinks(linksOptions, options.administered);
@@ -151,11 +148,9 @@ export class ClusterNetwork {
   }
 
   /** Opens the port for other nodes, and runs the commands of their clients. */
-  async listen(redis: RedisServer): Promise<void> {
-    this.redis = redis;
-    const { maxStandIns, receiver } = this.options;
-    receiver.commands = this.standIns = new StandIns(redis, receiver.receipts, maxStandIns);
-    redis.offerServices(receiver);
+  async listen(database: Database): Promise<void> {
+    this.database = database;
+    for (const protocol of database.protocols) protocol.offerServices?.(this.options.receiver);
     await this.links.listen();
     this.options.directory.tell(this.row);
   }
@@ -172,7 +167,7 @@ export class ClusterNetwork {
         this.serve(request, (outcome) => scheduler.atTurnEnd("evaluate", () => done(outcome)));
       },
       release: (node, client) => {
-        if (node === nodeId) this.standIns?.release(client);
+        if (node === nodeId) this.options.receiver.commands?.release(client);
         else links.release(node, client);
       },
     };

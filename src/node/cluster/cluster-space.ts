@@ -13,10 +13,10 @@
 // A leader whose own disk is short hands leadership over, if the other nodes are a majority with space. All this is judged for each
 // group by its own voters.
 import type { Clock } from "../../base/index";
+import type { DiskSpace } from "../../database/index";
 import { jointCommitted } from "../../raft/core/index";
 import type { DiskRoom, RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
-import type { DiskSpace } from "../../adapters/redis/index";
 import type { DiskSpaceLog } from "../disk-space-monitor";
 import { decodeDiskReport, encodeDiskReport } from "../../cluster/index";
 import type { DiskReport } from "../../cluster/index";

@@ -1,7 +1,7 @@
 // The cluster as this node sees it, for the Redis commands that describe it (CLUSTER, SENTINEL, ROLE, WAIT, INFO).
 import type { NodeDirectory } from "../../cluster/index";
+import type { ClusterMember, ClusterView, LedGroup } from "../../database/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { ClusterMember, ClusterView, LedGroup } from "../../adapters/redis/index";
 import { endpointOf, redisEndpointOf } from "../../cluster/index";
 
 export interface ServerClusterViewOptions {

@@ -32,8 +32,8 @@ import {
   notLeading,
   redisAddressOf,
 } from "../../cluster/index";
+import type { ClusterBus, ClusterView, Database, DiskSpace } from "../../database/index";
 import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index";
-import type { ClusterBus, ClusterView, DiskSpace, RedisServer } from "../../adapters/redis/index";
 import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
 import type {
@@ -352,12 +352,12 @@ export class Cluster implements PeerTransport, ClusterBus {
   }
 
   /** Opens the port for other nodes. `ports` are those for Redis clients. */
-  async listen(redis: RedisServer, ports: RedisPorts): Promise<void> {
+  async listen(database: Database, ports: RedisPorts): Promise<void> {
     const { advertiseHost } = this.options.config;
     this.network.redisAddress = redisAddressOf(advertiseHost, ports);
-    await this.network.listen(redis);
+    await this.network.listen(database);
     for (const part of this.periodic) part.start();
-    this.watch(redis, 0);
+    this.watch();
   }
 
   /** Resolves with true when this node may take part in elections, or with false if it was stopped before. */
@@ -366,7 +366,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   }
 
   /** Prepares a stop: another node takes over, and clients get replies to everything that they have sent. */
-  async leave(redis: RedisServer): Promise<void> {
+  async leave({ protocols }: Database): Promise<void> {
     const { replicas, scheduler, logger } = this.options;
     if (this.first.isAlone || this.first.failed) return;
     this.balancing.stop();
@@ -374,7 +374,7 @@ export class Cluster implements PeerTransport, ClusterBus {
     await leave({
       groups: () => replicas.map(({ raft }) => raft),
       servedRequests: () => this.network.servedRequests,
-      drain: () => redis.drain(),
+      drain: async () => void (await Promise.all(protocols.map(async (each) => each.drain?.()))),
       scheduler,
       logger,
     });
@@ -393,16 +393,14 @@ export class Cluster implements PeerTransport, ClusterBus {
     await this.network.close();
   }
 
-  /** Tells Redis clients and the log about new leaders, and finds out if this node was removed. */
-  private watch(redis: RedisServer, leaderBefore: number): void {
+  /** Tells the log about new leaders, and finds out if this node was removed. */
+  private watch(): void {
     const { scheduler, clock } = this.options;
     const { first } = this;
-    const { leader } = first;
     this.logTimes.add(first.status.lastIndex, clock.monotonicMs());
     this.peerLevels.refresh();
     this.log.poll();
-    if (leader !== leaderBefore) redis.leaderChanged();
     this.standing.poll();
-    this.cancelWatch = scheduler.after(WATCH_EVERY_MS, () => this.watch(redis, leader));
+    this.cancelWatch = scheduler.after(WATCH_EVERY_MS, () => this.watch());
   }
 }

@@ -5,9 +5,8 @@
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { ApiLogin } from "../../access/index";
-import { listenFailure } from "../../adapters/redis/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
-import { errorText } from "../../base/index";
+import { errorText, listenFailure } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { Strangers } from "./strangers";
 import type { StrangerLimits } from "./strangers";

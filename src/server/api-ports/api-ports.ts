@@ -14,9 +14,9 @@ import {
   optionName,
 } from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
-import type { Node } from "../../node/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
+import type { FullNode } from "../../protocols/index";
 import { LOOPBACK } from "../cores/core-config";
 import { managerMetrics } from "../metrics/manager-metrics";
 import type { NodeRouter } from "../router/node-router";
@@ -47,7 +47,7 @@ export interface ApiPortsOptions {
   readonly maxConnections: number;
 }
 
-function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions): readonly Api[] {
+function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptions): readonly Api[] {
   const { tracer } = node.operations;
   const managerCalls = new CallStatistics();
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
@@ -63,7 +63,7 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
         const { catalog, first } = node.shards;
         // Nodes do not know one another's kv ports, so the refusal names the leader only by its id.
         const whyNotLeading = () => notLeading(first.raft.report(), () => "").refusal;
-        const distribution = { catalog, level: node.redis.level, whyNotLeading };
+        const distribution = { catalog, level: node.options.disk.level, whyNotLeading };
         return kvServer({ keys: node.ordered.keys, distribution, clock, statistics, tracer });
       },
     },
@@ -117,10 +117,10 @@ function apisOf(node: Node, { config, logger, clock, router }: ApiPortsOptions):
           ...node.access,
           node: config.nodeId,
           management: () => node.control?.management,
-          users: node.redis.access.users,
+          users: node.database.access.users,
           tables: node.tables.scope,
           spread: (index: number) => node.spread(index),
-          startedAtMs: node.redis.startedAtMs,
+          startedAtMs: node.database.startedAtMs,
           clock,
         };
         return managerServer({ scope, dataRoutes, whyUnhealthy, statistics: managerCalls, logger, tracer });
@@ -148,7 +148,7 @@ export class ApiPorts {
   private closed: Promise<unknown> | undefined;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: FullNode,
     private readonly options: ApiPortsOptions,
   ) {}
 
@@ -207,15 +207,15 @@ export class ApiPorts {
   }
 }
 
-function sharesItsHost({ cluster }: Node, config: ServerConfig): boolean {
+function sharesItsHost({ cluster }: FullNode, config: ServerConfig): boolean {
   const hosts = new Map(cluster?.view.members.map(({ id, host }) => [id, host]));
   for (const [id, address] of config.cluster ?? []) hosts.set(id, endpointOf(address).host);
   const own = hosts.get(config.nodeId) ?? config.advertiseHost;
   return [...hosts].some(([id, host]) => machineOf(id) !== config.nodeId && host === own);
 }
 
-function accessOf(node: Node, clock: Clock, via: AuditEvent["via"]): ApiAccess {
-  const { access } = node.redis;
+function accessOf(node: FullNode, clock: Clock, via: AuditEvent["via"]): ApiAccess {
+  const { access } = node.database;
   return {
     users: access.users,
     throttle: access.throttle,

@@ -1,8 +1,9 @@
 // Prometheus metrics of a node as a member of its cluster: elections, lag, connections and forwarded commands.
+import type { ClusterView } from "../../database/index";
 import type { NodeLinks } from "../../peers/index";
 import type { Metrics } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { ClusterView, RedisServer } from "../../adapters/redis/index";
+import type { RedisServer } from "../../adapters/redis/index";
 import type { Forwarder } from "../../dispatch/index";
 
 /** The part of `Cluster` that the metrics read. */

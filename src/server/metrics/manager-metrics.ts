@@ -11,7 +11,7 @@ export function managerMetrics(node: Node, calls: CallStatistics): Metrics {
   const metrics = new Metrics();
   const { reports, placement, catalog } = node.shards;
   // A scrape must not raise the level of a node that is alone.
-  const control = () => (node.redis.level.current >= Level.management ? node.control : undefined);
+  const control = () => (node.options.disk.level.current >= Level.management ? node.control : undefined);
   addBalancerMetrics(metrics, {
     picture: () => control()?.balancing.picture(),
     get statistics() {

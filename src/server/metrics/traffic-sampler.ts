@@ -3,8 +3,8 @@ import { LatencyHistogram } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { TRAFFIC_SECONDS } from "../../cluster/index";
 import type { TrafficSample } from "../../cluster/index";
-import type { Node } from "../../node/index";
 import type { CallStatistics } from "../../observability/index";
+import type { FullNode } from "../../protocols/index";
 
 export class TrafficSampler {
   private readonly samples: TrafficSample[] = [];
@@ -15,7 +15,7 @@ export class TrafficSampler {
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: FullNode,
     private readonly calls: CallStatistics,
     private readonly clock: Clock,
   ) {

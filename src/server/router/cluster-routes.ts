@@ -9,7 +9,7 @@ import { addressOf } from "../../cluster/index";
 import type { ServerConfig } from "../../config/index";
 import { hasUsableReplica, holdsReplica } from "../../kv/index";
 import type { Site } from "../../kv/index";
-import type { Node } from "../../node/index";
+import type { FullNode } from "../../protocols/index";
 import type { Catalog } from "../../routing/index";
 import { apisUseTls } from "../redis-tls";
 
@@ -17,7 +17,7 @@ export class ClusterRoutes {
   private port = 0;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: FullNode,
     private readonly config: ServerConfig,
     private readonly clock: Clock,
   ) {}

@@ -10,8 +10,8 @@ import type { HttpError, RouterBackend } from "../../adapters/http/index";
 import { CommandRequests, ParsedCommand } from "../../adapters/redis/index";
 import type { RequestFailure } from "../../adapters/redis/index";
 import { bytesOf } from "../../base/index";
-import type { Node } from "../../node/index";
 import type { Logger } from "../../observability/index";
+import type { FullNode } from "../../protocols/index";
 import type { ClusterRoutes } from "./cluster-routes";
 
 type ErrorMaker = (message: string) => HttpError;
@@ -44,7 +44,7 @@ const TABLE_ERRORS: Readonly<Record<string, ErrorMaker>> = {
 };
 
 export function nodeBackend(
-  node: Node,
+  node: FullNode,
   routes: ClusterRoutes,
   access: ApiAccess,
   logger: Logger,
@@ -59,7 +59,7 @@ export function nodeBackend(
   };
 }
 
-function commandRunner({ redis }: Node, routes: ClusterRoutes): RouterBackend["runCommands"] {
+function commandRunner({ redis }: FullNode, routes: ClusterRoutes): RouterBackend["runCommands"] {
   const requests = new CommandRequests(redis);
   return (request, done) => {
     const { user, address: remoteAddress, database, isTransaction } = request;
@@ -88,7 +88,7 @@ function errorOfCommand({ reason, error, at }: RequestFailure, isRead: boolean):
 }
 
 function tableRunner(
-  node: Node,
+  node: FullNode,
   routes: ClusterRoutes,
   access: ApiAccess,
   logger: Logger,
@@ -131,7 +131,7 @@ function errorOfTable({ type, message }: DynamoError, mayHaveWritten: boolean): 
   return error(`${type}: ${message}`);
 }
 
-function orderedScanner({ ordered, redis }: Node, access: ApiAccess): RouterBackend["scanOrdered"] {
+function orderedScanner({ ordered, redis }: FullNode, access: ApiAccess): RouterBackend["scanOrdered"] {
   return ({ user, address, ...scan }, done) => {
     const denial = denialOfRange(user, scan.start, scan.end);
     if (denial !== undefined) {

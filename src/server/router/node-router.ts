@@ -4,8 +4,8 @@ import type { ApiAccess } from "../../access/index";
 import type { Route } from "../../adapters/http/index";
 import type { Clock } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
-import type { Node } from "../../node/index";
 import type { Logger } from "../../observability/index";
+import type { FullNode } from "../../protocols/index";
 import { ClusterRoutes } from "./cluster-routes";
 
 export class NodeRouter {
@@ -13,7 +13,7 @@ export class NodeRouter {
   private loaded: Promise<readonly Route[]> | undefined;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: FullNode,
     private readonly options: {
       readonly config: ServerConfig;
       readonly clock: Clock;

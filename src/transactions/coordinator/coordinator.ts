@@ -32,7 +32,7 @@ export interface CoordinatorOptions {
   readonly scheduler: Scheduler;
   readonly statistics: EvaluatorStatistics;
   /** Receives the events of keys that commands do not report themselves. */
-  readonly events: KeyEvents;
+  readonly events: () => KeyEvents | undefined;
 }
 
 const REFUSALS_BEFORE_LOCKS = 2;

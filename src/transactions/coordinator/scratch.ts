@@ -20,7 +20,7 @@ export interface ScratchOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly statistics: EvaluatorStatistics;
-  readonly events: KeyEvents | undefined;
+  readonly events: () => KeyEvents | undefined;
   /** Receives all effects of the evaluation, as the payload of a log entry. */
   readonly proposed: (payload: Buffer) => void;
 }
@@ -48,7 +48,7 @@ export class Scratch {
       isVoid: () => rows.hasGuessed,
       claimAllKeys: () => rows.claimAllKeys(),
     });
-    this.evaluator.events = events;
+    this.evaluator.events = events();
   }
 
   /** Begins an evaluation. An earlier one is dropped with its effects. `guessing`: undefined if it must not guess. */

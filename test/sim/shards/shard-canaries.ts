@@ -2,7 +2,7 @@
 // (src/transactions/README.md), and ordinary seeds must find it.
 import { slotOfString } from "../../../src/base/index";
 import type { TransactionOutcome } from "../../../src/transactions/index";
-import { decodeBusMessage } from "../../../src/adapters/redis/cluster/bus-message";
+import { decodeBusMessage } from "../../../src/database/bus/bus-message";
 import { Connection } from "../../../src/adapters/redis/connection/connection";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";
 import { WiredLinks } from "../cluster/nodes/wired-links";
@@ -293,8 +293,8 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
   {
     name: "a lost message about subscribers is never made up for",
     sabotage: ({ server }) => {
-      const receive = server.receive.bind(server);
-      server.receive = (message): void => {
+      const receive = server.database.receive.bind(server.database);
+      server.database.receive = (message): void => {
         if (decodeBusMessage(message)?.kind !== "resubscribe") receive(message);
       };
     },

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ServerConfig } from "../../../src/config/index";
-import { configRewriter } from "../../../src/node/redis-config";
+import { configRewriter } from "../../../src/node/configured-settings";
 
 test("two clients can send CONFIG REWRITE at the same time, and both changes are kept", async () => {
   const directory = mkdtempSync(join(tmpdir(), "basalt-rewriter-"));

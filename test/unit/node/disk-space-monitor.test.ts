@@ -1,7 +1,7 @@
 // Tests when a disk counts as short of space, with readings that the test provides.
+import { settingsWith } from "../../../src/database/settings/live-settings";
 import { DiskSpaceMonitor } from "../../../src/node/disk-space-monitor";
 import { readDisk } from "../../../src/server/start-server";
-import { settingsWith } from "../../../src/adapters/redis/index";
 import { TestScheduler } from "../kv/kv-node";
 
 const GiB = 2 ** 30;

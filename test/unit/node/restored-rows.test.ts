@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { encodeRecord, recordRow } from "../../../src/adapters/dynamodb/store/rows/stream-rows";
+import { TableStore } from "../../../src/adapters/dynamodb/store/table-store";
+import { OrderedStore } from "../../../src/adapters/grpc/ordered/ordered-store";
 import { isReadableRow } from "../../../src/node/restored-rows";
 import {
   Space,
@@ -25,6 +27,7 @@ function vectorsOf(file: string): (name: string) => string {
 const dynamo = vectorsOf("dynamodb.json");
 const ordered = vectorsOf("ordered.json");
 const node = new RedisNode();
+node.server.database.protocols.push(OrderedStore.prototype, TableStore.prototype);
 const KEY = headerKey(0, "k");
 const ITEM = dynamo("itemKey");
 const RECORD = recordRow(1, ITEM, 0);
@@ -43,7 +46,7 @@ const header = (type: number, encoding: keyof typeof ValueEncoding, length: numb
     rest,
   });
 const refused = (rows: readonly Row[]): Row[] =>
-  rows.filter(([key, value]) => !isReadableRow(node.server, key, value));
+  rows.filter(([key, value]) => !isReadableRow(node.server.database, key, value));
 
 test.each([
   ["an item of an unknown format", ITEM, "\x07"],
@@ -75,7 +78,7 @@ test.each([
   ["a sorted set without a tree", KEY, header(ValueType.sortedSet, "elements", 200, "")],
   ["a stream without facts", KEY, header(ValueType.stream, "packed", 0, "")],
 ])("a restore refuses %s", (_, key, value) => {
-  expect(isReadableRow(node.server, key, value)).toBe(false);
+  expect(isReadableRow(node.server.database, key, value)).toBe(false);
 });
 
 test("a restore accepts the rows of tables and of ordered keys", () => {

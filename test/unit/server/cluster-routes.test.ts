@@ -2,7 +2,7 @@
 import type { Clock } from "../../../src/base/index";
 import { ClusterReports } from "../../../src/cluster/index";
 import type { ServerConfig } from "../../../src/config/index";
-import type { Node } from "../../../src/node/index";
+import type { FullNode } from "../../../src/protocols/index";
 import { ClusterRoutes } from "../../../src/server/router/cluster-routes";
 
 interface Setting {
@@ -41,9 +41,11 @@ function replicaFor({ zones, lagsMs, reportAgeMs = 0 }: Setting): number | undef
   const site = { group: 1, leader: 2, term: 1, evaluator: voters.includes(1) ? {} : undefined };
   const placement = { siteOf: () => site, nodesOf: () => ({ voters, learners: [] }) };
   const config = { nodeId: 1, zone: zones[0], maxReplicaLag: 5 } as ServerConfig;
-  return new ClusterRoutes({ shards: { placement, reports } } as unknown as Node, config, clock).replicaFor(
-    0,
-  );
+  return new ClusterRoutes(
+    { shards: { placement, reports } } as unknown as FullNode,
+    config,
+    clock,
+  ).replicaFor(0);
 }
 
 test.each<[string, Setting, number | undefined]>([

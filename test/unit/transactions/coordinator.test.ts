@@ -67,14 +67,7 @@ class Groups {
     clock: this.clock,
     scheduler: this.scheduler,
     statistics: new EvaluatorStatistics(),
-    events: {
-      wantsCreated: false,
-      wantsPrevious: false,
-      created: () => undefined,
-      expired: () => undefined,
-      evicted: () => undefined,
-      fieldsExpired: () => undefined,
-    },
+    events: () => undefined,
     transport: {
       request: (_node, group, request, done) => {
         this.requests.push({ group, request });

@@ -1,8 +1,12 @@
 // Puts the parts of tables together, for one node.
 import { ONE_ERA } from "../../../base/index";
-import type { Eras } from "../../../base/index";
+import type { ByteString, Eras } from "../../../base/index";
+import type { GroupState, Protocol } from "../../../database/index";
 import type { Operation, OperationRunner } from "../../../dispatch/index";
+import { notReady } from "../../../kv/index";
 import type { Catalog } from "../../../routing/index";
+import { isTableRow } from "../../../storage/index";
+import { isBackfilling } from "./backfilling";
 import { backfillJob } from "./jobs/backfill-job";
 import { garbageJob, tokenJob } from "./jobs/cleanup-jobs";
 import { dueItemsJob, expiryJob, trimJob } from "./jobs/expiry-jobs";
@@ -10,6 +14,8 @@ import { Jobs } from "./jobs/jobs";
 import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
 import { routesVersionBy } from "./operations/routes-version";
+import { isValidTableRow } from "./rows/table-rows";
+import { isValidItemRow } from "./rows/valid-rows";
 import type { SlotOwners, TaskScope } from "./task";
 
 export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" | "clock" | "scheduler"> {
@@ -20,7 +26,13 @@ export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" 
 
 const JOBS = [backfillJob, garbageJob, tokenJob, dueItemsJob, expiryJob, trimJob];
 
-export class TableStore {
+export class TableStore implements Protocol {
+  readonly groupState: Partial<GroupState> = {
+    mayRelease(session) {
+      const waits = isBackfilling(session);
+      return waits === notReady ? notReady : !waits;
+    },
+  };
   /** For the tasks of requests. */
   readonly scope: TaskScope;
   private readonly jobs: Jobs;
@@ -46,6 +58,10 @@ export class TableStore {
     };
     this.scope = { runner, operations, owners, level, clock, scheduler, eras };
     this.jobs = new Jobs(JOBS, this.scope, options);
+  }
+
+  isReadableRow(key: ByteString, value: ByteString): boolean {
+    return isTableRow(key) ? isValidTableRow(key, value) : isValidItemRow(key, value);
   }
 
   start(): void {

@@ -3,10 +3,10 @@
 // A wrong word may be a misplaced password, and errors repeat such words. So a refusal is recorded with its code alone.
 import { textOfUtf8 } from "../../../access/index";
 import type { AuditEvent } from "../../../access/index";
+import { Confirmation } from "../../../database/index";
 import type { ReleaseSource } from "../../../kv/index";
 import { ReplyError, ReplyParser } from "../../../resp/index";
 import type { Arguments, Reply } from "../../../resp/index";
-import { Confirmation } from "../cluster/confirmations";
 import type { ClientContext, Command } from "../table/context";
 
 type Described = Pick<AuditEvent, "action" | "resourceId" | "detail">;

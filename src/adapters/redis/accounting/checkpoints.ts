@@ -5,8 +5,8 @@
 //
 // Names consist of the time to the second and a number, so they sort by age: 20261124T193817Z-0001.
 import type { BasaltError, Clock } from "../../../base/index";
+import type { LiveSettings } from "../../../database/index";
 import type { Storage } from "../../../storage/index";
-import type { LiveSettings } from "../parameters/live-settings";
 
 export interface CheckpointsOptions {
   readonly storage: Storage;

@@ -7,9 +7,9 @@
 // equally. Example: 16 GETs that take 32 µs together are recorded as 2 µs each. If the slow log or the latency monitor
 // needs finer figures, every command is timed alone.
 import type { Clock } from "../../../base/index";
+import type { LiveSettings } from "../../../database/index";
 import type { Arguments, ReplyWriter } from "../../../resp/index";
 import type { Command } from "../table/command";
-import type { LiveSettings } from "../parameters/live-settings";
 import type { CommandRuns } from "./command-runs";
 import { ErrorCounts } from "./error-counts";
 import { LatencyMonitor } from "./latency-monitor";

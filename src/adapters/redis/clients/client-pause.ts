@@ -3,9 +3,8 @@
 // A held command keeps its place. Its connection runs nothing after it and stops reading its socket. When the pause
 // ends, the held commands continue in order of arrival.
 import type { Clock, Scheduler } from "../../../base/index";
+import type { PauseKind } from "../../../database/index";
 import type { Command } from "../table/command";
-
-export type PauseKind = "write" | "all";
 
 /** Timers count in 31 bits, so longer pauses are waited for in several steps. */
 const LONGEST_DELAY_MS = 2 ** 30;

@@ -1,6 +1,6 @@
 // Commands that a client's user may not run: the error, and the entry in ACL LOG.
+import type { DeniedAccess } from "../../../database/index";
 import type { Arguments } from "../../../resp/index";
-import type { DeniedAccess } from "../access/access-log";
 import { deniedAtExec, deniedCommand, deniedInScript } from "../access/denial-texts";
 import { denialOf } from "../access/permission";
 import type { ClientContext, Command } from "../table/context";

@@ -6,10 +6,10 @@
 // In a cluster, a command may run on any node. So a node that has such clients asks the others once a second for their lines. They
 // send them as long as these requests come.
 import type { Clock } from "../../../base/index";
+import type { Broadcasts } from "../../../database/index";
+import { encodeMonitorRequest, encodeMonitored } from "../../../database/index";
 import type { AwaitedBatch } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
-import type { Broadcasts } from "../cluster/broadcasts";
-import { encodeMonitored, encodeMonitorRequest } from "../cluster/bus-message";
 import type { Command } from "../table/command";
 
 /** A client that sent MONITOR. */

@@ -1,6 +1,6 @@
 // Decides when a client that does not read its output is disconnected: immediately above the hard limit, or after some
 // time above the soft limit. Each connection has its own guard. Pure: the caller passes the time.
-import type { LiveSettings, OutputBufferLimit } from "../parameters/live-settings";
+import type { LiveSettings, OutputBufferLimit } from "../../../database/index";
 
 export type OutputClass = "normal" | "pubsub" | "monitor";
 

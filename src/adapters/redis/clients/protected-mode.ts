@@ -1,6 +1,6 @@
 // Protected mode refuses clients from other machines while the default user needs no password.
 import type { Users } from "../../../access/index";
-import type { LiveSettings } from "../parameters/live-settings";
+import type { LiveSettings } from "../../../database/index";
 
 /** The address is "host:port". */
 export function isDenied(settings: LiveSettings, users: Users, remoteAddress: string): boolean {

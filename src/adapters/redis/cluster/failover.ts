@@ -9,8 +9,8 @@
 // With several groups, each one goes to the best voter for it. Leadership is spread evenly over the nodes, so this node gets some groups
 // back after a few seconds (cluster/shards/leadership-balance.ts).
 import type { Clock, Scheduler } from "../../../base/index";
+import type { LedGroup } from "../../../database/index";
 import type { Placement } from "../../../kv/index";
-import type { LedGroup } from "./cluster-view";
 import type { Topology } from "./topology";
 
 /** The names are those of `master_failover_state` in INFO. */

@@ -1,6 +1,6 @@
 // The view of a server that was given none: a cluster of one node, which leads whenever it can run commands.
+import type { ClusterMember, ClusterView, LedGroup } from "../../../database/index";
 import type { Evaluator } from "../../../kv/index";
-import type { ClusterMember, ClusterView, LedGroup } from "./cluster-view";
 
 export class LoneNode implements ClusterView {
   readonly clusterId: string;

@@ -3,7 +3,7 @@
 // Each application is configured with a name, and some clients ignore a message about any other name. So unless the
 // operator has set a name, every name is accepted, and later messages are sent for each name that was asked for.
 import type { ByteString } from "../../../base/index";
-import type { LiveSettings } from "../parameters/live-settings";
+import type { LiveSettings } from "../../../database/index";
 
 const DEFAULT_NAME = "mymaster";
 /** Further names are answered, but no messages are sent for them. */

@@ -3,8 +3,8 @@
 //
 // While a group has no leader, its last one is shown as a master that has failed.
 import { SLOT_COUNT } from "../../../base/index";
+import type { ClusterMember } from "../../../database/index";
 import type { Placement, Site } from "../../../kv/index";
-import type { ClusterMember } from "./cluster-view";
 import type { Topology } from "./topology";
 
 /** Adjacent slots with the same master and the same replicas. */

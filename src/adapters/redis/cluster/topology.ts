@@ -5,7 +5,7 @@
 // taken over.
 import { createHash } from "node:crypto";
 import { coreOf } from "../../../base/index";
-import type { ClusterMember, ClusterView } from "./cluster-view";
+import type { ClusterMember, ClusterView } from "../../../database/index";
 
 const ID_DIGITS = 40;
 

@@ -1,6 +1,6 @@
 // How commands report their effects on keys to the clients that subscribed to keyspace events.
 import type { ByteString } from "../../../base/index";
-import { KeyspaceEvent } from "../parameters/keyspace-events";
+import { KeyspaceEvent } from "../../../database/index";
 import type { CommandContext } from "../table/context";
 
 /** The bits of the setting `keyspaceEvents`. */

@@ -1,11 +1,11 @@
 // A connection and its server, as the execution of commands sees them.
 import type { Tracer } from "../../../base/index";
+import type { Confirmations } from "../../../database/index";
 import type { CommandParser, ParserLimits } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
 import type { KeyWait } from "../blocking/key-wait";
 import type { Stranger } from "../clients/strangers";
-import type { Confirmations } from "../cluster/confirmations";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
 import type { ReplyLog } from "../forwarding/reply-log";

@@ -3,7 +3,6 @@
 //
 // Stand-ins are kept between requests, because they may watch keys. If there are too many, one that was not used
 // lately is closed. If it watched keys, the client's next EXEC answers as if they had changed.
-import type { RedisServer } from "../redis-server";
 import type {
   ClientName,
   ForwardAnswer,
@@ -11,6 +10,7 @@ import type {
   NodeReceipts,
   RequestServer,
 } from "../../../dispatch/index";
+import type { ClientList } from "../client-list";
 import type { StandIn } from "./stand-in";
 
 const MAX_STAND_INS = 10_000;
@@ -24,7 +24,6 @@ interface Kept {
 }
 
 export class StandIns implements RequestServer {
-  private readonly server: RedisServer;
   private readonly maxStandIns: number;
   /** The next one to be closed comes first. */
   private readonly all = new Set<Kept>();
@@ -32,11 +31,10 @@ export class StandIns implements RequestServer {
   private readonly byConnection = new Map<number, readonly Kept[]>();
 
   constructor(
-    server: RedisServer,
+    private readonly clientList: ClientList,
     private readonly receipts: NodeReceipts,
     maxStandIns = MAX_STAND_INS,
   ) {
-    this.server = server;
     this.maxStandIns = maxStandIns;
   }
 
@@ -89,7 +87,7 @@ export class StandIns implements RequestServer {
   private create(client: ClientName): StandIn {
     this.release(client);
     if (this.all.size >= this.maxStandIns) this.evict();
-    const kept = { client, standIn: this.server.clientList.standIn(client), isUsed: false };
+    const kept = { client, standIn: this.clientList.standIn(client), isUsed: false };
     kept.standIn.logReplies(this.receipts);
     this.all.add(kept);
     this.byConnection.set(client.connection, [...this.withNumber(client), kept]);

@@ -5,9 +5,9 @@
 //
 // In cluster mode, clients subscribe on every master, as for Redis Cluster. So there an event stays on the node that has run the command.
 import type { ByteString } from "../../../base/index";
+import { KeyspaceEvent } from "../../../database/index";
+import type { LiveSettings } from "../../../database/index";
 import type { Announcement, AwaitedBatch, KeyEvents, Session } from "../../../kv/index";
-import { KeyspaceEvent } from "../parameters/keyspace-events";
-import type { LiveSettings } from "../parameters/live-settings";
 
 const PLACES = KeyspaceEvent.keyspace | KeyspaceEvent.keyevent;
 

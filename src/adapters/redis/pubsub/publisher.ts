@@ -3,8 +3,8 @@
 // `awaited` is the batch that must be committed before the message may be seen. Each receiver's reply stream holds the
 // message until then, in its place between the replies.
 import type { ByteString } from "../../../base/index";
+import { encodePublished } from "../../../database/index";
 import type { AwaitedBatch } from "../../../kv/index";
-import { encodePublished } from "../cluster/bus-message";
 import { Message } from "./message";
 import type { Payload } from "./message";
 import type { Subscriptions } from "./subscriptions";

@@ -1,9 +1,8 @@
 // How many subscribers the other nodes have, as they have told (subscription-feed.ts). PUBLISH and PUBSUB count them without asking.
 import type { ByteString } from "../../../base/index";
-import type { Broadcasts } from "../cluster/broadcasts";
-import { encodeSubscriptionsRequest } from "../cluster/bus-message";
+import type { Broadcasts, SubscriptionCount, SubscriptionKind } from "../../../database/index";
+import { encodeSubscriptionsRequest } from "../../../database/index";
 import { PatternIndex } from "./pattern-index";
-import type { SubscriptionCount, SubscriptionKind } from "./subscriptions";
 
 /** The subscribers of one node. */
 class NodeTable implements Record<SubscriptionKind, Map<ByteString, number>> {

@@ -4,9 +4,9 @@
 // table again. So that it also notices the loss of the last message, an empty one follows every second. Each table has a
 // name of its own. Otherwise number 5 of a new table, whose beginning was lost, would seem to follow number 4 of the old one.
 import type { ByteString, Scheduler } from "../../../base/index";
-import type { Broadcasts } from "../cluster/broadcasts";
-import { encodeSubscriptions } from "../cluster/bus-message";
-import type { SubscriptionCount, SubscriptionKind, Subscriptions } from "./subscriptions";
+import type { Broadcasts, SubscriptionCount, SubscriptionKind } from "../../../database/index";
+import { encodeSubscriptions } from "../../../database/index";
+import type { Subscriptions } from "./subscriptions";
 
 /** A message has about this size at most. Of a large table, one message leaves at each `refresh`. */
 const MESSAGE_BYTES = 1024 * 1024;

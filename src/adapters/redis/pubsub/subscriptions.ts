@@ -1,19 +1,11 @@
 // The subscriptions of all clients of this node, found by channel and by subscriber. Nothing is assumed about
 // subscribers except that they are distinct objects. Pure.
 import type { ByteString } from "../../../base/index";
+import type { SubscriptionKind } from "../../../database/index";
 import { LONG_NAME_BYTES } from "../long-name-limit";
 import { PatternIndex } from "./pattern-index";
 
 /** Shard channels have their own names: SPUBLISH to `a` does not reach a client that used SUBSCRIBE for `a`. */
-export type SubscriptionKind = "channel" | "pattern" | "shard";
-
-export interface SubscriptionCount {
-  readonly kind: SubscriptionKind;
-  readonly name: ByteString;
-  /** The number of subscribers. */
-  readonly count: number;
-}
-
 interface OfSubscriber {
   readonly channel: Set<ByteString>;
   readonly pattern: Set<ByteString>;

@@ -58,7 +58,7 @@ export class CommandRequests {
     }
     if (!isDatabase(database)) return failure("invalid", "ERR DB index is out of range");
     if (database !== 0 && server.settings.clusterMode) return failure("invalid", ERR_SELECT_IN_CLUSTER);
-    if (server.isStopped) return failure("notRun", ERR_NOT_PROPOSED);
+    if (server.database.isStopped) return failure("notRun", ERR_NOT_PROPOSED);
     if (isTransaction && !server.level.understands(Level.allOrNothing))
       return failure("notRun", "Transactions over HTTP need cluster level 4. See `basalt upgrade`.");
     return server.clientList.freePlaces > 0 ? undefined : failure("overloaded", ERR_MAX_CLIENTS);

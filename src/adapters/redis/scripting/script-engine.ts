@@ -3,9 +3,9 @@
 // A state runs one script at a time. Most scripts end within a turn, so one state serves them all. A script that waits
 // keeps its state, and others get another one.
 import type { ByteString, Clock } from "../../../base/index";
+import type { LiveSettings } from "../../../database/index";
 import type { Arguments } from "../../../resp/index";
 import type { InnerCall } from "../accounting/command-accounting";
-import type { LiveSettings } from "../parameters/live-settings";
 import { FunctionLibraries } from "./function-libraries";
 import { LuaState } from "./lua-state";
 import type { ScriptCode } from "./lua-state";

@@ -18,13 +18,12 @@
 import { isIP } from "node:net";
 import { lookup } from "node:dns/promises";
 import { getSystemErrorMap } from "node:util";
-import { assert, copyWords, errorText } from "../../../base/index";
+import { assert, copyWords, errorText, listenFailure } from "../../../base/index";
 import type { Scheduler, ViewedBytes } from "../../../base/index";
 import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
 import { SocketEventKind, SocketSetLimit, loadAddon } from "../../../addon/index";
 import type { NativeSocketSet } from "../../../addon/index";
 import type { AcceptSocket, Listener } from "./socket-layer";
-import { listenFailure } from "./listen-failure";
 import { NativeSocket } from "./native-socket";
 import type { SocketGroup } from "./native-socket";
 

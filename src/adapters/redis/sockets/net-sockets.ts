@@ -3,11 +3,10 @@
 // The port with TLS always uses it, also if the plain port uses the addon.
 import * as net from "node:net";
 import * as tls from "node:tls";
-import { errorText } from "../../../base/index";
+import { errorText, listenFailure } from "../../../base/index";
 import type { OutputBlock, OutputBlockPool } from "../../../resp/index";
 import type { AcceptSocket, ClientSocket, Listener, TlsCertificates } from "./socket-layer";
 import { Handshakes } from "./handshakes";
-import { listenFailure } from "./listen-failure";
 
 class NetSocket implements ClientSocket {
   private readonly socket: net.Socket;

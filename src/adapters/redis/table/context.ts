@@ -1,5 +1,13 @@
 // The parts of the server and of a client that command functions may use. Commands import these interfaces instead of
 // the classes `RedisServer` and `Connection`, which avoids import cycles.
+import type {
+  AccessControl,
+  Broadcasts,
+  DiskSpace,
+  LiveSettings,
+  ParameterRegistry,
+  SharedSettings,
+} from "../../../database/index";
 import type { Cores } from "../cluster/cores";
 import type { Allocator } from "../../../addon/index";
 import type { KeyWait } from "../blocking/key-wait";
@@ -22,13 +30,10 @@ import type { Storage } from "../../../storage/index";
 import type { Checkpoints } from "../accounting/checkpoints";
 import type { CommandAccounting } from "../accounting/command-accounting";
 import type { CommandRuns } from "../accounting/command-runs";
-import type { DiskSpace } from "../accounting/disk-space";
 import type { RateMeter } from "../accounting/rate-meter";
-import type { AccessControl } from "../access/access-control";
 import type { User } from "../../../access/index";
 import type { ClientPause } from "../clients/client-pause";
 import type { Monitors } from "../clients/monitors";
-import type { Broadcasts } from "../cluster/broadcasts";
 import type { MasterNames } from "../cluster/master-names";
 import type { Failover } from "../cluster/failover";
 import type { SlotMap } from "../cluster/slot-map";
@@ -40,9 +45,6 @@ import type { ReplyStream } from "../connection/replies/reply-stream";
 import type { TransactionState } from "../connection/transaction-state";
 import type { DocumentedCommand } from "../documentation/documented-command";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
-import type { LiveSettings } from "../parameters/live-settings";
-import type { ParameterRegistry } from "../parameters/parameter-registry";
-import type { SharedSettings } from "../parameters/shared-settings";
 import type { Notifications } from "../pubsub/notifications";
 import type { Publisher } from "../pubsub/publisher";
 import type { RemoteSubscriptions } from "../pubsub/remote-subscriptions";

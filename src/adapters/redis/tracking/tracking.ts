@@ -6,11 +6,11 @@
 //
 // A node looks at its own log, and asks the leaders only of groups that it has no replica of (remote-changes.ts). When a
 // leader changes or is lost, all copies count as outdated, because this node may have missed changes for a while.
+import type { LiveSettings } from "../../../database/index";
 import type { Cores } from "../cluster/cores";
 import type { ByteString } from "../../../base/index";
 import type { KeyChangeListener } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
-import type { LiveSettings } from "../parameters/live-settings";
 import type { Command } from "../table/command";
 import { keyPositions } from "../table/command-keys";
 import { brokenRedirection, invalidation } from "./invalidation";

@@ -16,8 +16,10 @@ import type {
 import type { Evaluator, Sweeper } from "../../../../src/kv/index";
 import type { Cluster } from "../../../../src/node/cluster/cluster";
 import { assembleNode } from "../../../../src/node/index";
-import type { Node, NodeTuning } from "../../../../src/node/index";
+import type { NodeTuning } from "../../../../src/node/index";
 import { createLogger } from "../../../../src/observability/index";
+import type { FullNode } from "../../../../src/protocols/index";
+import { allProtocols } from "../../../../src/protocols/index";
 import { StateType } from "../../../../src/raft/core/index";
 import type { NodeHost, RaftGroup, SnapshotEvent } from "../../../../src/raft/host/index";
 import { OutputBlockPool } from "../../../../src/resp/index";
@@ -96,7 +98,7 @@ export class ClusterProcess implements Replica {
   readonly life: ProcessLife;
   readonly storage: MemoryStorage;
   readonly threads: StorageThreads;
-  readonly assembled: Node;
+  readonly assembled: FullNode;
   readonly host: NodeHost;
   readonly transactions: TransactionGroups;
   readonly shards: ShardCatalog;
@@ -143,30 +145,36 @@ export class ClusterProcess implements Replica {
     this.threads = threads;
     basis.ran = (): void => surroundings.ran(this);
     const path = new ForwardingPath(() => this, surroundings.path);
-    const { shards, cluster, redis } = (this.assembled = assembleNode({
-      config: node.config,
-      logger: SILENT,
-      clock: node.clock,
-      scheduler: life,
-      random: random.fork(),
-      processNumber: number,
-      disk: { storage, level, start },
-      network: {
-        port: NODE_PORT,
-        createLinks: (options, administered) =>
-          new (surroundings.links.usesTrunks ? WiredLinks : NodeLinks)(
-            options,
-            administered,
-            life,
-            path,
-            surroundings.links,
-          ),
-      },
-      hotRowsBytes: limits.hotRowsBytes,
+    const protocols = allProtocols({
+      ...SIMULATED_PROCESS,
       pool: this.pool,
-      redis: SIMULATED_PROCESS,
-      tuning: this.tuning(random),
-    }));
+      commands: (all) => [...all, STAGED_HASH].map((spec) => this.observed(spec)),
+    });
+    const { shards, cluster, redis } = (this.assembled = assembleNode(
+      {
+        config: node.config,
+        logger: SILENT,
+        clock: node.clock,
+        scheduler: life,
+        random: random.fork(),
+        processNumber: number,
+        disk: { storage, level, start },
+        network: {
+          port: NODE_PORT,
+          createLinks: (options, administered) =>
+            new (surroundings.links.usesTrunks ? WiredLinks : NodeLinks)(
+              options,
+              administered,
+              life,
+              path,
+              surroundings.links,
+            ),
+        },
+        hotRowsBytes: limits.hotRowsBytes,
+        tuning: this.tuning(random),
+      },
+      protocols,
+    ));
     assert(cluster?.links instanceof NodeLinks, "the process uses the simulated network");
     this.cluster = cluster;
     this.peers = cluster.links;
@@ -201,7 +209,6 @@ export class ClusterProcess implements Replica {
       transactionLifeMs,
       moves: surroundings.moves,
       opened: (group) => this.watch(group, random.fork()),
-      commands: (all) => [...all, STAGED_HASH].map((spec) => this.observed(spec)),
       keylessGroup: counters && SECOND_GROUP,
     };
   }
@@ -277,7 +284,7 @@ export class ClusterProcess implements Replica {
   }
 
   get standIns(): StandIns {
-    return this.cluster["network"]["standIns"]!;
+    return this.cluster["options"].receiver.commands as StandIns;
   }
 
   /** The Raft core of the group, for checkers and canaries. */
@@ -327,7 +334,7 @@ export class ClusterProcess implements Replica {
 
   /** Whether this process may have lost track of a command that was sent at this step. */
   mayNotKnow(step: number): boolean {
-    return this.gaveUpStep >= step || this.failure !== undefined || this.server.isStopped;
+    return this.gaveUpStep >= step || this.failure !== undefined || this.server.database.isStopped;
   }
 
   /** A node gives up on an outcome only if it finds no leader for ten seconds, or if a snapshot replaces its log. */

@@ -1,19 +1,18 @@
 // Redis connections with sockets that a test controls, on a node whose commits and applies the test decides. This file
 // is shared by the tests of connections and holds no test.
+import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import { SeededRandom } from "../../../../src/base/index";
+import { settingsWith } from "../../../../src/database/settings/live-settings";
+import type { LiveSettings } from "../../../../src/database/settings/live-settings";
 import { KvNode } from "../../kv/kv-node";
 import type { KvNodeOptions } from "../../kv/kv-node";
-import { CommandTable, RedisServer, settingsWith } from "../../../../src/adapters/redis/index";
+import { CommandTable } from "../../../../src/adapters/redis/index";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
-import type {
-  LiveSettings,
-  ClientSocket,
-  CommandSpec,
-  SocketHandler,
-} from "../../../../src/adapters/redis/index";
+import type { ClientSocket, CommandSpec, SocketHandler } from "../../../../src/adapters/redis/index";
 import { ALL_COMMANDS } from "../../../../src/adapters/redis/commands/index";
 import { OutputBlockPool, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { OutputBlock, Reply } from "../../../../src/resp/index";
+import { serverOnDatabase } from "./server-on-database";
 
 export class TestSocket implements ClientSocket {
   readonly remoteAddress = "127.0.0.1:40000";
@@ -154,7 +153,7 @@ export class ConnectionNode extends KvNode {
       outputLimitBytes: options.outputLimitBytes ?? 1 << 20,
       ...options.limits,
     });
-    this.server = new RedisServer({
+    this.server = serverOnDatabase({
       evaluator: this.evaluator,
       storage: this.storage,
       clock: this.clock,

@@ -1,8 +1,14 @@
 // Three complete nodes in one process, each with a Raft host, an evaluator and a Redis server over in-memory storage. A
 // test can cut the network between them. Everything is deterministic: time passes and disks work only when a test says
 // so. This file is shared by tests and holds no test.
+import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
+import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import { HIGHEST_LEVEL, SeededRandom, assert, fixedLevel, slotOfString } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
+import type { ClusterBus } from "../../../../src/database/bus/cluster-bus";
+import type { ClusterMember, ClusterView, LedGroup } from "../../../../src/database/cluster-view";
+import { settingsWith } from "../../../../src/database/settings/live-settings";
+import type { LiveSettings } from "../../../../src/database/settings/live-settings";
 import { Forwarder, LeaderWaits, NodeReceipts, Receiver } from "../../../../src/dispatch/index";
 import { Evaluator, NodeMemory } from "../../../../src/kv/index";
 import { Participant, TransactionRouter } from "../../../../src/transactions/index";
@@ -10,21 +16,8 @@ import type { OwnershipRow, Placement, Session, Site } from "../../../../src/kv/
 import { KeySet } from "../../../../src/routing/index";
 import type { TransactionTransport } from "../../../../src/transactions/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
-import {
-  ALL_COMMANDS,
-  CommandTable,
-  RedisServer,
-  StandIns,
-  settingsWith,
-} from "../../../../src/adapters/redis/index";
-import type {
-  ClusterBus,
-  ClusterMember,
-  ClusterView,
-  LedGroup,
-  LiveSettings,
-  SocketHandler,
-} from "../../../../src/adapters/redis/index";
+import { ALL_COMMANDS, CommandTable } from "../../../../src/adapters/redis/index";
+import type { SocketHandler } from "../../../../src/adapters/redis/index";
 import { OutputBlockPool, ReplyError, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { Reply } from "../../../../src/resp/index";
 import { TestScheduler } from "../../kv/kv-node";
@@ -32,6 +25,7 @@ import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster"
 import type { HostNode } from "../../raft/host/host-node";
 import { TestSocket } from "./connection-node";
 import { InProcessForwarding } from "./in-process-forwarding";
+import { serverOnDatabase } from "./server-on-database";
 import { TestDisk } from "./test-disk";
 
 /** In turns. Longer than a node waits for a leader. */
@@ -206,7 +200,7 @@ export class ClusterNode {
       level: fixedLevel(level ?? HIGHEST_LEVEL),
     });
     this.forwarder = new Forwarder({ process: 1, transport: forwarding, leaderWaits });
-    this.server = new RedisServer({
+    this.server = serverOnDatabase({
       evaluator,
       ...(host.groups.length > 1 && {
         placement: new SpreadPlacement(host.groups, this.evaluators),
@@ -224,15 +218,14 @@ export class ClusterNode {
       nodeId,
       dataDirectory: "/data",
       shutdown: () => undefined,
-      bus,
+      maxStandIns,
       ...(level !== undefined && { level: fixedLevel(level) }),
-      cluster: (this.view = new GroupView(host)),
-      forwarder: this.forwarder,
+      network: { bus, view: (this.view = new GroupView(host)), forwarder: this.forwarder },
       leaderWaits,
     });
     this.receiver = new Receiver(new NodeReceipts({ placement: this.server.placement, storage, scheduler }));
-    this.receiver.commands = this.standIns = new StandIns(this.server, this.receiver.receipts, maxStandIns);
     this.server.offerServices(this.receiver);
+    this.standIns = this.receiver.commands as StandIns;
     forwarding.attach(nodeId, this);
   }
 }
@@ -311,7 +304,7 @@ export class RedisCluster {
     const tell = (node: number, message: Buffer): boolean => {
       if (!others().includes(node)) return false;
       if (this.deaf.has(node)) return true;
-      this.hops.atTurnEnd("evaluate", () => this.node(node).server.receive(message));
+      this.hops.atTurnEnd("evaluate", () => this.node(node).server.database.receive(message));
       return true;
     };
     return {

@@ -1,21 +1,21 @@
 // A Redis server over the in-memory storage, for tests of commands. A client sends words and gets replies. Turns,
 // commits, loads and timers run until the replies are complete. The clocks stand still unless a test moves them. This
 // file is shared by tests and holds no test.
+import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import { SeededRandom } from "../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../src/base/index";
-import { ALL_COMMANDS, CommandTable, RedisServer, settingsWith } from "../../../../src/adapters/redis/index";
-import type {
-  ConfigRewriter,
-  LiveSettings,
-  ShutdownRequest,
-  SocketHandler,
-} from "../../../../src/adapters/redis/index";
+import { ALL_COMMANDS, CommandTable } from "../../../../src/adapters/redis/index";
+import type { ShutdownRequest, SocketHandler } from "../../../../src/adapters/redis/index";
 import type { UserFile } from "../../../../src/access/index";
+import { settingsWith } from "../../../../src/database/settings/live-settings";
+import type { LiveSettings } from "../../../../src/database/settings/live-settings";
+import type { ConfigRewriter } from "../../../../src/database/settings/parameter-registry";
 import { OutputBlockPool, ReplyError, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { Reply } from "../../../../src/resp/index";
 import { KvNode } from "../../kv/kv-node";
 import type { KvNodeOptions } from "../../kv/kv-node";
 import { TestSocket } from "./connection-node";
+import { serverOnDatabase } from "./server-on-database";
 import { TestDisk } from "./test-disk";
 
 /** Number of turns after which a missing reply counts as an error. */
@@ -121,7 +121,7 @@ export class RedisNode {
   private newServer(): RedisServer {
     const { options } = this;
     const { evaluator, storage, clock, scheduler } = this.kv;
-    return new RedisServer({
+    return serverOnDatabase({
       evaluator,
       storage,
       clock,

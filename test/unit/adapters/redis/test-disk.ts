@@ -1,5 +1,5 @@
 // A disk whose free space a test decides. This file is shared by tests and holds no test.
-import type { DiskSpace } from "../../../../src/adapters/redis/index";
+import type { DiskSpace } from "../../../../src/database/disk-space";
 
 export class TestDisk implements DiskSpace {
   isShort = false;

@@ -15,7 +15,7 @@ class Cache {
   readonly client = this.node.connect();
 
   constructor() {
-    this.node.server.start();
+    this.node.server.database.start();
   }
 
   info(field: string): number {

@@ -1,4 +1,5 @@
 // The subcommands of CLIENT: a connection's own settings, the list of clients, and ways to end or pause them.
+import { encodePause, encodeUnpause } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import type { ClientType } from "../../clients/client-listing";
 import { onAllCores, sumOf } from "../server/all-cores";
@@ -23,7 +24,6 @@ import {
   wrongSubcommandWords,
 } from "../../errors";
 import { isPrintable } from "./connection-commands";
-import { encodePause, encodeUnpause } from "../../cluster/bus-message";
 import { containerOf, helpOf } from "../introspection/containers";
 
 function id({ reply, connection }: CommandContext): void {

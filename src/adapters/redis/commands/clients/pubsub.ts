@@ -6,6 +6,7 @@
 // The reply to SUBSCRIBE and UNSUBSCRIBE is one message for each name. It leaves when all nodes count the change. In cluster mode, each
 // node counts only its own subscribers, as in Redis Cluster.
 import type { ByteString, Glob } from "../../../../base/index";
+import type { SubscriptionKind } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
@@ -18,7 +19,6 @@ import {
 } from "../../errors";
 import { LONG_NAME_BYTES, MAX_LONG_NAMES } from "../../long-name-limit";
 import { MAX_SEARCHED_BYTES } from "../../pubsub/pattern-index";
-import type { SubscriptionKind } from "../../pubsub/subscriptions";
 import { containerOf, helpOf } from "../introspection/containers";
 import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps } from "../many-arguments";
 import { Pace } from "../pace";

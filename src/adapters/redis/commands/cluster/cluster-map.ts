@@ -1,6 +1,6 @@
 // CLUSTER NODES, SLOTS, SHARDS and LINKS: descriptions of the members. Cluster-aware clients find the leader here.
+import type { ClusterMember } from "../../../../database/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import type { ClusterMember } from "../../cluster/cluster-view";
 import type { SlotRange } from "../../cluster/slot-map";
 import type { ClientEnd, Topology } from "../../cluster/topology";
 import type { CommandContext, ServerContext } from "../../table/context";

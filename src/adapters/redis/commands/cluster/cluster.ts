@@ -4,10 +4,10 @@
 // others work in every cluster, whether or not its nodes redirect clients.
 import { SLOT_COUNT, slotOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
+import type { ClusterMember } from "../../../../database/index";
 import { eachPage } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import { slotPrefix } from "../../../../storage/index";
-import type { ClusterMember } from "../../cluster/cluster-view";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import {
   ERR_NOT_A_MASTER,

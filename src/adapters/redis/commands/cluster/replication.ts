@@ -1,6 +1,6 @@
 // ROLE, REPLICAOF and SLAVEOF, and the sections Replication and Cluster of INFO. Offsets are log indexes.
 import { coreOf, sharesMachine } from "../../../../base/index";
-import type { ClusterMember } from "../../cluster/cluster-view";
+import type { ClusterMember } from "../../../../database/index";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
 import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
 

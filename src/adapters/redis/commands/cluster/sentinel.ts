@@ -1,8 +1,8 @@
 // SENTINEL: lets applications that are configured for Redis Sentinel use Basalt unchanged. Every node answers at its Redis
 // port as a Sentinel would, with the leader as the master. Voters elect the leader, so each of them counts as a Sentinel.
 import type { ByteString } from "../../../../base/index";
+import type { ClusterMember } from "../../../../database/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import type { ClusterMember } from "../../cluster/cluster-view";
 import { ERR_NO_SUCH_MASTER, noQuorum, unknownSubcommand, unsupportedCommand } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { helpOf } from "../introspection/containers";

@@ -1,10 +1,10 @@
 // The facts about a type of collection that generic commands need: DEBUG DIGEST, OBJECT ENCODING and others. Each type
 // has one object of this interface, in its own folder. collection-types.ts lists them.
 import type { ByteString } from "../../../../base/index";
+import type { LiveSettings } from "../../../../database/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import { u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { LiveSettings } from "../../parameters/live-settings";
 
 /** A value and its place. */
 export interface StoredValue {

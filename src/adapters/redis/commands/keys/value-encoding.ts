@@ -3,11 +3,11 @@
 // The answer depends only on the present value and the present parameters. In Redis it also depends on the past: a
 // string is "raw" after APPEND, and a hash that was once large stays a hash table.
 import { bytesOf } from "../../../../base/index";
+import type { LiveSettings } from "../../../../database/index";
 import type { NotReady, Reader } from "../../../../kv/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { LiveSettings } from "../../parameters/live-settings";
 import type { StoredValue } from "../collections/collection-type";
 import { collectionTypeOf } from "../collections/collection-types";
 

@@ -1,7 +1,7 @@
 // EVAL, EVALSHA, FCALL and their read-only forms.
+import { encodeScript } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { encodeScript } from "../../cluster/bus-message";
 import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT } from "../../dispatch-errors";
 import {
   ERR_KEYS_ABOVE_ARGUMENTS,

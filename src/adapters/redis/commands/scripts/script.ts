@@ -1,7 +1,7 @@
 // SCRIPT: the scripts that EVALSHA can run, and the one that runs at present.
+import { encodeScriptFlush } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_SCRIPT_DEBUG, ERR_SCRIPT_FLUSH, ERR_SCRIPT_KILLED } from "../../errors";
-import { encodeScriptFlush } from "../../cluster/bus-message";
 import { deleteStoredScripts, storeScript, storedScript } from "../../scripting/stored-scripts";
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { containerOf, helpOf } from "../introspection/containers";

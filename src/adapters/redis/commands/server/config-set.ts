@@ -2,13 +2,12 @@
 // share (parameters/shared-settings.ts). The others belong to the node to which the client is connected.
 import { Level, machineOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
+import { SETTINGS_KEY, decodeSettings, encodeOwnSettings, encodeSettings } from "../../../../database/index";
+import type { SetFailure } from "../../../../database/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { versionBytes } from "../../../../storage/index";
-import { encodeOwnSettings } from "../../cluster/bus-message";
 import { ERR_SYNTAX, refusedParameter, unknownParameter } from "../../errors";
-import type { SetFailure } from "../../parameters/parameter-registry";
-import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../../parameters/stored-settings";
 import type { CommandContext, EvaluatedFunction } from "../../table/context";
 import { beforeUnkeyedChange } from "../unkeyed-rows";
 

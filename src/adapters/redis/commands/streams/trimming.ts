@@ -6,6 +6,7 @@
 //
 // Example: a stream has lost its first 50 entries, and 230 are left. XTRIM s MAXLEN ~ 100 may remove 130 of them. Blocks end
 // behind the 100th and the 200th entry that the stream ever had, so it can remove 50 or 150. It removes 50.
+import type { LiveSettings } from "../../../../database/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
@@ -19,7 +20,6 @@ import {
   ERR_TRIM_STRATEGIES,
   ERR_TRIM_WITHOUT_STRATEGY,
 } from "../../errors";
-import type { LiveSettings } from "../../parameters/live-settings";
 import { integerWithin } from "../integer-arguments";
 import type { StreamEditor } from "./stream-editor";
 import { idOf } from "./stream-ids";

@@ -3,8 +3,9 @@
 import { deniedInScript } from "../../../../../src/adapters/redis/access/denial-texts";
 import { decodeUser, encodeUser } from "../../../../../src/access/user-rows";
 import { Users } from "../../../../../src/access/users";
-import { ALL_COMMANDS, CommandTable, settingsWith } from "../../../../../src/adapters/redis/index";
+import { ALL_COMMANDS, CommandTable } from "../../../../../src/adapters/redis/index";
 import type { UserFile } from "../../../../../src/access/index";
+import { settingsWith } from "../../../../../src/database/settings/live-settings";
 import { RedisNode } from "../redis-node";
 
 const ALL = ["on", "nopass", "~*", "&*", "+@all"];

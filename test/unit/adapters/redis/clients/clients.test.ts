@@ -213,7 +213,7 @@ describe("CLIENT PAUSE", () => {
     const [me, held] = [node.client(), node.client()];
     ask(node, me, "CLIENT PAUSE 100000 WRITE");
     ask(node, held, "SET a 1");
-    await node.server.close();
+    await node.server.database.close();
     node.settle();
     expect(held.replies()).toEqual([]);
     expect(held.socket.ended).toBe(true);

@@ -9,8 +9,8 @@ import {
   encodePause,
   encodePublished,
   encodeUnpause,
-} from "../../../../../src/adapters/redis/cluster/bus-message";
-import { Broadcasts } from "../../../../../src/adapters/redis/cluster/broadcasts";
+} from "../../../../../src/database/bus/bus-message";
+import { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import type { AwaitedBatch } from "../../../../../src/kv/index";
 import { KvNode } from "../../../kv/kv-node";
 import { RedisCluster } from "../redis-cluster";

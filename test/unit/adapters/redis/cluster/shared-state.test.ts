@@ -10,18 +10,14 @@ import {
   encodeSharedSettings,
   encodeSubscriptions,
   encodeSubscriptionsRequest,
-} from "../../../../../src/adapters/redis/cluster/bus-message";
-import { Broadcasts } from "../../../../../src/adapters/redis/cluster/broadcasts";
-import { ParameterRegistry } from "../../../../../src/adapters/redis/parameters/parameter-registry";
-import { redisParameters } from "../../../../../src/adapters/redis/parameters/redis-parameters";
-import { SharedSettings } from "../../../../../src/adapters/redis/parameters/shared-settings";
-import {
-  decodeCopy,
-  encodeCopy,
-  encodeSettings,
-} from "../../../../../src/adapters/redis/parameters/stored-settings";
-import { AccessControl } from "../../../../../src/adapters/redis/access/access-control";
-import { settingsWith } from "../../../../../src/adapters/redis/index";
+} from "../../../../../src/database/bus/bus-message";
+import { Broadcasts } from "../../../../../src/database/bus/broadcasts";
+import { settingsWith } from "../../../../../src/database/settings/live-settings";
+import { ParameterRegistry } from "../../../../../src/database/settings/parameter-registry";
+import { redisParameters } from "../../../../../src/database/settings/redis-parameters";
+import { SharedSettings } from "../../../../../src/database/settings/shared-settings";
+import { decodeCopy, encodeCopy, encodeSettings } from "../../../../../src/database/settings/stored-settings";
+import { AccessControl } from "../../../../../src/database/users/access-control";
 import { CommandParser } from "../../../../../src/resp/index";
 import { versionBytes } from "../../../../../src/storage/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
@@ -34,7 +30,7 @@ const [A, C] = ["a", "foo"];
 
 function newCluster(options: RedisClusterOptions = {}): RedisCluster {
   const cluster = newShardedCluster(options);
-  for (const { server } of cluster.nodes.values()) server.start();
+  for (const { server } of cluster.nodes.values()) server.database.start();
   return cluster;
 }
 
@@ -45,11 +41,11 @@ function valuesOf(cluster: RedisCluster, name: string): unknown[] {
 /** Keeps the messages to a node back until the result is called. */
 function delayMessages(cluster: RedisCluster, node: number): () => void {
   const { server } = cluster.node(node);
-  const receive = server.receive.bind(server);
+  const receive = server.database.receive.bind(server.database);
   const held: Buffer[] = [];
-  server.receive = (message) => void held.push(message);
+  server.database.receive = (message) => void held.push(message);
   return () => {
-    server.receive = receive;
+    server.database.receive = receive;
     held.forEach(receive);
     cluster.pass(TICK_MS);
   };
@@ -274,7 +270,7 @@ describe("ACL SETUSER", () => {
     client.send("ACL", "SETUSER", "bob", "on");
     cluster.settle();
     expect(namesOn(cluster, 1)).toEqual(["ada", "bob", "default"]);
-    server.stop();
+    void server.database.close();
     const get = jest.spyOn(host.storage, "get");
     cluster.pass(4 * ELECTION_MS);
     expect([namesOn(cluster, 1), get.mock.calls]).toEqual([["ada", "default"], []]);
@@ -287,7 +283,7 @@ test.each([
 ])("a node that has stopped leaves its storage alone when it hears of %s %s", (...words) => {
   const cluster = newCluster();
   const { server, host } = cluster.node(3);
-  server.stop();
+  void server.database.close();
   const write = jest.spyOn(host.storage, "writeMetadata");
   expect([cluster.connect(1).call(...words), write.mock.calls]).toEqual(["OK", []]);
 });
@@ -310,8 +306,7 @@ describe("a node that starts again, and has not replayed its log,", () => {
   function startedWith(cluster: RedisCluster, password: string) {
     const parts = restarted(cluster, password);
     const listener = {
-      parserLimitsChanged: jest.fn(),
-      slowlogLengthChanged: jest.fn(),
+      limitsChanged: jest.fn(),
       dataLimitChanged: jest.fn(),
       hasOwnPassword: () => false,
     };

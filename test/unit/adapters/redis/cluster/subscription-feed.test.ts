@@ -1,6 +1,6 @@
 // The counts of subscribers that one node tells another, while messages are lost.
-import { decodeBusMessage } from "../../../../../src/adapters/redis/cluster/bus-message";
-import type { Broadcasts } from "../../../../../src/adapters/redis/cluster/broadcasts";
+import { decodeBusMessage } from "../../../../../src/database/bus/bus-message";
+import type { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import { RemoteSubscriptions } from "../../../../../src/adapters/redis/pubsub/remote-subscriptions";
 import { SubscriptionFeed } from "../../../../../src/adapters/redis/pubsub/subscription-feed";
 import { TestScheduler } from "../../../kv/kv-node";

@@ -82,7 +82,7 @@ test("commands on a connection that is ending are read and dropped", () => {
   stopped.socket.takesAll = false;
   stopped.send("ECHO long-enough-to-be-over-the-limit", "SET a 1");
   expect(stopped.socket.paused).toBe(true);
-  void node.server.close();
+  void node.server.database.close();
   for (const client of [quits, errs, stopped]) {
     client.send("SET b 1");
     expect([client.socket.paused, client.socket.ended]).toEqual([false, true]);
@@ -94,7 +94,7 @@ test("a stop answers the commands that have begun and starts no others", async (
   const node = new ConnectionNode();
   const client = node.client();
   client.send("SET a 1", "GET a");
-  await node.server.close();
+  await node.server.database.close();
   client.send("SET b 1");
   expect(client.socket.ended).toBe(false);
   node.settle();

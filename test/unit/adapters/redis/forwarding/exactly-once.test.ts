@@ -168,7 +168,7 @@ test("a write whose batch is lost with a silent leader runs again, without a bro
 
 test("a blocked client turns to the next leader although the last one stays silent", () => {
   const { cluster, client } = ledBy1();
-  cluster.node(2).server.start();
+  cluster.node(2).server.database.start();
   client.send("BLPOP", "l", 0);
   cluster.pass(200);
   let isHeld = false;

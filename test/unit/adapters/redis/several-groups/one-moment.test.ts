@@ -108,7 +108,7 @@ test("an export pins no view on a node that has stopped, because its storage may
   const cluster = newShardedCluster();
   const { server, evaluators } = cluster.node(3);
   const pin = jest.spyOn(evaluators[0]!.views, "pinApplied");
-  server.stop();
+  void server.database.close();
   beginExport(cluster, 3);
   cluster.pass(4 * TICK_MS);
   expect(pin).not.toHaveBeenCalled();

@@ -1,7 +1,7 @@
 // Tests CONFIG: values and errors in Redis's form, changes of several parameters at once, their effects, and CONFIG
 // REWRITE.
-import { KeyspaceEvent } from "../../../../../../src/adapters/redis/index";
-import type { ChangedParameter } from "../../../../../../src/adapters/redis/index";
+import { KeyspaceEvent } from "../../../../../../src/database/settings/keyspace-events";
+import type { ChangedParameter } from "../../../../../../src/database/settings/parameter-registry";
 import { RedisNode } from "../../redis-node";
 
 const refused = (name: string, why: string): string =>

@@ -1,7 +1,7 @@
 // Redis's own parameters, as far as they have a meaning in Basalt. CONFIG SET changes some of them. The others show the
 // value that describes Basalt's behaviour. Parameters of the process, such as addresses and directories, are added by
-// src/server.
-import { EVICTION_POLICIES, Level, bytesOf } from "../../../base/index";
+// src/node.
+import { EVICTION_POLICIES, Level, bytesOf } from "../../base/index";
 import { parseKeyspaceEvents, showKeyspaceEvents } from "./keyspace-events";
 import type { LiveSettings } from "./live-settings";
 import { parseOutputBufferLimits, showOutputBufferLimits } from "./output-buffer-limits";
@@ -28,9 +28,8 @@ const MAX_DISK_BYTES = 2 ** 50;
 
 /** Called when a change must take effect outside the settings. */
 export interface ParameterListener {
-  /** client-query-buffer-limit or proto-max-bulk-len was changed. */
-  readonly parserLimitsChanged: () => void;
-  readonly slowlogLengthChanged: () => void;
+  /** client-query-buffer-limit, proto-max-bulk-len or slowlog-max-len was changed. */
+  readonly limitsChanged: () => void;
   readonly dataLimitChanged: () => void;
   /** Whether the default user has passwords of its own, so that `requirepass` has no effect. */
   readonly hasOwnPassword: () => boolean;
@@ -81,7 +80,7 @@ function allParameters(settings: LiveSettings, listener: ParameterListener): rea
 }
 
 function connectionParameters(settings: LiveSettings, listener: ParameterListener): readonly Parameter[] {
-  const changed = listener.parserLimitsChanged;
+  const changed = listener.limitsChanged;
   return [
     integerParameter(settings, "maxclients", "maxClients", 1, MAX_CLIENTS, {
       aliases: ["max-clients"],
@@ -173,7 +172,7 @@ function observationParameters(settings: LiveSettings, listener: ParameterListen
   return [
     integerParameter(settings, "slowlog-log-slower-than", "slowlogSlowerThanUs", -1),
     integerParameter(settings, "slowlog-max-len", "slowlogMaxEntries", 0, MAX_SLOW_COMMANDS, {
-      changed: listener.slowlogLengthChanged,
+      changed: listener.limitsChanged,
     }),
     integerParameter(settings, "busy-reply-threshold", "busyReplyMs", 0),
     integerParameter(settings, "lua-time-limit", "busyReplyMs", 0),

@@ -8,15 +8,15 @@
 //
 // After a crash, a member of a cluster opens its ports before it has replayed its log. So that it is not open to everybody meanwhile, it
 // syncs the default user's row to its metadata.
-import { BasaltError, assert, errorText } from "../../../base/index";
-import type { ByteString, Clock } from "../../../base/index";
-import { isReleased } from "../../../kv/index";
-import type { AwaitedBatch } from "../../../kv/index";
-import { notInMemory, packStrings, unpackStrings } from "../../../storage/index";
-import type { Storage } from "../../../storage/index";
-import type { Broadcasts } from "../cluster/broadcasts";
-import { encodeUserChanges } from "../cluster/bus-message";
-import type { LiveSettings } from "../parameters/live-settings";
+import { BasaltError, assert, errorText } from "../../base/index";
+import type { ByteString, Clock } from "../../base/index";
+import { isReleased } from "../../kv/index";
+import type { AwaitedBatch } from "../../kv/index";
+import { notInMemory, packStrings, unpackStrings } from "../../storage/index";
+import type { Storage } from "../../storage/index";
+import type { Broadcasts } from "../bus/broadcasts";
+import { encodeUserChanges } from "../bus/bus-message";
+import type { LiveSettings } from "../settings/live-settings";
 import { AccessLog } from "./access-log";
 import type {
   AuditEvent,
@@ -26,7 +26,7 @@ import type {
   UserFile,
   UserSource,
   UsersListener,
-} from "../../../access/index";
+} from "../../access/index";
 import {
   DEFAULT_USER,
   KnownUsers,
@@ -38,7 +38,7 @@ import {
   Users,
   readAllUsers,
   readUsers,
-} from "../../../access/index";
+} from "../../access/index";
 import type { MissedChanges } from "./missed-changes";
 
 export interface AccessOptions {

@@ -1,9 +1,9 @@
 // Sends this server's messages to the other members when they are true: when the batch on which they depend is committed.
 // Memory is limited. Messages beyond the limits reach only the clients of this node, and are counted.
-import { Level } from "../../../base/index";
-import type { ClusterLevel } from "../../../base/index";
-import { awaitVerdict, isReleased } from "../../../kv/index";
-import type { AwaitedBatch } from "../../../kv/index";
+import { Level } from "../../base/index";
+import type { ClusterLevel } from "../../base/index";
+import { awaitVerdict, isReleased } from "../../kv/index";
+import type { AwaitedBatch } from "../../kv/index";
 import type { ClusterBus } from "./cluster-bus";
 
 const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
-// Carries messages between the Redis servers of a cluster: published messages, keyspace events, and changes that all nodes share.
+// Carries messages between the databases of a cluster: published messages, keyspace events, and changes that all nodes share.
 //
-// The server implements this interface over the network. It passes messages that arrive to `RedisServer.receive`.
+// The server implements this interface over the network. It passes messages that arrive to `Database.receive`.
 
 export interface ClusterBus {
   /**

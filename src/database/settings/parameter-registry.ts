@@ -1,7 +1,7 @@
 // All parameters of a server: finds them by name or pattern, sets several of them together or none, and remembers which
 // were changed, for CONFIG REWRITE. The values themselves are in LiveSettings and in the parameters.
-import { assert } from "../../../base/index";
-import type { ByteString, Glob } from "../../../base/index";
+import { assert } from "../../base/index";
+import type { ByteString, Glob } from "../../base/index";
 import type { LiveSettings } from "./live-settings";
 import type { Parameter } from "./parameter";
 

@@ -7,21 +7,9 @@
 import { BasaltError, errorText } from "../base/index";
 import { ioThreadsOf, optionName, rewriteConfigFile, serverOptions } from "../config/index";
 import type { LogLevel, OptionTable, ServerConfig } from "../config/index";
+import { immutableParameter, settingsWith, shownText, textOfBytes, wordParameter } from "../database/index";
+import type { ChangedParameter, ConfigRewriter, Database, LiveSettings, Parameter } from "../database/index";
 import type { Logger } from "../observability/index";
-import {
-  immutableParameter,
-  settingsWith,
-  shownText,
-  textOfBytes,
-  wordParameter,
-} from "../adapters/redis/index";
-import type {
-  ChangedParameter,
-  ConfigRewriter,
-  LiveSettings,
-  Parameter,
-  RedisServer,
-} from "../adapters/redis/index";
 
 export function settingsOf(config: ServerConfig): LiveSettings {
   return settingsWith({
@@ -48,7 +36,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   nothing: "silent",
 };
 const LOG_LEVELS: readonly string[] = ["trace", "debug", "info", "warn", "error", "fatal", "silent"];
-/** Options that `adapters/redis/` already exposes as parameters, and secrets, which no client may read. */
+/** Options that `database/settings/` already exposes as parameters, and secrets, which no client may read. */
 const WITH_PARAMETER: ReadonlySet<string> = new Set([
   "maxClients",
   "outputLimitBytes",
@@ -105,10 +93,10 @@ export function parametersOf(config: ServerConfig, logger: Logger): readonly Par
 }
 
 /** Applies the table `[redis]` of the configuration file. Throws BasaltError BAD_OPTION. */
-export function loadRedisTable(config: ServerConfig, redis: RedisServer): void {
+export function loadRedisTable(config: ServerConfig, database: Database): void {
   for (const [name, text] of config.redisParameters ?? []) {
     const place = `redis.${name} in ${config.configFile ?? "the file"}`;
-    const parameter = redis.parameters.find(name);
+    const parameter = database.parameters.find(name);
     // Files for earlier releases may state the default here.
     if (parameter?.fixedBelow?.value === text.toLowerCase()) continue;
     if (parameter?.option !== undefined) {
@@ -117,7 +105,7 @@ export function loadRedisTable(config: ServerConfig, redis: RedisServer): void {
         `${place} is an option of Basalt. Set ${parameter.option} at the top level of the file.`,
       );
     }
-    const failure = redis.parameters.load(name, shownText(text));
+    const failure = database.parameters.load(name, shownText(text));
     if (failure === undefined) continue;
     const problem =
       failure.problem === undefined
@@ -128,8 +116,8 @@ export function loadRedisTable(config: ServerConfig, redis: RedisServer): void {
 }
 
 /** Says which parameters have one value in the node's options, and another one from CONFIG SET. Values may be secret. */
-export function tellOfStoredSettings(redis: RedisServer, logger: Logger): void {
-  const { stored, configured } = redis.sharedSettings.differences;
+export function tellOfStoredSettings(database: Database, logger: Logger): void {
+  const { stored, configured } = database.sharedSettings.differences;
   if (stored.length > 0) {
     logger.info(
       { parameters: stored },

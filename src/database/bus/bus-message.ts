@@ -1,4 +1,4 @@
-// The format of messages between the Redis servers of a cluster. Numbers are big-endian.
+// The format of messages between the databases of a cluster. Numbers are big-endian.
 //
 //     published   format (u8) ‖ 1, or 2 to a shard channel (u8) ‖ length of the channel (u32) ‖ channel ‖ payload
 //     pause       format (u8) ‖ 3 (u8) ‖ 0 for writes, 1 for all commands (u8) ‖ milliseconds (u64)
@@ -28,16 +28,13 @@
 // Only with a size limit, which needs level 5 or the option. Earlier releases ignore it:
 //
 //     groupSizes      format (u8) ‖ 17 (u8) ‖ for groups that the sender leads: group (u32) ‖ bytes (u64) ‖ 1 if it can evict (u8)
-import { BasaltError, ByteReader, bytesOf, putU32, putU64 } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
-import type { GroupSize } from "../../../kv/index";
-import { getU32String, packStrings, u32String, unpackStrings } from "../../../storage/index";
-import type { UserChanges } from "../../../access/index";
-import type { PauseKind } from "../clients/client-pause";
-import { decodeSettings } from "../parameters/stored-settings";
-import type { StoredSetting } from "../parameters/stored-settings";
-import type { Payload } from "../pubsub/message";
-import type { SubscriptionCount } from "../pubsub/subscriptions";
+import { BasaltError, ByteReader, bytesOf, putU32, putU64 } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import type { GroupSize } from "../../kv/index";
+import { getU32String, packStrings, u32String, unpackStrings } from "../../storage/index";
+import type { UserChanges } from "../../access/index";
+import { decodeSettings } from "../settings/stored-settings";
+import type { StoredSetting } from "../settings/stored-settings";
 
 const FORMAT = 1;
 const PUBLISHED_HEAD_BYTES = 6;
@@ -65,6 +62,16 @@ enum Kind {
   ownSettings = 15,
   catchUp = 16,
   groupSizes = 17,
+}
+
+export type PauseKind = "write" | "all";
+export type SubscriptionKind = (typeof SUBSCRIPTION_KINDS)[number];
+
+export interface SubscriptionCount {
+  readonly kind: SubscriptionKind;
+  readonly name: ByteString;
+  /** The number of subscribers. */
+  readonly count: number;
 }
 
 export type BusMessage =
@@ -97,7 +104,11 @@ export type BusMessage =
   | { readonly kind: "sharedSettings"; readonly settings: readonly StoredSetting[] }
   | { readonly kind: "ownSettings"; readonly pairs: readonly (readonly [ByteString, ByteString])[] };
 
-export function encodePublished(to: "channel" | "shard", channel: ByteString, payload: Payload): Buffer {
+export function encodePublished(
+  to: "channel" | "shard",
+  channel: ByteString,
+  payload: Buffer | ByteString,
+): Buffer {
   const head = Buffer.alloc(PUBLISHED_HEAD_BYTES);
   head[0] = FORMAT;
   head[1] = to === "channel" ? Kind.toChannel : Kind.toShard;

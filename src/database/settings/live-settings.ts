@@ -4,8 +4,8 @@
 // Read a setting at the moment of use. Only the parameters of CONFIG write settings, after checking the value. The
 // values below are Redis's defaults.
 import { getHeapStatistics } from "node:v8";
-import type { ByteString, EvictionPolicy } from "../../../base/index";
-import { DEFAULT_LIMITS } from "../../../resp/index";
+import type { ByteString, EvictionPolicy } from "../../base/index";
+import { DEFAULT_LIMITS } from "../../resp/index";
 
 /** How much output may wait for one client before it is disconnected; 0 means no limit. */
 export interface OutputBufferLimit {

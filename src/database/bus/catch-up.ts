@@ -1,6 +1,6 @@
 // Lets a node take users and settings from its own log. Usually the leader announces their changes. If it is lost right after the commit, the
 // client's node asks all nodes to catch up instead, before it passes the reply on (confirmations.ts).
-import type { Scheduler } from "../../../base/index";
+import type { Scheduler } from "../../base/index";
 
 const POLL_MS = 10;
 /** A node that lags for this long stops holding others back. It still takes the change when it has applied it. */
@@ -10,10 +10,6 @@ export interface CatchUpScope {
   readonly scheduler: Scheduler;
   /** Of group 1. */
   readonly evaluator: { readonly appliedIndex: number };
-  readonly isStopped: boolean;
-  readonly access: { refresh(): void };
-  readonly sharedSettings: { refresh(): void };
-  readonly placement?: { readonly readOnly?: { refresh(): void } };
 }
 
 export class CatchUp {
@@ -21,7 +17,10 @@ export class CatchUp {
   private index = 0;
   private readonly waiters: (() => void)[] = [];
 
-  constructor(private readonly scope: CatchUpScope) {}
+  constructor(
+    private readonly scope: CatchUpScope,
+    private readonly database: { readonly isStopped: boolean; refresh(): void },
+  ) {}
 
   to(index: number): void {
     const isPolling = this.index > 0;
@@ -36,13 +35,11 @@ export class CatchUp {
   }
 
   private poll(polls: number): void {
-    const { access, evaluator, isStopped, scheduler, sharedSettings } = this.scope;
-    if (!isStopped) {
+    const { evaluator, scheduler } = this.scope;
+    if (!this.database.isStopped) {
       if (evaluator.appliedIndex < this.index && polls < MAX_POLLS)
         return void scheduler.after(POLL_MS, () => this.poll(polls + 1));
-      access.refresh();
-      sharedSettings.refresh();
-      this.scope.placement?.readOnly?.refresh();
+      this.database.refresh();
     }
     this.index = 0;
     for (const done of this.waiters.splice(0)) done();

@@ -3,7 +3,7 @@
 // A parameter judges a value without changing anything, so CONFIG SET can check several values before it sets the
 // first. If it refuses one, its `problem` becomes the end of Redis's message "CONFIG SET failed … -". Values are
 // ByteStrings, so clients get back exactly the bytes that they sent.
-import type { ByteString } from "../../../base/index";
+import type { ByteString } from "../../base/index";
 import type { LiveSettings, SettingOf } from "./live-settings";
 
 export type Judged<T> = { readonly value: T } | { readonly problem: string };

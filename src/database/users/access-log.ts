@@ -1,12 +1,11 @@
 // The log of denied commands and logins, for ACL LOG. Each node has a log of its own clients, in memory.
 //
 // Repeated denials of the same thing share an entry, so that a misconfigured client does not push out everything else.
-import type { ByteString } from "../../../base/index";
-import type { LiveSettings } from "../parameters/live-settings";
-import type { DenialKind } from "./permission";
+import type { ByteString } from "../../base/index";
+import type { LiveSettings } from "../settings/live-settings";
 
 export interface DeniedAccess {
-  readonly reason: DenialKind | "auth";
+  readonly reason: "command" | "key" | "channel" | "auth";
   readonly context: "toplevel" | "multi" | "lua";
   /** The command, key or channel. For a failed login, the command that tried it. */
   readonly object: ByteString;

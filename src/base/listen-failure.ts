@@ -1,5 +1,5 @@
 // Explains in one sentence why a port could not be opened. All socket layers use the same words.
-import { BasaltError } from "../../../base/index";
+import { BasaltError } from "./errors";
 
 /** A LISTEN_FAILED error that says what to do. `code` is the system's error code, `reason` its description. */
 export function listenFailure(

@@ -1,4 +1,4 @@
-// The free space on the disk of the data directory, as the Redis server sees it. `node/disk-space-monitor.ts` measures it.
+// The free space on the disk of the data directory, as the protocols see it. `node/disk-space-monitor.ts` measures it.
 export interface DiskSpace {
   /** The disk has less free space than `min-free-disk`. */
   readonly isShort: boolean;

@@ -7,10 +7,10 @@
 // Messages to a node arrive in order, so its answer covers everything that was sent before. All commands of a turn share a round. A node
 // without a connection is not waited for. Neither is one that has stayed silent for a second, until it answers again. It is asked
 // every second, because its question may have been lost.
-import { Level } from "../../../base/index";
-import type { ClusterLevel, Scheduler } from "../../../base/index";
-import { awaitVerdict, isReleased } from "../../../kv/index";
-import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../../kv/index";
+import { Level } from "../../base/index";
+import type { ClusterLevel, Scheduler } from "../../base/index";
+import { awaitVerdict, isReleased } from "../../kv/index";
+import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../kv/index";
 import type { Broadcasts } from "./broadcasts";
 import { encodeRound } from "./bus-message";
 import type { CatchUp } from "./catch-up";

@@ -1,7 +1,7 @@
 // The parameters that CONFIG SET has changed for the whole cluster, as bytes. README.md in src/storage describes the row.
-import { BasaltError } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
-import { MetaField, metaKey, packStrings, unpackStrings } from "../../../storage/index";
+import { BasaltError } from "../../base/index";
+import type { ByteString } from "../../base/index";
+import { MetaField, metaKey, packStrings, unpackStrings } from "../../storage/index";
 
 /** A row of group 1. */
 export const SETTINGS_KEY = metaKey(MetaField.settings);

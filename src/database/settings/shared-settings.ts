@@ -10,14 +10,14 @@
 // node, until the next CONFIG SET of the parameter. So a rolling restart with a new --requirepass always works. An empty option never wins,
 // and a node that starts with a password is not opened by a change from before its start.
 import { createHash } from "node:crypto";
-import { Level, assert } from "../../../base/index";
-import type { ByteString, ClusterLevel } from "../../../base/index";
-import { isReleased } from "../../../kv/index";
-import type { AwaitedBatch } from "../../../kv/index";
-import type { Storage } from "../../../storage/index";
-import type { MissedChanges } from "../access/missed-changes";
-import type { Broadcasts } from "../cluster/broadcasts";
-import { encodeSharedSettings } from "../cluster/bus-message";
+import { Level, assert } from "../../base/index";
+import type { ByteString, ClusterLevel } from "../../base/index";
+import { isReleased } from "../../kv/index";
+import type { AwaitedBatch } from "../../kv/index";
+import type { Storage } from "../../storage/index";
+import type { MissedChanges } from "../users/missed-changes";
+import type { Broadcasts } from "../bus/broadcasts";
+import { encodeSharedSettings } from "../bus/bus-message";
 import type { ParameterRegistry } from "./parameter-registry";
 import { SETTINGS_KEY, decodeCopy, decodeSettings, encodeCopy, encodeSettings } from "./stored-settings";
 import type { CopiedSetting, StoredSetting } from "./stored-settings";

@@ -1,0 +1,27 @@
+// Checks Redis's rows of a backup before they are stored.
+import type { ByteString } from "../../base/index";
+import {
+  MetaField,
+  Space,
+  VERSION_BYTES,
+  databaseOfKey,
+  decodeValueHeader,
+  elementPrefixLength,
+  headerKey,
+  metaKey,
+  userKeyOfHeader,
+} from "../../storage/index";
+import { isValidHeader } from "./commands/collections/valid-header";
+import { decodeLibrary } from "./scripting/function-libraries";
+
+const LIBRARIES_VERSION = metaKey(MetaField.library);
+
+export function isReadableRow(key: ByteString, value: ByteString): boolean {
+  if (key === LIBRARIES_VERSION) return value.startsWith("\x01") && value.length === 1 + VERSION_BYTES;
+  if (key.startsWith(LIBRARIES_VERSION)) decodeLibrary(key.slice(LIBRARIES_VERSION.length), value);
+  if (key.charCodeAt(0) === Space.element) return elementPrefixLength(key) > 0;
+  if (key.charCodeAt(0) !== Space.header) return true;
+  return (
+    key === headerKey(databaseOfKey(key), userKeyOfHeader(key)) && isValidHeader(decodeValueHeader(value))
+  );
+}

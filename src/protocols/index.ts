@@ -1,0 +1,13 @@
+// The door of protocols/: the list of all protocols.
+import type { NodeWith } from "../node/index";
+import { orderedProtocol } from "./ordered";
+import { redisProtocol } from "./redis";
+import type { RedisProcess } from "./redis";
+import { tablesProtocol } from "./tables";
+
+/** A server has all of them, whichever ports it opens: it may lead a shard for the clients of other nodes. */
+export function allProtocols(redis: RedisProcess) {
+  return { redis: redisProtocol(redis), ordered: orderedProtocol, tables: tablesProtocol };
+}
+
+export type FullNode = NodeWith<ReturnType<typeof allProtocols>>;

@@ -1,0 +1,35 @@
+// Connects the Redis server to a node.
+import type { CommandSpec, RedisServerOptions } from "../adapters/redis/index";
+import { ALL_COMMANDS, CommandTable, RedisServer } from "../adapters/redis/index";
+import type { ProtocolMaker } from "../node/index";
+
+/** The parts of the Redis server that concern the process and its files. */
+export interface RedisProcess extends Pick<
+  RedisServerOptions,
+  "pool" | "version" | "cores" | "dataDirectory" | "shutdown" | "allocator"
+> {
+  /** For simulators: replaces the commands. */
+  readonly commands?: (all: readonly CommandSpec[]) => readonly CommandSpec[];
+}
+
+/** The levels of redis.log: debug, verbose, notice, warning. */
+const SCRIPT_LOG_LEVELS = ["debug", "debug", "info", "warn"] as const;
+
+export function redisProtocol(given: RedisProcess): ProtocolMaker<RedisServer> {
+  return () => {
+    const table = new CommandTable(given.commands?.(ALL_COMMANDS) ?? ALL_COMMANDS);
+    return {
+      commands: table.all,
+      attach: ({ database, shards, options: { config, logger, tuning } }) =>
+        new RedisServer(database, {
+          ...given,
+          table,
+          configFile: config.configFile,
+          socketLayer: config.socketLayer,
+          maxStandIns: tuning?.maxStandIns,
+          setActiveExpiry: (active) => void (shards.groups.expires = active),
+          scriptLog: (level, text) => logger[SCRIPT_LOG_LEVELS[level]!]({ source: "script" }, text),
+        }),
+    };
+  };
+}

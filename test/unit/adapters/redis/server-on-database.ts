@@ -1,0 +1,41 @@
+// A Redis server on a database of its own, without a node around them.
+import { RedisServer } from "../../../../src/adapters/redis/redis-server";
+import type { RedisServerOptions } from "../../../../src/adapters/redis/redis-server-options";
+import { HIGHEST_LEVEL, fixedLevel } from "../../../../src/base/level";
+import { Database } from "../../../../src/database/database";
+import type { DatabaseOptions } from "../../../../src/database/database";
+import { UNMEASURED_DISK } from "../../../../src/database/disk-space";
+import { LeaderWaits } from "../../../../src/dispatch/leader-waits";
+import { SinglePlacement } from "../../../../src/kv/placement";
+
+type Defaulted = "level" | "diskSpace" | "placement" | "leaderWaits" | "commands";
+type Options = Omit<DatabaseOptions, Defaulted> &
+  Partial<Pick<DatabaseOptions, Defaulted>> &
+  RedisServerOptions;
+
+/** By default, group 1 owns all keys. */
+export function serverOnDatabase(options: Options): RedisServer {
+  const { evaluator, nodeId, clock, scheduler, network, level = fixedLevel(HIGHEST_LEVEL) } = options;
+  const placement = new SinglePlacement({
+    group: 1,
+    evaluator,
+    get leader() {
+      return network?.view.leader ?? (evaluator.available ? nodeId : 0);
+    },
+    get term() {
+      return network?.view.term ?? evaluator.leadershipTerm;
+    },
+  });
+  const leaderWaits = new LeaderWaits({ nodeId, clock, scheduler, level });
+  const database = new Database({
+    level,
+    placement,
+    leaderWaits,
+    diskSpace: UNMEASURED_DISK,
+    commands: options.table.all,
+    ...options,
+  });
+  const server = new RedisServer(database, options);
+  database.protocols.push(server);
+  return server;
+}
