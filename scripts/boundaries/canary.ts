@@ -62,9 +62,12 @@ export const CANARIES: readonly Canary[] = [
     "const at = performance.now();",
     "queueMicrotask(f);",
   ].flatMap((text): Canary[] =>
-    ["src/raft/core/raft.ts", "src/raft/host/host.ts", "src/kv/session.ts", "src/storage/memory/disk.ts"].map(
-      (file) => ({ rule: "purity", file, text }),
-    ),
+    [
+      "src/raft/core/raft.ts",
+      "src/raft/host/host.ts",
+      "src/kv/session.ts",
+      "src/cluster/health/problems.ts",
+    ].map((file) => ({ rule: "purity", file, text })),
   ),
   ...[
     "export const p = Promise.resolve(1);",
@@ -98,7 +101,7 @@ export const CANARIES: readonly Canary[] = [
   },
   {
     rule: "none",
-    file: "src/storage/memory/disk.ts",
+    file: "src/cluster/health/problems.ts",
     text: "export async function close(): Promise<void> {}",
   },
   { rule: "none", file: "src/addon/native.ts", text: 'const path = "native/build/Release/basalt.node";' },

@@ -121,7 +121,6 @@ export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>
 
 /** Folders with a stricter purity than their room. */
 export const STRICTER_FOLDERS: readonly { readonly folder: string; readonly purity: Purity }[] = [
-  { folder: "storage/memory", purity: "deterministic" },
   { folder: "cluster/balancer/planner", purity: "pure" },
   { folder: "cluster/balancer", purity: "deterministic" },
   { folder: "cluster/health", purity: "deterministic" },

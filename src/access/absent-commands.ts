@@ -1,29 +1,19 @@
-// Commands of Redis 7.0 that Basalt does not have, or not yet. Rules for users may still name them, so that the users of
+// Commands of Redis 7.0 that Basalt does not have. Rules for users may still name them, so that the users of
 // a Redis server can be loaded unchanged. A common example is "+psync +replconf +ping" for replicas.
 //
 // Once a command is in the command table, its entry here has no effect.
 
 /** The names of commands by their categories. */
 const NAMES: Readonly<Record<string, string>> = {
-  "keyspace read slow": "dump",
-  "keyspace write slow dangerous": "migrate restore restore-asking",
-  "write sortedset fast blocking": "bzpopmax bzpopmin",
-  "write sortedset slow blocking": "bzmpop",
-  "write stream fast": "xack xadd xautoclaim xclaim xdel xsetid",
-  "write stream slow":
-    "xtrim xgroup|create xgroup|createconsumer xgroup|delconsumer xgroup|destroy xgroup|setid",
-  "read stream fast": "xlen",
-  "read stream slow": "xinfo|consumers xinfo|groups xinfo|stream xpending xrange xrevrange",
-  "read stream slow blocking": "xread",
-  "write stream slow blocking": "xreadgroup",
-  "stream slow": "xgroup|help xinfo|help",
-  slow: "function module script xgroup xinfo module|help",
-  "slow scripting":
-    "eval eval_ro evalsha evalsha_ro fcall fcall_ro function|dump function|help function|kill function|list function|stats " +
-    "script|debug script|exists script|flush script|help script|kill script|load",
-  "write slow scripting": "function|delete function|flush function|load function|restore",
+  // The rights of other protocols are those of these commands and CONFIG SET, also on a node without Redis.
+  "read string fast": "get",
+  "write string slow": "set",
+  "keyspace write slow": "del",
+  "keyspace read slow": "scan",
+  slow: "config module cluster",
+  "keyspace write slow dangerous": "migrate restore-asking",
   "admin slow dangerous":
-    "psync replconf sync module|list module|load module|loadex module|unload cluster|addslots cluster|addslotsrange " +
+    "config|set psync module|load module|loadex module|unload cluster|addslots cluster|addslotsrange " +
     "cluster|bumpepoch cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslots cluster|forget cluster|meet " +
     "cluster|replicate cluster|reset cluster|set-config-epoch cluster|setslot",
 };

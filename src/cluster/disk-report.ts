@@ -1,5 +1,5 @@
 // The format in which nodes tell each other about their disks. They broadcast it like the messages of their Redis servers
-// (`redis/cluster/bus-message.ts`), from which it differs by its first byte. Numbers are big-endian.
+// (`database/bus/bus-message.ts`), from which it differs by its first byte. Numbers are big-endian.
 //
 //     format (u8) = 2 ‖ flags (u8): 1 isShort, 2 addsData, 4 refusesData ‖ node (u64) ‖ exempt groups (u32 each)
 //

@@ -12,6 +12,7 @@
 import { Level } from "../base/index";
 import type { Span } from "../base/index";
 import type { Site } from "../kv/index";
+import { PeerCalls } from "./calls/peer-calls";
 import { plainRequest } from "./forwarding";
 import type { ClientName, ForwardAnswer, ForwardedRequest, ForwardingTransport, Ticket } from "./forwarding";
 import type { LeaderWaits } from "./leader-waits";
@@ -41,6 +42,7 @@ export class Forwarder {
   /** Requests by their last answer. `recovered` counts those that an inquiry has resolved. */
   readonly statistics = { answered: 0, notSent: 0, stateLost: 0, severalGroups: 0, unknown: 0, recovered: 0 };
   readonly nodeId: number;
+  readonly calls: PeerCalls;
   /** By group, oldest first. */
   private readonly pending = new Map<number, PendingList>();
   private lastId = 0;
@@ -49,6 +51,7 @@ export class Forwarder {
 
   constructor(private readonly options: ForwarderOptions) {
     this.nodeId = options.leaderWaits.options.nodeId;
+    this.calls = new PeerCalls(this.clientOf(0), options.transport, options.leaderWaits.options.scheduler);
   }
 
   /** Whether the cluster's level lets requests have tickets. */

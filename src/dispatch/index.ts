@@ -26,3 +26,8 @@ export type { RequestServer } from "./receiver";
 export { Retries } from "./retries";
 export { jsonCodec } from "./operations/json-codec";
 export { outcomeOf } from "./operations/outcome-of";
+export type { StreamPart } from "./calls/streams";
+export { OpenStreams, PeerStream, streamService } from "./calls/streams";
+export type { CallHandler, PeerService } from "./calls/service";
+export { PeerCalls } from "./calls/peer-calls";
+export type { Reached } from "./calls/peer-calls";

@@ -1,6 +1,7 @@
 // The receiving side of forwarding: passes each request of another node to the part that serves it.
 import { within } from "../base/index";
 import type { Tracer } from "../base/index";
+import type { CallHandler, PeerService } from "./calls/service";
 import type { ForwardAnswer, ForwardedRequest } from "./forwarding";
 import type { NodeReceipts } from "./receipts/node-receipts";
 
@@ -20,6 +21,17 @@ export class Receiver implements RequestServer {
     readonly receipts: NodeReceipts,
     private readonly tracer?: Tracer,
   ) {}
+
+  offer<In, Out>({ name, codec }: PeerService<In, Out>, handle: CallHandler<In, Out>): void {
+    const answerOf = (output: Out | undefined): ForwardAnswer =>
+      output === undefined
+        ? { kind: "notSent" }
+        : { kind: "answered", reply: codec.encodeOutput(output), replies: 1, database: 0 };
+    this.services.set(name, {
+      serve: ({ command, client }, done) =>
+        handle(codec.decodeInput(command), (output) => done(answerOf(output)), client),
+    });
+  }
 
   serve(request: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
     const { client, ticket } = request;

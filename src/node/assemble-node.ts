@@ -8,11 +8,12 @@
 //
 // Each part is built on those below it. A lower part reaches a higher one through `above`, once the node has started.
 import type { TableCommand } from "../access/index";
-import { MOVE_SERVICE, snapshotLog, timeLog } from "../cluster/index";
+import { snapshotLog, timeLog } from "../cluster/index";
 import { Database, UNMEASURED_DISK } from "../database/index";
 import type { DatabaseOptions, DiskSpace, GroupState, LiveSettings, Protocol } from "../database/index";
+import type { ForwardingTransport } from "../dispatch/index";
 import { NodeHost } from "../raft/host/index";
-import { LeaderWaits, NodeReceipts, Operations, Receiver, plainRequest } from "../dispatch/index";
+import { LeaderWaits, NodeReceipts, Operations, PeerCalls, Receiver } from "../dispatch/index";
 import { assert } from "../base/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
@@ -112,7 +113,11 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
 }
 
 function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShards {
-  const { scheduler, tuning } = options;
+  const { config, processNumber, scheduler, tuning } = options;
+  const request: ForwardingTransport["request"] = (node, message, done) => {
+    if (above.cluster === undefined) scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
+    else above.cluster.links.request(node, message, done);
+  };
   return new NodeShards(host, options, {
     network: {
       request: (node, group, request, done) => {
@@ -121,15 +126,11 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
       },
     },
     moveNetwork: {
-      request: (node, message, done) => {
-        if (above.cluster === undefined) scheduler.atTurnEnd("evaluate", () => done({ kind: "notSent" }));
-        else
-          above.cluster.links.request(
-            node,
-            plainRequest(above.cluster.forwarder.clientOf(0), message, MOVE_SERVICE),
-            done,
-          );
-      },
+      calls: new PeerCalls(
+        { node: config.nodeId, process: processNumber, connection: 0 },
+        { request },
+        scheduler,
+      ),
       broadcast: (message) => void above.cluster?.broadcast(message),
     },
     groupState: groupStateOf(above),

@@ -129,7 +129,6 @@ export class NodeShards {
     const placement = (this.placement = new RoutePlacement(routes, sites, storage, catalog, scheduler));
     this.moves = new NodeMoves({
       ...shared,
-      node: config.nodeId,
       placement,
       network: moveNetwork,
       requests,

@@ -62,7 +62,7 @@ export type CommandEvent =
   | { readonly kind: "request"; readonly id: number; readonly request: Request }
   | { readonly kind: "answer"; readonly id: number; readonly answer: Answer }
   | { readonly kind: "released"; readonly client: Client }
-  /** A message between the Redis servers (redis/cluster/bus-message.ts). */
+  /** A message between the Redis servers (database/bus/bus-message.ts). */
   | { readonly kind: "broadcast"; readonly message: Buffer };
 
 /** The names of the enums' values, in the order of their numbers. */

@@ -6,7 +6,7 @@
 //   last after    5        5          5                8              9
 //
 // If an entry of another term comes before the last fragment, the fragments are dropped and count as applied. The
-// same rules are in memory/entry-applier.ts and native/src/apply/group-applier.cc.
+// same rules are in test/sim/storage/entry-applier.ts and native/src/apply/group-applier.cc.
 import { endsBatch } from "./payload";
 import { EntryKind } from "./types";
 

@@ -8,8 +8,6 @@ export {
   ELEMENT_KEY_PREFIX_BYTES,
   HEADER_KEY_PREFIX_BYTES,
   MAX_KEY_BYTES,
-  MetaField,
-  Space,
   TombstoneKind,
   VERSION_BYTES,
   collectionTombstoneKey,
@@ -22,7 +20,6 @@ export {
   hashedSubKey,
   headerKey,
   headerKeyOfElement,
-  metaKey,
   parseElementKey,
   slotOfHeaderKey,
   slotPrefix,
@@ -35,7 +32,6 @@ export {
 export type { ElementKeyParts } from "./keys";
 export {
   COMMIT_TIME,
-  SLOTTED_SPACES,
   groupRowKey,
   isPlainRow,
   isPlainSpace,
@@ -159,4 +155,16 @@ export {
 export type { FieldTimes, HashContents } from "./field-times";
 export { NativeStorage, openNativeStorage } from "./native/native-storage";
 export type { NativeStorageOptions } from "./native/native-engine";
-export { MemoryDisk, MemoryStorage } from "./memory/index";
+export {
+  DATABASE_SPACES,
+  MetaField,
+  ORDERED_SPACES,
+  SLOTTED_SPACES,
+  Space,
+  USER_ROWS,
+  hasDatabase,
+  kindOfSpace,
+  metaKey,
+  spaceRange,
+  spacesWhere,
+} from "./row-kinds";

@@ -24,53 +24,7 @@ import {
   writeText,
 } from "../base/index";
 import type { ByteString } from "../base/index";
-
-export const Space = {
-  meta: 0x00,
-  header: 0x10,
-  element: 0x11,
-  item: 0x12,
-  globalIndex: 0x13,
-  streamRecord: 0x14,
-  ordered: 0x20,
-  orderedVersion: 0x21,
-  intent: 0x22,
-  clientTransaction: 0x23,
-  groupRow: 0x24,
-  orderedValue: 0x25,
-  transaction: 0x30,
-  receipt: 0x31,
-  tombstone: 0x40,
-} as const;
-
-/** The rows of space 0x00. */
-export const MetaField = {
-  applied: 1,
-  databases: 2,
-  ownership: 3,
-  hlcCeiling: 4,
-  node: 5,
-  logEnds: 6,
-  catalog: 7,
-  library: 8,
-  user: 9,
-  script: 10,
-  author: 11,
-  departure: 12,
-  level: 13,
-  settings: 14,
-  table: 15,
-  ownedKeys: 0x20,
-  job: 0x21,
-  replicationFactor: 0x28,
-  replicaEpoch: 0x29,
-  balancer: 0x30,
-  failovers: 0x31,
-  restore: 0x32,
-  eras: 0x33,
-  shardFacts: 0x40,
-  readOnlyGroups: 0x41,
-} as const;
+import { Space } from "./row-kinds";
 
 export const MAX_KEY_BYTES = 64 * 1024;
 
@@ -96,10 +50,6 @@ export function getU32String(text: ByteString, at: number): number {
       text.charCodeAt(at + 3)) >>>
     0
   );
-}
-
-export function metaKey(field: number): ByteString {
-  return String.fromCharCode(Space.meta, field);
 }
 
 function placedPrefix(space: number, db: number, userKey: ByteString): ByteString {

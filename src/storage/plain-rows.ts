@@ -2,16 +2,9 @@
 // database, and each one is locked and watched by itself. This file knows the parts of them that other rooms need: what decides the
 // owner of a row, and where its commit time stands. README.md, "Key spaces", has the layout.
 import type { ByteString } from "../base/index";
-import { MetaField, Space, VERSION_BYTES, u32String } from "./keys";
+import { VERSION_BYTES, u32String } from "./keys";
+import { MetaField, Space, kindOfSpace } from "./row-kinds";
 import { versionBytes } from "./value-header";
-
-/** The spaces of plain rows that belong to a slot. */
-export const SLOTTED_SPACES = [
-  Space.item,
-  Space.globalIndex,
-  Space.streamRecord,
-  Space.clientTransaction,
-] as const;
 
 export function isPlainSpace(space: number): boolean {
   return space > Space.element && space < Space.transaction;
@@ -33,21 +26,8 @@ export function groupRowKey(group: number, name: ByteString): ByteString {
 
 /** The offset of the slot (u16) in the key of any row. undefined if the row belongs to no slot. */
 export function slotOffset(key: ByteString): number | undefined {
-  switch (key.charCodeAt(0)) {
-    case Space.header:
-    case Space.element:
-    case Space.item:
-      return 5;
-    case Space.tombstone:
-      return 6;
-    case Space.clientTransaction:
-      return 1;
-    case Space.globalIndex:
-    case Space.streamRecord:
-      return key.length - 2;
-    default:
-      return undefined;
-  }
+  const { slotAt } = kindOfSpace(key.charCodeAt(0));
+  return slotAt === "end" ? key.length - 2 : slotAt;
 }
 
 /** The slot of any row. undefined if the row belongs to no slot. */
@@ -58,19 +38,10 @@ export function slotOfRow(key: ByteString): number | undefined {
 
 /** The ordered key to which a row belongs. undefined for all other rows. */
 export function orderedKeyOfRow(key: ByteString): ByteString | undefined {
-  switch (key.charCodeAt(0)) {
-    case Space.ordered:
-    case Space.intent:
-      return key.slice(1);
-    case Space.orderedVersion:
-    case Space.orderedValue: {
-      // The key is escaped: 00 ff stands for 00, and 00 01 ends it.
-      const end = key.indexOf("\0\x01", 1);
-      return key.slice(1, end < 0 ? key.length : end).replaceAll("\0\xff", "\0");
-    }
-    default:
-      return undefined;
-  }
+  const { orderedKey } = kindOfSpace(key.charCodeAt(0));
+  if (orderedKey !== "escaped") return orderedKey && key.slice(1);
+  const end = key.indexOf("\0\x01", 1);
+  return key.slice(1, end < 0 ? key.length : end).replaceAll("\0\xff", "\0");
 }
 
 // ── Commit times ────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -4,7 +4,7 @@
 // convert the bounds of ranges with `rowBound`, before it calls the storage.
 import { assert } from "../base/index";
 import type { ByteString } from "../base/index";
-import { Space } from "./keys";
+import { Space } from "./row-kinds";
 
 /**
  * The longest logical key. It has room for a user key and a member of 64 KiB each, the fields around them, and

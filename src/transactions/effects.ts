@@ -17,6 +17,7 @@ import {
   OperationTag,
   Space,
   getU32String,
+  hasDatabase,
   u32String,
 } from "../storage/index";
 import { LOGICAL_DATABASES } from "../kv/index";
@@ -130,7 +131,7 @@ function corrupt(): BasaltError {
 /** Where the key of a row names its database. undefined if the row belongs to no database. */
 function databaseOffset(key: ByteString): number | undefined {
   const space = key.charCodeAt(0);
-  if (space === Space.header || space === Space.element) return 1;
+  if (hasDatabase(space)) return 1;
   return space === Space.tombstone ? 2 : undefined;
 }
 

@@ -237,7 +237,6 @@ export class RedisServer implements ConnectionServer, Protocol {
       new RemoteChanges({
         placement: this.placement,
         forwarder: forwarder.nodes,
-        clock,
         scheduler,
         follower: this.tracking,
       });
@@ -293,7 +292,8 @@ export class RedisServer implements ConnectionServer, Protocol {
   offerServices(receiver: Receiver): void {
     const { receipts, services } = receiver;
     receiver.commands = new StandIns(this.clientList, receipts, this.maxStandIns);
-    services.set(VIEW_SERVICE, this.viewService).set(CHANGE_SERVICE, this.changeFeeds);
+    receiver.offer(VIEW_SERVICE, this.viewService.serve);
+    receiver.offer(CHANGE_SERVICE, this.changeFeeds.serve);
     services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts));
   }
 
@@ -468,7 +468,7 @@ export class RedisServer implements ConnectionServer, Protocol {
    */
   async close(): Promise<void> {
     this.viewService.stop();
-    this.changeFeeds.stop();
+    this.changeFeeds.feeds.closeAll();
     this.remoteChanges?.stop();
     this.clientWatch.stop();
     const closed = this.ports.close();

@@ -4,16 +4,23 @@ import { BasaltError, murmur3 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { LOGICAL_DATABASES } from "../../kv/index";
 import { KeySet } from "../../routing/index";
-import { MAX_ROW_KEY_BYTES, MetaField, OperationReader, OperationTag, metaKey } from "../../storage/index";
+import {
+  MAX_ROW_KEY_BYTES,
+  MetaField,
+  OperationReader,
+  OperationTag,
+  USER_ROWS,
+  hasDatabase,
+  metaKey,
+} from "../../storage/index";
 import { isIntact } from "../moves/chunk";
 import type { Chunk } from "../moves/chunk";
-import { hasDatabase } from "../moves/key-rows";
 import type { RowSum } from "./backup-calls";
 
-/** The prefixes of the rows that belong to no key, but to the user. */
+/** A restore brings the definitions of tables in a step of their own. */
 export const TABLE_ROWS = metaKey(MetaField.table);
-export const ROWS_OF_EVERY_GROUP = [metaKey(MetaField.library), metaKey(MetaField.script)];
-export const ROWS_OF_FIRST_GROUP = [metaKey(MetaField.user), metaKey(MetaField.settings), ACCESS_KEY_PREFIX];
+export const ROWS_OF_EVERY_GROUP = USER_ROWS.inEveryGroup.filter((prefix) => prefix !== TABLE_ROWS);
+export const ROWS_OF_FIRST_GROUP = [...USER_ROWS.inFirstGroup, ACCESS_KEY_PREFIX];
 
 /** length of the operations u32 ‖ their number u32 ‖ checksum u32 */
 export const FRAME_HEAD_BYTES = 12;

@@ -3,7 +3,14 @@ import { SLOT_COUNT, prefixEnd, slotOfString } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { PLAIN_DATABASE, eachPage, loaded } from "../../kv/index";
 import type { Evaluator, Page, Session, Steps } from "../../kv/index";
-import { SLOTTED_SPACES, slotOfHeaderKey, slotOfRow, slotOffset, slotPrefix } from "../../storage/index";
+import {
+  SLOTTED_SPACES,
+  hasDatabase,
+  slotOfHeaderKey,
+  slotOfRow,
+  slotOffset,
+  slotPrefix,
+} from "../../storage/index";
 
 const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 const SOME_KEYS = { maxRows: 100, maxBytes: 256 * 1024, valuePrefixBytes: 1 } as const;
@@ -28,7 +35,7 @@ export function* emptySlots(
       use(used);
     }
   }
-  for (const space of SLOTTED_SPACES) yield* visitSlots(session, space, use);
+  for (const space of SLOTTED_SPACES) if (!hasDatabase(space)) yield* visitSlots(session, space, use);
   return empty;
 }
 

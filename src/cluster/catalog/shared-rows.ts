@@ -7,12 +7,11 @@ import { assert, prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { OWNERSHIP_ROW, eachPage } from "../../kv/index";
 import type { Session, Steps } from "../../kv/index";
-import { MetaField, metaKey, notInMemory } from "../../storage/index";
+import { USER_ROWS, notInMemory } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import { FIRST_GROUP } from "../../routing/index";
 import { releasedBy } from "./released-slots";
 
-const SHARED_ROWS = [metaKey(MetaField.library), metaKey(MetaField.script), metaKey(MetaField.table)];
 const PAGE = { maxRows: 100, maxBytes: 16 * 1024 * 1024 } as const;
 
 export type SharedRowsSource = Pick<Storage, "get" | "scan">;
@@ -26,11 +25,11 @@ export function hasSharedRows(storage: Pick<Storage, "get">, group: number, owns
 
 /** Whether group 1 has any library, script or table. */
 export function existSharedRows(source: SharedRowsSource): boolean {
-  return SHARED_ROWS.some((prefix) => rowsBelow(source, prefix).next().done !== true);
+  return USER_ROWS.inEveryGroup.some((prefix) => rowsBelow(source, prefix).next().done !== true);
 }
 
 export function* copySharedRows(session: Session, source: SharedRowsSource): Steps {
-  for (const prefix of SHARED_ROWS) {
+  for (const prefix of USER_ROWS.inEveryGroup) {
     // Nodes of the first release do not wait for the copy.
     yield* eachPage(session, prefix, prefixEnd(prefix)!, PAGE, ({ keys }) => {
       for (const key of keys) session.delete(key);

@@ -1,17 +1,10 @@
 // Calls from a node's manager to another node, over the connections that forward commands. A call is format u8 (1) ‖ JSON, and so is its answer.
 import type { Scheduler } from "../../base/index";
-import { jsonCodec, plainRequest } from "../../dispatch/index";
-import type { ForwardAnswer, ForwardedRequest, Forwarder, LeaderWaits } from "../../dispatch/index";
-import type { RequestServer } from "../../dispatch/index";
+import { jsonCodec } from "../../dispatch/index";
+import type { CallHandler, Forwarder, LeaderWaits, Reached } from "../../dispatch/index";
 import { lacksLeader } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { Site } from "../../kv/index";
-
-/** The name under which the calls are forwarded. */
-export const CONTROL_SERVICE = "control";
-
-/** `notRun` is certain. After `unknown`, the call may have run. */
-export type Reached<Output> = { readonly output: Output } | "notRun" | "unknown";
 
 export type ControlHandlers = Readonly<Record<string, (input: never) => unknown>>;
 export type InputOf<H extends ControlHandlers, Name extends keyof H> = Parameters<H[Name]>[0];
@@ -21,7 +14,7 @@ export interface ControlCallsOptions {
   readonly self: number;
   /** All groups of the cluster. */
   readonly sites: readonly Site[];
-  readonly forwarder: () => Pick<Forwarder, "ask" | "clientOf">;
+  readonly forwarder: () => Pick<Forwarder, "calls">;
   readonly leaderWaits: LeaderWaits;
   readonly scheduler: Scheduler;
 }
@@ -33,9 +26,11 @@ interface Envelope {
   readonly group: number;
 }
 
-const codec = jsonCodec<Envelope, { readonly output: unknown }>();
+export const CONTROL_SERVICE = { name: "control", codec: jsonCodec<Envelope, Returned>() };
 
-export class ControlCalls<H extends ControlHandlers> implements RequestServer {
+type Returned = { readonly output: unknown };
+
+export class ControlCalls<H extends ControlHandlers> {
   isStopped = false;
 
   constructor(
@@ -44,27 +39,16 @@ export class ControlCalls<H extends ControlHandlers> implements RequestServer {
   ) {}
 
   /** With a group, the node runs the call only if it leads that group. */
-  ask<Name extends keyof H & string>(
+  async ask<Name extends keyof H & string>(
     node: number,
     name: Name,
     input: InputOf<H, Name>,
     timeoutMs: number,
     group = 0,
   ): Promise<Reached<OutputOf<H, Name>>> {
-    const { self, scheduler } = this.options;
-    return new Promise((resolve, reject) => {
-      const cancel = scheduler.after(timeoutMs, () => resolve("unknown"));
-      const end = (reached: Reached<unknown>): void => {
-        cancel();
-        resolve(reached as Reached<OutputOf<H, Name>>);
-      };
-      if (node === self) return void this.run({ name, input, group }).then(end, reject);
-      const forwarder = this.options.forwarder();
-      const message = codec.encodeInput({ name, input, group });
-      forwarder.ask(node, plainRequest(forwarder.clientOf(0), message, CONTROL_SERVICE), (outcome) =>
-        end(outcome.kind === "done" ? codec.decodeOutput(outcome.value.reply) : outcome.kind),
-      );
-    });
+    const call = { service: CONTROL_SERVICE, input: { name, input, group }, timeoutMs, here: this.run };
+    const reached = await this.options.forwarder().calls.ask(node, call);
+    return (typeof reached === "string" ? reached : reached.output) as Reached<OutputOf<H, Name>>;
   }
 
   /** Waits for a leader as clients do. */
@@ -77,32 +61,27 @@ export class ControlCalls<H extends ControlHandlers> implements RequestServer {
     for (;;) {
       const site = this.siteOf(group);
       if (site === undefined || this.isStopped) return "notRun";
-      const reached =
-        site.leader === 0 ? "notRun" : await this.ask(site.leader, name, input, timeoutMs, group);
+      const reached = await this.ask(site.leader, name, input, timeoutMs, group);
       const wait = reached === "notRun" ? this.options.leaderWaits.of(site) : undefined;
       if (wait === undefined) return reached;
       await new Promise(wait);
     }
   }
 
-  serve({ command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    void this.run(codec.decodeInput(command)).then((reached) => {
-      if (reached === "notRun") done({ kind: "notSent" });
-      else done({ kind: "answered", reply: codec.encodeOutput(reached), replies: 1, database: 0 });
-    });
-  }
+  readonly serve: CallHandler<Envelope, Returned> = (envelope, answer) =>
+    void this.run(envelope).then(answer);
 
   siteOf(group: number): Site | undefined {
     return this.options.sites.find((site) => site.group === group);
   }
 
-  private async run({ name, input, group }: Envelope): Promise<{ readonly output: unknown } | "notRun"> {
+  private readonly run = async ({ name, input, group }: Envelope): Promise<Returned | undefined> => {
     const leads = group === 0 || this.siteOf(group)?.evaluator?.available === true;
-    if (this.isStopped || !leads || !Object.hasOwn(this.handlers, name)) return "notRun";
+    if (this.isStopped || !leads || !Object.hasOwn(this.handlers, name)) return undefined;
     const output = await this.handlers[name]!(input as never);
     // A node that has just begun or ceased to lead may still refuse.
     const { answer = output } = output as { readonly answer?: unknown };
     const { refusal } = answer as Partial<Refused>;
-    return refusal !== undefined && lacksLeader(refusal) ? "notRun" : { output };
-  }
+    return refusal !== undefined && lacksLeader(refusal) ? undefined : { output };
+  };
 }

@@ -5,7 +5,7 @@ import type { Clock } from "../../base/index";
 import { OwnedView } from "../../kv/index";
 import type { Evaluator } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
-import { Space } from "../../storage/index";
+import { Space, hasDatabase, spacesWhere } from "../../storage/index";
 import type { RowCount, ScanPage, Storage } from "../../storage/index";
 
 export interface KeyCount {
@@ -66,10 +66,10 @@ export class KeyCounts {
 
   private async countSlotted(group: number, replica: Evaluator): Promise<number> {
     const view = new OwnedView(replica.views.pinApplied());
-    const counts = [Space.header, Space.item].flatMap((space) =>
+    const counts = spacesWhere(({ isTallied }) => isTallied === true).flatMap((space) =>
       this.options.storage
         .readTallies(group, space)
-        .filter(({ id }) => space === Space.item || view.databases.includes(id))
+        .filter(({ id }) => !hasDatabase(space) || view.databases.includes(id))
         .map(({ id }) => new Promise<RowCount>((resolve) => view.countRows({ space, id }, resolve))),
     );
     view.release();

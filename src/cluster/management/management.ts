@@ -4,6 +4,7 @@
 // all connected nodes have applied it.
 import { Level } from "../../base/index";
 import type { Clock } from "../../base/index";
+import type { Reached } from "../../dispatch/index";
 import type { Answer, BalancerStatus } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
@@ -19,7 +20,7 @@ import { eventually } from "../membership/membership-change";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { ClusterReports } from "../reports/cluster-reports";
 import { ControlCalls } from "./control-calls";
-import type { ControlCallsOptions, InputOf, OutputOf, Reached } from "./control-calls";
+import type { ControlCallsOptions, InputOf, OutputOf } from "./control-calls";
 import { controlHandlers } from "./control-handlers";
 import type { Changed, ControlHandlersOptions, Handlers } from "./control-handlers";
 import { KeyCounts } from "./key-counts";

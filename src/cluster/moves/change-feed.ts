@@ -7,7 +7,8 @@ import {
   OperationReader,
   OperationTag,
   PAYLOAD_HEADER_BYTES,
-  Space,
+  hasDatabase,
+  kindOfSpace,
   readPayloadHeader,
 } from "../../storage/index";
 import { rowInDatabase } from "../../transactions/index";
@@ -70,9 +71,9 @@ export class ChangeFeed {
       const { tag, keyStart, keyEnd } = reader;
       const space = payload[keyStart]!;
       // Tombstones are only hints for the sweeper.
-      if (space === Space.tombstone) continue;
+      if (kindOfSpace(space).stays) continue;
       // Most operations are on Redis keys that stay. They need no string.
-      const isRedisRow = space === Space.header || space === Space.element;
+      const isRedisRow = hasDatabase(space);
       const isRange = tag === OperationTag.deleteRange;
       if (isRedisRow && !isRange && !this.keys.hasSlot(payload.readUInt16BE(keyStart + 5))) continue;
       const key = payload.toString("latin1", keyStart, keyEnd);

@@ -3,8 +3,7 @@
 import { BasaltError, putVarint, varintLength, xxhash32 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { Session } from "../../kv/index";
-import { OperationReader, OperationTag, packString } from "../../storage/index";
-import { hasDatabase } from "./key-rows";
+import { OperationReader, OperationTag, hasDatabase, packString } from "../../storage/index";
 import type { Rows } from "./key-rows";
 
 export interface Chunk {

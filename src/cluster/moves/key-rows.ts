@@ -1,4 +1,4 @@
-// Finds all rows that belong to a set of keys, in every space. storage/README.md has the layouts:
+// Finds all rows that belong to a set of keys, in every space. storage/row-kinds.ts has the layouts:
 //
 //   headers, elements, items      space ‖ id u32 ‖ slot ‖ …     one range for each database or table, and each range of slots
 //   clients' transactions         space ‖ slot ‖ …              one range for each range of slots
@@ -10,7 +10,16 @@ import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { PinnedView, ScanLimits } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
-import { Space, databaseRange, getU32String, u16String } from "../../storage/index";
+import {
+  ORDERED_SPACES,
+  SLOTTED_SPACES,
+  databaseRange,
+  getU32String,
+  hasDatabase,
+  kindOfSpace,
+  spaceRange,
+  u16String,
+} from "../../storage/index";
 import type { ScanPage } from "../../storage/index";
 import { rowInDatabase } from "../../transactions/index";
 
@@ -32,33 +41,23 @@ export interface Rows {
   readonly values: readonly ByteString[];
 }
 
-const IN_DATABASES: readonly number[] = [Space.header, Space.element];
-const SCATTERED: readonly number[] = [Space.globalIndex, Space.streamRecord];
-const BY_SLOT = [Space.item, ...SCATTERED, Space.clientTransaction];
-const BY_ESCAPED_KEY: readonly number[] = [Space.orderedVersion, Space.orderedValue];
-const BY_KEY: readonly number[] = [Space.ordered, Space.intent, ...BY_ESCAPED_KEY];
 const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
-
-export function hasDatabase(space: number): boolean {
-  return IN_DATABASES.includes(space);
-}
 
 /** Whether the rows of different slots are mixed in this space. */
 export function isScattered(space: number): boolean {
-  return SCATTERED.includes(space);
+  return kindOfSpace(space).slotAt === "end";
 }
 
 /** The first range in the space of `from` that ends after it and may have rows of the keys. */
 export function nextRange(keys: KeySet, from: ByteString): RowRange | undefined {
   const space = from.charCodeAt(0);
-  if (BY_KEY.includes(space)) return nextOrderedRange(keys, from);
-  if (keys.slots.length === 0) return undefined;
-  if (isScattered(space)) return spaceRange(space);
-  if (space === Space.clientTransaction) return nextSlotRange(keys, from, 1);
-  if (!hasDatabase(space) && space !== Space.item) return undefined;
-  const nextId = prefixEnd(from.slice(0, 5).padEnd(5, "\0"))!;
+  const { orderedKey, slotAt, stays } = kindOfSpace(space);
+  if (orderedKey !== undefined) return nextOrderedRange(keys, from);
+  if (keys.slots.length === 0 || slotAt === undefined || stays) return undefined;
+  if (slotAt === "end") return spaceRange(space);
+  const nextId = prefixEnd(from.slice(0, slotAt).padEnd(slotAt, "\0"))!;
   const isLastId = nextId.charCodeAt(0) !== space;
-  return nextSlotRange(keys, from, 5) ?? (isLastId ? undefined : nextSlotRange(keys, nextId, 5));
+  return nextSlotRange(keys, from, slotAt) ?? (isLastId ? undefined : nextSlotRange(keys, nextId, slotAt));
 }
 
 function nextSlotRange(keys: KeySet, from: ByteString, slotAt: number): RowRange | undefined {
@@ -72,24 +71,20 @@ function nextOrderedRange(keys: KeySet, from: ByteString): RowRange | undefined 
   const space = from.charCodeAt(0);
   const { lower, upper } = spaceRange(space);
   const bound = (key: ByteString): ByteString =>
-    lower + (BY_ESCAPED_KEY.includes(space) ? key.replaceAll("\0", "\0\xff") : key);
+    lower + (kindOfSpace(space).orderedKey === "escaped" ? key.replaceAll("\0", "\0\xff") : key);
   return keys.orderedRanges
     .map(([start, end]) => ({ lower: bound(start), upper: end === "" ? upper : bound(end) }))
     .find((range) => range.upper > from);
-}
-
-function spaceRange(space: number): RowRange {
-  return { lower: String.fromCharCode(space), upper: String.fromCharCode(space + 1) };
 }
 
 /** The ranges that have rows of the keys. Their order is the same in every group. In a scattered space, the range has other rows, too. */
 export async function* rangesOf(keys: KeySet, source: RowSource): AsyncGenerator<RowRange> {
   const areas: RowRange[] = [];
   if (keys.slots.length > 0) {
-    for (const space of IN_DATABASES) areas.push(...(await usedDatabases(space, source)));
-    areas.push(...BY_SLOT.map(spaceRange));
+    for (const space of SLOTTED_SPACES)
+      areas.push(...(hasDatabase(space) ? await usedDatabases(space, source) : [spaceRange(space)]));
   }
-  if (keys.ordered.length > 0) areas.push(...BY_KEY.map(spaceRange));
+  if (keys.ordered.length > 0) areas.push(...ORDERED_SPACES.map(spaceRange));
   for (const area of areas) {
     // Usually, one scan finds that all ranges up to the next row are empty.
     for (let from = area.lower; from < area.upper;) {

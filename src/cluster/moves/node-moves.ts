@@ -1,7 +1,7 @@
 // The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
 import type { Clock, Scheduler } from "../../base/index";
 import type { GroupState } from "../../database/index";
-import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../dispatch/index";
+import type { CallHandler, PeerCalls, PeerService } from "../../dispatch/index";
 import type { Evaluator } from "../../kv/index";
 import type { Logger } from "../../observability/index";
 import { KeySet } from "../../routing/index";
@@ -20,16 +20,24 @@ import { Throttle } from "./throttle";
 import { Wiper } from "./wiper";
 import type { CacheState } from "./wiper";
 
-/** The name under which requests of moves are forwarded. */
-export const MOVE_SERVICE = "moves";
+type MoveCall = { readonly head: Envelope; readonly body: Buffer };
+
+export const MOVE_SERVICE: PeerService<MoveCall, unknown> = {
+  name: "moves",
+  codec: {
+    encodeInput: ({ head, body }) => encodeMessage(CALL_FORMAT, head, body),
+    decodeInput: (bytes) => decodeMessage(CALL_FORMAT, bytes) as MoveCall,
+    encodeOutput: (answer) => encodeMessage(CALL_FORMAT, answer),
+    decodeOutput: (bytes) => decodeMessage(CALL_FORMAT, bytes).head,
+  },
+};
 
 export interface MoveNetwork {
-  request(node: number, message: Buffer, done: (answer: ForwardAnswer) => void): void;
+  readonly calls: PeerCalls;
   broadcast(message: Buffer): void;
 }
 
 export interface NodeMovesOptions {
-  readonly node: number;
   readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners">;
   readonly network: MoveNetwork;
   readonly state: GroupState;
@@ -43,8 +51,6 @@ export interface NodeMovesOptions {
 }
 
 const CHUNK_BYTES = 256 * 1024;
-/** A node that is cut off answers nothing. So a request is given up when its group has another leader, or after the timeout. */
-const POLL_MS = 200;
 const TIMEOUT_MS = 10_000;
 /** These read all keys of a group. */
 const SLOW_CALLS: readonly CallName[] = ["findEmpty", "findMiddle", "sum"];
@@ -62,7 +68,7 @@ interface LedGroup {
   readonly cache: CacheState;
 }
 
-export class NodeMoves implements RequestServer {
+export class NodeMoves {
   readonly statistics = new MoveStatistics();
   /** Serves the requests of backups and restores. A node without a network has none. */
   backups: BackupServer | undefined;
@@ -103,37 +109,22 @@ export class NodeMoves implements RequestServer {
   }
 
   readonly ask: Ask = async (group, name, request, body = NOTHING) => {
-    const { node, placement, network, scheduler } = this.options;
+    const { placement, network } = this.options;
     const site = placement.all.find((each) => each.group === group);
-    const leader = site?.leader ?? 0;
-    if (leader === 0 || this.isStopped) return null;
-    const envelope = { group, name, request };
-    const answer = await new Promise<unknown>((resolve) => {
-      let cancel: () => void;
-      const poll = (waitedMs: number): void => {
-        if (site?.leader !== leader || (waitedMs >= TIMEOUT_MS && !SLOW_CALLS.includes(name))) resolve(null);
-        else cancel = scheduler.after(POLL_MS, () => poll(waitedMs + POLL_MS));
-      };
-      const answered = (value: unknown): void => {
-        cancel();
-        resolve(value);
-      };
-      poll(0);
-      // The name decides the type of the request.
-      if (leader === node) return void this.answer(envelope as Envelope, body).then(answered);
-      network.request(leader, encodeMessage(CALL_FORMAT, envelope, body), (outcome) =>
-        answered(outcome.kind === "answered" ? decodeMessage(CALL_FORMAT, outcome.reply).head : null),
-      );
+    if (site === undefined || this.isStopped) return null;
+    const reached = await network.calls.ask(site.leader, {
+      service: MOVE_SERVICE,
+      // The name decides the types of the request and its answer.
+      input: { head: { group, name, request } as Envelope, body },
+      here: ({ head }) => this.answer(head, body),
+      whileLeading: site,
+      timeoutMs: SLOW_CALLS.includes(name) ? undefined : TIMEOUT_MS,
     });
-    return answer as AnswerOf<typeof name>;
+    return (typeof reached === "string" ? null : reached.output) as AnswerOf<typeof name>;
   };
 
-  serve({ command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    const { head, body } = decodeMessage(CALL_FORMAT, command);
-    void this.answer(head as Envelope, body).then((answer) =>
-      done({ kind: "answered", reply: encodeMessage(CALL_FORMAT, answer), replies: 1, database: 0 }),
-    );
-  }
+  readonly serve: CallHandler<MoveCall, unknown> = ({ head, body }, done) =>
+    void this.answer(head, body).then(done);
 
   /** Takes a broadcast. Returns false if it is not about a move. */
   receive(message: Buffer): boolean {

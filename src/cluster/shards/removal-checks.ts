@@ -4,23 +4,20 @@
 //   - it has receipts. A node whose connection broke may still ask what became of a forwarded write.
 //
 // A group without keys refuses to prepare any, and gets no new receipts. So an answer stays true, if the group itself is asked first.
-import { ByteReader, putU32 } from "../../base/index";
+import { putU32 } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { hasReceipts, plainRequest } from "../../dispatch/index";
-import type { ForwardAnswer, ForwardedRequest, Forwarder, RequestServer } from "../../dispatch/index";
+import { hasReceipts } from "../../dispatch/index";
+import type { CallHandler, Forwarder, PeerService } from "../../dispatch/index";
 import type { Site } from "../../kv/index";
 import type { Storage } from "../../storage/index";
 import { takesPart } from "../../transactions/index";
 import { eventually } from "../membership/membership-change";
 import type { Replica } from "./shard-groups";
 
-/** The name under which the questions are forwarded. */
-export const REMOVAL_SERVICE = "removal";
-
 export interface RemovalChecksOptions {
   readonly sites: readonly Site[];
   readonly replicas: readonly Replica[];
-  readonly forwarder: () => Pick<Forwarder, "ask" | "clientOf">;
+  readonly forwarder: () => Pick<Forwarder, "calls">;
   readonly storage: Pick<Storage, "scan">;
   readonly scheduler: Scheduler;
 }
@@ -33,7 +30,23 @@ const FORMAT = 1;
 const QUESTION_BYTES = 9;
 const ANSWER_TIMEOUT_MS = 2000;
 
-export class RemovalChecks implements RequestServer {
+type Question = readonly [asked: number, emptied: number];
+
+export const REMOVAL_SERVICE: PeerService<Question, Need> = {
+  name: "removal",
+  codec: {
+    encodeInput: (question) => encodeQuestion(...question),
+    // No node has group 0.
+    decodeInput: (bytes) =>
+      bytes[0] === FORMAT && bytes.length >= QUESTION_BYTES
+        ? [bytes.readUInt32BE(1), bytes.readUInt32BE(5)]
+        : [0, 0],
+    encodeOutput: (need) => Buffer.of(NEEDS.findIndex((each) => each === need)),
+    decodeOutput: (bytes) => NEEDS[bytes[0] ?? -1] ?? "noAnswer",
+  },
+};
+
+export class RemovalChecks {
   constructor(private readonly options: RemovalChecksOptions) {}
 
   async needOf(emptied: number): Promise<Need> {
@@ -44,31 +57,18 @@ export class RemovalChecks implements RequestServer {
     return needs.find((need) => need !== "none") ?? "none";
   }
 
-  private ask(asked: number, emptied: number): Promise<Need> {
-    const { sites, scheduler } = this.options;
-    const forwarder = this.options.forwarder();
-    const leader = sites.find(({ group }) => group === asked)?.leader ?? 0;
-    if (leader === 0) return Promise.resolve("noAnswer");
-    const request = plainRequest(forwarder.clientOf(0), encodeQuestion(asked, emptied), REMOVAL_SERVICE);
-    return new Promise((resolve) => {
-      const cancel = scheduler.after(ANSWER_TIMEOUT_MS, () => resolve("noAnswer"));
-      forwarder.ask(leader, request, (outcome) => {
-        cancel();
-        resolve((outcome.kind === "done" ? NEEDS[outcome.value.reply[0] ?? -1] : undefined) ?? "noAnswer");
-      });
-    });
+  private async ask(asked: number, emptied: number): Promise<Need> {
+    const leader = this.options.sites.find(({ group }) => group === asked)?.leader ?? 0;
+    const call = { service: REMOVAL_SERVICE, input: [asked, emptied] as const, timeoutMs: ANSWER_TIMEOUT_MS };
+    const reached = await this.options.forwarder().calls.ask(leader, call);
+    return typeof reached === "string" ? "noAnswer" : reached.output;
   }
 
-  serve({ command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    const reader = new ByteReader(command);
-    const [format, asked, emptied] = [reader.u8(), reader.u32(), reader.u32()];
+  readonly serve: CallHandler<Question, Need> = ([asked, emptied], answer) => {
     const replica = this.options.replicas.find(({ group }) => group === asked);
-    if (format !== FORMAT || reader.failed || replica === undefined) return done({ kind: "notSent" });
-    void this.needAt(replica, emptied).then((need) => {
-      if (need === "noAnswer") done({ kind: "notSent" });
-      else done({ kind: "answered", reply: Buffer.of(NEEDS.indexOf(need)), replies: 1, database: 0 });
-    });
-  }
+    if (replica === undefined) return answer(undefined);
+    void this.needAt(replica, emptied).then((need) => answer(need === "noAnswer" ? undefined : need));
+  };
 
   /** Storage must show everything that was committed when the question arrived. */
   private async needAt({ group, raft, evaluator }: Replica, emptied: number): Promise<Need> {

@@ -10,6 +10,7 @@
 import type { ByteString } from "../../base/index";
 import { prefixEnd } from "../../base/index";
 import {
+  DATABASE_SPACES,
   Space,
   TombstoneKind,
   collectionTombstoneKey,
@@ -166,7 +167,7 @@ export class Sweeper {
   private deleteDatabase(database: number): boolean {
     if (this.evaluator.databases.isNamed(database)) return false;
     const { session } = this.evaluator;
-    for (const space of [Space.header, Space.element]) {
+    for (const space of DATABASE_SPACES) {
       const { lower, upper } = databaseRange(space, database);
       session.deleteGarbage(lower, upper);
     }

@@ -164,7 +164,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     }));
     const removal = new RemovalChecks({ ...options, forwarder: () => this.forwarder });
-    options.receiver.services.set(REMOVAL_SERVICE, removal);
+    options.receiver.offer(REMOVAL_SERVICE, removal.serve);
     const shards: ShardAdministration = new ShardAdministration({
       ...options,
       directory,
@@ -172,7 +172,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       removal,
       placement: placed.upkeep,
     });
-    options.receiver.services.set(MOVE_SERVICE, options.moves);
+    options.receiver.offer(MOVE_SERVICE, options.moves.serve);
     const balancing = (this.balancing = new Balancing({
       ...options,
       cluster: new CatalogCluster({
@@ -241,7 +241,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       ask: options.moves.ask,
       forwarder: () => this.forwarder,
     });
-    options.receiver.services.set(CONTROL_SERVICE, this.management.calls);
+    options.receiver.offer(CONTROL_SERVICE, this.management.calls.serve);
     const groups = (): readonly RaftGroup[] => replicas.map(({ raft }) => raft);
     const memberLogs = new MemberLogs({ replicas, directory, storage, scheduler });
     const space = (this.space = new ClusterSpace({

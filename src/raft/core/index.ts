@@ -42,7 +42,6 @@ export type {
   Term,
 } from "./types";
 export type { LogGap, RaftStorage } from "./log/storage";
-export { MemoryRaftStorage } from "./log/memory-storage";
 export { countWithin, encodedSize, encodedSizeOf, payloadSizeOf } from "./log/entry-size";
 export {
   ConfChangeTransition,

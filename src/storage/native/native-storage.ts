@@ -12,7 +12,6 @@ import { BasaltError, BusyMap, assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { isDamage } from "../damage";
 import type { TableFiles } from "../damage";
-import { Space } from "../keys";
 import type { LogBatch } from "../log-batch";
 import { Event, NOT_IN_MEMORY_ANSWER, Tier, asBasaltError } from "../../addon/index";
 import type {
@@ -23,6 +22,7 @@ import type {
   RunningFaults,
   ScanArguments,
 } from "../../addon/index";
+import { Space } from "../row-kinds";
 import { NativeCheckpoints } from "./native-checkpoints";
 import { openEngine } from "./native-engine";
 import type { NativeStorageOptions } from "./native-engine";

@@ -21,6 +21,7 @@ import {
   PAYLOAD_HEADER_BYTES,
   Space,
   TombstoneKind,
+  USER_ROWS,
   headerKeyOfElement,
   metaKey,
   readPayloadHeader,
@@ -127,10 +128,9 @@ function effectOf(
   return { kind: "deleteRange", lower: key, upper: targetOf(value, physical) ?? value };
 }
 
-/** Whether every group has a copy of the row. So commands find libraries, scripts and tables in the group of their keys. */
+/** Whether every group has a copy of the row. */
 function isShared(key: ByteString): boolean {
-  const field = key.charCodeAt(0) === Space.meta ? key.charCodeAt(1) : 0;
-  return field === MetaField.library || field === MetaField.script || field === MetaField.table;
+  return key.charCodeAt(0) === Space.meta && USER_ROWS.inEveryGroup.includes(key.slice(0, 2));
 }
 
 /** The physical databases at the end, if the transaction has changed them. */

@@ -7,7 +7,6 @@ import {
   APPEND_THREAD,
   EMPTY_CONF_STATE,
   EntryType,
-  MemoryRaftStorage,
   RawNode,
   decodeConfChange,
   isStorageThread,
@@ -24,6 +23,7 @@ import type {
   Snapshot,
   Term,
 } from "../../../src/raft/core/index";
+import { MemoryRaftStorage } from "../memory-storage";
 
 /** The state machine after the entry at `index`. */
 export interface AppliedState {

@@ -4,7 +4,8 @@
 import { SeededRandom, assert } from "../../../src/base/index";
 import { LogBatch } from "../../../src/storage/index";
 import type { StoredEntry } from "../../../src/storage/index";
-import { MemoryDisk, MemoryStorage } from "../../../src/storage/memory/index";
+import { MemoryDisk } from "../storage/memory-disk";
+import { MemoryStorage } from "../storage/memory-storage";
 
 export class CommittedLog {
   private readonly entries: StoredEntry[] = [];

@@ -16,9 +16,9 @@ import {
   notInMemory,
   userKeyOfHeader,
 } from "../../../src/storage/index";
-import type { MemoryStorage } from "../../../src/storage/memory/index";
 import { isLiveAt, stateText, withLiveFields } from "../reference/state";
 import type { State, Value } from "../reference/state";
+import type { MemoryStorage } from "../storage/memory-storage";
 import { decodeValue } from "./stored-values";
 
 /** The two column families are scanned separately: keys below 0x40, and keys from 0x40. */

@@ -4,7 +4,7 @@ import { notReady } from "../../../src/kv/index";
 import type { Evaluator, Sweeper } from "../../../src/kv/index";
 import { databaseOfKey, parseElementKey, userKeyOfHeader } from "../../../src/storage/index";
 import type { StoredEntry } from "../../../src/storage/index";
-import type { MemoryStorage } from "../../../src/storage/memory/index";
+import type { MemoryStorage } from "../storage/memory-storage";
 import { DATABASES } from "../workload/workload";
 
 /** Calls `note` for every entry of the group when it is handed to the apply thread. */

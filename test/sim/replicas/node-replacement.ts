@@ -1,10 +1,10 @@
 // A node is lost for good. The operator removes it as `basalt raft remove` does, and lets it join again with the same id and an empty disk.
 import type { BasaltError, SeededRandom } from "../../../src/base/index";
 import { FIRST_GROUP } from "../../../src/routing/index";
-import { MemoryDisk } from "../../../src/storage/memory/index";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { addressOfNode } from "../cluster/nodes/node-links";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
+import { MemoryDisk } from "../storage/memory-disk";
 
 const AGAIN_MS = 500;
 const PASSING = ["NODE_UNREACHABLE", "NO_LEADER"];

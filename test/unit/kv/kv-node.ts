@@ -7,7 +7,8 @@ import { Evaluator, NodeMemory } from "../../../src/kv/index";
 import type { EvaluatorOptions } from "../../../src/kv/index";
 import type { GroupHandle } from "../../../src/raft/host/index";
 import { LogBatch } from "../../../src/storage/index";
-import { MemoryDisk, MemoryStorage } from "../../../src/storage/memory/index";
+import { MemoryDisk } from "../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../sim/storage/memory-storage";
 
 export const GROUP = 1;
 

@@ -1,8 +1,8 @@
 // Tests the rule that finds the applied index to which a log entry leads. It must agree with what storage reports.
 import { SeededRandom } from "../../../src/base/index";
 import { BatchEnds } from "../../../src/storage/index";
-import { EntryApplier, noApplied } from "../../../src/storage/memory/entry-applier";
-import { OrderedMap } from "../../../src/storage/memory/ordered-map";
+import { EntryApplier, noApplied } from "../../sim/storage/entry-applier";
+import { OrderedMap } from "../../sim/storage/ordered-map";
 import { payloadOf, put } from "./log-builder";
 
 interface Entry {

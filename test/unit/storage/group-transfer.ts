@@ -2,8 +2,8 @@
 // shared by tests and holds no test.
 import { BasaltError } from "../../../src/base/index";
 import type { SnapshotDescription } from "../../../src/storage/group-snapshot";
-import type { MemoryStorage } from "../../../src/storage/memory/index";
 import type { Storage } from "../../../src/storage/types";
+import type { MemoryStorage } from "../../sim/storage/memory-storage";
 
 /** Makes a call and waits for its answer. */
 export type Ask = <T>(call: (done: (answer: T) => void) => void) => Promise<T>;

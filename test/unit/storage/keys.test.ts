@@ -3,8 +3,6 @@ import fc from "fast-check";
 import { bytesOf, prefixEnd } from "../../../src/base/index";
 import {
   MAX_KEY_BYTES,
-  MetaField,
-  Space,
   TombstoneKind,
   collectionTombstoneKey,
   databaseOfKey,
@@ -17,13 +15,13 @@ import {
   headerKey,
   headerKeyOfElement,
   keyTombstoneKey,
-  metaKey,
   parseElementKey,
   putHeaderKey,
   u16String,
   u32String,
   userKeyOfHeader,
 } from "../../../src/storage/keys";
+import { MetaField, Space, metaKey } from "../../../src/storage/row-kinds";
 import { versionBytes } from "../../../src/storage/value-header";
 import { readVectors, textOf } from "../vectors";
 

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { LogBatch, LogRecord } from "../../../src/storage/log-batch";
 import { decodeLogEntry } from "../../../src/storage/log-entry";
-import { decodeLogBatch } from "../../../src/storage/memory/group-log";
+import { decodeLogBatch } from "../../sim/storage/group-log";
 
 const group = fc.integer({ min: 0, max: 0xffff_ffff });
 const number = fc.maxSafeNat();

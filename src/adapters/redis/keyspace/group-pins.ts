@@ -73,8 +73,6 @@ export function release(groups: readonly PinnedGroup[] = []): void {
 }
 
 export class GroupPins {
-  private lastView = 0;
-
   constructor(private readonly options: GroupPinsOptions) {}
 
   /** The groups are in the order of `sites`. The caller must release them. */
@@ -136,12 +134,11 @@ export class GroupPins {
     views: Map<Site, RemoteView>,
     points: Map<number, ReadPoint>,
   ): Steps<Site | undefined> {
-    const { forwarder, scheduler } = this.options;
+    const { forwarder } = this.options;
     if (forwarder === undefined || sites.length === 0) return sites[0];
     const leaderless = sites.find(({ leader }) => forwarder.targetOf(leader) === undefined);
     if (leaderless !== undefined) return leaderless;
-    for (const site of sites)
-      views.set(site, new RemoteView(site, ++this.lastView, forwarder.nodes, scheduler));
+    for (const site of sites) views.set(site, new RemoteView(site, forwarder.nodes.calls));
     const opened = yield* answersOf<ReadPoint | undefined>(
       [...views.values()].map((view) => (done) => view.open(time, done)),
     );

@@ -1,15 +1,12 @@
 // The messages with which a node reads a group of which it has no replica. They need cluster level 4, as such groups do.
 // ../README.md describes their bytes.
-import { BasaltError, bytesOf } from "../../../base/index";
-import type { ByteString } from "../../../base/index";
+import { streamService } from "../../../dispatch/index";
 import type { ScanLimits, SlotRange } from "../../../kv/index";
 import type { KeyBorders } from "../../../routing/index";
-import { packStrings, unpackStrings } from "../../../storage/index";
 import type { SlotSample } from "../../../storage/index";
 import type { ReadPoint, TimeUse } from "./read-points";
 
-/** The name under which these requests are forwarded. */
-export const VIEW_SERVICE = "views";
+export const VIEW_SERVICE = streamService<ViewRequest, ViewAnswer>("views");
 /** A view that nobody has asked for in this time is released. Its reader sends `keep` several times as often. */
 export const VIEW_EXPIRY_MS = 20_000;
 
@@ -24,12 +21,12 @@ export type ViewRead =
   | { readonly kind: "keep" }
   | { readonly kind: "close" };
 
-/** The sender chooses the number of a view, so it can close one whose opening it has not heard of. */
 export type ViewRequest = { readonly view: number } & (
   { readonly kind: "open"; readonly group: number; readonly time: TimeUse } | ViewRead
 );
 
-/** The answer is null if the node does not lead the group that is to be opened, or has not got the view. */
+export type ViewAnswer = ViewAnswers[keyof ViewAnswers];
+
 export interface ViewAnswers {
   readonly open: {
     readonly point: ReadPoint;
@@ -44,25 +41,4 @@ export interface ViewAnswers {
   readonly sample: readonly SlotSample[];
   readonly keep: true;
   readonly close: true;
-}
-
-export interface ViewMessage<Head> {
-  readonly head: Head;
-  readonly strings: readonly ByteString[];
-}
-
-const FORMAT = "\x01";
-
-export function encodeViewMessage(head: unknown, strings: readonly ByteString[] = []): Buffer {
-  const json = Buffer.from(JSON.stringify(head)).toString("latin1");
-  return bytesOf(FORMAT + packStrings([json, ...strings]));
-}
-
-/** Throws BasaltError CORRUPT_MESSAGE. */
-export function decodeViewMessage<Head>(bytes: Buffer): ViewMessage<Head> {
-  const text = bytes.toString("latin1");
-  const [json, ...strings] = text.startsWith(FORMAT) ? unpackStrings(text.slice(FORMAT.length)) : [];
-  if (json === undefined)
-    throw new BasaltError("CORRUPT_MESSAGE", "A message about a view has an unknown format.");
-  return { head: JSON.parse(bytesOf(json).toString()) as Head, strings };
 }

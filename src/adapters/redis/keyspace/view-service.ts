@@ -3,19 +3,20 @@
 // A view shows committed data, so it outlives this node's leadership. It ends when its reader closes it, when the reader has been silent
 // for `VIEW_EXPIRY_MS`, and when this node drops the replica.
 import type { ByteString, Scheduler } from "../../../base/index";
-import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../../dispatch/index";
+import type { CallHandler, StreamPart } from "../../../dispatch/index";
+import { OpenStreams } from "../../../dispatch/index";
 import { OwnedView } from "../../../kv/index";
 import type { Evaluator, LongReadClient, Placement, ReadView, Site } from "../../../kv/index";
 import { pointsHere } from "./read-points";
-import { VIEW_EXPIRY_MS, decodeViewMessage, encodeViewMessage } from "./view-messages";
-import type { ViewAnswers, ViewRead, ViewRequest } from "./view-messages";
+import { VIEW_EXPIRY_MS } from "./view-messages";
+import type { ViewAnswer, ViewRead, ViewRequest } from "./view-messages";
 
 /** Beyond this, a view is refused. Its reader tries again, as if the group had no leader. */
 const MAX_VIEWS = 10_000;
 /** The read that finds a read point has no reply. */
 const NO_CLIENT: LongReadClient = { hasLeft: false, sendPart: (next) => next(), announce: () => undefined };
 
-type Answer = (head: ViewAnswers[keyof ViewAnswers] | null, strings?: readonly ByteString[]) => void;
+type Answer = (head: ViewAnswer | null, strings?: readonly ByteString[]) => void;
 
 interface OpenView {
   readonly site: Site;
@@ -25,33 +26,35 @@ interface OpenView {
   /** Reads under way. The snapshot is released after the last one. */
   reads: number;
   isClosed: boolean;
-  cancelExpiry: () => void;
 }
 
-export class ViewService implements RequestServer {
-  /** By the reader's node, its process, and its number for the view. */
-  private readonly views = new Map<string, OpenView>();
+export class ViewService {
+  readonly views: OpenStreams<OpenView>;
   private isStopped = false;
 
   constructor(
     private readonly placement: Placement,
     private readonly scheduler: Scheduler,
-  ) {}
-
-  get size(): number {
-    return this.views.size;
+  ) {
+    this.views = new OpenStreams(scheduler, VIEW_EXPIRY_MS, (open) => {
+      open.isClosed = true;
+      if (open.reads === 0) open.view?.release();
+      else open.view?.callOff();
+    });
   }
 
-  serve({ client, command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    const { head, strings } = decodeViewMessage<ViewRequest>(command);
-    const name = `${client.node} ${client.process} ${head.view}`;
-    const answer: Answer = (...parts) =>
-      done({ kind: "answered", reply: encodeViewMessage(...parts), replies: 1, database: 0 });
+  readonly serve: CallHandler<StreamPart<ViewRequest>, StreamPart<ViewAnswer | null>> = (
+    { head, strings },
+    done,
+    caller,
+  ) => {
+    const name = this.views.nameOf(caller, head.view);
+    const answer: Answer = (head, strings = []) => done({ head, strings });
     if (head.kind === "open") return this.open(name, head, answer);
     const open = this.views.get(name);
-    if (head.kind === "close" || open?.site.evaluator !== open?.evaluator) this.close(name);
+    if (head.kind === "close" || open?.site.evaluator !== open?.evaluator) this.views.close(name);
     if (open?.view === undefined || open.isClosed) return answer(null);
-    this.renew(name, open);
+    this.views.keep(name, open);
     open.reads++;
     read(open.view, head, strings, (...parts) => {
       if (--open.reads === 0 && open.isClosed) open.view?.release();
@@ -59,19 +62,19 @@ export class ViewService implements RequestServer {
       if (open.isClosed || open.site.evaluator !== open.evaluator) answer(null);
       else answer(...parts);
     });
-  }
+  };
 
   /** From now on, this object leaves the storage alone. */
   stop(): void {
     this.isStopped = true;
-    for (const name of [...this.views.keys()]) this.close(name);
+    this.views.closeAll();
   }
 
   private open(name: string, { group, time }: Extract<ViewRequest, { kind: "open" }>, answer: Answer): void {
     const site = this.placement.all.find((each) => each.group === group);
     const evaluator = site?.evaluator;
     const isFull = this.views.size >= MAX_VIEWS;
-    if (site === undefined || evaluator === undefined || isFull || this.isStopped || this.views.has(name))
+    if (site === undefined || evaluator === undefined || isFull || this.isStopped || this.views.get(name))
       return answer(null);
     let endWait = (): void => undefined;
     const open: OpenView = {
@@ -80,13 +83,11 @@ export class ViewService implements RequestServer {
       view: undefined,
       reads: 0,
       isClosed: false,
-      cancelExpiry: () => undefined,
     };
-    this.views.set(name, open);
-    this.renew(name, open);
+    this.views.keep(name, open);
     pointsHere(NO_CLIENT, [site], time, ([point]) => {
       if (point === undefined || open.isClosed || site.evaluator !== evaluator) {
-        this.close(name);
+        this.views.close(name);
         return answer(null);
       }
       // The entry is committed, so it is applied within a moment, unless the replica is dropped.
@@ -101,21 +102,6 @@ export class ViewService implements RequestServer {
         answer({ point, databases, owned });
       });
     });
-  }
-
-  private renew(name: string, open: OpenView): void {
-    open.cancelExpiry();
-    open.cancelExpiry = this.scheduler.after(VIEW_EXPIRY_MS, () => this.close(name));
-  }
-
-  private close(name: string): void {
-    const open = this.views.get(name);
-    if (open === undefined) return;
-    this.views.delete(name);
-    open.isClosed = true;
-    open.cancelExpiry();
-    if (open.reads === 0) open.view?.release();
-    else open.view?.callOff();
   }
 }
 

@@ -3,12 +3,12 @@
 // Such a node opens a *feed* on the group's leader, and always has one request under way. The answer comes when keys have changed, or
 // after `HEARTBEAT_MS`. So the reader sets the pace, and a reader that is gone costs one bounded list until its feed expires.
 import type { ByteString, Scheduler } from "../../../base/index";
-import type { ForwardAnswer, ForwardedRequest, RequestServer } from "../../../dispatch/index";
+import type { CallHandler, StreamPart } from "../../../dispatch/index";
+import { OpenStreams, streamService } from "../../../dispatch/index";
 import type { Evaluator, KeyChangeListener, Placement } from "../../../kv/index";
-import { decodeViewMessage, encodeViewMessage } from "../keyspace/view-messages";
 
-/** The name under which the requests are forwarded. They need cluster level 4. ../README.md describes their bytes. */
-export const CHANGE_SERVICE = "changes";
+/** The requests need cluster level 4. ../README.md describes their bytes. */
+export const CHANGE_SERVICE = streamService<ChangesRequest, ChangesAnswer>("changes");
 export const HEARTBEAT_MS = 500;
 const EXPIRY_MS = 10 * HEARTBEAT_MS;
 /** Beyond this, the reader hears that all keys may have changed. */
@@ -24,27 +24,25 @@ export interface ChangesRequest {
 }
 
 /**
- * null if the node does not lead the group, or has not got the feed. Strings follow: each changed key and its author, which may be empty.
+ * Strings follow: each changed key and its author, which may be empty.
  * With `all`, the first string comes before these: the transaction that has changed all keys, if it is known.
  */
-export type ChangesAnswer = { readonly all: boolean } | null;
+export type ChangesAnswer = { readonly all: boolean };
 
-type Answer = (head: ChangesAnswer, strings?: readonly ByteString[]) => void;
+type Answer = (head: ChangesAnswer | null, strings?: readonly ByteString[]) => void;
 
 class Feed implements KeyChangeListener {
   private strings: ByteString[] = [];
   private bytes = 0;
   private all = false;
   private waiting: Answer | undefined;
-  private cancelTimer: () => void;
+  private cancelTimer = (): void => undefined;
 
   constructor(
     readonly evaluator: Evaluator,
     private readonly scheduler: Scheduler,
     private readonly expired: () => void,
-  ) {
-    this.cancelTimer = scheduler.after(EXPIRY_MS, expired);
-  }
+  ) {}
 
   ask(answer: Answer): void {
     this.end();
@@ -82,7 +80,6 @@ class Feed implements KeyChangeListener {
     const { waiting, all, strings } = this;
     if (waiting === undefined) return;
     this.cancelTimer();
-    this.cancelTimer = this.scheduler.after(EXPIRY_MS, this.expired);
     [this.waiting, this.all, this.strings, this.bytes] = [undefined, false, [], 0];
     waiting({ all }, strings);
   }
@@ -105,18 +102,18 @@ class Listeners implements KeyChangeListener {
   }
 }
 
-export class ChangeFeeds implements RequestServer {
-  /** By the reader's node, its process, and its number for the feed. */
-  private readonly feeds = new Map<string, Feed>();
+export class ChangeFeeds {
+  readonly feeds: OpenStreams<Feed>;
   private readonly listeners = new WeakMap<Evaluator, Listeners>();
 
   constructor(
     private readonly placement: Placement,
     private readonly scheduler: Scheduler,
-  ) {}
-
-  get size(): number {
-    return this.feeds.size;
+  ) {
+    this.feeds = new OpenStreams(scheduler, EXPIRY_MS, (feed) => {
+      feed.end();
+      this.listen(feed.evaluator, feed, false);
+    });
   }
 
   /** A replica looks for changes only while it has a listener. */
@@ -129,31 +126,25 @@ export class ChangeFeeds implements RequestServer {
     if (hadAny !== listeners.all.size > 0) evaluator.listenToChanges(hadAny ? undefined : listeners);
   }
 
-  serve({ client, command }: ForwardedRequest, done: (answer: ForwardAnswer) => void): void {
-    const { group, feed: number, opens } = decodeViewMessage<ChangesRequest>(command).head;
-    const answer: Answer = (...parts) =>
-      done({ kind: "answered", reply: encodeViewMessage(...parts), replies: 1, database: 0 });
-    const name = `${client.node} ${client.process} ${number}`;
+  readonly serve: CallHandler<StreamPart<ChangesRequest>, StreamPart<ChangesAnswer | null>> = (
+    request,
+    done,
+    caller,
+  ) => {
+    const { group, feed: number, opens } = request.head;
+    const answer: Answer = (head, strings = []) => done({ head, strings });
+    const name = this.feeds.nameOf(caller, number);
     const evaluator = this.placement.all.find((site) => site.group === group)?.evaluator;
     const feed = this.feeds.get(name);
-    if (evaluator?.leads === true && feed?.evaluator === evaluator) return feed.ask(answer);
-    this.close(name);
+    if (evaluator?.leads === true && feed?.evaluator === evaluator) {
+      this.feeds.keep(name, feed);
+      return feed.ask(answer);
+    }
+    this.feeds.close(name);
     if (evaluator?.leads !== true || !opens) return answer(null);
-    const opened = new Feed(evaluator, this.scheduler, () => this.close(name));
-    this.feeds.set(name, opened);
+    const opened = new Feed(evaluator, this.scheduler, () => this.feeds.close(name));
+    this.feeds.keep(name, opened);
     this.listen(evaluator, opened, true);
     answer({ all: false });
-  }
-
-  stop(): void {
-    for (const name of [...this.feeds.keys()]) this.close(name);
-  }
-
-  private close(name: string): void {
-    const feed = this.feeds.get(name);
-    if (feed === undefined) return;
-    this.feeds.delete(name);
-    feed.end();
-    this.listen(feed.evaluator, feed, false);
-  }
+  };
 }

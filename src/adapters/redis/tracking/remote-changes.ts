@@ -3,12 +3,11 @@
 //   no feed ──the leader has opened one──▶ following ──an answer is missing, or the leader has changed──▶ no feed
 //
 // Changes may be missed while a group has no feed. So all copies count as outdated when that time begins, while it lasts, and when it ends.
-import type { Clock, Scheduler } from "../../../base/index";
-import { plainRequest } from "../../../dispatch/index";
-import type { Forwarder } from "../../../dispatch/index";
+import type { Scheduler } from "../../../base/index";
+import { PeerStream } from "../../../dispatch/index";
+import type { Forwarder, StreamPart } from "../../../dispatch/index";
 import { hasUsableReplica } from "../../../kv/index";
 import type { KeyChangeListener, Placement, Site } from "../../../kv/index";
-import { decodeViewMessage, encodeViewMessage } from "../keyspace/view-messages";
 import { CHANGE_SERVICE, HEARTBEAT_MS } from "./change-feeds";
 import type { ChangesAnswer, ChangesRequest } from "./change-feeds";
 
@@ -25,22 +24,18 @@ export interface ChangeFollower extends KeyChangeListener {
 export interface RemoteChangesOptions {
   readonly placement: Placement;
   readonly forwarder: Forwarder;
-  readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly follower: ChangeFollower;
 }
 
 interface Subscription {
-  readonly feed: number;
-  readonly leader: number;
+  readonly stream: PeerStream<ChangesRequest, ChangesAnswer>;
   isOpen: boolean;
-  heardMs: number;
 }
 
 export class RemoteChanges {
   private readonly subscriptions = new Map<Site, Subscription>();
   private readonly waiters = new Set<() => void>();
-  private lastFeed = 0;
   private cancelPoll: (() => void) | undefined;
 
   constructor(private readonly options: RemoteChangesOptions) {}
@@ -79,48 +74,40 @@ export class RemoteChanges {
   }
 
   private poll(): void {
-    const { clock, follower, forwarder, scheduler } = this.options;
+    const { follower, forwarder, scheduler } = this.options;
     this.cancelPoll = scheduler.after(POLL_MS, () =>
       follower.clientCount + this.waiters.size === 0 ? this.stop() : this.poll(),
     );
     const { wanted, subscriptions } = this;
-    const nowMs = clock.monotonicMs();
-    for (const [site, { leader, heardMs, isOpen }] of subscriptions) {
-      if (wanted.includes(site) && site.leader === leader && nowMs - heardMs < SILENCE_MS) continue;
-      subscriptions.delete(site);
-      if (isOpen) this.outdateAll();
-    }
+    for (const [site, { stream }] of subscriptions)
+      if (!wanted.includes(site) || site.leader !== stream.node) stream.cancel();
     if (follower.keyCount > 0 && !this.areOpen) this.outdateAll();
     for (const site of wanted) {
       if (subscriptions.has(site) || forwarder.targetOf(site.leader) === undefined) continue;
-      const subscription = { feed: ++this.lastFeed, leader: site.leader, isOpen: false, heardMs: nowMs };
+      const subscription = {
+        stream: new PeerStream(forwarder.calls, CHANGE_SERVICE, site.leader),
+        isOpen: false,
+      };
       subscriptions.set(site, subscription);
       this.ask(site, subscription);
     }
   }
 
   private ask(site: Site, subscription: Subscription): void {
-    const { forwarder } = this.options;
-    const request: ChangesRequest = {
-      group: site.group,
-      feed: subscription.feed,
-      opens: !subscription.isOpen,
-    };
-    const message = plainRequest(forwarder.clientOf(0), encodeViewMessage(request), CHANGE_SERVICE);
-    forwarder.ask(subscription.leader, message, (outcome) => {
-      if (this.subscriptions.get(site) === subscription)
-        this.take(site, subscription, outcome.kind === "done" ? outcome.value.reply : undefined);
+    const { stream, isOpen } = subscription;
+    const head = { group: site.group, feed: stream.number, opens: !isOpen };
+    stream.pull({ head, strings: [] }, { timeoutMs: SILENCE_MS }, (part) => {
+      if (this.subscriptions.get(site) === subscription) this.take(site, subscription, part);
     });
   }
 
-  private take(site: Site, subscription: Subscription, reply: Buffer | undefined): void {
-    const { clock, follower } = this.options;
-    const { head = null, strings = [] } = (reply && decodeViewMessage<ChangesAnswer>(reply)) ?? {};
+  private take(site: Site, subscription: Subscription, part: StreamPart<ChangesAnswer> | undefined): void {
+    const { follower } = this.options;
     const wasOpen = subscription.isOpen;
-    subscription.isOpen = head !== null;
+    subscription.isOpen = part !== undefined;
     if (subscription.isOpen !== wasOpen) this.outdateAll();
-    if (head === null) return void this.subscriptions.delete(site);
-    subscription.heardMs = clock.monotonicMs();
+    if (part === undefined) return void this.subscriptions.delete(site);
+    const { head, strings } = part;
     this.ask(site, subscription);
     if (head.all) follower.allChanged(strings[0] || undefined);
     for (let at = head.all ? 1 : 0; at < strings.length; at += 2)

@@ -12,7 +12,7 @@ import type { Entry } from "../../../../src/raft/core/index";
 import { COMPACTED } from "../../../../src/raft/core/log/raft-log";
 import { decodeConfiguration } from "../../../../src/raft/host/configuration-record";
 import type { StoredEntry } from "../../../../src/storage/index";
-import { AppliedRows } from "../../../../src/storage/memory/applied-rows";
+import { AppliedRows } from "../../storage/applied-rows";
 import { CommittedLog } from "../../checks/committed-log";
 import { ClaimChecks } from "./claim-checks";
 import type { Replica } from "./replica";

@@ -7,8 +7,9 @@
 import { SeededRandom, assert } from "../../../../src/base/index";
 import { LogBatch, u32String } from "../../../../src/storage/index";
 import type { StoredEntry } from "../../../../src/storage/index";
-import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
-import type { RowImage } from "../../../../src/storage/memory/ordered-map";
+import { MemoryDisk } from "../../storage/memory-disk";
+import { MemoryStorage } from "../../storage/memory-storage";
+import type { RowImage } from "../../storage/ordered-map";
 import { rowsDifference } from "../../checks/final-checks";
 import type { Replica } from "./replica";
 

@@ -13,7 +13,7 @@ import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
 import type { ConfState } from "../../../../src/raft/core/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
 import { MetaField, metaKey, u32String } from "../../../../src/storage/index";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../storage/memory-disk";
 import type { Agenda } from "../agenda";
 import type { ClusterNode } from "../nodes/cluster-node";
 import { GROUP } from "../nodes/cluster-process";

@@ -2,7 +2,7 @@
 import type { SeededRandom } from "../../../../src/base/index";
 import { createLogger } from "../../../../src/observability/index";
 import { NodeLevel } from "../../../../src/cluster/level/node-level";
-import { MemoryStorage } from "../../../../src/storage/memory/index";
+import { MemoryStorage } from "../../storage/memory-storage";
 import type { Agenda } from "../agenda";
 import type { ClusterNode } from "./cluster-node";
 import { ProcessLife } from "./process-life";

@@ -1,7 +1,7 @@
 // The threads of a process's storage. Each step that the in-memory twin has to take happens after a delay. While the
 // disk is slow, syncs take longer.
 import type { SeededRandom } from "../../../../src/base/index";
-import type { MemoryStorage } from "../../../../src/storage/memory/index";
+import type { MemoryStorage } from "../../storage/memory-storage";
 import type { ProcessLife } from "./process-life";
 
 /** How fast a node's disk is, in ms. */

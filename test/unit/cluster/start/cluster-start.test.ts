@@ -8,7 +8,8 @@ import { clusterStart, syncRecord } from "../../../../src/cluster/start/cluster-
 import type { ClusterStart } from "../../../../src/cluster/start/cluster-start";
 import { NodeLevel } from "../../../../src/cluster/level/node-level";
 import { LogBatch } from "../../../../src/storage/index";
-import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../../sim/storage/memory-storage";
 import { TestScheduler } from "../../kv/kv-node";
 
 const CLOCK = { wallMs: () => 0, monotonicMs: () => 0 };

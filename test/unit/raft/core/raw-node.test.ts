@@ -4,12 +4,12 @@ import {
   APPLY_THREAD,
   EMPTY_CONF_STATE,
   EntryType,
-  MemoryRaftStorage,
   Message,
   MessageType,
   RawNode,
 } from "../../../../src/raft/core/index";
 import type { RaftConfig, Ready } from "../../../../src/raft/core/index";
+import { MemoryRaftStorage } from "../../../raft/memory-storage";
 
 function storageOf(...voters: number[]): MemoryRaftStorage {
   const storage = new MemoryRaftStorage();

@@ -3,7 +3,7 @@
 // folder and holds no test.
 import { assert } from "../../../../src/base/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { HostNode } from "./host-node";
 import type { HostNodeOptions } from "./host-node";
 

@@ -6,7 +6,8 @@ import type { DiskRoom, NodeHostOptions, PeerBatch, RaftGroup } from "../../../.
 import type { Message } from "../../../../src/raft/core/index";
 import type { LogBatch } from "../../../../src/storage/index";
 import { PAYLOAD_HEADER_BYTES, notInMemory, putPayloadHeader } from "../../../../src/storage/index";
-import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../../sim/storage/memory-storage";
 import { TestClock, TestScheduler } from "../../kv/kv-node";
 import { encodeOperation, put } from "../../storage/log-builder";
 

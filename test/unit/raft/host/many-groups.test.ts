@@ -1,7 +1,7 @@
 // Tests a node with many Raft groups: groups without work are left alone, they share messages, and a group can be removed
 // without disturbing the others.
 import type { PeerBatch, SnapshotEvent } from "../../../../src/raft/host/index";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { ELECTION_MS, HostCluster, TICK_MS } from "./host-cluster";
 import { GROUP, HostNode } from "./host-node";
 

@@ -2,7 +2,7 @@
 // peers.
 import { SeededRandom } from "../../../../src/base/index";
 import { Message, MessageType } from "../../../../src/raft/core/index";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { GROUP, HostNode } from "./host-node";
 
 describe("a single voter", () => {

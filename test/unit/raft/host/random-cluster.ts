@@ -11,7 +11,7 @@ import { SeededRandom } from "../../../../src/base/index";
 import { ConfChangeTransition, ConfChangeType, Message } from "../../../../src/raft/core/index";
 import type { ConfChangeSingle } from "../../../../src/raft/core/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { GROUP, HostNode } from "./host-node";
 
 const NODES = 5;

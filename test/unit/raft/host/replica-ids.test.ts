@@ -1,7 +1,7 @@
 // Raft knows its members by replica ids, and the users of a group by their nodes.
 import { replicaIdOf } from "../../../../src/base/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { ELECTION_MS, HostCluster } from "./host-cluster";
 import type { HostNode } from "./host-node";
 

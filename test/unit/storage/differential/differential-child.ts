@@ -14,10 +14,11 @@ import { deepStrictEqual, equal, ok } from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { SeededRandom } from "../../../../src/base/index";
 import type { BasaltError } from "../../../../src/base/index";
-import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
 import { openNativeStorage } from "../../../../src/storage/native/native-storage";
 import type { LogBatch } from "../../../../src/storage/log-batch";
 import type { Storage, StorageListener } from "../../../../src/storage/types";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../../sim/storage/memory-storage";
 import {
   accepted,
   exportGroup,

@@ -4,7 +4,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import type { ByteString, SeededRandom } from "../../../../src/base/index";
-import type { MemoryStorage } from "../../../../src/storage/memory/index";
 import { EXPIRY_KINDS, Space } from "../../../../src/storage/index";
 import type { Expiring, ExpiringPage, RowCount } from "../../../../src/storage/index";
 import { notInMemory } from "../../../../src/storage/types";
@@ -17,6 +16,7 @@ import type {
   Snapshot,
   Storage,
 } from "../../../../src/storage/types";
+import type { MemoryStorage } from "../../../sim/storage/memory-storage";
 import {
   DATABASES,
   GROUPS,

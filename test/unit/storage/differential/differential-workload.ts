@@ -6,18 +6,17 @@
 import { SeededRandom, prefixEnd } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
 import {
-  Space,
   collectionTombstoneKey,
   databaseRange,
   databaseTombstoneKey,
   elementPrefix,
   hashedSubKey,
   headerKey,
-  metaKey,
   u16String,
 } from "../../../../src/storage/keys";
 import { packedHash, timeBytes } from "../../../../src/storage/field-times";
 import { LogBatch } from "../../../../src/storage/log-batch";
+import { Space, metaKey } from "../../../../src/storage/row-kinds";
 import { encodeValueHeader, tombstoneValue, versionBytes } from "../../../../src/storage/value-header";
 import { payloadOf, put, remove, removeRange } from "../log-builder";
 import type { TestOperation } from "../log-builder";

@@ -2,7 +2,7 @@
 // refusals.
 import { SeededRandom } from "../../../../src/base/index";
 import { LogBatch } from "../../../../src/storage/log-batch";
-import { MemoryDisk } from "../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { put } from "../log-builder";
 import { GROUP, MemoryNode, TERM } from "./memory-node";
 

@@ -2,8 +2,9 @@
 // and holds no test.
 import { SeededRandom } from "../../../../src/base/index";
 import { LogBatch } from "../../../../src/storage/log-batch";
-import { MemoryStorage } from "../../../../src/storage/memory/index";
-import type { MemoryDisk, MemoryDriver } from "../../../../src/storage/memory/index";
+import type { MemoryDisk } from "../../../sim/storage/memory-disk";
+import type { MemoryDriver } from "../../../sim/storage/memory-driver";
+import { MemoryStorage } from "../../../sim/storage/memory-storage";
 import { payloadOf } from "../log-builder";
 import type { TestOperation } from "../log-builder";
 

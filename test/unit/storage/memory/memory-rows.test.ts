@@ -2,15 +2,15 @@
 // counting headers and searching for garbage.
 import { SeededRandom } from "../../../../src/base/index";
 import {
-  Space,
   collectionTombstoneKey,
   databaseTombstoneKey,
   elementPrefix,
   headerKey,
 } from "../../../../src/storage/keys";
-import { OrderedMap } from "../../../../src/storage/memory/ordered-map";
-import type { RowImage } from "../../../../src/storage/memory/ordered-map";
-import { searchGarbage } from "../../../../src/storage/memory/row-reads";
+import { Space } from "../../../../src/storage/row-kinds";
+import { OrderedMap } from "../../../sim/storage/ordered-map";
+import type { RowImage } from "../../../sim/storage/ordered-map";
+import { searchGarbage } from "../../../sim/storage/row-reads";
 import type { Garbage, GarbageRequest } from "../../../../src/storage/types";
 import { encodeValueHeader, versionBytes } from "../../../../src/storage/value-header";
 

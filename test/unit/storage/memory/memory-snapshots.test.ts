@@ -3,8 +3,9 @@
 import { BasaltError, SeededRandom } from "../../../../src/base/index";
 import type { SnapshotDescription } from "../../../../src/storage/group-snapshot";
 import { LogBatch } from "../../../../src/storage/log-batch";
-import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
 import type { Storage } from "../../../../src/storage/types";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../../sim/storage/memory-storage";
 import { put } from "../log-builder";
 import { GROUP, MemoryNode } from "./memory-node";
 

@@ -2,11 +2,12 @@
 // differential test compares its answers with RocksDB.
 import { elementPrefix, headerKey, versionBytes } from "../../../../src/storage/index";
 import { SeededRandom } from "../../../../src/base/index";
-import { metaKey } from "../../../../src/storage/keys";
-import { MemoryDisk, MemoryStorage } from "../../../../src/storage/memory/index";
-import type { MemoryDriver } from "../../../../src/storage/memory/index";
+import { metaKey } from "../../../../src/storage/row-kinds";
 import { MAX_ROW_KEY_BYTES, rowBound } from "../../../../src/storage/row-limits";
 import { notInMemory } from "../../../../src/storage/types";
+import { MemoryDisk } from "../../../sim/storage/memory-disk";
+import type { MemoryDriver } from "../../../sim/storage/memory-driver";
+import { MemoryStorage } from "../../../sim/storage/memory-storage";
 import { payloadOf, put, remove, removeRange } from "../log-builder";
 import { GROUP, MemoryNode, TERM } from "./memory-node";
 

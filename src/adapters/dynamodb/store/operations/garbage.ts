@@ -4,7 +4,7 @@ import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import type { Operation } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
-import { Space, getU32String, u32String } from "../../../../storage/index";
+import { getU32String, spacesWhere, u32String } from "../../../../storage/index";
 import { idRow } from "../rows/table-rows";
 import { cursorPrefix } from "./backfill";
 import { jsonCodec } from "../../../../dispatch/index";
@@ -13,7 +13,7 @@ const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 
 /** All that an id follows in the keys of a group. */
 export function prefixesOfIds(group: number): readonly ByteString[] {
-  const spaces = [Space.item, Space.globalIndex, Space.streamRecord];
+  const spaces = spacesWhere(({ idOf }) => idOf === "table");
   return [...spaces.map((space) => String.fromCharCode(space)), cursorPrefix(group)];
 }
 

@@ -1,5 +1,5 @@
 // CONFIG SET name value [name value …]: sets all parameters or none. In a cluster, the leader of group 1 stores those that all nodes
-// share (parameters/shared-settings.ts). The others belong to the node to which the client is connected.
+// share (database/settings/shared-settings.ts). The others belong to the node to which the client is connected.
 import { Level, machineOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { SETTINGS_KEY, decodeSettings, encodeOwnSettings, encodeSettings } from "../../../../database/index";

@@ -1,14 +1,10 @@
 // Node 1 has no replica of groups 2 and 3. Its clients must not notice.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  VIEW_EXPIRY_MS,
-  VIEW_SERVICE,
-  decodeViewMessage,
-  encodeViewMessage,
-} from "../../../../../src/adapters/redis/keyspace/view-messages";
+import { VIEW_EXPIRY_MS, VIEW_SERVICE } from "../../../../../src/adapters/redis/keyspace/view-messages";
 import { CHANGE_SERVICE } from "../../../../../src/adapters/redis/tracking/change-feeds";
 import { slotOfString } from "../../../../../src/base/index";
+import { decodePart, encodePart } from "../../../../../src/dispatch/calls/streams";
 import type { Reply } from "../../../../../src/resp/index";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { vectorsFolder } from "../../../vectors";
@@ -26,11 +22,11 @@ function newCluster(options: RedisClusterOptions = {}): RedisCluster {
 }
 
 function openViews(cluster: RedisCluster): number {
-  return [2, 3].reduce((sum, node) => sum + cluster.node(node).server["viewService"].size, 0);
+  return [2, 3].reduce((sum, node) => sum + cluster.node(node).server["viewService"].views.size, 0);
 }
 
 function kindOf(command: Buffer): string {
-  return decodeViewMessage<{ kind: string }>(command).head.kind;
+  return decodePart<{ kind: string }>(command).head.kind;
 }
 
 describe("reads of all keys", () => {
@@ -88,7 +84,7 @@ describe("reads of all keys", () => {
     let losses = 0;
     cluster.forwarding.intercept = ({ request, answer, pass, lose }) => {
       const isChosen =
-        request.operation === VIEW_SERVICE && answer !== undefined && kindOf(request.command) === kind;
+        request.operation === VIEW_SERVICE.name && answer !== undefined && kindOf(request.command) === kind;
       return isChosen && losses++ === 0 ? lose() : pass();
     };
     expect(cluster.connect(1).call(...words)).toEqual(expected);
@@ -102,7 +98,7 @@ describe("reads of all keys", () => {
     const held: (() => void)[] = [];
     let silenced = "count";
     cluster.forwarding.intercept = ({ request, pass }) =>
-      request.operation === VIEW_SERVICE && kindOf(request.command) === silenced
+      request.operation === VIEW_SERVICE.name && kindOf(request.command) === silenced
         ? void held.push(pass)
         : pass();
     const client = cluster.connect(1);
@@ -121,7 +117,7 @@ describe("reads of all keys", () => {
     const client = cluster.connect(1);
     let isSilent = true;
     cluster.forwarding.intercept = ({ request, pass }) =>
-      isSilent && request.operation === VIEW_SERVICE && kindOf(request.command) !== "open"
+      isSilent && request.operation === VIEW_SERVICE.name && kindOf(request.command) !== "open"
         ? undefined
         : pass();
     client.send("DBSIZE");
@@ -194,7 +190,7 @@ describe("cached keys", () => {
     expect(heard(cluster, client)).toEqual([[keyIn(2)]]);
     client.close();
     cluster.pass(6000);
-    expect(cluster.node(2).server["changeFeeds"].size).toBe(0);
+    expect(cluster.node(2).server["changeFeeds"].feeds.size).toBe(0);
   });
 
   test.each(["lost", "kept back"])(
@@ -205,7 +201,7 @@ describe("cached keys", () => {
       client.call("GET", keyIn(2));
       cluster.forwarding.intercept = ({ request, answer, pass, lose }) => {
         if (
-          request.operation !== CHANGE_SERVICE ||
+          request.operation !== CHANGE_SERVICE.name ||
           answer?.kind !== "answered" ||
           !answer.reply.includes(keyIn(2))
         )
@@ -284,8 +280,8 @@ test("messages have the bytes of their vectors", () => {
     bytes: string;
   }[];
   for (const { head, strings, bytes } of vectors) {
-    expect(encodeViewMessage(head, strings).toString("hex")).toBe(bytes);
-    expect(decodeViewMessage(Buffer.from(bytes, "hex"))).toEqual({ head, strings });
+    expect(encodePart({ head, strings }).toString("hex")).toBe(bytes);
+    expect(decodePart(Buffer.from(bytes, "hex"))).toEqual({ head, strings });
   }
-  expect(() => decodeViewMessage(Buffer.from([2]))).toThrow("unknown format");
+  expect(() => decodePart(Buffer.from([2]))).toThrow("unknown format");
 });

@@ -5,7 +5,8 @@ import { SeededRandom } from "../../../../../src/base/index";
 import { LogStore } from "../../../../../src/raft/host/log/log-store";
 import type { Entry } from "../../../../../src/raft/core/index";
 import { LogBatch } from "../../../../../src/storage/index";
-import { MemoryDisk, MemoryStorage } from "../../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../../../sim/storage/memory-storage";
 import { HostNode } from "../host-node";
 
 const GROUP = 1;

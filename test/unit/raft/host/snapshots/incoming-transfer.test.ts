@@ -1,7 +1,8 @@
 // A member that receives a snapshot.
 import { SeededRandom } from "../../../../../src/base/index";
 import { IncomingTransfer } from "../../../../../src/raft/host/snapshots/incoming-transfer";
-import { MemoryDisk, MemoryStorage } from "../../../../../src/storage/memory/index";
+import { MemoryDisk } from "../../../../sim/storage/memory-disk";
+import { MemoryStorage } from "../../../../sim/storage/memory-storage";
 
 /** More than a member keeps while it waits for another chunk. */
 const FILES = 200;

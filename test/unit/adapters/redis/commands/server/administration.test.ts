@@ -2,9 +2,9 @@
 // others.
 import { SeededRandom } from "../../../../../../src/base/index";
 import type { Reply } from "../../../../../../src/resp/index";
-import { MemoryStorage } from "../../../../../../src/storage/index";
 import { parseArguments } from "../../../../../../src/adapters/redis/documentation/argument-notation";
 import { documentation } from "../../../../../../src/adapters/redis/documentation/index";
+import { MemoryStorage } from "../../../../../sim/storage/memory-storage";
 import { RedisNode } from "../../redis-node";
 
 test("SAVE answers when its checkpoint exists, and LASTSAVE and INFO then report it", () => {

@@ -4,12 +4,11 @@
 // The search for garbage visits the spaces of a group in this order: tombstones (0x40), headers (0x10), elements
 // (0x11). `next` is the first key that was not examined. To save time, the search examines only the first element of
 // each incarnation. Of the headers of a database, and of the elements of a deleted one, it examines only the first.
-import { assert, prefixEnd } from "../../base/index";
-import type { ByteString } from "../../base/index";
+import { assert, prefixEnd } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
   HEADER_KEY_PREFIX_BYTES,
-  Space,
   TombstoneKind,
   VERSION_BYTES,
   databaseOfKey,
@@ -18,12 +17,20 @@ import {
   headerKeyOfElement,
   parseElementKey,
   slotPrefix,
-} from "../keys";
-import { checkRange } from "../row-limits";
-import type { Garbage, GarbageRequest, ScanPage, ScanRequest, SlotSample, SlotSampleRequest } from "../types";
-import { decodeValueHeader, versionBytes } from "../value-header";
+} from "../../../src/storage/keys";
+import { Space } from "../../../src/storage/row-kinds";
+import { checkRange } from "../../../src/storage/row-limits";
+import type {
+  Garbage,
+  GarbageRequest,
+  ScanPage,
+  ScanRequest,
+  SlotSample,
+  SlotSampleRequest,
+} from "../../../src/storage/types";
+import { decodeValueHeader, versionBytes } from "../../../src/storage/value-header";
 import type { RowImage } from "./ordered-map";
-import { owningVersion } from "../field-times";
+import { owningVersion } from "../../../src/storage/field-times";
 
 /** Length of the group (u32) that precedes each logical key. */
 export const GROUP_PREFIX_BYTES = 4;

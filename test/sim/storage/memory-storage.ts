@@ -14,10 +14,10 @@
 //
 // All randomness comes from the driver, so a run can be repeated. Where `Storage` has a rule for
 // callers, this class asserts it.
-import { BasaltError, assert, errorText } from "../../base/index";
-import type { ByteString, SeededRandom } from "../../base/index";
-import { LogRecord } from "../log-batch";
-import type { LogBatch } from "../log-batch";
+import { BasaltError, assert, errorText } from "../../../src/base/index";
+import type { ByteString, SeededRandom } from "../../../src/base/index";
+import { LogRecord } from "../../../src/storage/log-batch";
+import type { LogBatch } from "../../../src/storage/log-batch";
 import type {
   AppliedRecord,
   GroupLogState,
@@ -26,7 +26,7 @@ import type {
   StorageMemory,
   StorageStatistics,
   StoredEntry,
-} from "../types";
+} from "../../../src/storage/types";
 import { AppliedRows } from "./applied-rows";
 import { decodeLogBatch } from "./group-log";
 import type { CrashOptions, DiskOperation, MemoryDisk } from "./memory-disk";

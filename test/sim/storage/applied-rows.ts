@@ -3,10 +3,11 @@
 //
 // Each call of `apply` is one atomic write. Rows and applied record change together. If an entry cannot be applied, the
 // rows stay unchanged.
-import { assert, getU48, getU64, bytesOf } from "../../base/index";
-import type { ByteString } from "../../base/index";
-import { MetaField, getU32String, metaKey, u32String } from "../keys";
-import type { AppliedRecord, StoredEntry } from "../types";
+import { assert, getU48, getU64, bytesOf } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/index";
+import { getU32String, u32String } from "../../../src/storage/keys";
+import { MetaField, metaKey } from "../../../src/storage/row-kinds";
+import type { AppliedRecord, StoredEntry } from "../../../src/storage/types";
 import { EntryApplier, noApplied } from "./entry-applier";
 import { OrderedMap } from "./ordered-map";
 import type { RowImage } from "./ordered-map";

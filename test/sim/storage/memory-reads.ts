@@ -1,11 +1,11 @@
 // The reads of the in-memory twin. Short ones answer at once, from an image of the applied rows. Long ones are loads: each
 // reads and answers when the driver lets it make progress.
-import { assert } from "../../base/index";
-import type { ByteString } from "../../base/index";
-import { u32String } from "../keys";
-import { checkRange, checkRowKey } from "../row-limits";
-import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
-import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../types";
+import { assert } from "../../../src/base/index";
+import type { ByteString } from "../../../src/base/index";
+import { u32String } from "../../../src/storage/keys";
+import { checkRange, checkRowKey } from "../../../src/storage/row-limits";
+import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../../../src/storage/tallies";
+import { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "../../../src/storage/types";
 import type {
   CountRequest,
   Garbage,
@@ -17,7 +17,7 @@ import type {
   SlotSample,
   SlotSampleRequest,
   Snapshot,
-} from "../types";
+} from "../../../src/storage/types";
 import type { MemoryDriver } from "./memory-driver";
 import type { RowImage } from "./ordered-map";
 import { PendingLoads } from "./pending-loads";

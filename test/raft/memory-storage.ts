@@ -1,13 +1,13 @@
 // Log storage in an array, for tests, traces and simulations of the core alone. Writes are visible at once and never
-// fail. To simulate crashes, use the in-memory twin in `src/storage/memory/`.
+// fail. To simulate crashes, use the in-memory twin in `test/sim/storage/`.
 //
 // The array begins with a placeholder for the entry before the first one. It holds the term that the log-matching check
 // needs.
-import { assert } from "../../../base/index";
-import { EMPTY_CONF_STATE, EMPTY_HARD_STATE, EMPTY_SNAPSHOT, EntryType } from "../types";
-import type { ConfState, Entry, HardState, LogIndex, Snapshot, Term } from "../types";
-import { countWithin } from "./entry-size";
-import type { LogGap, RaftStorage } from "./storage";
+import { assert } from "../../src/base/index";
+import { EMPTY_CONF_STATE, EMPTY_HARD_STATE, EMPTY_SNAPSHOT, EntryType } from "../../src/raft/core/types";
+import type { ConfState, Entry, HardState, LogIndex, Snapshot, Term } from "../../src/raft/core/types";
+import { countWithin } from "../../src/raft/core/log/entry-size";
+import type { LogGap, RaftStorage } from "../../src/raft/core/log/storage";
 
 export class MemoryRaftStorage implements RaftStorage {
   private hardState: HardState = EMPTY_HARD_STATE;

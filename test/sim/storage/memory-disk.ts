@@ -8,9 +8,10 @@
 //
 // One MemoryStorage at a time uses a disk. After `crash` or `close`, the next one can open it. Failing operations are
 // configured here, so a broken disk stays broken after a restart.
-import { BasaltError, assert, byteString, putU64 } from "../../base/index";
-import type { ByteString, SeededRandom } from "../../base/index";
-import { MetaField, metaKey, u32String } from "../keys";
+import { BasaltError, assert, byteString, putU64 } from "../../../src/base/index";
+import type { ByteString, SeededRandom } from "../../../src/base/index";
+import { u32String } from "../../../src/storage/keys";
+import { MetaField, metaKey } from "../../../src/storage/row-kinds";
 import { encodeAppliedRecord } from "./entry-applier";
 import { changedLog, changedRows } from "./group-changes";
 import type { GroupChange } from "./group-changes";
