@@ -57,11 +57,7 @@ const TABLE: readonly Line[] = [
     ],
   },
   {
-    rooms: [
-      room("resp", "deterministic"),
-      room("rdb", "deterministic"),
-      room("proto", "deterministic", "protobufjs", "protobufjs/ext/descriptor", "protobufjs/minimal"),
-    ],
+    rooms: [room("resp", "deterministic"), room("rdb", "deterministic")],
   },
   { rooms: [room("addon", "free", "node:fs", "node:module", "node:path", "node:util")] },
   { rooms: [room("storage", "free", "node:crypto", "node:fs", "node:path", "node:util")] },
@@ -73,6 +69,9 @@ const TABLE: readonly Line[] = [
   { rooms: [room("dispatch", "deterministic")] },
   { rooms: [room("access", "deterministic", "node:crypto", "jose")] },
   { rooms: [room("database", "deterministic", "node:crypto", "node:v8")] },
+  {
+    rooms: [room("proto", "deterministic", "protobufjs", "protobufjs/ext/descriptor", "protobufjs/minimal")],
+  },
   { rooms: [room("peers", "free", "node:*", "@grpc/grpc-js")] },
   { rooms: [room("cluster", "free", "node:crypto")] },
   // These come first, because they lie inside other rooms. Every node loads them, and they load no protocol.

@@ -54,7 +54,7 @@ export const CANARIES: readonly Canary[] = [
   ...[
     "See [the room](src/kv/README.md), [the limits](#limits-stated-plainly), [a folder](src/kv/) and [Redis](https://redis.io/x.md).",
     "See [the title](src/kv/README.md#kv-evaluate).",
-    "`kv/session.ts`, session.ts, `src/kv/session`, src/kv/, scripts/setup and kv/README.md.",
+    "`src/kv/session.ts`, session.ts, `src/kv/session`, src/kv/, scripts/setup and kv/README.md.",
     "Reports are named perf-reports/<date>-<commit>.md; build/src/cli/main.js and src/*.ts are patterns or built.",
     "`npm run bench -- --tiny`, `npm run bench:gate`, npm test; /etc/redis/x.md; https://example.org/src/x.ts",
     "The Raft paper, §5.2; a DESIGNATED node; uv.h and common.gypi come with Node.js.",

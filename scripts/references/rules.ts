@@ -107,11 +107,16 @@ const FILE_NAME =
 const FROM_THE_ROOT =
   /(?<![\w./:*<>{}$~@-])(?:src|test|bench|scripts|native|perf-reports|\.ci)\/[\w./-]*(?![\w/*<{$…-])/g;
 
+/** A folder, if it is quoted as code. */
+const FOLDER = /(?<=`)(?:[a-z][\w-]*\/)+(?=`)/g;
+
 /** Made by a build or an installation, so absent from a fresh checkout. */
 const GENERATED = /(?:^|\/)(?:build|node_modules)\//;
+const ENTRANCE = /^(?:docs\/|(?:\w+\/)?README\.md$)/;
 
 function checkPaths(file: string, prose: string, repository: Repository, report: Report): void {
-  const names = [...prose.matchAll(FILE_NAME), ...prose.matchAll(FROM_THE_ROOT)].map(([name]) =>
+  const folders = file.endsWith("README.md") ? prose.matchAll(FOLDER) : [];
+  const names = [...prose.matchAll(FILE_NAME), ...prose.matchAll(FROM_THE_ROOT), ...folders].map(([name]) =>
     name.replace(/[./]+$/, ""),
   );
   for (const name of new Set(names)) {
@@ -120,11 +125,17 @@ function checkPaths(file: string, prose: string, repository: Repository, report:
   }
 }
 
-/** A path may start at the root, at the folder of the file that names it, or at any folder: `kv/session.ts`. */
+/**
+ * A path may start at the folder of the file that names it, or at one above. Comments and the READMEs of rooms may also shorten it, as in
+ * `kv/session.ts`. A newcomer reads the other pages first, and must be able to open their paths.
+ */
 function isKnown(file: string, name: string, repository: Repository): boolean {
-  if (exists(name, repository) || exists(`${name}.ts`, repository)) return true;
-  if (exists(path.posix.join(path.posix.dirname(file), name), repository)) return true;
-  for (const known of repository.files) if (known.endsWith(`/${name}`)) return true;
+  for (let folder = file; folder !== ".";) {
+    folder = path.posix.dirname(folder);
+    if ([name, `${name}.ts`].some((each) => exists(path.posix.join(folder, each), repository))) return true;
+  }
+  if (ENTRANCE.test(file) && name.includes("/")) return false;
+  for (const known of repository.files) if (`${known}/`.includes(`/${name}/`)) return true;
   return false;
 }
 

@@ -1,20 +1,10 @@
-// Carries forwarded commands, their answers and releases to and from one node. Nothing is ever sent twice.
-//
-// A request ends in one of four ways:
-//
-//   an answer arrives                                  → that answer
-//   the connection breaks after the request has left   → `unknown`: the command may have run
-//   the connection breaks while the request waits      → `notSent`
-//   no connection, or a limit is exceeded              → `notSent`
-import { BusyMap, RingQueue } from "../base/index";
+// Carries forwarded commands, their answers and releases to and from one node.
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import { encodeEvents, lengthOf } from "../proto/index";
 import type { CommandEvent } from "../proto/index";
-import { Departures } from "./departures";
-import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
 import type { LaneStream, PeerFrame } from "./lane-stream";
-import { Unanswered } from "./unanswered";
+import { RequestLane } from "./request-lane";
 import type { Timers } from "./wires";
 
 const MIB = 1024 * 1024;
@@ -26,8 +16,6 @@ const MAX_UNANSWERED_BYTES = 256 * MIB;
 const MAX_WAITING_REPLY_BYTES = 256 * MIB;
 /** Limits the broadcasts that wait for the network. */
 const MAX_WAITING_BROADCAST_BYTES = 32 * MIB;
-/** A frame takes waiting events until it has this length. */
-const FRAME_BYTES = MIB;
 /** The memory that a request or an answer needs besides its bytes, roughly. */
 const EVENT_BYTES = 200;
 
@@ -42,40 +30,26 @@ export interface CommandLaneOptions {
   readonly maxUnansweredBytes?: number | undefined;
 }
 
-export class CommandLane extends Lane {
-  private readonly queue = new RingQueue<CommandEvent>();
-  private readonly unanswered = new BusyMap<number, Unanswered<ForwardAnswer>>();
-  private unansweredBytes = 0;
+export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
+  protected readonly unknown = { kind: "unknown" } as const;
+  protected readonly encode = encodeEvents;
   private waitingReplyBytes = 0;
   private waitingBroadcastBytes = 0;
-  private lastId = 0;
-  private readonly departures: Departures;
 
   constructor(
     node: number,
     statistics: LaneStatistics,
     private readonly options: CommandLaneOptions,
   ) {
-    super("commands", node, statistics);
-    this.departures = new Departures(options.timers, () => this.stream?.pump());
-  }
-
-  get queueLength(): number {
-    return this.queue.length;
+    super("commands", node, statistics, options.timers);
   }
 
   request(request: ForwardedRequest, done: Done): void {
     const bytes = request.prelude.length + request.command.length + EVENT_BYTES;
     const limit = this.options.maxUnansweredBytes ?? MAX_UNANSWERED_BYTES;
-    if (!this.isConnected || bytes > MAX_REQUEST_BYTES || this.unansweredBytes + bytes > limit) {
-      this.statistics.dropped++;
-      this.options.timers.afterTurn(() => done({ kind: "notSent" }));
-      return;
-    }
-    const id = ++this.lastId;
-    this.unanswered.set(id, new Unanswered(done, bytes));
-    this.unansweredBytes += bytes;
-    this.push({ kind: "request", id, request });
+    if (!this.isConnected || bytes > MAX_REQUEST_BYTES || this.unansweredBytes + bytes > limit)
+      this.refuse(done);
+    else this.push({ kind: "request", id: this.expect(done, bytes), request });
   }
 
   release(client: ClientName): void {
@@ -94,32 +68,10 @@ export class CommandLane extends Lane {
     return true;
   }
 
-  private push(event: CommandEvent): void {
-    this.queue.push(event);
-    if (event.kind === "request") this.departures.requested(this.unanswered.size);
-    else this.departures.soon();
-  }
-
-  next(): Buffer | undefined {
-    if (this.departures.isGathering) return undefined;
-    const events: CommandEvent[] = [];
-    for (let bytes = 0; bytes < FRAME_BYTES;) {
-      const event = this.queue.shift();
-      if (event === undefined) break;
-      events.push(event);
-      bytes += EVENT_BYTES + lengthOf(event);
-      if (event.kind === "answer") this.waitingReplyBytes -= lengthOf(event);
-      if (event.kind === "broadcast") this.waitingBroadcastBytes -= lengthOf(event) + EVENT_BYTES;
-      if (event.kind === "request") this.leaves(event.id);
-    }
-    this.statistics.sent += events.length;
-    return events.length === 0 ? undefined : encodeEvents(events);
-  }
-
-  private leaves(id: number): void {
-    const request = this.unanswered.get(id);
-    if (request !== undefined) request.hasLeft = true;
-    this.departures.left(id);
+  protected taken(event: CommandEvent): number {
+    if (event.kind === "answer") this.waitingReplyBytes -= lengthOf(event);
+    if (event.kind === "broadcast") this.waitingBroadcastBytes -= lengthOf(event) + EVENT_BYTES;
+    return EVENT_BYTES + lengthOf(event);
   }
 
   received({ events }: PeerFrame, stream: LaneStream): void {
@@ -157,25 +109,8 @@ export class CommandLane extends Lane {
     this.push(event);
   }
 
-  private answered(id: number, outcome: ForwardAnswer): void {
-    const request = this.unanswered.get(id);
-    this.departures.answered(id);
-    if (request === undefined) return;
-    this.unanswered.delete(id);
-    this.unansweredBytes -= request.bytes;
-    request.end(outcome);
-  }
-
-  protected lost(): void {
-    this.departures.lost();
-    this.statistics.dropped += this.queue.length;
-    while (this.queue.shift() !== undefined);
-    this.waitingReplyBytes = 0;
-    this.waitingBroadcastBytes = 0;
-    this.unansweredBytes = 0;
-    for (const request of this.unanswered.values()) {
-      this.options.timers.afterTurn(() => request.end({ kind: request.hasLeft ? "unknown" : "notSent" }));
-    }
-    this.unanswered.clear();
+  protected override lost(): void {
+    super.lost();
+    this.waitingReplyBytes = this.waitingBroadcastBytes = 0;
   }
 }

@@ -2,7 +2,6 @@
 // the node that the other expects.
 import { FORMAT_VERSION, decodeFrame, encodeHello } from "../proto/index";
 import type { GroupLog, Hello, LaneName } from "../proto/index";
-import { Message, MessageType } from "../raft/core/index";
 import { isSameSecret } from "./admin/cluster-secret";
 
 /** Both sides give up if there is no hello by then. */
@@ -80,7 +79,7 @@ export function whyStranger(
 /** undefined if the frame is no hello. */
 export function helloIn(frame: Buffer): Hello | undefined {
   try {
-    return decodeFrame(frame, () => new Message(MessageType.hup, 0)).hello;
+    return decodeFrame(frame).hello;
   } catch {
     return undefined;
   }

@@ -3,7 +3,6 @@
 import { errorText } from "../base/index";
 import { decodeFrame, encodePart } from "../proto/index";
 import type { Frame } from "../proto/index";
-import { Message, MessageType } from "../raft/core/index";
 import type { LaneCall } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
 
@@ -17,7 +16,7 @@ const MAX_REUSED_BYTES = 512 * 1024;
 
 const SIGN_OF_LIFE = Buffer.alloc(0);
 
-export type PeerFrame = Frame<Message>;
+export type PeerFrame = Frame;
 
 /** The lane, as its stream sees it. */
 export interface StreamUser {
@@ -103,7 +102,7 @@ export class LaneStream {
     if (bytes.length === 0) return;
     let frame: PeerFrame | undefined;
     try {
-      frame = this.joined(decodeFrame(bytes, emptyMessage));
+      frame = this.joined(decodeFrame(bytes));
     } catch (error) {
       this.end(`A frame could not be read: ${errorText(error)}.`);
       return;
@@ -125,7 +124,7 @@ export class LaneStream {
     const whole = Buffer.concat(this.received);
     this.received = [];
     this.receivedBytes = 0;
-    return decodeFrame(whole, emptyMessage);
+    return decodeFrame(whole);
   }
 
   private ended(): void {
@@ -134,8 +133,4 @@ export class LaneStream {
     this.received = [];
     this.user.ended(this);
   }
-}
-
-function emptyMessage(): Message {
-  return new Message(MessageType.hup, 0);
 }

@@ -1,6 +1,6 @@
-// Forwarded commands and their answers as protobuf. The interfaces have the fields of those in dispatch/forwarding.ts, which
-// this room may not import.
+// Forwarded commands and their answers as protobuf.
 import type { Reader, Writer } from "protobufjs/minimal";
+import type { ClientName, ForwardAnswer, ForwardedRequest, Ticket } from "../dispatch/index";
 import {
   bytes,
   putInteger,
@@ -12,57 +12,11 @@ import {
   writeTextField,
 } from "./fields";
 
-export interface Client {
-  readonly node: number;
-  readonly process: number;
-  readonly connection: number;
-}
-
-export interface Ticket {
-  readonly group: number;
-  readonly term: number;
-  readonly id: number;
-  readonly since: number;
-  readonly resolved: number;
-}
-
-export interface Request {
-  readonly ticket?: Ticket | undefined;
-  readonly isInquiry?: boolean | undefined;
-  readonly operation?: string | undefined;
-  readonly traceparent?: string | undefined;
-  readonly client: Client;
-  readonly database: number;
-  readonly protocol: 2 | 3;
-  /** Each character stands for a byte. */
-  readonly user?: string | undefined;
-  readonly author?: string | undefined;
-  readonly readyKey?: string | undefined;
-  readonly hasWaited: boolean;
-  readonly watched: "any" | "kept" | "dropped";
-  readonly prelude: Buffer;
-  readonly preludeCommands: number;
-  readonly command: Buffer;
-  readonly count: number;
-  readonly number: number;
-  readonly isFirst: boolean;
-}
-
-export type Answer =
-  | {
-      readonly kind: "answered";
-      readonly reply: Buffer;
-      readonly replies: number;
-      readonly database: number;
-      readonly index?: number | undefined;
-    }
-  | { readonly kind: "notSent" | "stateLost" | "severalGroups" | "unknown" };
-
 export type CommandEvent =
-  | { readonly kind: "request"; readonly id: number; readonly request: Request }
-  | { readonly kind: "answer"; readonly id: number; readonly answer: Answer }
-  | { readonly kind: "released"; readonly client: Client }
-  /** A message between the Redis servers (database/bus/bus-message.ts). */
+  | { readonly kind: "request"; readonly id: number; readonly request: ForwardedRequest }
+  | { readonly kind: "answer"; readonly id: number; readonly answer: ForwardAnswer }
+  | { readonly kind: "released"; readonly client: ClientName }
+  /** A message between the databases (database/bus/bus-message.ts). */
   | { readonly kind: "broadcast"; readonly message: Buffer };
 
 /** The names of the enums' values, in the order of their numbers. */
@@ -113,7 +67,7 @@ const ANSWER = {
 } as const;
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
-const NO_CLIENT: Client = { node: 0, process: 0, connection: 0 };
+const NO_CLIENT: ClientName = { node: 0, process: 0, connection: 0 };
 
 /** The length of the commands or the reply in an event. */
 export function lengthOf(event: CommandEvent): number {
@@ -152,13 +106,13 @@ export function writeEvent(writer: Writer, event: CommandEvent): void {
   writer.ldelim();
 }
 
-function writeClient(writer: Writer, client: Client): void {
+function writeClient(writer: Writer, client: ClientName): void {
   putInteger(writer, CLIENT.node, client.node);
   putInteger(writer, CLIENT.process, client.process);
   putInteger(writer, CLIENT.connection, client.connection);
 }
 
-function writeRequest(writer: Writer, request: Request): void {
+function writeRequest(writer: Writer, request: ForwardedRequest): void {
   writer.uint32(REQUEST.client).fork();
   writeClient(writer, request.client);
   writer.ldelim();
@@ -191,7 +145,7 @@ function writeTicket(writer: Writer, ticket: Ticket): void {
   writer.ldelim();
 }
 
-function writeAnswer(writer: Writer, answer: Answer): void {
+function writeAnswer(writer: Writer, answer: ForwardAnswer): void {
   putInteger(writer, ANSWER.outcome, OUTCOMES.indexOf(answer.kind));
   if (answer.kind !== "answered") return;
   if (answer.reply.length > 0) writer.uint32(ANSWER.reply).bytes(answer.reply);
@@ -230,7 +184,7 @@ export function readEvent(reader: Reader): CommandEvent {
   return "id" in event && event.id !== id ? { ...event, id } : event;
 }
 
-function readClient(reader: Reader): Client {
+function readClient(reader: Reader): ClientName {
   let node = 0;
   let processNumber = 0;
   let connection = 0;
@@ -267,110 +221,96 @@ function readTicket(reader: Reader): Ticket {
   return ticket;
 }
 
-function readRequest(reader: Reader): Request {
-  let ticket: Ticket | undefined;
-  let isInquiry: boolean | undefined;
-  let operation: string | undefined;
-  let traceparent: string | undefined;
-  let client = NO_CLIENT;
-  let database = 0;
+function readRequest(reader: Reader): ForwardedRequest {
+  // All fields exist from the start, so that all requests have one shape.
+  const request: { -readonly [Name in keyof ForwardedRequest]: ForwardedRequest[Name] } = {
+    client: NO_CLIENT,
+    database: 0,
+    protocol: 2,
+    watched: "any",
+    prelude: NO_BYTES,
+    preludeCommands: 0,
+    command: NO_BYTES,
+    count: 0,
+    number: 0,
+    isFirst: false,
+    user: undefined,
+    author: undefined,
+    readyKey: undefined,
+    hasWaited: false,
+    ticket: undefined,
+    isInquiry: undefined,
+    operation: undefined,
+    traceparent: undefined,
+  };
   let protocol = 0;
-  let watched = 0;
-  let prelude = NO_BYTES;
-  let preludeCommands = 0;
-  let command = NO_BYTES;
-  let count = 0;
-  let number = 0;
-  let isFirst = false;
-  let hasWaited = false;
-  let user: string | undefined;
-  let readyKey: string | undefined;
-  let author: string | undefined;
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     switch (tag) {
       case REQUEST.client:
-        client = readNested(reader, readClient);
+        request.client = readNested(reader, readClient);
         break;
       case REQUEST.database:
-        database = readInteger(reader);
+        request.database = readInteger(reader);
         break;
       case REQUEST.protocol:
         protocol = readInteger(reader);
         break;
       case REQUEST.watched:
-        watched = readInteger(reader);
+        request.watched = named(WATCHED, readInteger(reader));
         break;
       case REQUEST.prelude:
-        prelude = readBytes(reader);
+        request.prelude = readBytes(reader);
         break;
       case REQUEST.preludeCommands:
-        preludeCommands = readInteger(reader);
+        request.preludeCommands = readInteger(reader);
         break;
       case REQUEST.command:
-        command = readBytes(reader);
+        request.command = readBytes(reader);
         break;
       case REQUEST.count:
-        count = readInteger(reader);
+        request.count = readInteger(reader);
         break;
       case REQUEST.number:
-        number = readInteger(reader);
+        request.number = readInteger(reader);
         break;
       case REQUEST.isFirst:
-        isFirst = readInteger(reader) !== 0;
+        request.isFirst = readInteger(reader) !== 0;
         break;
       case REQUEST.user:
-        user = readText(reader);
+        request.user = readText(reader);
         break;
       case REQUEST.author:
-        author = readText(reader);
+        request.author = readText(reader);
         break;
       case REQUEST.readyKey:
-        readyKey = readText(reader);
+        request.readyKey = readText(reader);
         break;
       case REQUEST.hasWaited:
-        hasWaited = readInteger(reader) !== 0;
+        request.hasWaited = readInteger(reader) !== 0;
         break;
       case REQUEST.ticket:
-        ticket = readNested(reader, readTicket);
+        request.ticket = readNested(reader, readTicket);
         break;
       case REQUEST.isInquiry:
-        isInquiry = readInteger(reader) !== 0 || undefined;
+        request.isInquiry = readInteger(reader) !== 0 || undefined;
         break;
       case REQUEST.operation:
-        operation = readText(reader);
+        request.operation = readText(reader);
         break;
       case REQUEST.traceparent:
-        traceparent = readText(reader);
+        request.traceparent = readText(reader);
         break;
       default:
         reader.skipType(tag & 7);
     }
   }
   if (protocol !== 2 && protocol !== 3) throw new RangeError(`there is no Redis protocol ${protocol}`);
-  return {
-    client,
-    database,
-    protocol,
-    watched: named(WATCHED, watched),
-    prelude,
-    preludeCommands,
-    command,
-    count,
-    number,
-    isFirst,
-    user,
-    author,
-    readyKey,
-    hasWaited,
-    ticket,
-    isInquiry,
-    operation,
-    traceparent,
-  };
+  request.protocol = protocol;
+  return request;
 }
 
-function readAnswer(reader: Reader): Answer {
+function readAnswer(reader: Reader): ForwardAnswer {
   let outcome = 0;
   let reply = NO_BYTES;
   let database = 0;

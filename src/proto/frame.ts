@@ -1,38 +1,44 @@
 // Frames: everything that nodes send each other. peer.proto is the schema. The code writes and reads the fields directly,
 // because generated classes would cost another copy of every message. A test compares it with the schema.
 import { Reader, Writer } from "protobufjs/minimal";
+import type { Pulse, PulseAnswer, SnapshotMessage } from "../raft/host/index";
 import { lengthOf, readEvent, writeEvent } from "./command-event";
 import type { CommandEvent } from "./command-event";
 import { bytes, double, putDouble, readBytes, readNested, readTime } from "./fields";
-import { readHello, writeHello } from "./hello";
 import type { Hello } from "./hello";
-import { readPulse, readPulseAnswer, writePulse, writePulseAnswer } from "./pulse";
-import type { Pulse, PulseAnswer } from "./pulse";
+import { HELLO } from "./hello";
+import { PULSE_ANSWER, SNAPSHOT_PART, pulseField } from "./host-messages";
+import { nested } from "./message-format";
 import { readMessage, writeMessage } from "./raft-message";
-import type { GroupedMessage, RaftMessage } from "./raft-message";
-import { readSnapshotPart, writeSnapshotPart } from "./snapshot-part";
-import type { SnapshotPart } from "./snapshot-part";
+import type { GroupedMessage } from "./raft-message";
 import { readTransactionEvent, writeTransactionEvent } from "./transaction-event";
 import type { SentTransactionEvent, TransactionEvent } from "./transaction-event";
 
-export interface RaftBatch<M extends RaftMessage> {
+export interface RaftBatch {
   readonly sentMs: number;
   readonly echoMs: number;
   readonly wallMs: number;
-  readonly messages: readonly GroupedMessage<M>[];
+  readonly messages: readonly GroupedMessage[];
   /** Part of the transfer of a snapshot. */
-  readonly snapshot?: SnapshotPart | undefined;
+  readonly snapshot?: SnapshotMessage | undefined;
   readonly pulse?: Pulse | undefined;
   readonly pulseAnswer?: PulseAnswer | undefined;
 }
 
 /** A received frame. Which fields it has depends on the lane; the others are empty. */
-export interface Frame<M extends RaftMessage> extends RaftBatch<M> {
-  readonly hello: Hello | undefined;
-  readonly events: readonly CommandEvent[];
-  readonly transactions: readonly TransactionEvent[];
-  readonly part: Buffer | undefined;
-  readonly lastPart: Buffer | undefined;
+export class Frame implements RaftBatch {
+  sentMs = 0;
+  echoMs = 0;
+  wallMs = 0;
+  readonly messages: GroupedMessage[] = [];
+  readonly events: CommandEvent[] = [];
+  readonly transactions: TransactionEvent[] = [];
+  snapshot: SnapshotMessage | undefined;
+  pulse: Pulse | undefined;
+  pulseAnswer: PulseAnswer | undefined;
+  hello: Hello | undefined;
+  part: Buffer | undefined;
+  lastPart: Buffer | undefined;
 }
 
 /** Usual lengths of a message and of an entry without their payloads. If they are longer, the writer grows. */
@@ -40,7 +46,6 @@ const MESSAGE_BYTES = 128;
 const ENTRY_BYTES = 32;
 
 const FRAME = {
-  hello: bytes(1),
   sentMs: double(2),
   echoMs: double(3),
   wallMs: double(4),
@@ -48,22 +53,25 @@ const FRAME = {
   events: bytes(6),
   part: bytes(7),
   lastPart: bytes(8),
-  snapshot: bytes(9),
   transactions: bytes(10),
-  pulse: bytes(11),
-  pulseAnswer: bytes(12),
+} as const;
+/** These are rare enough for tables of fields. */
+const RARE = {
+  hello: nested(1, HELLO),
+  snapshot: nested(9, SNAPSHOT_PART),
+  pulse: pulseField(11),
+  pulseAnswer: nested(12, PULSE_ANSWER),
 } as const;
 
 export function encodeHello(hello: Hello): Buffer {
   const writer = writerOf(MESSAGE_BYTES);
-  writer.uint32(FRAME.hello).fork();
-  writeHello(writer, hello);
-  return finished(writer.ldelim());
+  RARE.hello.write(writer, hello);
+  return finished(writer);
 }
 
 /** `messages`: those of the batch that this frame carries. `allocate` returns at least as many bytes as it is asked for. */
 export function encodeRaftBatch(
-  batch: RaftBatch<RaftMessage>,
+  batch: RaftBatch,
   messages = batch.messages,
   allocate?: (bytes: number) => Buffer,
 ): Buffer {
@@ -79,21 +87,9 @@ export function encodeRaftBatch(
   putDouble(writer, FRAME.echoMs, echoMs);
   putDouble(writer, FRAME.wallMs, wallMs);
   for (const { group, message } of messages) writeMessage(writer.uint32(FRAME.messages), group, message);
-  if (snapshot !== undefined) {
-    writer.uint32(FRAME.snapshot).fork();
-    writeSnapshotPart(writer, snapshot);
-    writer.ldelim();
-  }
-  if (pulse !== undefined) {
-    writer.uint32(FRAME.pulse).fork();
-    writePulse(writer, pulse);
-    writer.ldelim();
-  }
-  if (pulseAnswer !== undefined) {
-    writer.uint32(FRAME.pulseAnswer).fork();
-    writePulseAnswer(writer, pulseAnswer);
-    writer.ldelim();
-  }
+  if (snapshot !== undefined) RARE.snapshot.write(writer, snapshot);
+  if (pulse !== undefined) RARE.pulse.write(writer, pulse);
+  if (pulseAnswer !== undefined) RARE.pulseAnswer.write(writer, pulseAnswer);
   return finished(writer);
 }
 
@@ -137,77 +133,54 @@ function finished(writer: Writer): Buffer {
   return writer.finish(true) as Buffer;
 }
 
-/** Throws an Error if the bytes are no frame. `create` returns an empty Raft message. */
-export function decodeFrame<M extends RaftMessage>(encoded: Buffer, create: () => M): Frame<M> {
+/** Throws an Error if the bytes are no frame. */
+export function decodeFrame(encoded: Buffer): Frame {
   const reader = Reader.create(encoded);
-  const readGrouped = (nested: Reader): GroupedMessage<M> => readMessage(nested, create);
-  const messages: GroupedMessage<M>[] = [];
-  const events: CommandEvent[] = [];
-  const transactions: TransactionEvent[] = [];
-  let sentMs = 0;
-  let echoMs = 0;
-  let wallMs = 0;
-  let hello: Hello | undefined;
-  let part: Buffer | undefined;
-  let lastPart: Buffer | undefined;
-  let snapshot: SnapshotPart | undefined;
-  let pulse: Pulse | undefined;
-  let pulseAnswer: PulseAnswer | undefined;
+  const frame = new Frame();
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     switch (tag) {
-      case FRAME.hello:
-        hello = readNested(reader, readHello);
+      case RARE.hello.tag:
+        frame.hello = RARE.hello.read(reader, RARE.hello.absent);
         break;
       case FRAME.sentMs:
-        sentMs = readTime(reader);
+        frame.sentMs = readTime(reader);
         break;
       case FRAME.echoMs:
-        echoMs = readTime(reader);
+        frame.echoMs = readTime(reader);
         break;
       case FRAME.wallMs:
-        wallMs = readTime(reader);
+        frame.wallMs = readTime(reader);
         break;
       case FRAME.messages:
-        messages.push(readNested(reader, readGrouped));
+        frame.messages.push(readNested(reader, readMessage));
         break;
       case FRAME.events:
-        events.push(readNested(reader, readEvent));
+        frame.events.push(readNested(reader, readEvent));
         break;
       case FRAME.part:
-        part = readBytes(reader);
+        frame.part = readBytes(reader);
         break;
       case FRAME.lastPart:
-        lastPart = readBytes(reader);
+        frame.lastPart = readBytes(reader);
         break;
-      case FRAME.snapshot:
-        snapshot = readNested(reader, readSnapshotPart);
+      case RARE.snapshot.tag: {
+        const { kind, ...part } = RARE.snapshot.read(reader, RARE.snapshot.absent);
+        frame.snapshot = kind && { kind, ...part };
         break;
+      }
       case FRAME.transactions:
-        transactions.push(readNested(reader, readTransactionEvent));
+        frame.transactions.push(readNested(reader, readTransactionEvent));
         break;
-      case FRAME.pulse:
-        pulse = readNested(reader, readPulse);
+      case RARE.pulse.tag:
+        frame.pulse = RARE.pulse.read(reader, RARE.pulse.absent);
         break;
-      case FRAME.pulseAnswer:
-        pulseAnswer = readNested(reader, readPulseAnswer);
+      case RARE.pulseAnswer.tag:
+        frame.pulseAnswer = RARE.pulseAnswer.read(reader, RARE.pulseAnswer.absent);
         break;
       default:
         reader.skipType(tag & 7);
     }
   }
-  return {
-    sentMs,
-    echoMs,
-    wallMs,
-    messages,
-    snapshot,
-    pulse,
-    pulseAnswer,
-    hello,
-    events,
-    transactions,
-    part,
-    lastPart,
-  };
+  return frame;
 }

@@ -1,7 +1,6 @@
 // The first frame on each stream: the node that connects, and the purpose of the stream.
-import type { Reader, Writer } from "protobufjs/minimal";
-import { bytes, putFields, readFields, readNested, varint } from "./fields";
-import { readProcessStart, writeProcessStart } from "./process-start";
+import { MessageFormat, integer, maybe, nested, openChoice, repeated, utf8 } from "./message-format";
+import { PROCESS_START } from "./process-start";
 import type { ProcessStart } from "./process-start";
 
 /** Nodes with different versions refuse each other, so it stays as it is. New messages need a level instead (base/level.ts). */
@@ -40,42 +39,25 @@ export interface GroupLog {
   readonly generation: number;
 }
 
-/** In the order of their numbers. */
-const LANES = [undefined, "urgent", "bulk", "commands", "transactions"] as const;
+const GROUP_LOG = new MessageFormat<GroupLog>({
+  group: integer(1),
+  lastIndex: integer(2),
+  generation: integer(3),
+});
 
-const INTEGERS = {
-  formatVersion: varint(1),
-  from: varint(3),
-  to: varint(4),
-  lane: varint(5),
-  incarnation: varint(7),
-  lastIndex: varint(10),
-  highestLevel: varint(12),
-  clusterLevel: varint(13),
-} as const;
-const TEXTS = { clusterId: bytes(2), secret: bytes(6), address: bytes(8), redisAddress: bytes(9) } as const;
-const OTHER_LOGS = bytes(11);
-const START = bytes(20);
-const GROUP_LOG = { group: varint(1), lastIndex: varint(2), generation: varint(3) } as const;
-
-export function writeHello(writer: Writer, hello: Hello): void {
-  putFields(writer, INTEGERS, TEXTS, { ...hello, lane: LANES.indexOf(hello.lane) });
-  for (const log of hello.otherLogs) {
-    writer.uint32(OTHER_LOGS).fork();
-    putFields(writer, GROUP_LOG, {}, log);
-    writer.ldelim();
-  }
-  writeProcessStart(writer, START, hello.start);
-}
-
-export function readHello(reader: Reader): Hello {
-  const otherLogs: GroupLog[] = [];
-  const told: { start?: ProcessStart } = {};
-  const fields = readFields(reader, INTEGERS, TEXTS, (tag, rest) => {
-    if (tag === START) told.start = readProcessStart(rest);
-    if (tag !== OTHER_LOGS) return tag === START;
-    otherLogs.push(readNested(rest, (nested) => readFields(nested, GROUP_LOG, {})));
-    return true;
-  });
-  return { ...fields, ...told, otherLogs, lane: LANES[fields.lane] };
-}
+export const HELLO = new MessageFormat<Hello>({
+  formatVersion: integer(1),
+  clusterId: utf8(2),
+  from: integer(3),
+  to: integer(4),
+  lane: openChoice(5, ["urgent", "bulk", "commands", "transactions"]),
+  secret: utf8(6),
+  incarnation: integer(7),
+  address: utf8(8),
+  redisAddress: utf8(9),
+  lastIndex: integer(10),
+  highestLevel: integer(12),
+  clusterLevel: integer(13),
+  otherLogs: repeated(nested(11, GROUP_LOG)),
+  start: maybe(20, PROCESS_START),
+});

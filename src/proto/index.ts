@@ -13,7 +13,6 @@ export type { ProcessStart } from "./process-start";
 export type { GroupLog, Hello, LaneName } from "./hello";
 export { decodeIntroduction, encodeIntroduction } from "./introduction";
 export type { IntroductionMessage, Member } from "./introduction";
-export type { SnapshotPart } from "./snapshot-part";
 export { lengthOf } from "./command-event";
 export type { CommandEvent } from "./command-event";
 export type { SentTransactionEvent, TransactionEvent } from "./transaction-event";

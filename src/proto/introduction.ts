@@ -1,8 +1,17 @@
 // Introductions: nodes exchange them before they belong to the same cluster. peer.proto explains the fields.
-import { Reader, Writer } from "protobufjs/minimal";
-import { bytes, putFields, readFields, readNested, varint } from "./fields";
 import { FORMAT_VERSION } from "./hello";
-import { readProcessStart, writeProcessStart } from "./process-start";
+import {
+  MessageFormat,
+  converted,
+  flag,
+  integer,
+  maybe,
+  nested,
+  openChoice,
+  repeated,
+  utf8,
+} from "./message-format";
+import { PROCESS_START } from "./process-start";
 import type { ProcessStart } from "./process-start";
 
 export interface Member {
@@ -29,67 +38,39 @@ export interface IntroductionMessage {
   readonly repair?: "release" | "return" | undefined;
 }
 
-/** In the order of their numbers. */
-const REPAIRS = [undefined, "release", "return"] as const;
+const MEMBER = new MessageFormat<Member>({
+  node: integer(1),
+  incarnation: integer(2),
+  address: utf8(3),
+  redisAddress: utf8(4),
+});
 
-const INTEGERS = {
-  formatVersion: varint(1),
-  node: varint(3),
-  incarnation: varint(4),
-  isFounded: varint(6),
-  shards: varint(9),
-  highestLevel: varint(10),
-  clusterLevel: varint(11),
-  repair: varint(21),
-} as const;
-const TEXTS = { secret: bytes(2), clusterId: bytes(5) } as const;
-const LISTS = { members: bytes(7), nodes: bytes(8) } as const;
-const START = bytes(20);
-
-const MEMBER_INTEGERS = { node: varint(1), incarnation: varint(2) } as const;
-const MEMBER_TEXTS = { address: bytes(3), redisAddress: bytes(4) } as const;
+const INTRODUCTION = new MessageFormat<IntroductionMessage>({
+  formatVersion: integer(1),
+  secret: utf8(2),
+  node: integer(3),
+  incarnation: integer(4),
+  clusterId: utf8(5),
+  isFounded: flag(6),
+  // Earlier releases know only one shard, and do not send the number.
+  shards: converted(
+    integer(9),
+    (shards) => (shards === 1 ? 0 : shards),
+    (shards) => Math.max(1, shards),
+  ),
+  highestLevel: integer(10),
+  clusterLevel: integer(11),
+  repair: openChoice(21, ["release", "return"]),
+  members: repeated(nested(7, MEMBER)),
+  nodes: repeated(nested(8, MEMBER)),
+  start: maybe(20, PROCESS_START),
+});
 
 export function encodeIntroduction(message: Omit<IntroductionMessage, "formatVersion">): Buffer {
-  const writer = Writer.create();
-  const isFounded = message.isFounded ? 1 : 0;
-  const shards = message.shards === 1 ? 0 : message.shards;
-  const repair = REPAIRS.indexOf(message.repair);
-  putFields(writer, INTEGERS, TEXTS, {
-    ...message,
-    formatVersion: FORMAT_VERSION,
-    isFounded,
-    shards,
-    repair,
-  });
-  for (const list of ["members", "nodes"] as const) {
-    for (const member of message[list]) {
-      writer.uint32(LISTS[list]).fork();
-      putFields(writer, MEMBER_INTEGERS, MEMBER_TEXTS, member);
-      writer.ldelim();
-    }
-  }
-  writeProcessStart(writer, START, message.start);
-  return Buffer.from(writer.finish());
+  return Buffer.from(INTRODUCTION.encode({ ...message, formatVersion: FORMAT_VERSION }));
 }
 
 /** Throws an Error if the bytes are no introduction. */
 export function decodeIntroduction(encoded: Buffer): IntroductionMessage {
-  const lists = { members: new Array<Member>(), nodes: new Array<Member>() };
-  const told: { start?: ProcessStart } = {};
-  const fields = readFields(Reader.create(encoded), INTEGERS, TEXTS, (tag, reader) => {
-    if (tag === START) told.start = readProcessStart(reader);
-    const list = tag === LISTS.members ? lists.members : tag === LISTS.nodes ? lists.nodes : undefined;
-    list?.push(readNested(reader, (nested) => readFields(nested, MEMBER_INTEGERS, MEMBER_TEXTS)));
-    return list !== undefined || tag === START;
-  });
-  // Earlier releases know only one shard, and do not send the number.
-  const shards = Math.max(1, fields.shards);
-  return {
-    ...fields,
-    ...lists,
-    ...told,
-    isFounded: fields.isFounded === 1,
-    shards,
-    repair: REPAIRS[fields.repair],
-  };
+  return INTRODUCTION.decode(encoded);
 }

@@ -23,13 +23,13 @@ export interface Field<T> {
   /** The value of a message without this field. */
   readonly absent: T;
   /** Proto3 does not write such a value. */
-  readonly isAbsent: (value: T) => boolean;
-  readonly write: (writer: Writer, value: T) => void;
+  isAbsent(this: void, value: T): boolean;
+  write(this: void, writer: Writer, value: T): void;
   /** `before` is the value so far. A repeated field adds to it. */
-  readonly read: (reader: Reader, before: T) => T;
+  read(this: void, reader: Reader, before: T): T;
 }
 
-type Fields<T> = { readonly [Name in keyof T]: Field<T[Name]> };
+type Fields<T> = { readonly [Name in keyof Required<T>]: Field<T[Name]> };
 
 export class MessageFormat<T extends object> {
   private readonly names: readonly (keyof T)[];
@@ -163,6 +163,47 @@ export function text(number: number): Field<string> {
     write: (writer, value) => writeTextField(writer, tag, value),
     read: readText,
   };
+}
+
+export function utf8(number: number): Field<string> {
+  return converted(
+    binary(number),
+    (value) => Buffer.from(value),
+    (encoded) => encoded.toString(),
+  );
+}
+
+/** An enum to which later versions may add values. Its names begin with number 1, and any other number stands for undefined. */
+export function openChoice<T extends string>(number: number, names: readonly T[]): Field<T | undefined> {
+  return converted<T | undefined, number>(
+    integer(number),
+    (name) => names.indexOf(name!) + 1,
+    (value) => names[value - 1],
+  );
+}
+
+/** A field whose values have another form in the code. */
+export function converted<T, Stored>(
+  field: Field<Stored>,
+  store: (value: T) => Stored,
+  load: (stored: Stored) => T,
+): Field<T> {
+  return {
+    tag: field.tag,
+    absent: load(field.absent),
+    isAbsent: (value) => field.isAbsent(store(value)),
+    write: (writer, value) => field.write(writer, store(value)),
+    read: (reader) => load(field.read(reader, field.absent)),
+  };
+}
+
+/** A nested message that may be missing. */
+export function maybe<T extends object>(number: number, format: MessageFormat<T>): Field<T | undefined> {
+  return converted<T | undefined, T | null>(
+    optional(nested(number, format)),
+    (value) => value ?? null,
+    (value) => value ?? undefined,
+  );
 }
 
 /** An optional field, which may be empty without being absent. */

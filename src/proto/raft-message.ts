@@ -1,6 +1,7 @@
-// Raft messages as protobuf. The interfaces have the fields of `Message` and `Entry` in raft/core/, which this room may
-// not import. So the core's objects are written as they are, and received messages are read into new ones.
+// Raft messages as protobuf. The core's objects are written as they are, and received messages are read into new ones.
 import type { Reader, Writer } from "protobufjs/minimal";
+import { EntryType, Message, MessageType } from "../raft/core/index";
+import type { Entry } from "../raft/core/index";
 import {
   DOUBLE_LENGTH,
   bytes,
@@ -16,32 +17,9 @@ import {
   varint,
 } from "./fields";
 
-export interface RaftEntry {
-  readonly term: number;
-  readonly index: number;
-  readonly type: number;
-  readonly data: Uint8Array | null;
-}
-
-export interface RaftMessage {
-  type: number;
-  to: number;
-  from: number;
-  term: number;
-  logTerm: number;
-  index: number;
-  commit: number;
-  vote: number;
-  reject: boolean;
-  rejectHint: number;
-  entries: readonly RaftEntry[];
-  context: Uint8Array | null;
-  stamp: number;
-}
-
-export interface GroupedMessage<M extends RaftMessage> {
+export interface GroupedMessage {
   readonly group: number;
-  readonly message: M;
+  readonly message: Message;
 }
 
 const MESSAGE = {
@@ -64,7 +42,7 @@ const MESSAGE = {
 const ENTRY = { term: varint(1), index: varint(2), type: varint(3), data: bytes(4) } as const;
 
 /** Writes the message after its length. Lengths are computed first, because `Writer.ldelim` would move the payloads once for each level. */
-export function writeMessage(writer: Writer, group: number, message: RaftMessage): void {
+export function writeMessage(writer: Writer, group: number, message: Message): void {
   writer.uint32(messageLength(group, message));
   putInteger(writer, MESSAGE.group, group);
   putInteger(writer, MESSAGE.type, message.type);
@@ -85,14 +63,14 @@ export function writeMessage(writer: Writer, group: number, message: RaftMessage
   putDouble(writer, MESSAGE.stamp, message.stamp);
 }
 
-function writeEntry(writer: Writer, { term, index, type, data }: RaftEntry): void {
+function writeEntry(writer: Writer, { term, index, type, data }: Entry): void {
   putInteger(writer, ENTRY.term, term);
   putInteger(writer, ENTRY.index, index);
   putInteger(writer, ENTRY.type, type);
   if (data !== null) writer.uint32(ENTRY.data).bytes(data);
 }
 
-function messageLength(group: number, message: RaftMessage): number {
+function messageLength(group: number, message: Message): number {
   const { type, to, from, term, logTerm, index, commit, vote, reject, rejectHint, context, stamp } = message;
   let length = integerLength(group) + integerLength(type) + integerLength(to) + integerLength(from);
   length += integerLength(term) + integerLength(logTerm) + integerLength(index) + integerLength(commit);
@@ -101,7 +79,7 @@ function messageLength(group: number, message: RaftMessage): number {
   return length + (context === null ? 0 : bytesLength(context.length)) + (stamp === 0 ? 0 : DOUBLE_LENGTH);
 }
 
-function entryLength({ term, index, type, data }: RaftEntry): number {
+function entryLength({ term, index, type, data }: Entry): number {
   return (
     integerLength(term) +
     integerLength(index) +
@@ -111,15 +89,15 @@ function entryLength({ term, index, type, data }: RaftEntry): number {
 }
 
 /** Reads a message into the object that `create` returns. Its fields must be zero, empty or null. */
-export function readMessage<M extends RaftMessage>(reader: Reader, create: () => M): GroupedMessage<M> {
-  const message = create();
+export function readMessage(reader: Reader): GroupedMessage {
+  const message = new Message(MessageType.hup, 0);
   return { group: readFields(reader, message), message };
 }
 
 /** Returns the group. */
-function readFields(reader: Reader, message: RaftMessage): number {
+function readFields(reader: Reader, message: Message): number {
   let group = 0;
-  const entries: RaftEntry[] = [];
+  const entries: Entry[] = [];
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
     switch (tag) {
@@ -127,7 +105,7 @@ function readFields(reader: Reader, message: RaftMessage): number {
         group = readInteger(reader);
         break;
       case MESSAGE.type:
-        message.type = readInteger(reader);
+        message.type = readInteger(reader) as MessageType;
         break;
       case MESSAGE.to:
         message.to = readReplicaId(reader);
@@ -173,7 +151,7 @@ function readFields(reader: Reader, message: RaftMessage): number {
   return group;
 }
 
-function readEntry(reader: Reader): RaftEntry {
+function readEntry(reader: Reader): Entry {
   let term = 0;
   let index = 0;
   let type = 0;
@@ -197,5 +175,5 @@ function readEntry(reader: Reader): RaftEntry {
         reader.skipType(tag & 7);
     }
   }
-  return { term, index, type, data };
+  return { term, index, type: type as EntryType, data };
 }

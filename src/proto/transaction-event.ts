@@ -1,14 +1,23 @@
-// Requests and answers of transactions over several groups, as protobuf. The interfaces have the fields of those in
-// transactions/protocol.ts, which this room may not import. A received message has the fields of all kinds.
+// Requests and answers of transactions over several groups, as protobuf. A received message has the fields of all kinds.
 import type { Reader, Writer } from "protobufjs/minimal";
 import type { ByteString } from "../base/index";
+import type { Attempt, Moment } from "../kv/index";
+import type {
+  CommitMark,
+  RowRange,
+  TransactionAnswer,
+  TransactionKey,
+  TransactionRequest,
+} from "../transactions/index";
 import { bytes, putInteger, readInteger, readNested, varint } from "./fields";
 import {
   MessageFormat,
   binary,
   choice,
+  converted,
   flag,
   integer,
+  maybe,
   nested,
   optional,
   repeated,
@@ -16,43 +25,14 @@ import {
 } from "./message-format";
 import type { Field } from "./message-format";
 
-interface Moment {
-  readonly ms: number;
-  readonly counter: number;
-}
+type Page = Extract<TransactionAnswer, { kind: "rows" }>["ranges"][number];
 
-interface Attempt {
-  readonly started: Moment;
-  readonly node: number;
-  readonly process: number;
-  readonly number: number;
-  readonly age: Moment;
-}
-
-interface CommitMark {
-  readonly term: number;
-  readonly sequence: number;
-}
-
-interface Key {
-  readonly database: number;
-  readonly userKey: ByteString;
-}
-
-interface RowRange {
-  readonly lower: ByteString;
-  readonly upper: ByteString;
-  readonly maxRows: number;
-  readonly maxBytes: number;
-  readonly reverse: boolean;
-  readonly valuePrefixBytes: number;
-}
-
-interface Page {
-  readonly keys: readonly ByteString[];
-  readonly values: readonly ByteString[];
-  readonly isDone: boolean;
-}
+/** Every field that any kind of a message has. */
+type AllFields<Kinds> = {
+  readonly [Name in Kinds extends unknown ? keyof Kinds : never]: Kinds extends unknown
+    ? Required<Kinds>[Name & keyof Kinds]
+    : never;
+};
 
 /** The names of the enums' values, in the order of their numbers. */
 const REQUESTS = [
@@ -70,44 +50,8 @@ const REQUESTS = [
 const ANSWERS = ["unanswered", "rows", "done", "refused", "outcome", "notLeader", "glanced"] as const;
 const OUTCOMES = ["unknown", "committed", "aborted", "undecided"] as const;
 
-export interface TransactionRequestFields {
-  readonly kind: (typeof REQUESTS)[number];
-  readonly attempt: Attempt;
-  readonly hasRead: boolean;
-  readonly locks: boolean;
-  readonly locksAll: boolean;
-  readonly keys: readonly Key[];
-  readonly rows: readonly ByteString[];
-  readonly ranges: readonly RowRange[];
-  readonly participants: readonly number[];
-  readonly clock: Moment;
-  readonly judgedMs: number;
-  readonly effects: Buffer;
-  readonly isCommitted: boolean;
-  readonly isTentative: boolean;
-  readonly valueType: number;
-  readonly consumerGroup: ByteString | null;
-  readonly since: CommitMark;
-  readonly isWatch: boolean;
-  readonly isRemembered: boolean;
-  readonly isBlind: boolean;
-  readonly time: Moment | undefined;
-}
-
-export interface TransactionAnswerFields {
-  readonly kind: (typeof ANSWERS)[number];
-  readonly clock: Moment;
-  readonly floor: Moment;
-  readonly headers: readonly (ByteString | null)[];
-  readonly rows: readonly (ByteString | null)[];
-  readonly ranges: readonly Page[];
-  readonly outcome: (typeof OUTCOMES)[number];
-  readonly readyKey: ByteString | null;
-  readonly mark: CommitMark;
-  readonly isTentative: boolean;
-  readonly time: Moment | undefined;
-  readonly index: number;
-}
+type TransactionRequestFields = AllFields<TransactionRequest>;
+type TransactionAnswerFields = AllFields<TransactionAnswer>;
 
 /** A request to the leader of `group`, or the answer to the request with this id. */
 export type TransactionEvent =
@@ -138,7 +82,7 @@ const ATTEMPT = new MessageFormat<Attempt>({
   age: nested(5, MOMENT),
 });
 const MARK = new MessageFormat<CommitMark>({ term: integer(1), sequence: integer(2) });
-const KEY = new MessageFormat<Key>({ database: integer(1), userKey: text(2) });
+const KEY = new MessageFormat<TransactionKey>({ database: integer(1), userKey: text(2) });
 const RANGE = new MessageFormat<RowRange>({
   lower: text(1),
   upper: text(2),
@@ -167,7 +111,7 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   since: nested(17, MARK),
   isWatch: flag(18),
   isRemembered: flag(19),
-  time: time(20),
+  time: maybe(20, MOMENT),
   isBlind: flag(21),
 });
 const ROW = new MessageFormat<{ value: ByteString | null }>({ value: optional(text(1)) });
@@ -183,32 +127,17 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
   readyKey: optional(text(8)),
   mark: nested(9, MARK),
   isTentative: flag(10),
-  time: time(11),
+  time: maybe(11, MOMENT),
   index: integer(12),
 });
 
-/** A time that may be missing. */
-function time(number: number): Field<Moment | undefined> {
-  const { tag, absent, write, read } = nested(number, MOMENT);
-  return {
-    tag,
-    absent: undefined,
-    isAbsent: (value) => value === undefined,
-    write: (writer, value) => write(writer, value ?? absent),
-    read: (reader) => read(reader, absent),
-  };
-}
-
 /** A row that may be missing. */
 function row(number: number): Field<ByteString | null> {
-  const { tag, write, read } = nested(number, ROW);
-  return {
-    tag,
-    absent: null,
-    isAbsent: () => false,
-    write: (writer, value) => write(writer, { value }),
-    read: (reader) => read(reader, { value: null }).value,
-  };
+  return converted<ByteString | null, { value: ByteString | null }>(
+    nested(number, ROW),
+    (value) => ({ value }),
+    ({ value }) => value,
+  );
 }
 
 const EVENT = { id: varint(1), group: varint(2), request: bytes(3), answer: bytes(4) } as const;

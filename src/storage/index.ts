@@ -53,7 +53,6 @@ export type {
   SnapshotFile,
 } from "./group-snapshot";
 export { LogBatch, LogRecord } from "./log-batch";
-export { LOG_ENTRY_FORMAT, decodeLogEntry, encodeLogEntry, logEntryKey } from "./log-entry";
 export {
   MAX_PAYLOAD_BYTES,
   OperationReader,

@@ -14,6 +14,8 @@ export { Overtaking } from "./group/overtaking";
 export { Participant } from "./group/participant";
 export { takesPart } from "./group/records";
 export type {
+  CommitMark,
+  RowRange,
   TransactionAnswer,
   TransactionKey,
   TransactionOutcome,

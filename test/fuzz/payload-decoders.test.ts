@@ -4,7 +4,7 @@
 // BASALT_FUZZ_SEED sets the seed, BASALT_FUZZ_RUNS the number of inputs per test.
 import { BasaltError, SeededRandom, bytesOf } from "../../src/base/index";
 import { parseElementKey } from "../../src/storage/keys";
-import { decodeLogEntry, encodeLogEntry } from "../../src/storage/log-entry";
+import { decodeLogEntry, encodeLogEntry } from "../sim/storage/log-entry";
 import {
   OperationReader,
   PAYLOAD_HEADER_BYTES,

@@ -12,7 +12,6 @@ import {
   encodeHello,
   encodeRaftBatch,
 } from "../../src/proto/index";
-import { Message } from "../../src/raft/core/index";
 
 export interface FuzzOrder {
   readonly seed: number;
@@ -34,7 +33,7 @@ const INTEGERS = [127, 128, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1];
 /** The longest message that a caller without the secret can send. */
 const FLOOD_BYTES = 256 * 1024;
 const result: FuzzResult = { accepted: 0, refused: 0 };
-const decode = (bytes: Buffer) => decodeFrame(bytes, () => new Message(0, 0));
+const decode = (bytes: Buffer) => decodeFrame(bytes);
 
 function randomMessage(type: Type): Buffer {
   const writer = Writer.create();

@@ -7,7 +7,7 @@
 // without its password until then.
 //
 // A stored value replaces that of the node's options. But the later decision wins: if an option is changed afterwards, it counts on that
-// node, until the next CONFIG SET of the parameter. So a rolling restart with a new --requirepass always works. An empty option never wins,
+// node, until the next CONFIG SET of the parameter. So a rolling restart with a new --requirepass works. An empty option never wins,
 // and a node that starts with a password is not opened by a change from before its start.
 import { createHash } from "node:crypto";
 import { Level, assert } from "../../base/index";

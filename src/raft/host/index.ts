@@ -14,3 +14,4 @@ export { decodeClusterRecord, encodeClusterRecord } from "./identity/cluster-rec
 export type { ClusterRecord, Incarnations } from "./identity/cluster-record";
 export { Founding } from "./identity/founding";
 export type { FoundingRefusal, Introduction } from "./identity/founding";
+export type { Pulse, PulseAnswer } from "./pulses/pulse";

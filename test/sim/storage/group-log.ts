@@ -9,7 +9,7 @@
 import { assert, assertSafeInteger, getU32, getU64 } from "../../../src/base/index";
 import { LogRecord } from "../../../src/storage/log-batch";
 import type { LogBatch } from "../../../src/storage/log-batch";
-import { decodeLogEntry, encodeLogEntry } from "../../../src/storage/log-entry";
+import { decodeLogEntry, encodeLogEntry } from "./log-entry";
 import type { GroupLogState, HardStateRecord, StoredEntry } from "../../../src/storage/types";
 
 export interface AppendRecord {

@@ -7,7 +7,6 @@ import { CommandLane } from "../../../src/peers/command-lane";
 import { LaneStatistics } from "../../../src/peers/lane";
 import { PING_EVERY_MS } from "../../../src/peers/peer-service";
 import { decodeFrame, encodeEvents } from "../../../src/proto/index";
-import { Message, MessageType } from "../../../src/raft/core/index";
 import type { ForwardAnswer, ForwardedRequest } from "../../../src/dispatch/index";
 import { connected, eventually, outcomeOf, requestOf, startNode, startPair, stopNodes } from "./linked-node";
 import { StallingProxy } from "./stalling-proxy";
@@ -19,7 +18,7 @@ class FrameRecorder extends MessageStream {
   readonly frames: number[] = [];
 
   override write(frame: Buffer, written: () => void): void {
-    this.frames.push(decodeFrame(frame, () => new Message(MessageType.hup, 0)).events.length);
+    this.frames.push(decodeFrame(frame).events.length);
     setImmediate(written);
   }
 }

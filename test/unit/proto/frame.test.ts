@@ -17,7 +17,6 @@ import { Message } from "../../../src/raft/core/index";
 const SCHEMA = path.join(__dirname, "../../../../src/proto/peer.proto");
 const FRAME = protobuf.parse(readFileSync(SCHEMA, "utf8")).root.lookupType("basalt.peer.v1.Frame");
 
-const empty = (): Message => new Message(0, 0);
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(/\s/g, ""), "hex");
 
 /** The frame as protobufjs reads it with the schema. */
@@ -106,7 +105,7 @@ describe("golden bytes", () => {
       "0a 1c  08 01  12 02 6331  18 02  20 01  28 02  32 01 73  38 ac02  42 02 613a  4a 02 723a  50 09",
     );
     expect(encodeHello(hello)).toEqual(bytes);
-    expect(decodeFrame(bytes, empty).hello).toEqual(hello);
+    expect(decodeFrame(bytes).hello).toEqual(hello);
   });
 
   test("a hello of a node with several groups", () => {
@@ -119,7 +118,7 @@ describe("golden bytes", () => {
       "0a 25  08 01  12 02 6331  18 02  20 01  28 02  32 01 73  38 ac02  42 02 613a  4a 02 723a  50 09  5a 07 0802 10ac02 1807",
     );
     expect(encodeHello(hello)).toEqual(bytes);
-    expect(decodeFrame(bytes, empty).hello).toEqual(hello);
+    expect(decodeFrame(bytes).hello).toEqual(hello);
   });
 
   test("a hello with levels", () => {
@@ -128,7 +127,7 @@ describe("golden bytes", () => {
       "0a 20  08 01  12 02 6331  18 02  20 01  28 02  32 01 73  38 ac02  42 02 613a  4a 02 723a  50 09  60 02  68 01",
     );
     expect(encodeHello(hello)).toEqual(bytes);
-    expect(decodeFrame(bytes, empty).hello).toEqual(hello);
+    expect(decodeFrame(bytes).hello).toEqual(hello);
   });
 
   test("a Raft batch", () => {
@@ -140,23 +139,23 @@ describe("golden bytes", () => {
         62 06  08 01  10 03  18 02
         6a 01 78  71 000000000000f83f`);
     expect(encodeRaftBatch(batch).toString("hex")).toEqual(bytes.toString("hex"));
-    expect(decodeFrame(bytes, empty)).toMatchObject(batch);
+    expect(decodeFrame(bytes)).toMatchObject(batch);
   });
 
   test("a pulse with its list, and without", () => {
     const bytes = hex("11 000000000000f83f  5a 12  08 ac02  10 01  1a 04 0804 1002  1a 05 0805 10ac02");
     expect(encodeRaftBatch(PULSE).toString("hex")).toEqual(bytes.toString("hex"));
-    expect(decodeFrame(bytes, empty)).toMatchObject(PULSE);
+    expect(decodeFrame(bytes)).toMatchObject(PULSE);
     const short = hex("11 000000000000f83f  5a 03  08 ac02");
     const known = { ...PULSE, pulse: { list: 300, groups: undefined } };
     expect(encodeRaftBatch(known).toString("hex")).toEqual(short.toString("hex"));
-    expect(decodeFrame(short, empty)).toMatchObject(known);
+    expect(decodeFrame(short)).toMatchObject(known);
   });
 
   test("the answer to a pulse", () => {
     const bytes = hex("11 000000000000f83f  62 10  09 000000000000f83f  10 01  18 05  18 ac02");
     expect(encodeRaftBatch(PULSE_ANSWER).toString("hex")).toEqual(bytes.toString("hex"));
-    expect(decodeFrame(bytes, empty)).toMatchObject(PULSE_ANSWER);
+    expect(decodeFrame(bytes)).toMatchObject(PULSE_ANSWER);
   });
 
   test("a part of a snapshot", () => {
@@ -164,7 +163,7 @@ describe("golden bytes", () => {
       "11 000000000000f83f  4a 16  08 01  10 01  18 ac02  20 02  28 03  30 04  3a 02 6162  42 03 646566",
     );
     expect(encodeRaftBatch(OFFER).toString("hex")).toEqual(bytes.toString("hex"));
-    expect(decodeFrame(bytes, empty)).toMatchObject(OFFER);
+    expect(decodeFrame(bytes)).toMatchObject(OFFER);
   });
 
   test("command events", () => {
@@ -186,7 +185,7 @@ describe("golden bytes", () => {
       32 09  22 07  08 02  10 ac02  18 09
       32 04  2a 02 6869`);
     expect(encodeEvents(events).toString("hex")).toEqual(bytes.toString("hex"));
-    expect(decodeFrame(bytes, empty).events).toEqual(events);
+    expect(decodeFrame(bytes).events).toEqual(events);
   });
 });
 
@@ -252,7 +251,7 @@ test("the messages of transactions survive, and the schema describes them", () =
       52 21  08 07  22 1d  08 01  12 04 08091001  22 00  22 02 0a00  2a 03 0a0176  32 08  0a 01 61  12 01 e4  18 01
       52 08  08 08  22 04  08 04  38 02`).toString("hex"),
   );
-  expect(decodeFrame(frame, empty).transactions).toMatchObject(TRANSACTIONS);
+  expect(decodeFrame(frame).transactions).toMatchObject(TRANSACTIONS);
   const { transactions } = bySchema(frame) as { readonly transactions: readonly unknown[] };
   expect(transactions[0]).toMatchObject({
     id: 7,
@@ -285,11 +284,11 @@ test("commit times and remembered outcomes survive, and a message without a time
       52 15  08 01  10 01  1a 0f  08 04  9801 01  a201 04 08091002  a801 01
       52 0e  08 01  22 0a  08 02  5a 04 08091002  60 05`),
   );
-  expect(decodeFrame(frame, empty).transactions).toMatchObject(events);
+  expect(decodeFrame(frame).transactions).toMatchObject(events);
   expect(bySchema(frame)).toMatchObject({
     transactions: [{ request: { time, isRemembered: true, isBlind: true } }, { answer: { time, index: 5 } }],
   });
-  const [, prepare] = decodeFrame(encodeTransactions(TRANSACTIONS, 10), empty).transactions;
+  const [, prepare] = decodeFrame(encodeTransactions(TRANSACTIONS, 10)).transactions;
   expect(prepare).toMatchObject({ request: { time: undefined, isRemembered: false } });
 });
 
@@ -344,7 +343,7 @@ test("the schema describes what is written", () => {
     events: [{ id: 7, request: { ...request, watched: "DROPPED" } }],
   });
   const ofUser = { kind: "request", id: 7, request: { ...request, user: "ad\xe4", author: "x" } } as const;
-  expect(decodeFrame(encodeEvents([ofUser]), empty).events).toEqual([ofUser]);
+  expect(decodeFrame(encodeEvents([ofUser])).events).toEqual([ofUser]);
   expect(bySchema(encodeEvents([ofUser]))).toEqual({
     events: [
       {
@@ -403,9 +402,9 @@ test("all messages survive, and so do frames that protobufjs has written with th
   fc.assert(
     fc.property(fc.array(grouped, { maxLength: 3 }), (messages) => {
       const frame = encodeRaftBatch({ sentMs: 1, echoMs: 2, wallMs: 3, messages });
-      expect(decodeFrame(frame, empty).messages).toEqual(messages);
+      expect(decodeFrame(frame).messages).toEqual(messages);
       const rewritten = FRAME.encode(FRAME.decode(frame)).finish() as Buffer;
-      expect(decodeFrame(rewritten, empty).messages).toEqual(messages);
+      expect(decodeFrame(rewritten).messages).toEqual(messages);
     }),
   );
 });
@@ -418,11 +417,11 @@ test("unknown fields are skipped, and broken frames are refused", () => {
     messages: [{ group: 1, message: vote() }],
   });
   const unknown = hex("a2 06 03 616263  a8 06 05");
-  expect(decodeFrame(Buffer.concat([unknown, frame, unknown]), empty)).toEqual(decodeFrame(frame, empty));
+  expect(decodeFrame(Buffer.concat([unknown, frame, unknown]))).toEqual(decodeFrame(frame));
   for (let length = 28; length < frame.length; length++) {
-    expect(() => decodeFrame(frame.subarray(0, length), empty)).toThrow();
+    expect(() => decodeFrame(frame.subarray(0, length))).toThrow();
   }
   // Term 2^53, which a JavaScript number cannot hold exactly.
-  expect(() => decodeFrame(hex("2a 09  28 8080808080808010"), empty)).toThrow(/larger than 2\^53/);
-  expect(() => decodeFrame(hex("32 02  08 01"), empty)).toThrow(/no known kind/);
+  expect(() => decodeFrame(hex("2a 09  28 8080808080808010"))).toThrow(/larger than 2\^53/);
+  expect(() => decodeFrame(hex("32 02  08 01"))).toThrow(/no known kind/);
 });

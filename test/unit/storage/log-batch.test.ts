@@ -1,7 +1,7 @@
 // Tests LogBatch with the twin's independent decoder, while the batch grows and is reused.
 import fc from "fast-check";
 import { LogBatch, LogRecord } from "../../../src/storage/log-batch";
-import { decodeLogEntry } from "../../../src/storage/log-entry";
+import { decodeLogEntry } from "../../sim/storage/log-entry";
 import { decodeLogBatch } from "../../sim/storage/group-log";
 
 const group = fc.integer({ min: 0, max: 0xffff_ffff });

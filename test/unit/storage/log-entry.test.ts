@@ -1,6 +1,6 @@
 // Tests the rows of the log: golden vectors, round trips, and the detection of every damaged bit.
 import fc from "fast-check";
-import { decodeLogEntry, encodeLogEntry, logEntryKey } from "../../../src/storage/log-entry";
+import { decodeLogEntry, encodeLogEntry, logEntryKey } from "../../sim/storage/log-entry";
 import { readVectors } from "../vectors";
 
 test("log entries have the frozen format", () => {
