@@ -41,6 +41,9 @@ export const CANARIES: readonly Canary[] = [
   },
   { rule: "path", file: "src/kv/session.ts", text: " * The format is in storage/README.md." },
   { rule: "path", file: "scripts/setup", text: "# Called by scripts/start." },
+  { rule: "path", file: "README.md", text: "See `kv/session.ts`." },
+  { rule: "path", file: "src/kv/README.md", text: "See `steps/`." },
+  { rule: "none", file: "scripts/setup", text: "# See kv/session.ts." },
   { rule: "path", file: "README.md", text: "| `scripts/start` | starts it |" },
   { rule: "path", file: "native/binding.gyp", text: "  # src/core/payload.h has the format" },
 
@@ -54,7 +57,7 @@ export const CANARIES: readonly Canary[] = [
   ...[
     "See [the room](src/kv/README.md), [the limits](#limits-stated-plainly), [a folder](src/kv/) and [Redis](https://redis.io/x.md).",
     "See [the title](src/kv/README.md#kv-evaluate).",
-    "`src/kv/session.ts`, session.ts, `src/kv/session`, src/kv/, scripts/setup and kv/README.md.",
+    "`src/kv/session.ts`, session.ts, `src/kv/session`, src/kv/, scripts/setup and src/kv/README.md.",
     "Reports are named perf-reports/<date>-<commit>.md; build/src/cli/main.js and src/*.ts are patterns or built.",
     "`npm run bench -- --tiny`, `npm run bench:gate`, npm test; /etc/redis/x.md; https://example.org/src/x.ts",
     "The Raft paper, §5.2; a DESIGNATED node; uv.h and common.gypi come with Node.js.",

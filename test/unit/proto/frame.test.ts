@@ -397,7 +397,7 @@ test("all messages survive, and so do frames that protobufjs has written with th
       context: bytes,
       stamp: fc.double({ min: 0, max: 1e15, noNaN: true }).map((stamp) => stamp + 0),
     })
-    .map((fields) => Object.assign(empty(), fields));
+    .map((fields) => Object.assign(new Message(0, 0), fields));
   const grouped = fc.record({ group: integer, message });
   fc.assert(
     fc.property(fc.array(grouped, { maxLength: 3 }), (messages) => {
