@@ -10,15 +10,18 @@ const SUB_BITS = 3;
 const SUB_COUNT = 1 << SUB_BITS;
 const MAX_EXPONENT = 36;
 const BUCKET_COUNT = (MAX_EXPONENT - SUB_BITS + 2) * SUB_COUNT;
+/** A node has two histograms for each command, and most stay empty. They share this until their first value. */
+const NO_COUNTS = new Float64Array(BUCKET_COUNT);
 
 export class LatencyHistogram {
-  readonly counts = new Float64Array(BUCKET_COUNT);
+  private counts = NO_COUNTS;
   count = 0;
   sum = 0;
   max = 0;
 
   /** Records `value` as if it had been measured `times` times. */
   record(value: number, times = 1): void {
+    if (this.counts === NO_COUNTS) this.counts = NO_COUNTS.slice();
     this.counts[bucketOf(value)]! += times;
     this.count += times;
     this.sum += value * times;
@@ -47,6 +50,7 @@ export class LatencyHistogram {
 
   add(other: LatencyHistogram): void {
     if (other.count === 0) return;
+    if (this.counts === NO_COUNTS) this.counts = NO_COUNTS.slice();
     other.counts.forEach((count, bucket) => (this.counts[bucket]! += count));
     this.count += other.count;
     this.sum += other.sum;
@@ -65,7 +69,7 @@ export class LatencyHistogram {
   }
 
   reset(): void {
-    this.counts.fill(0);
+    this.counts = NO_COUNTS;
     this.count = 0;
     this.sum = 0;
     this.max = 0;
