@@ -70,3 +70,4 @@ export {
   sharesMachine,
 } from "./core-id";
 export { listenFailure } from "./listen-failure";
+export { RaftState } from "./raft-state";

@@ -2,7 +2,7 @@
 import { BasaltError } from "../base/index";
 import { loadOptions, nearest, optionsHelp, readTlsFiles } from "../config/index";
 import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../config/index";
-import { AdminClient } from "../peers/index";
+import { AdminClient } from "./admin-client";
 import { separateArguments } from "./arguments";
 import { ExitCode } from "./serve";
 

@@ -2,7 +2,7 @@
 export { addressOf, endpointOf, isLoopback, redisAddressOf, redisEndpointOf } from "./addresses";
 export type { RedisPorts } from "./addresses";
 export { GroupAdministration } from "./administration/raft-administration";
-export { notLeading } from "./administration/refusals";
+export { BELOW_LEVEL, notLeading, refused } from "./administration/refusals";
 export { ReplicaDigests } from "./administration/replica-digests";
 export { listReplicas } from "./administration/replica-list";
 export type { RowSum } from "./backups/backup-calls";
@@ -82,8 +82,22 @@ export type { ShardFacts } from "./catalog/shard-facts";
 export { isFinished, readJobs } from "./jobs/job";
 export type { ManagedJob } from "./jobs/job-administration";
 export { CONTROL_SERVICE } from "./management/control-calls";
-export { BELOW_LEVEL, Management } from "./management/management";
-export type { ClusterState, Managed, ManagementOptions } from "./management/management";
+export { Management } from "./management/management";
+export type {
+  ChangeInput,
+  ChangeName,
+  ChangeOutput,
+  ClusterState,
+  Managed,
+  ManagementOptions,
+} from "./management/management";
 export { TRAFFIC_SECONDS } from "./management/traffic";
 export type { TrafficSample } from "./management/traffic";
 export type { SubmittedRequest } from "./management/control-handlers";
+export type { AdminOperation, Fields, ManagedName, OperationMethods } from "./administration/operations";
+export { OPERATIONS } from "./administration/operations";
+export type { AdministeredNode, Distribution } from "./administration/administered-node";
+export type { StoreUserOptions } from "./management/store-user";
+export { ShardChanges } from "./management/shard-changes";
+export type { Refused } from "./administration/refusals";
+export { storeUser } from "./management/store-user";

@@ -5,7 +5,7 @@ import { Server, status } from "@grpc/grpc-js";
 import { callerAddress } from "../access/index";
 import { BasaltError, errorText } from "../base/index";
 import { SECRET_HEADER, isSameSecret } from "./admin/cluster-secret";
-import type { PortService } from "./admin/unary-service";
+import type { PortService } from "./admin/port-service";
 import type { Admission, Caller } from "./admission";
 import { busyHandler } from "./busy/busy-call";
 import type { Identity } from "./handshake";

@@ -58,6 +58,11 @@ export class ServiceSchema {
     return this.services.map(({ name }) => this.prefix + name);
   }
 
+  /** Of all services. */
+  get methods(): readonly ServiceMethod[] {
+    return this.serviceNames.flatMap((name) => this.methodsOf(name));
+  }
+
   methodsOf(serviceName: string): readonly ServiceMethod[] {
     const service = this.services.find(({ name }) => this.prefix + name === serviceName);
     assert(service !== undefined, `the schema has the service ${serviceName}`);

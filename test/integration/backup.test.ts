@@ -2,13 +2,13 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX } from "../../src/access/index";
+import { AdminClient } from "../../src/cli/admin-client";
 import { runBackup, runRestore } from "../../src/cli/backup/backup-commands";
 import { encodeRestore } from "../../src/cluster/backups/restore-row";
 import type { RestoreRow } from "../../src/cluster/backups/restore-row";
 import { chunkOf } from "../../src/cluster/index";
 import { chunkOfRows } from "../../src/cluster/moves/chunk";
 import { SETTINGS_KEY, encodeSettings } from "../../src/database/settings/stored-settings";
-import { AdminClient } from "../../src/peers/index";
 import { MetaField, Space, metaKey } from "../../src/storage/index";
 import { textOf, vectorsFolder } from "../unit/vectors";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";

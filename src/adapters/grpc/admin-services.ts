@@ -1,81 +1,117 @@
-// The services of the gRPC port besides the streams between nodes.
+// Serves the operations of administration on the port for nodes. That port has no users: a caller with the cluster's secret may do everything.
+import { status as Status } from "@grpc/grpc-js";
+import type { ServerUnaryCall, ServerWritableStream, handleUnaryCall } from "@grpc/grpc-js";
+import type { AuditEvent } from "../../access/index";
+import { AssertionFailure, assert, errorText } from "../../base/index";
+import { OPERATIONS } from "../../cluster/index";
+import type { AdminOperation, AdministeredNode, Fields } from "../../cluster/index";
 import {
-  BACKUPS_SCHEMA,
-  BALANCER_SCHEMA,
-  DISTRIBUTION_SCHEMA,
-  RAFT_ADMIN_SCHEMA,
-  REPLICAS_SCHEMA,
-  REPLICATION_SCHEMA,
-  RESHARDING_SCHEMA,
-  backupsService,
-  balancerService,
-  raftAdminService,
-  readSchema,
-  replicasService,
-  replicationService,
-  reshardingService,
-  shardsService,
-  upgradesService,
+  CLIENT_HEADER,
+  KeySpace,
+  SECRET_HEADER,
+  adminSchemas,
+  definitionOf,
+  isAuthorized,
 } from "../../peers/index";
-import { distributionService } from "./distribution/distribution-service";
-import type { Distribution } from "./distribution/distribution-calls";
-import type {
-  BackupService,
-  BalancerCalls,
-  NodeReplicas,
-  PortService,
-  RaftAdministration,
-  Replicas,
-  ReplicationCalls,
-  Resharding,
-  Shards,
-  Upgrades,
-} from "../../peers/index";
-import type { Audit } from "../../access/index";
-import { audited } from "./audited-services";
+import type { CatalogEvent, PortService, Refusal, WatchRequest } from "../../peers/index";
+import type { ServiceMethod } from "../../proto/index";
+import { auditOfSplit, distributionHandlers, watchCatalog } from "./distribution/distribution-calls";
 import { reflectionServices } from "./reflection-service";
+import type { StatusName } from "./server/method";
 
-export interface AdministeredNode {
-  readonly audit?: Audit;
-  readonly administration: RaftAdministration;
-  readonly backups: BackupService;
-  readonly balancer: BalancerCalls;
-  readonly replicas: Replicas;
-  /** All groups of the node. */
-  readonly listReplicas: () => NodeReplicas;
-  readonly distribution: Distribution;
-  readonly shards: Shards;
-  readonly replication: ReplicationCalls;
-  readonly resharding: Resharding;
-  readonly upgrades: Upgrades;
-}
+type UnaryCall = ServerUnaryCall<Fields, unknown>;
+type Failure = Omit<Refusal, "status"> & { readonly status: StatusName };
+type Outcome = { readonly value?: unknown; readonly refusal?: Failure };
+
+const SECRET_NEEDED: Failure = {
+  status: "UNAUTHENTICATED",
+  reason: `The cluster secret is missing or wrong. Send it as the metadata ${SECRET_HEADER}.`,
+};
 
 /** Pass the result to `NodeLinks`. Callers need the secret, unless it is empty. */
 export function adminServices(node: AdministeredNode, secret: string): readonly PortService[] {
-  const raftAdmin = readSchema(RAFT_ADMIN_SCHEMA);
-  const backups = readSchema(BACKUPS_SCHEMA);
-  const balancer = readSchema(BALANCER_SCHEMA);
-  const replicas = readSchema(REPLICAS_SCHEMA);
-  const replication = readSchema(REPLICATION_SCHEMA);
-  const distribution = readSchema(DISTRIBUTION_SCHEMA);
-  return [
-    raftAdminService(raftAdmin, node.administration, secret),
-    backupsService(backups, node.backups, secret),
-    balancerService(balancer, node.balancer, secret),
-    replicasService(replicas, node.replicas, node.listReplicas, secret),
-    replicationService(replication, node.replication, secret),
-    shardsService(replicas, node.shards, secret),
-    reshardingService(node.resharding, secret),
-    upgradesService(replicas, node.upgrades, secret),
-    distributionService(distribution, node.distribution, secret),
-    ...reflectionServices([
-      raftAdmin,
-      backups,
-      balancer,
-      replicas,
-      replication,
-      readSchema(RESHARDING_SCHEMA),
-      distribution,
-    ]),
-  ].map((service) => (node.audit === undefined ? service : audited(service, node.audit)));
+  const operations: Record<string, AdminOperation> = { ...OPERATIONS };
+  // On this port, a request for routes means slots unless it names another key space.
+  for (const [name, handle] of Object.entries(distributionHandlers(node.distribution, KeySpace.slots)))
+    operations[name] = {
+      run: (_, request) => handle(request),
+      ...(name === "splitRange" && { audit: auditOfSplit }),
+    };
+  const serviceOf = (method: ServiceMethod): PortService => {
+    const { name } = method;
+    const serve = name === "watchCatalog" ? watching(node, secret) : unary(node, secret, operations[name]);
+    return { definition: { [name]: definitionOf(method) }, implementation: { [name]: serve } };
+  };
+  const schemas = adminSchemas();
+  return [...schemas.flatMap(({ methods }) => methods.map(serviceOf)), ...reflectionServices(schemas)];
+}
+
+function unary(
+  node: AdministeredNode,
+  secret: string,
+  operation: AdminOperation | undefined,
+): handleUnaryCall<Fields, unknown> {
+  assert(operation !== undefined, "each method of the schemas has an operation");
+  const run = async ({ metadata, request }: UnaryCall): Promise<Outcome> => {
+    if (!isAuthorized(metadata, secret)) return { refusal: SECRET_NEEDED };
+    try {
+      // The schema has decoded the request, so it has the operation's type.
+      return await operation.run(node, request as never);
+    } catch (error) {
+      // It stops the process.
+      if (error instanceof AssertionFailure) throw error;
+      return { refusal: { status: "INTERNAL", reason: `Unexpected error: ${errorText(error)}` } };
+    }
+  };
+  return (call, done) =>
+    void run(call).then(async (outcome) => {
+      const event = auditEventOf(operation, call, outcome);
+      if (event !== undefined) await node.audit?.(event);
+      if (outcome.refusal === undefined) done(null, outcome.value ?? {});
+      else done(errorOf(outcome.refusal));
+    });
+}
+
+function watching({ distribution }: AdministeredNode, secret: string) {
+  return (stream: ServerWritableStream<WatchRequest, CatalogEvent>): void => {
+    if (!isAuthorized(stream.metadata, secret)) return void stream.emit("error", errorOf(SECRET_NEEDED));
+    const answer = watchCatalog(distribution, stream.request, KeySpace.slots, (event) => stream.write(event));
+    if ("refusal" in answer) return void stream.emit("error", errorOf(answer.refusal));
+    const watcher = answer.value;
+    stream.on("drain", () => watcher.resume());
+    stream.on("close", () => watcher.end());
+    stream.on("cancelled", () => watcher.end());
+  };
+}
+
+function errorOf({ status, reason }: Failure): { code: Status; details: string } {
+  return { code: Status[status], details: reason };
+}
+
+function auditEventOf(
+  { audit }: AdminOperation,
+  call: UnaryCall,
+  { value = {}, refusal }: Outcome,
+): AuditEvent | undefined {
+  const [action, id = ""] = audit?.(call.request, value as Fields) ?? [];
+  // The command line follows a redirection to the leader, which records the call.
+  if (action === undefined || refusal?.code === "NOT_LEADER") return undefined;
+  const isStranger = refusal === SECRET_NEEDED;
+  return {
+    via: call.metadata.get(CLIENT_HEADER)[0] === "cli" ? "cli" : "grpc",
+    ip: call.getPeer().replace(/:\d+$/, ""),
+    user: isStranger ? "" : "(administrator)",
+    action,
+    resourceId: isStranger ? "" : String(id),
+    detail: isStranger ? "" : detailOf(call.request),
+    error: refusal?.reason,
+    mayHaveRun: refusal?.status === "UNKNOWN",
+    isStranger,
+  };
+}
+
+/** Keys and rows are users' data, so only plain fields are shown. */
+function detailOf(request: Fields): string {
+  const shown = Object.entries(request).filter(([, value]) => typeof value !== "object" && Boolean(value));
+  return shown.map(([name, value]) => `${name}=${String(value)}`).join(" ");
 }

@@ -1,8 +1,8 @@
 // The services of `--kv-port`, put together.
+import type { Distribution } from "../../cluster/index";
 import { DISTRIBUTION_SCHEMA, readSchema } from "../../peers/index";
 import { KV_SCHEMA } from "../../proto/index";
 import type { ServiceSchema } from "../../proto/index";
-import type { Distribution } from "./distribution/distribution-calls";
 import { distributionMethods } from "./distribution/distribution-methods";
 import { kvMethods } from "./kv-methods";
 import type { OrderedKeys } from "./ordered/index";

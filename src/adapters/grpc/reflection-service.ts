@@ -4,10 +4,10 @@
 // The npm package @grpc/reflection was not usable: it reports a service without a package as ".RaftAdmin".
 import { status as Status } from "@grpc/grpc-js";
 import type { ServerDuplexStream } from "@grpc/grpc-js";
+import type { PortService } from "../../peers/index";
 import { ServiceSchema } from "../../proto/index";
 import type { ServiceMethod } from "../../proto/index";
 import { definitionOf, schemaText } from "../../peers/index";
-import type { PortService } from "../../peers/index";
 
 const SCHEMA = "reflection.proto";
 const PACKAGE = "grpc.reflection.v1";

@@ -1,7 +1,7 @@
 // `basalt backup` and `basalt restore`: their arguments, help and output.
 import { BasaltError, timeInEra } from "../../base/index";
 import { clusterOptions, loadOptions, optionsHelp, readTlsFiles } from "../../config/index";
-import { AdminClient } from "../../peers/index";
+import { AdminClient } from "../admin-client";
 import { separateArguments } from "../arguments";
 import { timeText } from "../scaling/balancer-client";
 import { complaintOf, usageError } from "../cluster-command";

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
 import type { Chunk } from "../../cluster/index";
-import type { AdminClient, AdminMethods, BackupMethods } from "../../peers/index";
+import type { BackupMethods } from "../../peers/index";
+import type { AdminClient, AdminMethods } from "../admin-client";
 import { RaftGroupClient } from "../raft/raft-group";
 
 type Request<Name extends keyof BackupMethods> = Partial<AdminMethods[Name]["request"]>;

@@ -1,6 +1,7 @@
 // Asks a node which nodes have which shards.
 import { BasaltError } from "../../base/index";
-import type { AdminClient, PlacedShard, PlacementMessage } from "../../peers/index";
+import type { PlacedShard, PlacementMessage } from "../../peers/index";
+import type { AdminClient } from "../admin-client";
 
 const TIMEOUT_MS = 5000;
 const EVERYWHERE = {

@@ -1,14 +1,8 @@
 // A Raft group of a running cluster, as its nodes describe it. Any node is enough to find the others.
 import { setTimeout as sleep } from "node:timers/promises";
-import { BasaltError } from "../../base/index";
-import { RaftState } from "../../peers/index";
-import type {
-  AdminClient,
-  AdminMethods,
-  MemberMessage,
-  RaftAdminMethods,
-  StatusResponse,
-} from "../../peers/index";
+import { BasaltError, RaftState } from "../../base/index";
+import type { MemberMessage, StatusResponse } from "../../peers/index";
+import type { AdminClient, AdminMethods } from "../admin-client";
 
 /** A node that answers at all does so at once. */
 const STATUS_TIMEOUT_MS = 2000;
@@ -20,7 +14,7 @@ const DIGEST_TIMEOUT_MS = 3_600_000;
 const LEADER_ATTEMPTS = 10;
 const ATTEMPT_EVERY_MS = 500;
 
-type Change = Exclude<keyof RaftAdminMethods, "status" | "configuration">;
+type Change = "addVoter" | "addLearner" | "promoteLearner" | "removeServer" | "transferLeadership";
 
 export interface MemberStatus {
   readonly member: MemberMessage;
@@ -103,8 +97,8 @@ export class RaftGroupClient {
   /** Sends a change to the leader. */
   async change<Name extends Change>(
     name: Name,
-    request: Partial<RaftAdminMethods[Name]["request"]>,
-  ): Promise<RaftAdminMethods[Name]["response"]> {
+    request: Partial<AdminMethods[Name]["request"]>,
+  ): Promise<AdminMethods[Name]["response"]> {
     const leader = await this.leader();
     return this.client.call(leader, name, { ...request, groupId: this.id }, CHANGE_TIMEOUT_MS);
   }

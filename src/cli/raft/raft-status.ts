@@ -1,6 +1,5 @@
 // The table that `raft status` prints.
-import { BasaltError } from "../../base/index";
-import { RaftState } from "../../peers/index";
+import { BasaltError, RaftState } from "../../base/index";
 import type { StatusResponse } from "../../peers/index";
 import type { MemberStatus } from "./raft-group";
 import { tableText } from "../table-text";

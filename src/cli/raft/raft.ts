@@ -1,7 +1,6 @@
 // `basalt raft`: shows and changes the members of a running cluster, through the gRPC port of any node.
-import { BasaltError } from "../../base/index";
+import { BasaltError, RaftState } from "../../base/index";
 import { clientOptions } from "../../config/index";
-import { RaftState } from "../../peers/index";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";
 import { checkReplicas } from "./raft-check";

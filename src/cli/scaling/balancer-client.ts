@@ -1,14 +1,15 @@
 // The calls of `basalt nodes` and `basalt balancer`, and the texts that both print.
 import { BasaltError } from "../../base/index";
-import type { AdminClient, AdminMethods, BalancerMethods, BalancerStatus } from "../../peers/index";
+import type { BalancerStatus } from "../../peers/index";
+import type { AdminClient, AdminMethods } from "../admin-client";
 import { RaftGroupClient } from "../raft/raft-group";
 
 const TIMEOUT_MS = 15_000;
 const FIRST_GROUP = 1;
 const NAMED_SHARDS = 8;
 
-type Request<Name extends keyof BalancerMethods> = Partial<AdminMethods[Name]["request"]>;
-type Response<Name extends keyof BalancerMethods> = Promise<AdminMethods[Name]["response"]>;
+type Request<Name extends keyof AdminMethods> = Partial<AdminMethods[Name]["request"]>;
+type Response<Name extends keyof AdminMethods> = Promise<AdminMethods[Name]["response"]>;
 
 export class BalancerClient {
   constructor(
@@ -18,7 +19,7 @@ export class BalancerClient {
     readonly switches: ReadonlySet<string>,
   ) {}
 
-  async ask<Name extends keyof BalancerMethods>(
+  async ask<Name extends keyof AdminMethods>(
     name: Name,
     request: Request<Name>,
     address = this.address,
@@ -32,7 +33,7 @@ export class BalancerClient {
     }
   }
 
-  async askLeader<Name extends keyof BalancerMethods>(name: Name, request: Request<Name>): Response<Name> {
+  async askLeader<Name extends keyof AdminMethods>(name: Name, request: Request<Name>): Response<Name> {
     return this.ask(
       name,
       request,

@@ -1,7 +1,8 @@
 // Submits resharding jobs to a cluster, and follows them through changes of its leader.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
-import type { AdminClient, JobMessage, SubmitJobRequest } from "../../peers/index";
+import type { JobMessage, SubmitJobRequest } from "../../peers/index";
+import type { AdminClient } from "../admin-client";
 import type { ClusterCommandLine } from "../cluster-command";
 import { endText, planText, progressText } from "./job-text";
 import { RaftGroupClient } from "../raft/raft-group";

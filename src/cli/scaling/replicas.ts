@@ -1,6 +1,7 @@
 // `basalt replicas`: shows and changes which nodes have a copy of which shard.
 import { clusterOptions } from "../../config/index";
-import type { AdminClient, PlacedShard, PlacementMessage } from "../../peers/index";
+import type { PlacedShard, PlacementMessage } from "../../peers/index";
+import type { AdminClient } from "../admin-client";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";
 import { nodesText, placementAt } from "../raft/placement";

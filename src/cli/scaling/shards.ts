@@ -2,14 +2,8 @@
 import { BasaltError, SLOT_COUNT } from "../../base/index";
 import { jobOptions } from "../../config/index";
 import { slotKey, slotOfRouteKey } from "../../peers/index";
-import type {
-  AdminClient,
-  PlacedShard,
-  RouteMessage,
-  RoutesMessage,
-  ShardList,
-  ShardMessage,
-} from "../../peers/index";
+import type { PlacedShard, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../../peers/index";
+import type { AdminClient } from "../admin-client";
 import { JOB_SWITCHES, JobClient } from "./job-client";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";

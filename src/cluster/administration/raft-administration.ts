@@ -1,25 +1,64 @@
 // Administration of this node's Raft groups: what the RaftAdmin service does. Every change is logged.
 import { coreOf, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import type {
-  Addition,
-  Answer,
-  GroupMember,
-  GroupStatus,
-  Promotion,
-  RaftAdministration,
-  Removal,
-  Transfer,
-} from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import type { Logger } from "../../observability/index";
 import { StateType } from "../../raft/core/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
 import { nextLeader } from "../membership/leader-choice";
+import type { Transfer } from "../membership/leader-choice";
 import { changeMembers, eventually, refusalOf } from "../membership/membership-change";
 import type { ChangeKind } from "../membership/membership-change";
 import { isMember } from "../membership/membership-upkeep";
 import { noGroup, notLeading, refused } from "./refusals";
 import type { Refused } from "./refusals";
+
+export interface GroupStatus {
+  readonly role: "follower" | "candidate" | "leader" | "failed";
+  /** The leader that this node knows, or 0. */
+  readonly leader: number;
+  readonly leaderAddress: string;
+  readonly term: number;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly lastIndex: number;
+  /** The log begins behind this index. */
+  readonly compactedIndex: number;
+  readonly otherVoters: number;
+  /** Time since the last heartbeat of the leader. undefined if there was none. */
+  readonly lastContactMs: number | undefined;
+  readonly configurationIndex: number;
+  readonly isChanging: boolean;
+}
+
+export interface GroupMember {
+  readonly id: number;
+  /** Empty if it is not known. */
+  readonly address: string;
+  readonly isVoter: boolean;
+}
+
+/** A change applies only to the configuration with this index. 0 accepts any. */
+interface Guarded {
+  readonly previousIndex: number;
+}
+
+interface Addition extends Guarded {
+  readonly id: number;
+  readonly address: string;
+  readonly isVoter: boolean;
+}
+
+interface Promotion extends Guarded {
+  readonly id: number;
+  /** The learner must have the log up to here. 0 means all that is committed now. */
+  readonly minAppliedIndex: number;
+  readonly isUnchecked: boolean;
+}
+
+interface Removal extends Guarded {
+  readonly id: number;
+}
 
 /** The nodes of the cluster, and the members of the groups besides group 1. The leader of group 1 asks it. */
 export interface MemberDirectory {
@@ -53,9 +92,10 @@ const CATCH_UP_TIMEOUT_MS = 5000;
 /** Handing over takes at most two election timeouts. */
 const TRANSFER_TIMEOUT_MS = 5000;
 
+/** Answered with the index of its log entry, when that is committed and applied. */
 type Change = Promise<Answer<number>>;
 
-export class GroupAdministration implements RaftAdministration {
+export class GroupAdministration {
   private readonly addressOf = (node: number): string => this.options.directory.addressOf(node);
   /** The nodes whose removal this node is waiting for. */
   private readonly removing: number[] = [];
@@ -195,6 +235,7 @@ export class GroupAdministration implements RaftAdministration {
     );
   }
 
+  /** Answered with the id of the new leader, when it leads. */
   transfer(id: number, transfer: Transfer): Change {
     return this.asLeader(id, 0, async (group) => {
       const report = group.report();

@@ -9,7 +9,7 @@ import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import { assert } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import type { Answer, ReplicaDigest, Replicas } from "../../peers/index";
+import type { Answer, ReplicaDigest } from "../../peers/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { Space, u32String } from "../../storage/index";
 import type { ScanPage, ScanRequest, Snapshot, Storage } from "../../storage/index";
@@ -43,7 +43,7 @@ export interface ReplicaDigestsOptions {
   readonly scheduler: Scheduler;
 }
 
-export class ReplicaDigests implements Replicas {
+export class ReplicaDigests {
   /** At most one per group. */
   private readonly marks = new Map<number, Mark>();
 

@@ -3,7 +3,7 @@ import type { Moment } from "../../kv/index";
 import { BasaltError, ERA_MS, LAST_ERA, Level, eraOf } from "../../base/index";
 import type { ByteString, ClusterLevel } from "../../base/index";
 import { isLater } from "../../kv/index";
-import type { Answer, BackupMethods, BackupService, ChunkMessage } from "../../peers/index";
+import type { Answer, BackupMethods, ChunkMessage } from "../../peers/index";
 import { VERSION_BYTES } from "../../storage/index";
 import type { AllKeysLock } from "../../transactions/index";
 import { refused } from "../administration/refusals";
@@ -47,7 +47,7 @@ const MAX_UPLOAD_BYTES = 520 * 1024 * 1024;
 const SHOWN_KEY_BYTES = 16;
 const TOO_OLD = refused("UNIMPLEMENTED", "The upgrade of this cluster is not finished.");
 
-export class Backups implements BackupService {
+export class Backups {
   private readonly pinned: PinnedBackups;
   private readonly steps: RestoreSteps;
   /** The beginning of a chunk that is too large for one message. */

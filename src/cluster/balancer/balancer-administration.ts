@@ -1,15 +1,8 @@
 // `basalt nodes` and `basalt balancer`. Any node shows nodes and health. Everything else needs the leader of group 1.
 import { Level, machineCount, machineOf, sharesMachine } from "../../base/index";
 import type { ClusterLevel } from "../../base/index";
-import type {
-  Answer,
-  BalancerCalls,
-  BalancerStatus,
-  HealthList,
-  NodeList,
-  NodeMessage,
-} from "../../peers/index";
-import { refused } from "../administration/refusals";
+import type { Answer, BalancerStatus, HealthList, NodeList, NodeMessage } from "../../peers/index";
+import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { FailoverHistory } from "../health/failover-history";
 import { problemsOf } from "../health/problems";
@@ -29,16 +22,16 @@ export interface BalancerAdministrationOptions {
   readonly whyNotLeading: () => Refused | undefined;
 }
 
-const TOO_OLD = refused(
-  "FAILED_PRECONDITION",
-  "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",
-);
+export interface Drain {
+  readonly node: number;
+  readonly undo: boolean;
+}
 
-export class BalancerAdministration implements BalancerCalls {
+export class BalancerAdministration {
   constructor(private readonly options: BalancerAdministrationOptions) {}
 
   listNodes(): Answer<NodeList> {
-    if (this.isTooOld) return TOO_OLD;
+    if (this.isTooOld) return BELOW_LEVEL;
     const picture = this.options.survey.picture();
     return {
       value: { copies: picture.copies ?? 0, nodes: picture.nodes.map((node) => messageOf(node, picture)) },
@@ -46,7 +39,7 @@ export class BalancerAdministration implements BalancerCalls {
   }
 
   getHealth(): Answer<HealthList> {
-    if (this.isTooOld) return TOO_OLD;
+    if (this.isTooOld) return BELOW_LEVEL;
     const { survey, history } = this.options;
     const picture = survey.picture();
     const shards = picture.shards.map(({ shard, shownHealth, leader, replicas, bytes, rowsPerSecond }) => {
@@ -63,13 +56,7 @@ export class BalancerAdministration implements BalancerCalls {
     return { value: { shards, failovers: history.list(), problems: problemsOf(picture) } };
   }
 
-  async drainNode({
-    node,
-    undo,
-  }: {
-    readonly node: number;
-    readonly undo: boolean;
-  }): Promise<Answer<NodeList>> {
+  async drainNode({ node, undo }: Drain): Promise<Answer<NodeList>> {
     const refusal = this.whyNotDeciding();
     if (refusal !== undefined) return refusal;
     const picture = this.options.survey.picture();
@@ -104,7 +91,7 @@ export class BalancerAdministration implements BalancerCalls {
     };
   }
 
-  async setBalancer({ isOn }: { readonly isOn: boolean }): Promise<Answer<BalancerStatus>> {
+  async setBalancer(isOn: boolean): Promise<Answer<BalancerStatus>> {
     const refusal =
       this.whyNotDeciding() ??
       (await this.change((settings) => ({ ...settings, mode: isOn ? "on" : "off" })));
@@ -122,7 +109,7 @@ export class BalancerAdministration implements BalancerCalls {
   }
 
   private whyNotDeciding(): Refused | undefined {
-    return this.isTooOld ? TOO_OLD : this.options.whyNotLeading();
+    return this.isTooOld ? BELOW_LEVEL : this.options.whyNotLeading();
   }
 
   private async change(make: (settings: Settings) => Settings): Promise<Refused | undefined> {

@@ -1,14 +1,7 @@
 // Jobs as administrators see them: translates between the Resharding service and `Jobs`.
 import { SLOT_COUNT, textOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import type {
-  Answer,
-  JobMessage,
-  KeysMessage,
-  LegMessage,
-  Resharding,
-  SubmitJobRequest,
-} from "../../peers/index";
+import type { Answer, JobMessage, KeysMessage, LegMessage, SubmitJobRequest } from "../../peers/index";
 import { KeySet, MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { refused } from "../administration/refusals";
@@ -30,7 +23,7 @@ export interface ManagedJob extends Omit<JobMessage, "moved" | "remaining"> {
   readonly totalKeys: number;
 }
 
-export class JobAdministration implements Resharding {
+export class JobAdministration {
   constructor(
     private readonly jobs: Jobs,
     private readonly catalog: () => Catalog,

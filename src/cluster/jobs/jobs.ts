@@ -30,7 +30,11 @@ export interface JobsOptions extends JobRunScope {
 }
 
 export const DEFAULT_BYTES_PER_SECOND = 32 * 1024 * 1024;
-const NO_ANSWER = refused("ABORTED", "The shard has no leader at the moment. Try again in a few seconds.");
+const NO_ANSWER = refused(
+  "ABORTED",
+  "The shard has no leader at the moment. Try again in a few seconds.",
+  "NO_LEADER",
+);
 const POLL_MS = 100;
 const MAX_UNFINISHED_JOBS = 1000;
 

@@ -1,7 +1,7 @@
 // `basalt upgrade`: raises the level of the cluster, on the leader of group 1. README.md in this folder lists the steps.
 import { HIGHEST_LEVEL } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import type { Answer, LevelStatus, Upgrades } from "../../peers/index";
+import type { Answer, LevelStatus } from "../../peers/index";
 import { writeRow } from "../../kv/index";
 import type { Evaluator } from "../../kv/index";
 import type { RaftGroup } from "../../raft/host/index";
@@ -34,7 +34,7 @@ export interface UpgradeOptions {
 const ANSWER_TIMEOUT_MS = 5000;
 const ASK_AGAIN_MS = 250;
 
-export class Upgrade implements Upgrades {
+export class Upgrade {
   constructor(private readonly options: UpgradeOptions) {}
 
   status(): LevelStatus {
@@ -45,6 +45,7 @@ export class Upgrade implements Upgrades {
     return { level: level.current, nodes };
   }
 
+  /** Answers when the cluster has the highest level of this node's release. */
   async finish(): Promise<Answer<LevelStatus>> {
     const { level, group, evaluator, membership } = this.options;
     if (!evaluator.available) return notLeading(group.report(), (node) => membership.addressOf(node));

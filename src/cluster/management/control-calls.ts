@@ -2,7 +2,6 @@
 import type { Scheduler } from "../../base/index";
 import { jsonCodec } from "../../dispatch/index";
 import type { CallHandler, Forwarder, LeaderWaits, Reached } from "../../dispatch/index";
-import { lacksLeader } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { Site } from "../../kv/index";
 
@@ -82,6 +81,6 @@ export class ControlCalls<H extends ControlHandlers> {
     // A node that has just begun or ceased to lead may still refuse.
     const { answer = output } = output as { readonly answer?: unknown };
     const { refusal } = answer as Partial<Refused>;
-    return refusal !== undefined && lacksLeader(refusal) ? undefined : { output };
+    return refusal?.code === "NO_LEADER" || refusal?.code === "NOT_LEADER" ? undefined : { output };
   };
 }

@@ -3,12 +3,13 @@
 // It reads from the node's own copies, so it can say what is wrong while group 1 has no leader. A change goes to that leader, and is answered when
 // all connected nodes have applied it.
 import { Level } from "../../base/index";
-import type { Clock } from "../../base/index";
+import type { Clock, ClusterLevel } from "../../base/index";
 import type { Reached } from "../../dispatch/index";
+import type { ReadOnlyGroups } from "../../kv/index";
 import type { Answer, BalancerStatus } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
-import { refused } from "../administration/refusals";
+import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { Balancing } from "../balancer/balancing";
 import type { Surveyed } from "../balancer/survey";
 import { readShardFacts } from "../catalog/shard-facts";
@@ -37,6 +38,8 @@ export interface ManagementOptions extends ControlHandlersOptions, ControlCallsO
   /** Resolves when all connected nodes have applied this entry of group 1. */
   readonly spread: (index: number) => Promise<void>;
   readonly storage: Pick<Storage, "scan" | "loadScan" | "readTallies">;
+  readonly readOnly: ReadOnlyGroups;
+  readonly level: ClusterLevel;
   readonly clock: Clock;
 }
 
@@ -53,15 +56,13 @@ export interface ClusterState {
   readonly nowMs: number;
 }
 
-type ChangeName = {
+export type ChangeName = {
   [Name in keyof Handlers]: OutputOf<Handlers, Name> extends Changed<unknown> ? Name : never;
 }[keyof Handlers];
-type ValueOf<Name extends ChangeName> = OutputOf<Handlers, Name> extends Changed<infer T> ? T : never;
+export type ChangeInput<Name extends ChangeName> = InputOf<Handlers, Name>;
+export type ChangeOutput<Name extends ChangeName> =
+  OutputOf<Handlers, Name> extends Changed<infer T> ? T : never;
 
-export const BELOW_LEVEL = refused(
-  "FAILED_PRECONDITION",
-  "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",
-);
 const NO_ANSWER = refused("UNKNOWN", "The leader has not answered. The request may or may not take effect.");
 /** Adding or removing a shard takes up to 25 s. */
 const CHANGE_MS = 30_000;
@@ -118,12 +119,12 @@ export class Management {
 
   async change<Name extends ChangeName>(
     name: Name,
-    input: InputOf<Handlers, Name>,
-  ): Promise<Managed<ValueOf<Name>>> {
+    input: ChangeInput<Name>,
+  ): Promise<Managed<ChangeOutput<Name>>> {
     const { level, spread } = this.options;
     if (level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
     const reached = (await this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS)) as Reached<
-      Changed<ValueOf<Name>>
+      Changed<ChangeOutput<Name>>
     >;
     if (typeof reached === "string") return reached === "notRun" ? "noLeader" : NO_ANSWER;
     const { answer, index } = reached.output;
@@ -144,7 +145,7 @@ export class Management {
     if (!(await eventually(scheduler, CATCH_UP_MS, () => ahead().length > 0))) return { value: [] };
     if (!level.use(Level.eras)) return BELOW_LEVEL;
     const shards = ahead();
-    const answer = await this.change("resetTime", null);
+    const answer = await this.change("resetTime", {});
     if (answer === "noLeader" || "refusal" in answer) return answer;
     const isOver = await eventually(scheduler, RESET_MS, () => ahead().length === 0);
     return isOver
@@ -170,14 +171,14 @@ export class Management {
 
   /** Oldest first. Only the leader knows how far a move is. Without its answer, this node's rows must do. */
   async jobs(): Promise<readonly ManagedJob[]> {
-    const { jobs, resharding } = this.options;
-    const reached = await this.askFirst("listJobs");
+    const { jobs, administered } = this.options;
+    const reached = await this.read("listJobs", null);
     if (typeof reached !== "string") return reached.output;
-    return this.calls.isStopped ? [] : jobs.list().map((job) => resharding.describe(job));
+    return this.calls.isStopped ? [] : jobs.list().map((job) => administered.resharding.describe(job));
   }
 
   async balancer(): Promise<Managed<BalancerStatus>> {
-    const reached = await this.askFirst("getBalancer");
+    const reached = await this.read("getBalancer", {});
     return typeof reached === "string" ? "noLeader" : reached.output;
   }
 
@@ -221,13 +222,15 @@ export class Management {
     return bySecond.filter((samples) => samples.length > 0).map(sumOfSamples);
   }
 
-  private askFirst<Name extends "listJobs" | "getBalancer">(
+  /** Asks the leader of group 1, and does not wait for one. */
+  read<Name extends Exclude<keyof Handlers, ChangeName>>(
     name: Name,
+    input: InputOf<Handlers, Name>,
   ): Promise<Reached<OutputOf<Handlers, Name>>> {
     const { leader } = this.options.sites[0]!;
     return leader === 0
       ? Promise.resolve("notRun")
-      : this.calls.ask(leader, name, null, READ_MS, FIRST_GROUP);
+      : this.calls.ask(leader, name, input, READ_MS, FIRST_GROUP);
   }
 
   /** Asks all connected nodes, at most once a second however many consoles are open. It does not wait long for slow ones. */

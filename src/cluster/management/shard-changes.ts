@@ -74,7 +74,8 @@ export class ShardChanges {
     if (keys.isEmpty) return shards.remove(id);
     if (jobs.uses(id)) return refused("FAILED_PRECONDITION", `A job moves keys from or to shard ${id}.`);
     const empty = await ask(id, "findEmpty", { keys });
-    if (empty === null) return refused("ABORTED", `Shard ${id} has no leader at the moment. Try again.`);
+    if (empty === null)
+      return refused("ABORTED", `Shard ${id} has no leader at the moment. Try again.`, "NO_LEADER");
     if (!empty.covers(keys))
       return refused("FAILED_PRECONDITION", `Shard ${id} owns keys. Merge it into another shard instead.`);
     const submitted = await jobs.submit({ kind: "remove", shard: id }, "operator");

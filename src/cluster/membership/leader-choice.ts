@@ -1,7 +1,22 @@
 // Chooses the next leader of a group for an administrator. Pure functions.
-import type { Answer, Transfer, TransferTarget } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import type { GroupReport } from "../../raft/host/index";
 import { refused } from "../administration/refusals";
+
+/** A voter, by id, address or both. A missing part is 0 or empty. */
+export interface TransferTarget {
+  readonly id: number;
+  readonly address: string;
+}
+
+export interface Transfer {
+  /** undefined lets the leader choose. */
+  readonly target: TransferTarget | undefined;
+  /** If not empty, the leader chooses only among these. */
+  readonly candidates: readonly TransferTarget[];
+  /** Refuse a new leader that is not connected or lacks more entries than this. undefined accepts any. */
+  readonly maxLag: number | undefined;
+}
 
 type AddressOf = (node: number) => string;
 

@@ -2,7 +2,7 @@
 import { nodeOfReplica } from "../../base/index";
 import type { Site } from "../../kv/index";
 import type { Logger } from "../../observability/index";
-import type { Answer, PlacedShard, PlacementMessage, ReplicationCalls } from "../../peers/index";
+import type { Answer, PlacedShard, PlacementMessage } from "../../peers/index";
 import { FIRST_GROUP, groupOf, isChanging, wantedNodesOf } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
@@ -20,12 +20,12 @@ export interface ReplicaAdministrationOptions {
   readonly logger: Logger;
 }
 
-type Move = Parameters<ReplicationCalls["moveReplica"]>[0];
+export type Move = Readonly<Record<"shard" | "from" | "to", number>>;
 
 const MAX_FACTOR = 1000;
 const UNKNOWN = refused("UNKNOWN", "The change may or may not have been stored. See: basalt replicas list");
 
-export class ReplicaAdministration implements ReplicationCalls {
+export class ReplicaAdministration {
   constructor(private readonly options: ReplicaAdministrationOptions) {}
 
   getPlacement(): Answer<PlacementMessage> {
@@ -34,7 +34,7 @@ export class ReplicaAdministration implements ReplicationCalls {
     return { value: { factor, votingNodes, shards: sites.map((site) => this.shardOf(site)) } };
   }
 
-  async setReplicationFactor({ factor }: { readonly factor: number }): Promise<Answer<PlacementMessage>> {
+  async setReplicationFactor(factor: number): Promise<Answer<PlacementMessage>> {
     const { control, sites, notLeading, logger } = this.options;
     if (factor < 1 || factor > MAX_FACTOR)
       return refused("INVALID_ARGUMENT", `The number of copies must be from 1 to ${MAX_FACTOR}.`);

@@ -4,7 +4,7 @@ import type { Clock, Scheduler } from "../../base/index";
 import { isFinished } from "../jobs/job";
 import type { Job, NewGroups } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
-import type { Answer, ShardList, ShardMessage, Shards } from "../../peers/index";
+import type { Answer, ShardList, ShardMessage } from "../../peers/index";
 import { takesPart } from "../../transactions/index";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { Logger } from "../../observability/index";
@@ -53,7 +53,7 @@ const NEED_TEXTS: Readonly<Record<Exclude<Need, "none">, string>> = {
     "may take part in a transaction: not all groups have answered. Has every group a leader? Try again later.",
 };
 
-export class ShardAdministration implements Shards {
+export class ShardAdministration {
   constructor(private readonly options: ShardAdministrationOptions) {}
 
   list(): ShardList {

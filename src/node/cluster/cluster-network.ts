@@ -4,11 +4,11 @@ import { BasaltError, errorText, machineOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import { ioThreadsOf } from "../../config/index";
 import type { ServerConfig } from "../../config/index";
-import type { AdministeredNode } from "../../adapters/grpc/index";
 import type { Database } from "../../database/index";
 import type { Introduction } from "../../peers/index";
 import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } from "../../dispatch/index";
 import type {
+  AdministeredNode,
   ClusterReports,
   ClusterStart,
   Handovers,

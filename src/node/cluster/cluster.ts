@@ -5,13 +5,13 @@ import {
   Balancing,
   CONTROL_SERVICE,
   CatalogCluster,
-  Management,
   ClusterLog,
   GroupAdministration,
   JobAdministration,
   Jobs,
   LogTimes,
   MOVE_SERVICE,
+  Management,
   MemberLogs,
   Membership,
   MembershipUpkeep,
@@ -25,27 +25,32 @@ import {
   Replication,
   Reporter,
   ShardAdministration,
+  ShardChanges,
   ShardDistribution,
   Upgrade,
   leave,
   listReplicas,
   notLeading,
   redisAddressOf,
+  storeUser,
 } from "../../cluster/index";
 import type { ClusterBus, ClusterView, Database, DiskSpace } from "../../database/index";
 import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index";
 import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
 import type {
+  AdministeredNode,
   BalancerTuning,
   ManagementOptions,
-  ReporterOptions,
   RedisPorts,
+  Refused,
   Replica,
   ReplicaControl,
   ReportedDisk,
+  ReporterOptions,
   ShardCatalog,
   SlotOffers,
+  StoreUserOptions,
 } from "../../cluster/index";
 import type { Site } from "../../kv/index";
 import { ownsKeys } from "../../routing/index";
@@ -75,7 +80,9 @@ export interface ClusterOptions
   extends
     Omit<ClusterNetworkOptions, Given>,
     Pick<ReporterOptions, "processor" | "calls" | "troubles">,
-    Pick<ManagementOptions, "readOnly" | "access" | "traffic" | "spread" | "times"> {
+    Pick<ManagementOptions, "readOnly" | "traffic" | "spread">,
+    Pick<StoreUserOptions, "access">,
+    Pick<AdministeredNode, "times"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
   readonly newLock: () => AllKeysLock;
   readonly isReadableRow: (key: ByteString, value: ByteString) => boolean;
@@ -129,10 +136,22 @@ export class Cluster implements PeerTransport, ClusterBus {
       changed: (row) => this.network.connect(row),
     });
     const isConnected = (node: number): boolean => this.network.links.isConnected(node);
-    const placed = (this.replication = new Replication({
+    /** Most parts need some of these. */
+    const shared = {
       ...options,
+      self,
+      group,
+      evaluator,
       directory,
       isConnected,
+      ask: options.moves.ask,
+      addressOf: (node: number): string => membership.addressOf(node),
+      notLeading: (): Refused => notLeading(group.report(), shared.addressOf),
+      isSettled: (): boolean => shards.isSettled,
+      forwarder: (): Forwarder => this.forwarder,
+    };
+    const placed = (this.replication = new Replication({
+      ...shared,
       drainingNodes: () => this.balancing.drainingNodes,
       tell: (node, message) => void this.tell(node, message),
     }));
@@ -148,9 +167,7 @@ export class Cluster implements PeerTransport, ClusterBus {
     level.isFounded = (): boolean => this.network.clusterId !== "";
     const bytesOf = (id: number): number => options.reports.groupOf(id)?.bytes ?? 0;
     const jobs = (this.jobs = new Jobs({
-      ...options,
-      evaluator,
-      ask: options.moves.ask,
+      ...shared,
       bytesOf,
       keysIn: (legs) => this.management.keysIn(legs),
       isShort: (id) => {
@@ -160,87 +177,42 @@ export class Cluster implements PeerTransport, ClusterBus {
         return nodes.some((node) => options.reports.nodes.get(node)?.isShort === true);
       },
       groups: { add: (id, nodes) => shards.found(id, nodes), remove: (id) => shards.removeEmptied(id) },
-      isSettled: () => shards.isSettled,
-      notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     }));
-    const removal = new RemovalChecks({ ...options, forwarder: () => this.forwarder });
+    const removal = new RemovalChecks(shared);
     options.receiver.offer(REMOVAL_SERVICE, removal.serve);
-    const shards: ShardAdministration = new ShardAdministration({
-      ...options,
-      directory,
-      jobs,
-      removal,
-      placement: placed.upkeep,
-    });
+    const shards = new ShardAdministration({ ...shared, jobs, removal, placement: placed.upkeep });
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);
     const balancing = (this.balancing = new Balancing({
       ...options,
-      cluster: new CatalogCluster({
-        first: group,
-        directory,
-        catalog,
-        jobs,
-        replicaControl: this.replicaControl,
-      }),
+      cluster: new CatalogCluster({ ...shared, first: group, jobs, replicaControl: placed.control }),
       mayLead: (node) => isConnected(node) && this.space.takesSnapshot(node) && !membership.isLeaving(node),
       addressOf: (node) => membership.addressOf(node),
       tell: (node, message) => void this.tell(node, message),
     }));
     options.moves.backups = this.backups = new Backups({
-      ...options,
+      ...shared,
       node: self,
-      evaluator,
       jobs,
-      ask: options.moves.ask,
       renewRow,
-      isSettled: () => shards.isSettled,
       isShortOfSpace: () => this.space.isRefusedSomewhere,
-      addressOf: (node) => membership.addressOf(node),
-      notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
     });
-    const administered = {
+    const administered: AdministeredNode = {
+      times: options.times,
+      storeUser: (change) => storeUser(shared, change),
+      shardChanges: new ShardChanges({ ...shared, jobs, shards, replicaControl: placed.control }),
       audit: options.audit,
       backups: this.backups,
       balancer: balancing.administration,
-      upgrades: new Upgrade({
-        offers: options.offers,
-        self,
-        level,
-        peers: peerLevels,
-        group,
-        evaluator,
-        membership,
-        isConnected,
-        scheduler,
-      }),
+      upgrades: new Upgrade({ ...shared, peers: peerLevels, membership }),
       administration: new GroupAdministration({ group: groupOf, directory: membership, scheduler, logger }),
       replicas: new ReplicaDigests({ group: groupOf, storage, scheduler }),
       listReplicas: () => listReplicas(self, replicas),
       shards,
-      replication: new ReplicaAdministration({
-        ...options,
-        control: placed.control,
-        addressOf: (node) => membership.addressOf(node),
-        isConnected,
-        notLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)),
-      }),
+      replication: new ReplicaAdministration({ ...shared, control: placed.control }),
       resharding: new JobAdministration(jobs, () => catalog.routes.catalog, bytesOf),
-      distribution: {
-        catalog,
-        level,
-        whyNotLeading: () => notLeading(group.report(), (id) => membership.addressOf(id)).refusal,
-      },
+      distribution: { catalog, level, whyNotLeading: () => shared.notLeading().refusal },
     };
-    this.management = new Management({
-      ...options,
-      ...{ self, evaluator, jobs, shards, balancing, directory, isConnected },
-      administration: administered.administration,
-      balancer: administered.balancer,
-      resharding: administered.resharding,
-      replicaControl: this.replicaControl,
-      ask: options.moves.ask,
-      forwarder: () => this.forwarder,
-    });
+    this.management = new Management({ ...shared, administered, jobs, balancing });
     options.receiver.offer(CONTROL_SERVICE, this.management.calls.serve);
     const groups = (): readonly RaftGroup[] => replicas.map(({ raft }) => raft);
     const memberLogs = new MemberLogs({ replicas, directory, storage, scheduler });
@@ -271,7 +243,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       group,
       directory,
       membership,
-      release: new Release({ ...options, self, directory, isConnected }),
+      release: new Release(shared),
       memberLogs,
       administered,
       space,
@@ -303,14 +275,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       clock,
       logger,
     });
-    this.view = new ServerClusterView({
-      self,
-      clusterId: () => network.clusterId,
-      group,
-      groups,
-      directory,
-      isConnected: (node) => network.links.isConnected(node),
-    });
+    this.view = new ServerClusterView({ ...shared, groups, clusterId: () => network.clusterId });
   }
 
   private get first(): RaftGroup {

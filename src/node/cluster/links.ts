@@ -1,5 +1,5 @@
 // The network of a node, as types. The server gives it `peers/`, and a simulator gives it a simulated one.
-import type { AdministeredNode } from "../../adapters/grpc/index";
+import type { AdministeredNode } from "../../cluster/index";
 import type { NodeLinks, NodeLinksOptions } from "../../peers/index";
 
 /** The connections to the other nodes. */

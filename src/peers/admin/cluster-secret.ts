@@ -4,6 +4,8 @@ import { Metadata } from "@grpc/grpc-js";
 import { BasaltError } from "../../base/index";
 
 export const SECRET_HEADER = "basalt-secret";
+/** Tells the audit log that a call comes from the command line. */
+export const CLIENT_HEADER = "basalt-client";
 
 /** gRPC sends other texts only in a different encoding, which people could not enter in their tools. */
 export function isValidSecret(secret: string): boolean {

@@ -1,6 +1,7 @@
 // `basalt raft` against real gRPC ports. Behind them are fake nodes.
 import { runRaft } from "../../../src/cli/raft/raft";
-import type { Answer, GroupStatus } from "../../../src/peers/index";
+import type { GroupStatus } from "../../../src/cluster/administration/raft-administration";
+import type { Answer } from "../../../src/peers/index";
 import { FakeAdministration, FakeReplicas, startAdminNode } from "../adapters/grpc/admin-node";
 import { stopNodes } from "../peers/linked-node";
 

@@ -1,7 +1,8 @@
 // The calls of the Distribution service, whichever port serves them. The schema, distribution.proto, explains them.
 import { Level, byteString, slotOf } from "../../../base/index";
-import type { ByteString, ClusterLevel } from "../../../base/index";
-import type { ShardCatalog } from "../../../cluster/index";
+import type { ByteString } from "../../../base/index";
+import { refused } from "../../../cluster/index";
+import type { Distribution } from "../../../cluster/index";
 import {
   CATALOG_PROTOCOL,
   KeySpace,
@@ -11,15 +12,7 @@ import {
   slotOfRouteKey,
   timestampMessage,
 } from "../../../peers/index";
-import type {
-  Answer,
-  CatalogEvent,
-  DistributionMethods,
-  Handlers,
-  Refusal,
-  RefusalStatus,
-  WatchRequest,
-} from "../../../peers/index";
+import type { Answer, CatalogEvent, DistributionMethods, WatchRequest } from "../../../peers/index";
 import {
   MAX_ORDERED_KEY_BYTES,
   MAX_ORDERED_ROUTES,
@@ -32,13 +25,11 @@ import {
 import type { Catalog, Split, Timestamp } from "../../../routing/index";
 import { CatalogStream } from "./catalog-stream";
 
-/** The node implements this. */
-export interface Distribution {
-  readonly catalog: ShardCatalog;
-  readonly level: Pick<ClusterLevel, "use">;
-  /** Why this node cannot change the catalog: it does not lead group 1. */
-  whyNotLeading(): Refusal;
-}
+type Handlers = {
+  readonly [Name in keyof DistributionMethods]: (
+    request: DistributionMethods[Name]["request"],
+  ) => Answer<DistributionMethods[Name]["response"]> | Promise<Answer<DistributionMethods[Name]["response"]>>;
+};
 
 type SplitRange = DistributionMethods["splitRange"];
 
@@ -47,8 +38,12 @@ const UNKNOWN_SPACE = refused(
   "The key space must be 1 for slots, or 2 for ordered keys.",
 );
 
+export function auditOfSplit({ routeId }: { readonly routeId?: unknown }): [action: string, id: string] {
+  return ["route.split", String(routeId)];
+}
+
 /** `portSpace` is the kind of routes for requests that name none. */
-export function distributionHandlers(node: Distribution, portSpace: KeySpace): Handlers<DistributionMethods> {
+export function distributionHandlers(node: Distribution, portSpace: KeySpace): Handlers {
   const { routes, writer } = node.catalog;
   return {
     getRoute({ key, keySpace }) {
@@ -176,8 +171,4 @@ function splitOfEitherKind(
 
 function stringOf(key: Uint8Array): ByteString {
   return byteString(Buffer.from(key), 0, key.length);
-}
-
-function refused(status: RefusalStatus, reason: string): { readonly refusal: Refusal } {
-  return { refusal: { status, reason } };
 }

@@ -3,13 +3,13 @@
 import { denialOfKey } from "../../../access/index";
 import type { User } from "../../../access/index";
 import { assert } from "../../../base/index";
+import type { Distribution } from "../../../cluster/index";
 import { DISTRIBUTION, KeySpace } from "../../../peers/index";
 import type { WatchRequest } from "../../../peers/index";
 import type { ServiceMethod, ServiceSchema } from "../../../proto/index";
 import type { Method } from "../server/method";
 import { schemaMethod, unaryMethod } from "../server/schema-methods";
-import { distributionHandlers, watchCatalog } from "./distribution-calls";
-import type { Distribution } from "./distribution-calls";
+import { auditOfSplit, distributionHandlers, watchCatalog } from "./distribution-calls";
 
 export function distributionMethods(schema: ServiceSchema, node: Distribution): readonly Method[] {
   const handlers = distributionHandlers(node, KeySpace.ordered);
@@ -23,10 +23,7 @@ export function distributionMethods(schema: ServiceSchema, node: Distribution): 
     unaryMethod(named("getRoute"), handlers.getRoute),
     unaryMethod(named("listRoutes"), handlers.listRoutes),
     unaryMethod(named("getCatalogCapabilities"), handlers.getCatalogCapabilities),
-    unaryMethod(named("splitRange"), handlers.splitRange, administrators, ({ routeId }) => ({
-      action: "route.split",
-      resourceId: String(routeId),
-    })),
+    unaryMethod(named("splitRange"), handlers.splitRange, administrators, auditOfSplit),
     watchMethod(named("watchCatalog"), node),
   ];
 }

@@ -31,11 +31,12 @@ export function unaryMethod<Request>(
   method: ServiceMethod,
   handle: (request: Request) => Answer<object> | Promise<Answer<object>>,
   denialOf: (user: User) => DeniedCall | undefined = () => undefined,
-  audited?: (request: Request) => { readonly action: string; readonly resourceId: string },
+  audited?: (request: Request) => readonly [action: string, id: string],
 ): Method {
   return schemaMethod<Request>(method, (call, request) => {
+    const [action, resourceId = ""] = audited?.(request) ?? [];
     const audit = (error: string | undefined): Promise<void> | undefined =>
-      audited && call.audit({ ...audited(request), error });
+      action === undefined ? undefined : call.audit({ action, resourceId, error });
     if (call.isDenied(denialOf(call.user))) return void audit("The user lacks the right.");
     void Promise.resolve(handle(request)).then(async (answer) => {
       if (audited !== undefined) await audit("value" in answer ? undefined : answer.refusal.reason);

@@ -7,10 +7,10 @@ import type { AccessKey, StoredEntry } from "../../../access/index";
 import { Level } from "../../../base/index";
 import { BELOW_LEVEL } from "../../../cluster/index";
 import { outcomeOf } from "../../../dispatch/index";
-import { badRequest, conflict, exactly, notFound, route } from "../server/index";
-import type { Route } from "../server/index";
-import { API, changeRoute, doneOf, noLeader, stateOf, valueOf } from "./manager-scope";
-import type { ManagerScope } from "./manager-scope";
+import { badRequest, conflict, exactly, notFound } from "../server/index";
+import { managerRoute } from "./manager-route";
+import type { ManagerRoute } from "./manager-route";
+import { doneOf, noLeader, stateOf, valueOf } from "./manager-scope";
 import { ACCESS_KEY, AUDIT_ENTRY, NEW_ACCESS_KEY, timeOf } from "./shapes";
 
 const TIME = Type.String({
@@ -19,26 +19,16 @@ const TIME = Type.String({
 });
 const DEFAULT_ENTRIES = 100;
 
-export function accessRoutes(scope: ManagerScope): readonly Route[] {
-  return [rotationRoute(scope), ...accessKeyRoutes(scope), auditRoute(scope)];
-}
-
-function rotationRoute(scope: ManagerScope): Route {
-  return changeRoute(
-    scope,
-    {
-      method: "POST",
-      path: `${API}/auth/rotate-keys`,
-      name: "rotateKeys",
-      action: "auth.rotate_keys",
-      summary: "Sign tokens with a new key",
-      right: "administer",
-      body: exactly({
-        revoke: Type.Optional(Type.Boolean({ description: "End all tokens, the caller's too." })),
-      }),
-      reply: Type.Object({ key_id: Type.String(), revoked: Type.Boolean() }),
-    },
-    async ({ body: { revoke = false } }, note) => {
+export const ACCESS_ROUTES: readonly ManagerRoute[] = [
+  managerRoute("rotateKeys", "POST /auth/rotate-keys", {
+    action: "auth.rotate_keys",
+    summary: "Sign tokens with a new key",
+    right: "administer",
+    body: exactly({
+      revoke: Type.Optional(Type.Boolean({ description: "End all tokens, the caller's too." })),
+    }),
+    reply: Type.Object({ key_id: Type.String(), revoked: Type.Boolean() }),
+    handle: async (scope, { body: { revoke = false } }, note) => {
       note.detail = revoke ? "all tokens are ended" : "";
       const outcome = await scope.tokens.addKey(revoke ? "revoke" : "rotate");
       if (outcome === "belowLevel") return valueOf<never>(BELOW_LEVEL);
@@ -47,119 +37,87 @@ function rotationRoute(scope: ManagerScope): Route {
       await scope.spread(index);
       return { key_id: note.resourceId, revoked: revoke };
     },
-  );
-}
-
-function accessKeyRoutes(scope: ManagerScope): readonly Route[] {
-  const { tables, users, clock } = scope;
-  const { operations } = tables;
-  const path = `${API}/access-keys`;
-  const shown = ({ id, user, createdMs }: Omit<AccessKey, "secret">): Static<typeof ACCESS_KEY> => {
-    return { id, username: user, created_at: timeOf(createdMs) };
-  };
-  return [
-    route(
-      {
-        method: "GET",
-        path,
-        name: "listAccessKeys",
-        summary: "The keys of DynamoDB clients",
-        right: "administer",
-        reply: Type.Array(ACCESS_KEY),
-      },
-      async () => {
-        const keys: Static<typeof ACCESS_KEY>[] = [];
-        for (let from: string | null = tables.level.current < Level.tables ? null : ""; from !== null;) {
-          const page: { keys: readonly Omit<AccessKey, "secret">[]; next: string | null } = doneOf(
-            await outcomeOf(tables, operations.listAccessKeys, from),
-          ).value;
-          keys.push(...page.keys.map(shown));
-          from = page.next;
-        }
-        return keys;
-      },
-    ),
-    changeRoute(
-      scope,
-      {
-        method: "POST",
-        path,
-        name: "createAccessKey",
-        action: "access_key.create",
-        summary: "Make a key with the rights of a user. Its secret is shown only once",
-        right: "administer",
-        body: exactly({ username: Type.String({ minLength: 1, maxLength: 1024 }) }),
-        reply: NEW_ACCESS_KEY,
-        status: 201,
-      },
-      async ({ body: { username }, response }, note) => {
-        note.detail = `for ${username}`;
-        if (users.get(utf8Of(username)) === undefined) throw notFound(`There is no user ${username}.`);
-        if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
-        const key = newAccessKey(username, clock.wallMs());
-        note.resourceId = key.id;
-        if (!doneOf(await outcomeOf(tables, operations.addAccessKey, key)).value)
-          throw conflict("The new key's random id is taken. Try again.");
-        response.setHeader("cache-control", "no-store");
-        return { ...shown(key), secret: key.secret };
-      },
-    ),
-    changeRoute(
-      scope,
-      {
-        method: "DELETE",
-        path: `${path}/{id}`,
-        name: "deleteAccessKey",
-        action: "access_key.delete",
-        summary: "Delete a key. Afterwards no node accepts it",
-        right: "administer",
-        params: exactly({
-          id: Type.String({ pattern: "^[A-Z0-9]{1,32}$", description: "the id of an access key" }),
-        }),
-      },
-      async ({ params }) => {
-        if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
-        const wasThere = doneOf(await outcomeOf(tables, operations.deleteAccessKey, params.id)).value;
-        // An earlier call without a reply may have deleted it a moment ago.
-        await sleep(KEY_DELETION_WAIT_MS);
-        if (!wasThere) throw notFound(`There is no access key ${params.id}.`);
-      },
-    ),
-  ];
-}
-
-function auditRoute(scope: ManagerScope): Route {
-  return route(
-    {
-      method: "GET",
-      path: `${API}/audit`,
-      name: "listAuditEntries",
-      summary: "The audit log, the newest entry first",
-      right: "administer",
-      query: Type.Partial(
-        exactly({
-          user: Type.String({ maxLength: 300 }),
-          action: Type.String({
-            maxLength: 100,
-            description: "Such as shard.create, or shard for all of its kind.",
-          }),
-          success: Type.Boolean(),
-          since: TIME,
-          until: TIME,
-          before: Type.String({ pattern: "^[0-9a-f]{16}$", description: "the id of an entry" }),
-          limit: Type.Integer({ minimum: 1, maximum: 1000, default: DEFAULT_ENTRIES }),
-        }),
-      ),
-      reply: Type.Array(AUDIT_ENTRY),
+  }),
+  managerRoute("listAccessKeys", "GET /access-keys", {
+    summary: "The keys of DynamoDB clients",
+    right: "administer",
+    reply: Type.Array(ACCESS_KEY),
+    handle: async ({ tables }) => {
+      const keys: Static<typeof ACCESS_KEY>[] = [];
+      for (let from: string | null = tables.level.current < Level.tables ? null : ""; from !== null;) {
+        const page: { keys: readonly Omit<AccessKey, "secret">[]; next: string | null } = doneOf(
+          await outcomeOf(tables, tables.operations.listAccessKeys, from),
+        ).value;
+        keys.push(...page.keys.map(shownKey));
+        from = page.next;
+      }
+      return keys;
     },
-    async ({ query: { since, until, limit = DEFAULT_ENTRIES, ...rest } }) => {
+  }),
+  managerRoute("createAccessKey", "POST /access-keys", {
+    action: "access_key.create",
+    summary: "Make a key with the rights of a user. Its secret is shown only once",
+    right: "administer",
+    body: exactly({ username: Type.String({ minLength: 1, maxLength: 1024 }) }),
+    reply: NEW_ACCESS_KEY,
+    status: 201,
+    handle: async ({ tables, users, clock }, { body: { username }, response }, note) => {
+      note.detail = `for ${username}`;
+      if (users.get(utf8Of(username)) === undefined) throw notFound(`There is no user ${username}.`);
+      if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
+      const key = newAccessKey(username, clock.wallMs());
+      note.resourceId = key.id;
+      if (!doneOf(await outcomeOf(tables, tables.operations.addAccessKey, key)).value)
+        throw conflict("The new key's random id is taken. Try again.");
+      response.setHeader("cache-control", "no-store");
+      return { ...shownKey(key), secret: key.secret };
+    },
+  }),
+  managerRoute("deleteAccessKey", "DELETE /access-keys/{id}", {
+    action: "access_key.delete",
+    summary: "Delete a key. Afterwards no node accepts it",
+    right: "administer",
+    params: exactly({
+      id: Type.String({ pattern: "^[A-Z0-9]{1,32}$", description: "the id of an access key" }),
+    }),
+    handle: async ({ tables }, { params }) => {
+      if (!tables.level.use(Level.tables)) valueOf(BELOW_LEVEL);
+      const wasThere = doneOf(await outcomeOf(tables, tables.operations.deleteAccessKey, params.id)).value;
+      // An earlier call without a reply may have deleted it a moment ago.
+      await sleep(KEY_DELETION_WAIT_MS);
+      if (!wasThere) throw notFound(`There is no access key ${params.id}.`);
+    },
+  }),
+  managerRoute("listAuditEntries", "GET /audit", {
+    summary: "The audit log, the newest entry first",
+    right: "administer",
+    query: Type.Partial(
+      exactly({
+        user: Type.String({ maxLength: 300 }),
+        action: Type.String({
+          maxLength: 100,
+          description: "Such as shard.create, or shard for all of its kind.",
+        }),
+        success: Type.Boolean(),
+        since: TIME,
+        until: TIME,
+        before: Type.String({ pattern: "^[0-9a-f]{16}$", description: "the id of an entry" }),
+        limit: Type.Integer({ minimum: 1, maximum: 1000, default: DEFAULT_ENTRIES }),
+      }),
+    ),
+    reply: Type.Array(AUDIT_ENTRY),
+    handle: async (scope, { query: { since, until, limit = DEFAULT_ENTRIES, ...rest } }) => {
       const times = { sinceMs: msOf("since", since) ?? 0, untilMs: msOf("until", until) };
       await stateOf(scope);
       const entries = await scope.audit.read({ ...rest, ...times, limit });
       if (entries === undefined) throw noLeader();
       return entries.map(shownEntry);
     },
-  );
+  }),
+];
+
+function shownKey({ id, user, createdMs }: Omit<AccessKey, "secret">): Static<typeof ACCESS_KEY> {
+  return { id, username: user, created_at: timeOf(createdMs) };
 }
 
 function msOf(name: string, time: string | undefined): number | undefined {

@@ -1,15 +1,18 @@
-// What the manager's routes get from the node, and how they report refusals and record changes.
-import type { Static, TObject, TSchema } from "@sinclair/typebox";
-import { callerAddress, textOfUtf8 } from "../../../access/index";
-import type { AuditEvent, AuditLog, LoginFailure, Tokens, User, Users } from "../../../access/index";
-import { errorText } from "../../../base/index";
+// What the manager's routes get from the node, and how they report refusals.
+import type { AuditLog, Tokens, Users } from "../../../access/index";
 import type { Clock } from "../../../base/index";
-import type { ClusterState, Managed, Management } from "../../../cluster/index";
+import type {
+  ChangeInput,
+  ChangeName,
+  ChangeOutput,
+  ClusterState,
+  Managed,
+  Management,
+} from "../../../cluster/index";
 import type { Outcome } from "../../../dispatch/index";
 import type { Refusal } from "../../../peers/index";
 import type { TaskScope } from "../../dynamodb/store/index";
-import { HttpError, outcomeUnknown, route, unavailable } from "../server/index";
-import type { Call, ReplyOf, Route, Schemas } from "../server/index";
+import { HttpError, outcomeUnknown, unavailable } from "../server/index";
 
 export interface ManagerScope {
   readonly node: number;
@@ -25,8 +28,6 @@ export interface ManagerScope {
   readonly startedAtMs: number;
   readonly clock: Clock;
 }
-
-export const API = "/api/v1";
 
 const STATUSES: Readonly<Record<Refusal["status"], readonly [number, string]>> = {
   INVALID_ARGUMENT: [400, "BAD_REQUEST"],
@@ -71,6 +72,15 @@ export async function stateOf(scope: ManagerScope): Promise<ClusterState> {
   return valueOf(await managementOf(scope).state());
 }
 
+/** Runs an operation on the leader of group 1. */
+export async function change<Name extends ChangeName>(
+  scope: ManagerScope,
+  name: Name,
+  input: ChangeInput<Name>,
+): Promise<ChangeOutput<Name>> {
+  return valueOf(await managementOf(scope).change(name, input));
+}
+
 /** For the reply to a change that has happened. A 503 would say that it has not. */
 export async function afterChange<T>(reply: Promise<T>): Promise<T> {
   try {
@@ -79,75 +89,4 @@ export async function afterChange<T>(reply: Promise<T>): Promise<T> {
     if (!(error instanceof HttpError)) throw error;
     throw outcomeUnknown(`The change was made, but its result cannot be shown. ${error.message}`);
   }
-}
-
-/** A handler fills this in as it learns more. It must hold no secret. */
-export interface AuditNote {
-  resourceId: string;
-  detail: string;
-}
-
-export interface ChangeRoute extends Route {
-  readonly action: string;
-}
-
-/** A route that changes the control plane. Its reply waits for its audit entry. */
-export function changeRoute<
-  P extends TObject,
-  Q extends TObject,
-  B extends TSchema,
-  R extends TSchema | undefined = undefined,
->(
-  { audit }: ManagerScope,
-  { action, ...description }: Schemas<P, Q, B, R> & { readonly action: string },
-  handle: (
-    call: Call<User, Static<P>, Static<Q>, Static<B>>,
-    note: AuditNote,
-  ) => NoInfer<Promise<ReplyOf<R>>>,
-): ChangeRoute {
-  const audited = route<P, Q, B, R>(description, async (call): Promise<ReplyOf<R>> => {
-    const note = { resourceId: idIn(call), detail: "" };
-    const event = (): AuditEvent => ({ ...callerOf(call, call.user), action, ...note });
-    try {
-      const reply = await handle(call, note);
-      await audit.record(event());
-      return reply;
-    } catch (error) {
-      const mayHaveRun = !(error instanceof HttpError) || error.status === 504;
-      await audit.record({ ...event(), error: errorText(error), mayHaveRun });
-      throw error;
-    }
-  });
-  return { ...audited, action };
-}
-
-/** Records a change that was refused before its handler. An error about the body may quote a password, so only its code is kept. */
-export function auditRefusal(
-  { audit }: ManagerScope,
-  refused: Route,
-  call: Call,
-  error: HttpError,
-  login?: LoginFailure,
-): void {
-  if (!("action" in refused)) return;
-  const user = (call.user as User | undefined) ?? login?.user;
-  void audit.record({
-    ...callerOf(call, user),
-    action: String(refused.action),
-    resourceId: user === undefined ? "" : idIn(call),
-    error: error.status === 400 ? "The request is malformed." : error.message,
-    isStranger: user === undefined,
-  });
-}
-
-function callerOf({ login, request }: Call, user: User | undefined): Pick<AuditEvent, "user" | "via" | "ip"> {
-  return {
-    user: textOfUtf8(user?.name ?? ""),
-    via: "http",
-    ip: callerAddress(login.remoteAddress, request.headers),
-  };
-}
-
-function idIn({ params }: Call): string {
-  return String(Object.values(params as object)[0] ?? "");
 }

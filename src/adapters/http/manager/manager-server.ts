@@ -3,14 +3,16 @@ import type { Tracer } from "../../../base/index";
 import type { CallStatistics, Logger, Metrics } from "../../../observability/index";
 import { HttpServer, callbackRoute, loginRoute } from "../server/index";
 import type { Route } from "../server/index";
-import { accessRoutes } from "./access-routes";
-import { clusterRoutes } from "./cluster-routes";
+import { ACCESS_ROUTES } from "./access-routes";
+import { CLUSTER_ROUTES } from "./cluster-routes";
 import { consoleFiles } from "./console-files";
-import { jobRoutes } from "./job-routes";
-import { API, auditRefusal } from "./manager-scope";
+import { JOB_ROUTES } from "./job-routes";
+import { API, auditRefusal, servedRoute } from "./manager-route";
 import type { ManagerScope } from "./manager-scope";
-import { shardRoutes } from "./shard-routes";
-import { userRoutes } from "./user-routes";
+import { SHARD_ROUTES } from "./shard-routes";
+import { USER_ROUTES } from "./user-routes";
+
+export const MANAGER_ROUTES = [SHARD_ROUTES, JOB_ROUTES, CLUSTER_ROUTES, USER_ROUTES, ACCESS_ROUTES].flat();
 
 export interface ManagerOptions {
   readonly scope: ManagerScope;
@@ -24,7 +26,7 @@ export interface ManagerOptions {
 
 export function managerServer(options: ManagerOptions): Promise<HttpServer> {
   const { scope, dataRoutes } = options;
-  const own = [shardRoutes, jobRoutes, clusterRoutes, userRoutes, accessRoutes].flatMap((of) => of(scope));
+  const own = MANAGER_ROUTES.map((each) => servedRoute(scope, each));
   return HttpServer.create({
     ...options,
     title: "Basalt manager",

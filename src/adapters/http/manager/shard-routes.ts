@@ -1,10 +1,11 @@
 // The calls that show, create, delete and steer single shards.
 import { Type } from "@sinclair/typebox";
 import type { ClusterState } from "../../../cluster/index";
-import { conflict, exactly, notFound, route } from "../server/index";
-import type { Route } from "../server/index";
+import { conflict, exactly, notFound } from "../server/index";
 import { lagSecondsOf, nodeNamed, shardsOf } from "./cluster-views";
-import { API, afterChange, changeRoute, managementOf, stateOf, valueOf } from "./manager-scope";
+import type { ManagerRoute } from "./manager-route";
+import { accessOf, managerRoute } from "./manager-route";
+import { afterChange, change, managementOf, stateOf, valueOf } from "./manager-scope";
 import type { ManagerScope } from "./manager-scope";
 import { SHARD, SHARD_METRICS, SHARD_NAME, SHARD_STATUS, WITH_ID } from "./shapes";
 import type { Shard } from "./shapes";
@@ -35,127 +36,89 @@ function nodeOf(state: ClusterState, name: string): number {
   return node;
 }
 
-export function shardRoutes(scope: ManagerScope): readonly Route[] {
-  const one = { path: `${API}/shards/{id}`, params: WITH_ID } as const;
-  return [
-    route(
-      {
-        method: "GET",
-        path: `${API}/shards`,
-        name: "listShards",
-        summary: "All shards",
-        right: "view",
-        reply: Type.Array(SHARD),
-      },
-      () => readShards(scope),
-    ),
-    route(
-      { ...one, method: "GET", name: "getShard", summary: "One shard", right: "view", reply: SHARD },
-      ({ params }) => readShard(scope, params.id),
-    ),
-    route(
-      {
-        method: "GET",
-        path: `${API}/metrics/shard`,
-        name: "getShardMetrics",
-        summary: "The size, load and lag of all shards",
-        right: "view",
-        reply: Type.Array(SHARD_METRICS),
-      },
-      async () =>
-        (await readShards(scope)).map(({ id, keys, bytes, load, slot_count, members }) => {
-          return { shard_id: id, keys, bytes, load, slot_count, replication_lag: lagSecondsOf(members) };
+export const SHARD_ROUTES: readonly ManagerRoute[] = [
+  managerRoute("listShards", "GET /shards", {
+    ...accessOf("listShards"),
+    summary: "All shards",
+    reply: Type.Array(SHARD),
+    handle: (scope) => readShards(scope),
+  }),
+  managerRoute("getShard", "GET /shards/{id}", {
+    ...accessOf("listShards"),
+    params: WITH_ID,
+    summary: "One shard",
+    reply: SHARD,
+    handle: (scope, { params }) => readShard(scope, params.id),
+  }),
+  managerRoute("getShardMetrics", "GET /metrics/shard", {
+    ...accessOf("listShards"),
+    summary: "The size, load and lag of all shards",
+    reply: Type.Array(SHARD_METRICS),
+    handle: async (scope) =>
+      (await readShards(scope)).map(({ id, keys, bytes, load, slot_count, members }) => {
+        return { shard_id: id, keys, bytes, load, slot_count, replication_lag: lagSecondsOf(members) };
+      }),
+  }),
+  managerRoute("createShard", "POST /shards", {
+    ...accessOf("createShard"),
+    summary: "Add a shard. It takes those slots of its share that have no keys",
+    body: exactly({
+      name: Type.Optional(SHARD_NAME),
+      replicas: Type.Optional(
+        Type.Union([Type.Array(NODE_NAME, { maxItems: 1000 }), Type.Integer({ minimum: 1, maximum: 1000 })], {
+          description: "The nodes of all its copies, or their number.",
         }),
-    ),
-    changeRoute(
-      scope,
-      {
-        method: "POST",
-        path: `${API}/shards`,
-        name: "createShard",
-        action: "shard.create",
-        summary: "Add a shard. It takes those slots of its share that have no keys",
-        right: "operate",
-        body: exactly({
-          name: Type.Optional(SHARD_NAME),
-          replicas: Type.Optional(
-            Type.Union(
-              [Type.Array(NODE_NAME, { maxItems: 1000 }), Type.Integer({ minimum: 1, maximum: 1000 })],
-              { description: "The nodes of all its copies, or their number." },
-            ),
-          ),
-        }),
-        reply: SHARD,
-        status: 201,
-      },
-      async ({ body: { name, replicas: given } }, note) => {
-        note.detail = name ?? "";
-        const [management, state] = [managementOf(scope), await stateOf(scope)];
-        const replicas = !Array.isArray(given)
-          ? given
-          : given.length === 0
-            ? undefined
-            : given.map((each) => nodeOf(state, each));
-        const id = valueOf(await management.change("createShard", { name, replicas }));
-        note.resourceId = String(id);
-        await management.untilLed(id);
-        return afterChange(readShard(scope, String(id)));
-      },
-    ),
-    changeRoute(
-      scope,
-      {
-        ...one,
-        method: "DELETE",
-        name: "deleteShard",
-        action: "shard.delete",
-        summary: "Remove a shard that has no keys",
-        right: "administer",
-      },
-      async ({ params }) => valueOf(await managementOf(scope).change("deleteShard", Number(params.id))),
-    ),
-    changeRoute(
-      scope,
-      {
-        ...one,
-        method: "POST",
-        path: `${one.path}/promote`,
-        name: "promoteReplica",
-        action: "shard.promote",
-        summary: "Let another copy lead the shard",
-        right: "operate",
-        body: exactly({ replica_endpoint: NODE_NAME }),
-        reply: SHARD,
-      },
-      async ({ params, body }, note) => {
-        const state = await stateOf(scope);
-        if (!state.picture.shards.some(({ shard }) => shard === Number(params.id)))
-          throw notFound(`There is no shard ${params.id}.`);
-        const node = nodeOf(state, body.replica_endpoint);
-        note.detail = `to node ${node}`;
-        valueOf(await managementOf(scope).promote(Number(params.id), node));
-        return afterChange(readShard(scope, params.id));
-      },
-    ),
-    changeRoute(
-      scope,
-      {
-        ...one,
-        method: "PUT",
-        path: `${one.path}/status`,
-        name: "setShardStatus",
-        action: "shard.set_status",
-        summary: "Make a shard read-only, or writable again",
-        right: "operate",
-        body: exactly({ status: SHARD_STATUS }),
-        reply: SHARD,
-      },
-      async ({ params, body }, note) => {
-        note.detail = body.status;
-        const change = { id: Number(params.id), isReadOnly: body.status === "readonly" };
-        valueOf(await managementOf(scope).change("setReadOnly", change));
-        return afterChange(readShard(scope, params.id));
-      },
-    ),
-  ];
-}
+      ),
+    }),
+    reply: SHARD,
+    status: 201,
+    handle: async (scope, { body: { name, replicas: given } }, note) => {
+      note.detail = name ?? "";
+      const [management, state] = [managementOf(scope), await stateOf(scope)];
+      const replicas = !Array.isArray(given)
+        ? given
+        : given.length === 0
+          ? undefined
+          : given.map((each) => nodeOf(state, each));
+      const id = valueOf(await management.change("createShard", { name, replicas }));
+      note.resourceId = String(id);
+      await management.untilLed(id);
+      return afterChange(readShard(scope, String(id)));
+    },
+  }),
+  managerRoute("deleteShard", "DELETE /shards/{id}", {
+    ...accessOf("deleteShard"),
+    params: WITH_ID,
+    summary: "Remove a shard that has no keys",
+
+    handle: (scope, { params }) => change(scope, "deleteShard", Number(params.id)),
+  }),
+  managerRoute("promoteReplica", "POST /shards/{id}/promote", {
+    ...accessOf("transferLeadership"),
+    params: WITH_ID,
+    summary: "Let another copy lead the shard",
+    body: exactly({ replica_endpoint: NODE_NAME }),
+    reply: SHARD,
+    handle: async (scope, { params, body }, note) => {
+      const state = await stateOf(scope);
+      if (!state.picture.shards.some(({ shard }) => shard === Number(params.id)))
+        throw notFound(`There is no shard ${params.id}.`);
+      const node = nodeOf(state, body.replica_endpoint);
+      note.detail = `to node ${node}`;
+      valueOf(await managementOf(scope).promote(Number(params.id), node));
+      return afterChange(readShard(scope, params.id));
+    },
+  }),
+  managerRoute("setShardStatus", "PUT /shards/{id}/status", {
+    ...accessOf("setReadOnly"),
+    params: WITH_ID,
+    summary: "Make a shard read-only, or writable again",
+    body: exactly({ status: SHARD_STATUS }),
+    reply: SHARD,
+    handle: async (scope, { params, body }, note) => {
+      note.detail = body.status;
+      await change(scope, "setReadOnly", { id: Number(params.id), isReadOnly: body.status === "readonly" });
+      return afterChange(readShard(scope, params.id));
+    },
+  }),
+];

@@ -4,9 +4,10 @@ import type { Static } from "@sinclair/typebox";
 import { DEFAULT_USER, passwordHash, textOfUtf8, utf8Of } from "../../../access/index";
 import type { User, UserChange } from "../../../access/index";
 import type { ByteString } from "../../../base/index";
-import { badRequest, conflict, exactly, notFound, route } from "../server/index";
-import type { Route } from "../server/index";
-import { API, changeRoute, managementOf, valueOf } from "./manager-scope";
+import { badRequest, conflict, exactly, notFound } from "../server/index";
+import { accessOf, managerRoute } from "./manager-route";
+import type { ManagerRoute } from "./manager-route";
+import { change } from "./manager-scope";
 import type { ManagerScope } from "./manager-scope";
 import { ME, ROLE, USER } from "./shapes";
 
@@ -73,118 +74,70 @@ function detailOf({ password, roles, rules, enabled }: Wishes): string {
   ].join(" ");
 }
 
-export function userRoutes(scope: ManagerScope): readonly Route[] {
-  const { users } = scope;
-  const path = `${API}/users`;
-  const store = async (
-    kind: "create" | "update",
-    username: string,
-    wishes: Wishes,
-  ): Promise<Static<typeof USER>> => {
-    const name = bytesOfText(username);
-    valueOf(
-      await managementOf(scope).change("changeUser", {
-        kind,
-        name,
-        rules: rulesOf(wishes),
-        roles: wishes.roles,
-      }),
-    );
-    const user = users.get(name);
-    if (user === undefined) throw notFound(`The user ${username} has been deleted meanwhile.`);
-    return shownUser(user);
-  };
-  return [
-    route(
-      {
-        method: "GET",
-        path: `${API}/auth/me`,
-        name: "getCaller",
-        summary: "Who is calling",
-        right: "login",
-        reply: ME,
-      },
-      ({ user }) => ({
-        username: textOfUtf8(user.name),
-        roles: [...user.roles],
-        needs_password: !users.areOptional,
-        data_access: user.rules.selectors.some((selector) => selector.describeKeys() !== ""),
-        node: String(scope.node),
-      }),
-    ),
-    route(
-      {
-        method: "GET",
-        path,
-        name: "listUsers",
-        summary: "All users",
-        right: "administer",
-        reply: Type.Array(USER),
-      },
-      () => users.all.map(shownUser),
-    ),
-    changeRoute(
-      scope,
-      {
-        method: "POST",
-        path,
-        name: "createUser",
-        action: "user.create",
-        summary: "Create a user",
-        right: "administer",
-        body: exactly({ username: NEW_NAME, password: PASSWORD, roles: ROLES, rules: Type.Optional(RULES) }),
-        reply: USER,
-        status: 201,
-      },
-      ({ body }, note) => {
-        const rules = body.rules ?? (body.roles.includes("admin") ? ALL_DATA : []);
-        Object.assign(note, { resourceId: body.username, detail: detailOf(body) });
-        return store("create", body.username, { ...body, rules, enabled: true });
-      },
-    ),
-    changeRoute(
-      scope,
-      {
-        method: "PUT",
-        path: `${path}/{name}`,
-        name: "updateUser",
-        action: "user.update",
-        summary: "Change the given fields of a user",
-        right: "administer",
-        params: WITH_NAME,
-        body: Type.Partial(
-          exactly({ password: PASSWORD, roles: ROLES, rules: RULES, enabled: Type.Boolean() }),
-        ),
-        reply: USER,
-      },
-      async ({ params, body }, note) => {
-        note.detail = detailOf(body);
-        if (params.name === DEFAULT_USER && body.roles?.includes("admin") === false)
-          throw conflict("The user default is always an admin.");
-        return store("update", params.name, body);
-      },
-    ),
-    changeRoute(
-      scope,
-      {
-        method: "DELETE",
-        path: `${path}/{name}`,
-        name: "deleteUser",
-        action: "user.delete",
-        summary: "Delete a user, with its tokens and access keys",
-        right: "administer",
-        params: WITH_NAME,
-      },
-      async ({ params }) => {
-        if (params.name === DEFAULT_USER) throw conflict("The user default cannot be deleted.");
-        valueOf(
-          await managementOf(scope).change("changeUser", {
-            kind: "delete",
-            name: bytesOfText(params.name),
-            rules: [],
-          }),
-        );
-      },
-    ),
-  ];
+async function store(
+  scope: ManagerScope,
+  kind: "create" | "update",
+  username: string,
+  wishes: Wishes,
+): Promise<Static<typeof USER>> {
+  const name = bytesOfText(username);
+  await change(scope, "changeUser", { kind, name, rules: rulesOf(wishes), roles: wishes.roles });
+  const user = scope.users.get(name);
+  if (user === undefined) throw notFound(`The user ${username} has been deleted meanwhile.`);
+  return shownUser(user);
 }
+
+export const USER_ROUTES: readonly ManagerRoute[] = [
+  managerRoute("getCaller", "GET /auth/me", {
+    summary: "Who is calling",
+    right: "login",
+    reply: ME,
+    handle: (scope, { user }) => ({
+      username: textOfUtf8(user.name),
+      roles: [...user.roles],
+      needs_password: !scope.users.areOptional,
+      data_access: user.rules.selectors.some((selector) => selector.describeKeys() !== ""),
+      node: String(scope.node),
+    }),
+  }),
+  managerRoute("listUsers", "GET /users", {
+    summary: "All users",
+    right: "administer",
+    reply: Type.Array(USER),
+    handle: (scope) => scope.users.all.map(shownUser),
+  }),
+  managerRoute("createUser", "POST /users", {
+    ...accessOf("changeUser", { kind: "create" }),
+    summary: "Create a user",
+    body: exactly({ username: NEW_NAME, password: PASSWORD, roles: ROLES, rules: Type.Optional(RULES) }),
+    reply: USER,
+    status: 201,
+    handle: (scope, { body }, note) => {
+      const rules = body.rules ?? (body.roles.includes("admin") ? ALL_DATA : []);
+      Object.assign(note, { resourceId: body.username, detail: detailOf(body) });
+      return store(scope, "create", body.username, { ...body, rules, enabled: true });
+    },
+  }),
+  managerRoute("updateUser", "PUT /users/{name}", {
+    ...accessOf("changeUser", { kind: "update" }),
+    summary: "Change the given fields of a user",
+    params: WITH_NAME,
+    body: Type.Partial(exactly({ password: PASSWORD, roles: ROLES, rules: RULES, enabled: Type.Boolean() })),
+    reply: USER,
+    handle: async (scope, { params, body }, note) => {
+      note.detail = detailOf(body);
+      if (params.name === DEFAULT_USER && body.roles?.includes("admin") === false)
+        throw conflict("The user default is always an admin.");
+      return store(scope, "update", params.name, body);
+    },
+  }),
+  managerRoute("deleteUser", "DELETE /users/{name}", {
+    ...accessOf("changeUser", { kind: "delete" }),
+    summary: "Delete a user, with its tokens and access keys",
+    params: WITH_NAME,
+    handle: async (scope, { params }) => {
+      if (params.name === DEFAULT_USER) throw conflict("The user default cannot be deleted.");
+      await change(scope, "changeUser", { kind: "delete", name: bytesOfText(params.name), rules: [] });
+    },
+  }),
+];

@@ -10,7 +10,7 @@
 // processes. It ends with one of them, and sometimes when a message meets a cut. Only the messages of a connection arrive.
 import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
-import type { AdministeredNode } from "../../../../src/adapters/grpc/index";
+import type { AdministeredNode } from "../../../../src/cluster/administration/administered-node";
 import type { Introduction } from "../../../../src/peers/index";
 import { greetingOf, helloTo } from "../../../../src/peers/handshake";
 import type { Identity } from "../../../../src/peers/handshake";

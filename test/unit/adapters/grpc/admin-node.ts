@@ -2,21 +2,23 @@
 // shared by the tests of this folder and holds no test.
 import { HIGHEST_LEVEL, fixedLevel } from "../../../../src/base/index";
 import type {
-  Answer,
+  AdministeredNode,
+  Distribution,
+} from "../../../../src/cluster/administration/administered-node";
+import type {
+  GroupAdministration,
   GroupStatus,
-  NodeLinksOptions,
-  NodeReplicas,
-  RaftAdministration,
-  ReplicaDigest,
-  Replicas,
-  Shards,
-} from "../../../../src/peers/index";
-import type { Distribution } from "../../../../src/adapters/grpc/index";
+} from "../../../../src/cluster/administration/raft-administration";
+import type { ReplicaDigests } from "../../../../src/cluster/administration/replica-digests";
+import type { Answer, NodeLinksOptions, NodeReplicas, ReplicaDigest } from "../../../../src/peers/index";
 import { adminServices } from "../../../../src/adapters/grpc/index";
 import { ShardCatalog } from "../../../../src/cluster/index";
 import { GROUP, KvNode } from "../../kv/kv-node";
 import { startNode } from "../../peers/linked-node";
 import type { LinkedNode } from "../../peers/linked-node";
+
+export type RaftAdministration = Pick<GroupAdministration, keyof GroupAdministration>;
+type Replicas = Pick<ReplicaDigests, "mark" | "digest">;
 
 export const STATUS: GroupStatus = {
   role: "follower",
@@ -33,31 +35,6 @@ export const STATUS: GroupStatus = {
   isChanging: true,
 };
 
-const NO_SHARDS: Shards = {
-  add: async () => ({ value: { groupId: 2, slots: 8000, fairSlots: 8192, routes: 3 } }),
-  remove: async () => ({ value: undefined }),
-  list: () => ({ catalogVersion: 1, shards: [{ groupId: 1, slots: 16384, fairSlots: 16384, routes: 1 }] }),
-};
-const NO_JOBS = { refusal: { status: "NOT_FOUND", reason: "This node has no jobs." } } as const;
-const refuse = (): Answer<never> => ({ refusal: { status: "FAILED_PRECONDITION", reason: "not here" } });
-const NO_BACKUPS = {
-  beginBackup: refuse,
-  readBackup: refuse,
-  endBackup: refuse,
-  beginRestore: refuse,
-  uploadPiece: refuse,
-  loadRows: refuse,
-  sumRows: refuse,
-  shareRows: refuse,
-  finishRestore: refuse,
-};
-const NO_BALANCER = {
-  listNodes: refuse,
-  getHealth: refuse,
-  drainNode: refuse,
-  getBalancer: refuse,
-  setBalancer: refuse,
-};
 const UNPLACED = {
   shard: 1,
   leader: 1,
@@ -70,11 +47,7 @@ const UNPLACED = {
 };
 const NO_PLACEMENT = {
   getPlacement: () => ({ value: { factor: 0, votingNodes: [], shards: [UNPLACED] } }),
-  setReplicationFactor: refuse,
-  moveReplica: refuse,
 };
-const LEVELS = { level: 2, nodes: [{ node: 1, highestLevel: 2 }] };
-const UPGRADED = { status: () => LEVELS, finish: async () => ({ value: LEVELS }) };
 const ONLY_REPLICA = {
   groupId: 1,
   leader: 1,
@@ -156,18 +129,7 @@ export async function startAdminNode(
   distribution: Distribution = distributionOf(new KvNode()),
   listReplicas = (): NodeReplicas => ({ node: 1, replicas: [ONLY_REPLICA] }),
 ): Promise<LinkedNode> {
-  const node = {
-    administration,
-    backups: NO_BACKUPS,
-    balancer: NO_BALANCER,
-    replication: NO_PLACEMENT,
-    replicas,
-    listReplicas,
-    distribution,
-    shards: NO_SHARDS,
-    resharding: { submit: async () => NO_JOBS, list: () => [], steer: async () => NO_JOBS },
-    upgrades: UPGRADED,
-  };
-  const services = adminServices(node, secret);
+  const node = { administration, replication: NO_PLACEMENT, replicas, listReplicas, distribution };
+  const services = adminServices(node as unknown as AdministeredNode, secret);
   return startNode(1, {}, { secret, services, ...options });
 }

@@ -1,6 +1,7 @@
 // The RaftAdmin service over a real connection.
 import { Client, credentials } from "@grpc/grpc-js";
-import { AdminClient, RaftState } from "../../../../src/peers/index";
+import { RaftState } from "../../../../src/base/raft-state";
+import { AdminClient } from "../../../../src/cli/admin-client";
 import { passBytes } from "../../../../src/peers/peer-service";
 import { stopNodes } from "../../peers/linked-node";
 import { FakeAdministration, startAdminNode } from "./admin-node";

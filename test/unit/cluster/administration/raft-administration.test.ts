@@ -1,6 +1,7 @@
 // Administration of real Raft groups over in-memory storage. Their clocks advance by hand.
 import { GroupAdministration } from "../../../../src/cluster/administration/raft-administration";
-import type { Answer, RaftAdministration, Transfer } from "../../../../src/peers/index";
+import type { Transfer } from "../../../../src/cluster/membership/leader-choice";
+import type { Answer } from "../../../../src/peers/index";
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
 import { createLogger } from "../../../../src/observability/index";
 import { refused } from "../../../../src/cluster/administration/refusals";
@@ -20,7 +21,7 @@ class AdministeredCluster extends HostCluster {
   /** Runs while the other groups remove a node. */
   whileLeaving = (): Promise<unknown> => Promise.resolve();
 
-  administration(id: number): RaftAdministration {
+  administration(id: number): GroupAdministration {
     const node = this.node(id);
     return new GroupAdministration({
       group: (group) => (group === GROUP ? node.group : undefined),
@@ -67,7 +68,9 @@ function addressOf(id: number): string {
 }
 
 function refusal(status: string, reason: RegExp): object {
-  return { refusal: { status, reason: expect.stringMatching(reason) as unknown } };
+  return {
+    refusal: expect.objectContaining({ status, reason: expect.stringMatching(reason) as unknown }) as unknown,
+  };
 }
 
 const done = { value: expect.any(Number) as unknown };

@@ -1,10 +1,4 @@
-// The service that makes and restores backups. backups.proto explains it.
-import type { ServiceSchema } from "../../proto/index";
-import { unaryService } from "./unary-service";
-import type { Handlers, PortService } from "./unary-service";
-
-export const BACKUPS_SCHEMA = "backups.proto";
-export const BACKUPS = "basalt.backups.v1.Backups";
+// The messages of backups.proto as types. The schema explains the fields.
 
 export interface ChunkMessage {
   readonly operations: Uint8Array;
@@ -68,21 +62,3 @@ export type BackupMethods = {
     response: object;
   };
 };
-
-/** The node implements this. */
-export type BackupService = Handlers<BackupMethods>;
-
-export function backupsService(schema: ServiceSchema, node: BackupService, secret: string): PortService {
-  const handlers: BackupService = {
-    beginBackup: (request) => node.beginBackup(request),
-    readBackup: (request) => node.readBackup(request),
-    endBackup: (request) => node.endBackup(request),
-    beginRestore: (request) => node.beginRestore(request),
-    uploadPiece: (request) => node.uploadPiece(request),
-    loadRows: (request) => node.loadRows(request),
-    sumRows: (request) => node.sumRows(request),
-    shareRows: (request) => node.shareRows(request),
-    finishRestore: (request) => node.finishRestore(request),
-  };
-  return unaryService<BackupMethods>(schema, BACKUPS, handlers, secret);
-}

@@ -1,50 +1,26 @@
 // Calls the unary services of another node, for the command line.
 import { Client, logVerbosity, setLogVerbosity, status as Status } from "@grpc/grpc-js";
 import type { Metadata, ServiceError } from "@grpc/grpc-js";
-import { BasaltError } from "../../base/index";
-import type { ServiceMethod } from "../../proto/index";
-import { CLIENT_OPTIONS } from "../peer-service";
-import { BACKUPS, BACKUPS_SCHEMA } from "./backups-service";
-import type { BackupMethods } from "./backups-service";
-import { BALANCER, BALANCER_SCHEMA } from "./balancer-service";
-import type { BalancerMethods } from "./balancer-service";
-import { DISTRIBUTION, DISTRIBUTION_SCHEMA } from "./distribution-messages";
-import type { DistributionMethods } from "./distribution-messages";
-import { channelCredentials } from "../tls";
-import type { TlsFiles } from "../../config/index";
-import { secretMetadata } from "./cluster-secret";
-import { RAFT_ADMIN, RAFT_ADMIN_SCHEMA } from "./raft-admin-messages";
-import type { RaftAdminMethods } from "./raft-admin-messages";
-import { REPLICAS, REPLICAS_SCHEMA } from "./replicas-service";
-import type { ReplicasMethods } from "./replicas-service";
-import { REPLICATION, REPLICATION_SCHEMA } from "./replication-service";
-import type { ReplicationMethods } from "./replication-service";
-import { RESHARDING, RESHARDING_SCHEMA } from "./resharding-service";
-import type { ReshardingMethods } from "./resharding-service";
-import { readSchema } from "./schema-file";
-import { SHARDS } from "./shards-service";
-import type { ShardsMethods } from "./shards-service";
-import { definitionOf } from "./unary-service";
-import { UPGRADES } from "./upgrades-service";
-import type { UpgradesMethods } from "./upgrades-service";
+import { BasaltError } from "../base/index";
+import type { OperationMethods } from "../cluster/index";
+import type { TlsFiles } from "../config/index";
+import {
+  CLIENT_HEADER,
+  CLIENT_OPTIONS,
+  adminSchemas,
+  channelCredentials,
+  definitionOf,
+  secretMetadata,
+} from "../peers/index";
+import type { DistributionMethods } from "../peers/index";
+import type { ServiceMethod } from "../proto/index";
 
 export interface AdminClientOptions {
   readonly secret: string;
   readonly tls: TlsFiles | undefined;
 }
 
-/** Tells the audit log that a call comes from the command line. */
-export const CLIENT_HEADER = "basalt-client";
-
-export type AdminMethods = RaftAdminMethods &
-  BackupMethods &
-  BalancerMethods &
-  ReplicasMethods &
-  ReplicationMethods &
-  ReshardingMethods &
-  ShardsMethods &
-  UpgradesMethods &
-  DistributionMethods;
+export type AdminMethods = OperationMethods & DistributionMethods;
 
 /** Connections to the nodes of one cluster. */
 export class AdminClient {
@@ -57,17 +33,7 @@ export class AdminClient {
     setLogVerbosity(logVerbosity.NONE);
     this.metadata = secretMetadata(options.secret);
     this.metadata.set(CLIENT_HEADER, "cli");
-    const methods = [
-      ...readSchema(RAFT_ADMIN_SCHEMA).methodsOf(RAFT_ADMIN),
-      ...readSchema(BACKUPS_SCHEMA).methodsOf(BACKUPS),
-      ...readSchema(BALANCER_SCHEMA).methodsOf(BALANCER),
-      ...readSchema(REPLICAS_SCHEMA).methodsOf(REPLICAS),
-      ...readSchema(REPLICAS_SCHEMA).methodsOf(SHARDS),
-      ...readSchema(REPLICATION_SCHEMA).methodsOf(REPLICATION),
-      ...readSchema(RESHARDING_SCHEMA).methodsOf(RESHARDING),
-      ...readSchema(REPLICAS_SCHEMA).methodsOf(UPGRADES),
-      ...readSchema(DISTRIBUTION_SCHEMA).methodsOf(DISTRIBUTION),
-    ];
+    const methods = adminSchemas().flatMap((schema) => schema.methods);
     this.methods = new Map(methods.map((method) => [method.name, method]));
   }
 

@@ -1,26 +1,11 @@
-// The RaftAdmin service: translates its messages for the node, and back.
-import type { ServiceSchema } from "../../proto/index";
-import type {
-  Answer,
-  GroupMember,
-  GroupStatus,
-  RaftAdministration,
-  Refusal,
-  TransferTarget,
-} from "./raft-administration";
-import { RAFT_ADMIN, RaftState } from "./raft-admin-messages";
-import type {
-  AddRequest,
-  MemberMessage,
-  RaftAdminMethods,
-  StatusResponse,
-  TransferRequest,
-  TransferTargetMessage,
-} from "./raft-admin-messages";
-import { unaryService } from "./unary-service";
-import type { Handlers, PortService } from "./unary-service";
+// Translates the messages of raft-admin.proto for `GroupAdministration`, and back. The schema explains the fields.
+import { RaftState } from "../../base/index";
+import { FIRST_GROUP } from "../../routing/index";
+import type { Answer, MemberMessage, StatusResponse } from "../../peers/index";
+import type { TransferTarget } from "../membership/leader-choice";
+import type { GroupAdministration, GroupMember, GroupStatus } from "./raft-administration";
+import { mapped, refused } from "./refusals";
 
-const FIRST_GROUP = 1;
 const STATES = {
   follower: RaftState.follower,
   candidate: RaftState.candidate,
@@ -28,34 +13,37 @@ const STATES = {
   failed: RaftState.shutdown,
 } as const satisfies Record<GroupStatus["role"], number>;
 
-export function raftAdminService(
-  schema: ServiceSchema,
-  node: RaftAdministration,
-  secret: string,
-): PortService {
-  return unaryService<RaftAdminMethods>(schema, RAFT_ADMIN, handlersOf(node), secret);
+export interface InGroup {
+  readonly groupId: number;
 }
 
-function handlersOf(node: RaftAdministration): Handlers<RaftAdminMethods> {
-  return {
-    status: ({ groupId }) => mapped(node.status(groupOf(groupId)), statusMessage),
-    configuration: ({ groupId }) =>
-      mapped(node.members(groupOf(groupId)), (members) => ({ servers: members.map(memberMessage) })),
-    addVoter: (request) => add(node, request, true),
-    addLearner: (request) => add(node, request, false),
-    promoteLearner: ({ groupId, id, previousIndex, minAppliedIndex, skipMinAppliedCheck }) =>
-      changeOf(id, (learner) => {
-        const promotion = { id: learner, previousIndex, minAppliedIndex, isUnchecked: skipMinAppliedCheck };
-        return node.promote(groupOf(groupId), promotion);
-      }),
-    removeServer: ({ groupId, id, previousIndex }) =>
-      changeOf(id, (member) => node.remove(groupOf(groupId), { id: member, previousIndex })),
-    transferLeadership: (request) => transfer(node, request),
-  };
+export interface MemberRequest extends InGroup {
+  readonly id: string;
+  readonly previousIndex: number;
 }
 
-function add(
-  node: RaftAdministration,
+export interface AddRequest extends MemberRequest {
+  readonly address: string;
+}
+
+export interface PromoteRequest extends MemberRequest {
+  readonly minAppliedIndex: number;
+  readonly skipMinAppliedCheck: boolean;
+}
+
+interface TransferTargetMessage {
+  readonly targetId: string;
+  readonly targetAddress: string;
+}
+
+export interface TransferRequest extends InGroup, TransferTargetMessage {
+  readonly gated: boolean;
+  readonly maxLag: number;
+  readonly targetCandidates: readonly TransferTargetMessage[];
+}
+
+export function add(
+  node: GroupAdministration,
   { groupId, id, address, previousIndex }: AddRequest,
   isVoter: boolean,
 ): Promise<Answer<{ index: number }>> {
@@ -67,7 +55,7 @@ function add(
   });
 }
 
-async function transfer(node: RaftAdministration, request: TransferRequest): Promise<Answer<object>> {
+export async function transfer(node: GroupAdministration, request: TransferRequest): Promise<Answer<object>> {
   const { groupId, gated, maxLag, targetCandidates } = request;
   const target = targetOf(request);
   const candidates = targetCandidates.map(targetOf);
@@ -91,7 +79,7 @@ function targetOf({ targetId, targetAddress }: TransferTargetMessage): TransferT
   return id === undefined ? badId(targetId) : { id, address: targetAddress };
 }
 
-async function changeOf(
+export async function changeOf(
   idText: string,
   change: (id: number) => Promise<Answer<number>>,
 ): Promise<Answer<{ index: number }>> {
@@ -100,15 +88,7 @@ async function changeOf(
   return mapped(await change(id), (index) => ({ index }));
 }
 
-function mapped<From, To>(answer: Answer<From>, map: (value: From) => To): Answer<To> {
-  return "value" in answer ? { value: map(answer.value) } : answer;
-}
-
-function refused(status: Refusal["status"], reason: string): { readonly refusal: Refusal } {
-  return { refusal: { status, reason } };
-}
-
-function groupOf(groupId: number): number {
+export function groupOf(groupId: number): number {
   return groupId === 0 ? FIRST_GROUP : groupId;
 }
 
@@ -126,11 +106,11 @@ function isAddress(text: string): boolean {
   return port !== undefined && Number(port) > 0 && Number(port) < 65_536;
 }
 
-function memberMessage({ id, address, isVoter }: GroupMember): MemberMessage {
+export function memberMessage({ id, address, isVoter }: GroupMember): MemberMessage {
   return { id: String(id), address, suffrage: isVoter ? "voter" : "learner" };
 }
 
-function statusMessage(status: GroupStatus): StatusResponse {
+export function statusMessage(status: GroupStatus): StatusResponse {
   const { role, leader, lastContactMs, commitIndex, appliedIndex } = status;
   return {
     state: STATES[role],

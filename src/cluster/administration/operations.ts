@@ -1,0 +1,188 @@
+// The operations of administration. README.md in this folder says what follows from an entry, and how to add one.
+import type { Right, UserChange } from "../../access/index";
+import type { Answer, BackupMethods, SubmitJobRequest } from "../../peers/index";
+import type { Drain } from "../balancer/balancer-administration";
+import type { NewShard } from "../management/shard-changes";
+import type { Move } from "../replicas/replica-administration";
+import type { AdministeredNode } from "./administered-node";
+import { add, changeOf, groupOf, memberMessage, statusMessage, transfer } from "./raft-messages";
+import type { AddRequest, InGroup, MemberRequest, PromoteRequest, TransferRequest } from "./raft-messages";
+import { mapped } from "./refusals";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export interface AdminOperation {
+  /** The right that a user of the manager needs. Without one, only holders of the cluster's secret may call the operation. */
+  readonly right?: Right;
+  /** The audit entry of a change, or undefined if this call changes nothing. Fields may be missing, because refusals are recorded, too. */
+  readonly audit?: (input: Fields, output: Fields) => readonly [action: string, id?: unknown] | undefined;
+  readonly run: (node: AdministeredNode, input: never) => Answer<unknown> | Promise<Answer<unknown>>;
+}
+
+type AtIndex = InGroup & { readonly index: number };
+type Backup<Name extends keyof BackupMethods> = BackupMethods[Name]["request"];
+
+const JOB_KINDS: readonly unknown[] = ["add", "split", "merge", "move", "rollback"];
+const STEERINGS: readonly unknown[] = ["pause", "resume", "cancel"];
+
+export const OPERATIONS = {
+  // The members of groups.
+  status: {
+    run: ({ administration }, { groupId }: InGroup) =>
+      mapped(administration.status(groupOf(groupId)), statusMessage),
+  },
+  configuration: {
+    run: ({ administration }, { groupId }: InGroup) =>
+      mapped(administration.members(groupOf(groupId)), (all) => ({ servers: all.map(memberMessage) })),
+  },
+  addVoter: {
+    audit: ({ id }) => ["node.add", id],
+    run: ({ administration }, request: AddRequest) => add(administration, request, true),
+  },
+  addLearner: {
+    audit: ({ id }) => ["node.add_learner", id],
+    run: ({ administration }, request: AddRequest) => add(administration, request, false),
+  },
+  promoteLearner: {
+    audit: ({ id }) => ["node.promote", id],
+    run: ({ administration }, { groupId, skipMinAppliedCheck: isUnchecked, ...request }: PromoteRequest) =>
+      changeOf(request.id, (id) => administration.promote(groupOf(groupId), { ...request, id, isUnchecked })),
+  },
+  removeServer: {
+    audit: ({ id }) => ["node.remove", id],
+    run: ({ administration }, { groupId, ...request }: MemberRequest) =>
+      changeOf(request.id, (id) => administration.remove(groupOf(groupId), { ...request, id })),
+  },
+  transferLeadership: {
+    right: "operate",
+    audit: ({ groupId }) => ["shard.promote", groupId || 1],
+    run: ({ administration }, request: TransferRequest) => transfer(administration, request),
+  },
+
+  // Replicas.
+  listReplicas: { run: ({ listReplicas }) => ({ value: listReplicas() }) },
+  markReplica: { run: ({ replicas }, { groupId, index }: AtIndex) => replicas.mark(groupId, index) },
+  digestReplica: { run: ({ replicas }, { groupId, index }: AtIndex) => replicas.digest(groupId, index) },
+  getPlacement: { run: ({ replication }) => replication.getPlacement() },
+  setReplicationFactor: {
+    audit: () => ["replica.set_factor"],
+    run: ({ replication }, { factor }: { factor: number }) => replication.setReplicationFactor(factor),
+  },
+  moveReplica: {
+    audit: ({ shard }) => ["replica.move", shard],
+    run: ({ replication }, move: Move) => replication.moveReplica(move),
+  },
+
+  // Shards. `createShard` also names and places the new shard, and `deleteShard` first gives empty slots back.
+  listShards: { right: "view", run: ({ shards }) => ({ value: shards.list() }) },
+  addShard: {
+    audit: (_, { groupId }) => ["shard.create", groupId],
+    run: ({ shards }) => shards.add(),
+  },
+  removeShard: {
+    audit: ({ groupId }) => ["shard.delete", groupId],
+    run: ({ shards }, { groupId }: InGroup) => shards.remove(groupId),
+  },
+  createShard: {
+    right: "operate",
+    audit: () => ["shard.create"],
+    run: ({ shardChanges }, shard: NewShard) => shardChanges.create(shard),
+  },
+  deleteShard: {
+    right: "administer",
+    audit: () => ["shard.delete"],
+    run: ({ shardChanges }, id: number) => shardChanges.delete(id),
+  },
+  setReadOnly: {
+    right: "operate",
+    audit: () => ["shard.set_status"],
+    run: ({ shardChanges }, { id, isReadOnly }: { id: number; isReadOnly: boolean }) =>
+      shardChanges.setReadOnly(id, isReadOnly),
+  },
+
+  // Jobs that move keys.
+  listJobs: { right: "view", run: ({ resharding }) => ({ value: { jobs: resharding.list() } }) },
+  submitJob: {
+    right: "operate",
+    audit: ({ kind, dryRun }, { id }) =>
+      dryRun === true ? undefined : [`job.${JOB_KINDS.includes(kind) ? String(kind) : "submit"}`, id],
+    run: ({ resharding }, request: SubmitJobRequest) => resharding.submit(request),
+  },
+  steerJob: {
+    right: "operate",
+    audit: ({ job, action }) => [`job.${STEERINGS.includes(action) ? String(action) : "steer"}`, job],
+    run: ({ resharding }, { job, action }: { job: number; action: string }) => resharding.steer(job, action),
+  },
+
+  // Nodes and the balancer.
+  listNodes: { right: "view", run: ({ balancer }) => balancer.listNodes() },
+  getHealth: { right: "view", run: ({ balancer }) => balancer.getHealth() },
+  getBalancer: { right: "view", run: ({ balancer }) => balancer.getBalancer() },
+  drainNode: {
+    right: "operate",
+    audit: ({ node, undo }) => [undo === true ? "node.undrain" : "node.drain", node],
+    run: ({ balancer }, drain: Drain) => balancer.drainNode(drain),
+  },
+  setBalancer: {
+    right: "administer",
+    audit: ({ isOn }) => [isOn === true ? "balancer.enable" : "balancer.disable"],
+    run: ({ balancer }, { isOn }: { isOn: boolean }) => balancer.setBalancer(isOn),
+  },
+  setRepairs: {
+    right: "administer",
+    audit: ({ isOn }) => [isOn === true ? "failover.enable" : "failover.disable"],
+    run: ({ balancer }, { isOn }: { isOn: boolean }) => balancer.setRepairs(isOn),
+  },
+
+  // The cluster as a whole.
+  getLevel: { run: ({ upgrades }) => ({ value: upgrades.status() }) },
+  finishUpgrade: {
+    audit: () => ["cluster.finish_upgrade"],
+    run: ({ upgrades }) => upgrades.finish(),
+  },
+  resetTime: {
+    right: "administer",
+    audit: () => ["time.reset"],
+    run: ({ times }) => times.reset(),
+  },
+  changeUser: {
+    right: "administer",
+    audit: ({ kind }) => [`user.${String(kind)}`],
+    run: ({ storeUser }, change: UserChange) => storeUser(change),
+  },
+
+  // Backups.
+  beginBackup: {
+    audit: () => ["backup.begin"],
+    run: ({ backups }, request: Backup<"beginBackup">) => backups.beginBackup(request),
+  },
+  readBackup: { run: ({ backups }, request: Backup<"readBackup">) => backups.readBackup(request) },
+  endBackup: { run: ({ backups }, request: Backup<"endBackup">) => backups.endBackup(request) },
+  beginRestore: {
+    audit: () => ["backup.begin_restore"],
+    run: ({ backups }, request: Backup<"beginRestore">) => backups.beginRestore(request),
+  },
+  uploadPiece: { run: ({ backups }, request: Backup<"uploadPiece">) => backups.uploadPiece(request) },
+  loadRows: { run: ({ backups }, request: Backup<"loadRows">) => backups.loadRows(request) },
+  sumRows: { run: ({ backups }, request: Backup<"sumRows">) => backups.sumRows(request) },
+  shareRows: { run: ({ backups }, request: Backup<"shareRows">) => backups.shareRows(request) },
+  finishRestore: {
+    audit: () => ["backup.finish_restore"],
+    run: ({ backups }, request: Backup<"finishRestore">) => backups.finishRestore(request),
+  },
+} satisfies Record<string, AdminOperation>;
+
+type Table = typeof OPERATIONS;
+
+/** The input and output of each operation. */
+export type OperationMethods = {
+  readonly [Name in keyof Table]: {
+    request: Parameters<Table[Name]["run"]> extends [unknown, infer Input] ? Input : object;
+    response: Extract<Awaited<ReturnType<Table[Name]["run"]>>, { value: unknown }>["value"];
+  };
+};
+
+/** The operations that the manager may call. */
+export type ManagedName = {
+  [Name in keyof Table]: Table[Name] extends { right: Right } ? Name : never;
+}[keyof Table];

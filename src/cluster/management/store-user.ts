@@ -1,0 +1,42 @@
+// Creates, changes or deletes a user, on the leader of group 1.
+import { changeUser, textOfUtf8 } from "../../access/index";
+import type { UserChange, UserChanges, Users } from "../../access/index";
+import type { ClusterLevel, Scheduler } from "../../base/index";
+import type { AwaitedBatch, Evaluator } from "../../kv/index";
+import { notReady } from "../../kv/index";
+import type { Answer } from "../../peers/index";
+import { refused } from "../administration/refusals";
+import { Tenure } from "../moves/tenure";
+import { LEADER_CHANGED } from "./shard-changes";
+
+/** The users of this node. */
+export interface UserKeeper {
+  readonly users: Users;
+  changed(changes: UserChanges, awaited: AwaitedBatch | undefined): void;
+}
+
+export interface StoreUserOptions {
+  readonly access: () => UserKeeper;
+  readonly evaluator: Evaluator;
+  readonly level: ClusterLevel;
+  readonly scheduler: Scheduler;
+}
+
+export async function storeUser(options: StoreUserOptions, change: UserChange): Promise<Answer<undefined>> {
+  const access = options.access();
+  const tenure = new Tenure(options.evaluator, options.scheduler);
+  const name = textOfUtf8(change.name);
+  const storing = tenure.evaluate((session): Answer<undefined> | typeof notReady => {
+    const steps = changeUser(session, access.users, options.level, change);
+    let step = steps.next();
+    while (step.done !== true && step.value === "pause") step = steps.next();
+    if (step.done !== true) return notReady;
+    const result = step.value;
+    if (result === "exists") return refused("ALREADY_EXISTS", `The user ${name} exists already.`);
+    if (result === "absent") return refused("NOT_FOUND", `There is no user ${name}.`);
+    if ("reason" in result) return refused("INVALID_ARGUMENT", `A rule is wrong: ${result.reason}.`);
+    session.announce((awaited) => access.changed(result, awaited));
+    return { value: undefined };
+  });
+  return (await tenure.settle(storing)) ?? LEADER_CHANGED;
+}
