@@ -2,7 +2,7 @@
 export type { CallOptions } from "./api";
 export { Client } from "./client";
 export type { ClientOptions } from "./client";
-export type * from "./cluster";
+export type * from "./manager-calls";
 export { BasaltError } from "./errors";
 export type { Outcome } from "./errors";
 export type { Fetch } from "./exchange";

@@ -1,5 +1,5 @@
 // Logs in when a token is needed, and renews the token before it expires. All requests share one login.
-import type { Login } from "./cluster";
+import type { Login } from "./manager";
 import { BasaltError } from "./errors";
 import { unlessAborted } from "./waiting";
 

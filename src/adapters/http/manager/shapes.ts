@@ -1,6 +1,6 @@
 // The objects in the manager's replies. Lists are plain arrays of them.
 import { Type } from "@sinclair/typebox";
-import type { Static } from "@sinclair/typebox";
+import type { ObjectOptions, Static, TObject, TProperties } from "@sinclair/typebox";
 import { ROLES } from "../../../access/index";
 import { exactly, oneOf, orNull } from "../server/index";
 
@@ -11,11 +11,16 @@ const number = Type.Number.bind(Type);
 const object = Type.Object.bind(Type);
 const text = Type.String.bind(Type);
 
+/** A title names the type in the client library. */
+function named<P extends TProperties>(title: string, properties: P, options?: ObjectOptions): TObject<P> {
+  return object(properties, { ...options, title });
+}
+
 export const ID = text({ pattern: "^[1-9][0-9]{0,15}$", description: "a positive number, as a string" });
 export const WITH_ID = exactly({ id: ID });
 const TIME = text({ format: "date-time" });
-const HEALTH = oneOf(["healthy", "degraded", "unhealthy"]);
-export const ROLE = oneOf(ROLES);
+const HEALTH = oneOf(["healthy", "degraded", "unhealthy"], { title: "Health" });
+export const ROLE = oneOf(ROLES, { title: "Role" });
 export const SHARD_NAME = text({
   pattern: "^(?!shard-[0-9]+$)[A-Za-z0-9][A-Za-z0-9 ._-]{0,63}$",
   description:
@@ -27,13 +32,14 @@ export function timeOf(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-const SLOT_RANGE = object({ first: integer(), last: integer() });
-const ORDERED_RANGE = object(
+const SLOT_RANGE = named("SlotRange", { first: integer(), last: integer() });
+const ORDERED_RANGE = named(
+  "KeyRange",
   { start: text(), end: text() },
   { description: "Ordered keys from start up to end, in base64. An empty end is unbounded." },
 );
 
-export const SHARD = object({
+export const SHARD = named("Shard", {
   id: ID,
   name: text(),
   status: SHARD_STATUS,
@@ -43,7 +49,7 @@ export const SHARD = object({
   primary_endpoint: text({ description: "Empty while it has no leader." }),
   replicas: list(text(), { description: "The endpoints of the other copies." }),
   leader: orNull(ID),
-  members: list(object({ node: ID, voter: flag(), up: flag(), lag_ms: integer() })),
+  members: list(named("ShardMember", { node: ID, voter: flag(), up: flag(), lag_ms: integer() })),
   health: HEALTH,
   health_reason: text(),
   slot_count: integer(),
@@ -55,12 +61,13 @@ export const SHARD = object({
 });
 export type Shard = Static<typeof SHARD>;
 
-export const SHARD_METRICS = Type.Composite([
-  object({ shard_id: ID, replication_lag: number({ description: "In seconds." }) }),
-  Type.Pick(SHARD, ["keys", "bytes", "load", "slot_count"]),
-]);
+export const SHARD_METRICS = named("ShardMetrics", {
+  shard_id: ID,
+  replication_lag: number({ description: "In seconds." }),
+  ...Type.Pick(SHARD, ["keys", "bytes", "load", "slot_count"]).properties,
+});
 
-export const SHARD_HEALTH = object({
+export const SHARD_HEALTH = named("ShardHealth", {
   shard_id: ID,
   status: HEALTH,
   reason: text(),
@@ -71,10 +78,14 @@ export const SHARD_HEALTH = object({
   replicas_down: list(text()),
 });
 
-export const CLUSTER_HEALTH = object({
+export const CLUSTER_HEALTH = named("ClusterHealth", {
   status: HEALTH,
   summary: text({ description: "One sentence." }),
-  problems: list(object({ status: HEALTH, text: text(), next_step: text() })),
+  problems: Type.Optional(
+    list(object({ status: HEALTH, text: text(), next_step: text() }), {
+      description: "Nodes of earlier releases leave this out.",
+    }),
+  ),
   node: ID,
   nodes_up: integer(),
   nodes_down: integer(),
@@ -86,7 +97,7 @@ export const TIME_RESET = object(
   { description: "The shards whose time was far ahead." },
 );
 
-export const NODE = object({
+export const NODE = named("ClusterNode", {
   id: ID,
   endpoint: text({ description: "For Redis clients, or else for other nodes." }),
   address: text({ description: "For other nodes. Empty if that port is closed." }),
@@ -108,7 +119,7 @@ export const NODE = object({
 });
 export type ClusterNode = Static<typeof NODE>;
 
-export const CATALOG = object({
+export const CATALOG = named("Catalog", {
   version: integer(),
   copies: orNull(integer({ description: "Of each shard. null if every node has every shard." })),
   ring: object({ hash: text(), virtual_nodes: integer(), slots: integer() }),
@@ -121,13 +132,13 @@ export const JOB_STATUSES = [
   ...["completed", "failed", "paused", "cancelled"],
 ] as const;
 
-export const JOB = object({
+export const JOB = named("Job", {
   id: ID,
   type: text({ description: "split, merge, add, remove, move, evacuate, spread or rollback" }),
   origin: oneOf(["operator", "balancer"]),
   source_shards: list(ID),
   target_shards: list(ID, { description: "New shards appear here when the job starts." }),
-  status: oneOf(JOB_STATUSES),
+  status: oneOf(JOB_STATUSES, { title: "JobStatus" }),
   cancelling: flag(),
   waits_for_space: flag(),
   progress: number({ minimum: 0, maximum: 1 }),
@@ -142,7 +153,7 @@ export const JOB = object({
 });
 export type ShownJob = Static<typeof JOB>;
 
-export const FAILOVER = object({
+export const FAILOVER = named("Failover", {
   id: text(),
   shard_id: ID,
   old_primary: text(),
@@ -153,13 +164,13 @@ export const FAILOVER = object({
   completed_at: TIME,
 });
 
-export const FAILOVER_STATUS = object({
+export const FAILOVER_STATUS = named("FailoverStatus", {
   enabled: flag({ description: "Whether the copies of a lost node are rebuilt on other nodes." }),
   lost_nodes: list(ID),
   rebuilding_shards: list(ID),
 });
 
-export const BALANCER = object({
+export const BALANCER = named("Balancer", {
   enabled: flag(),
   node: ID,
   has_job: flag(),
@@ -168,7 +179,7 @@ export const BALANCER = object({
   latest_steps: list(object({ time: TIME, text: text() })),
 });
 
-export const EVENT = object({
+export const EVENT = named("ClusterEvent", {
   time: TIME,
   kind: oneOf(["failover", "job", "balancer", "node"]),
   level: oneOf(["info", "warning"]),
@@ -178,7 +189,7 @@ export type ClusterEvent = Static<typeof EVENT>;
 
 export const TRAFFIC = object({
   samples: list(
-    object({
+    named("TrafficSample", {
       time: TIME,
       requests_per_second: integer(),
       latency_p50_ms: number({ description: "The nodes' medians, weighted by their requests." }),
@@ -191,7 +202,7 @@ export const TRAFFIC = object({
   ),
 });
 
-export const USER = object({
+export const USER = named("User", {
   username: text(),
   roles: list(ROLE),
   enabled: flag(),
@@ -199,7 +210,7 @@ export const USER = object({
   rules: text({ description: "Its ACL rules for data, without passwords." }),
 });
 
-export const ME = object({
+export const ME = named("Identity", {
   username: text(),
   roles: list(ROLE),
   needs_password: flag(),
@@ -207,10 +218,10 @@ export const ME = object({
   node: ID,
 });
 
-export const ACCESS_KEY = object({ id: text(), username: text(), created_at: TIME });
+export const ACCESS_KEY = named("AccessKey", { id: text(), username: text(), created_at: TIME });
 export const NEW_ACCESS_KEY = Type.Composite([ACCESS_KEY, object({ secret: text() })]);
 
-export const AUDIT_ENTRY = object({
+export const AUDIT_ENTRY = named("AuditEntry", {
   id: text({ description: "Pass that of the last entry as `before` to get the next page." }),
   timestamp: TIME,
   user: text(),
