@@ -101,3 +101,4 @@ export type { StoreUserOptions } from "./management/store-user";
 export { ShardChanges } from "./management/shard-changes";
 export type { Refused } from "./administration/refusals";
 export { storeUser } from "./management/store-user";
+export type { ClusterScope } from "./cluster-scope";

@@ -5,6 +5,7 @@ import type { Answer } from "../../peers/index";
 import type { Logger } from "../../observability/index";
 import { StateType } from "../../raft/core/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
+import { FIRST_GROUP } from "../../routing/index";
 import { nextLeader } from "../membership/leader-choice";
 import type { Transfer } from "../membership/leader-choice";
 import { changeMembers, eventually, refusalOf } from "../membership/membership-change";
@@ -86,7 +87,6 @@ export interface RaftAdministrationOptions {
   readonly logger: Logger;
 }
 
-const FIRST_GROUP = 1;
 /** How long a new voter may take to catch up, if the caller names no index. */
 const CATCH_UP_TIMEOUT_MS = 5000;
 /** Handing over takes at most two election timeouts. */

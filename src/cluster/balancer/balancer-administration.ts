@@ -1,9 +1,9 @@
 // `basalt nodes` and `basalt balancer`. Any node shows nodes and health. Everything else needs the leader of group 1.
 import { Level, machineCount, machineOf, sharesMachine } from "../../base/index";
-import type { ClusterLevel } from "../../base/index";
 import type { Answer, BalancerStatus, HealthList, NodeList, NodeMessage } from "../../peers/index";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
+import type { ClusterScope } from "../cluster-scope";
 import type { FailoverHistory } from "../health/failover-history";
 import { problemsOf } from "../health/problems";
 import type { Balancer } from "./balancer";
@@ -11,15 +11,11 @@ import { isEmptied } from "./balancer-log";
 import type { BalancerSettings, Settings } from "./balancer-settings";
 import type { Survey, Surveyed, SurveyedNode } from "./survey";
 
-export interface BalancerAdministrationOptions {
-  readonly self: number;
+export interface BalancerAdministrationOptions extends ClusterScope {
   readonly survey: Survey;
   readonly balancer: Balancer;
   readonly settings: BalancerSettings;
   readonly history: FailoverHistory;
-  readonly level: ClusterLevel;
-  /** undefined if this node leads group 1. */
-  readonly whyNotLeading: () => Refused | undefined;
 }
 
 export interface Drain {
@@ -109,7 +105,8 @@ export class BalancerAdministration {
   }
 
   private whyNotDeciding(): Refused | undefined {
-    return this.isTooOld ? BELOW_LEVEL : this.options.whyNotLeading();
+    if (this.isTooOld) return BELOW_LEVEL;
+    return this.options.evaluator.available ? undefined : this.options.notLeading();
   }
 
   private async change(make: (settings: Settings) => Settings): Promise<Refused | undefined> {

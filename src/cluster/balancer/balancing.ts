@@ -1,13 +1,7 @@
 // Builds the balancer and the health checks of one node, and runs them.
-import type { Audit } from "../../access/index";
 import { Level } from "../../base/index";
-import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
-import type { ServerConfig } from "../../config/index";
-import type { Logger } from "../../observability/index";
-import type { Storage } from "../../storage/index";
-import { notLeading } from "../administration/refusals";
+import type { ClusterScope } from "../cluster-scope";
 import { FailoverHistory } from "../health/failover-history";
-import type { ClusterReports } from "../reports/cluster-reports";
 import { LeadershipBalance } from "../shards/leadership-balance";
 import type { Replica } from "../shards/shard-groups";
 import { foundedLevelOf } from "../start/founded-level";
@@ -18,7 +12,7 @@ import { BalancerSettings } from "./balancer-settings";
 import { Handovers } from "./handovers";
 import { RecentSteps } from "./recent-steps";
 import { Survey } from "./survey";
-import type { SurveyOptions, Surveyed } from "./survey";
+import type { Surveyed } from "./survey";
 
 /** For simulators. */
 export interface BalancerTuning {
@@ -27,25 +21,13 @@ export interface BalancerTuning {
   readonly restMs?: number;
 }
 
-export interface BalancingOptions {
-  readonly config: Pick<ServerConfig, "nodeId" | "replaceAfter" | "splitSize">;
+export interface BalancingOptions extends ClusterScope {
   readonly cluster: BalancedCluster;
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
-  readonly reports: ClusterReports;
-  readonly level: ClusterLevel;
-  readonly readOnly: SurveyOptions["readOnly"];
-  readonly storage: Pick<Storage, "get" | "readMetadata">;
   /** Whether another node is connected, has disk space, and stays. */
   readonly mayLead: (node: number) => boolean;
-  readonly addressOf: (node: number) => string;
   /** Sends a message to another node. */
   readonly tell: (node: number, message: Buffer) => void;
-  readonly audit?: Audit;
   readonly balancerTuning?: BalancerTuning | undefined;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Pick<Logger, "info" | "warn">;
 }
 
 export interface BalancingStatistics {
@@ -72,16 +54,14 @@ export class Balancing {
   private cancel: (() => void) | undefined;
 
   constructor(private readonly options: BalancingOptions) {
-    const { config, replicas, level, clock, balancerTuning } = options;
-    const self = config.nodeId;
-    const { raft, evaluator } = replicas[0]!;
+    const { self, evaluator, config, replicas, level, clock, balancerTuning } = options;
     const groups = (): readonly Replica["raft"][] => replicas.map((replica) => replica.raft);
-    const settings = (this.settings = new BalancerSettings({ ...options, evaluator }));
+    const settings = (this.settings = new BalancerSettings(options));
     const recent = new RecentSteps(clock, balancerTuning?.restMs);
     const limits = { replaceAfterMs: config.replaceAfter * 1000, splitBytes: config.splitSize };
     const survey = (this.survey = new Survey({ ...options, ...limits, settings, recent }));
     const handovers = (this.handovers = new Handovers({ ...options, groups }));
-    const history = (this.history = new FailoverHistory({ ...options, evaluator }));
+    const history = (this.history = new FailoverHistory(options));
     const balancer = (this.balancer = new Balancer({
       ...options,
       survey,
@@ -90,12 +70,9 @@ export class Balancing {
       tell: (node, message) =>
         node === self ? void handovers.receive(message) : options.tell(node, message),
     }));
-    this.administration = new BalancerAdministration({
-      ...{ self, survey, balancer, settings, history, level },
-      whyNotLeading: () => (evaluator.available ? undefined : notLeading(raft.report(), options.addressOf)),
-    });
+    this.administration = new BalancerAdministration({ ...options, survey, balancer, settings, history });
     const isWanted = (): boolean => settings.read().mode === "unset";
-    this.leadershipBalance = new LeadershipBalance({ ...options, self, groups, handovers, isWanted });
+    this.leadershipBalance = new LeadershipBalance({ ...options, groups, handovers, isWanted });
     this.isToBeTurnedOn = balancerTuning?.isOnAtFirst ?? true;
   }
 

@@ -4,7 +4,7 @@ import type { ByteString } from "../../base/index";
 import type { Answer, JobMessage, KeysMessage, LegMessage, SubmitJobRequest } from "../../peers/index";
 import { KeySet, MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
-import { refused } from "../administration/refusals";
+import { mapped, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import { addedGroups, isFinished } from "./job";
 import type { Job, JobRequest, Leg } from "./job";
@@ -85,7 +85,7 @@ export class JobAdministration {
   }
 
   private answerOf(answer: Answer<Job>): Answer<JobMessage> {
-    return "refusal" in answer ? answer : { value: this.messageOf(answer.value) };
+    return mapped(answer, (job) => this.messageOf(job));
   }
 
   private requestOf({ kind, shard, into, job, keys }: SubmitJobRequest): JobRequest | Refused {

@@ -1,5 +1,6 @@
 // Keeps the levels of a cluster's nodes in step: refuses nodes whose release is too old, and follows when the level rises.
 import { HIGHEST_LEVEL, Level } from "../../base/index";
+import { FIRST_GROUP } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import { LEVEL_KEY, decodeLevelReport, decodeLevelRow, encodeLevelReport } from "./level-formats";
 import type { Levels, NodeLevel } from "./node-level";
@@ -18,8 +19,6 @@ export interface PeerLevelsOptions {
   /** Sends a message to the other nodes. */
   readonly tell: (message: Buffer) => void;
 }
-
-const FIRST_GROUP = 1;
 
 export class PeerLevels {
   /** The highest level of each node's release, by its latest hello. */

@@ -5,7 +5,7 @@ import type { AdministeredNode } from "../administration/administered-node";
 import { OPERATIONS } from "../administration/operations";
 import type { AdminOperation, ManagedName, OperationMethods } from "../administration/operations";
 import { mapped } from "../administration/refusals";
-import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { ClusterScope } from "../cluster-scope";
 import type { Job, JobRequest } from "../jobs/job";
 import type { ManagedJob } from "../jobs/job-administration";
 import type { Jobs } from "../jobs/jobs";
@@ -13,11 +13,8 @@ import type { Replica } from "../shards/shard-groups";
 import type { KeyCount, KeyCounts } from "./key-counts";
 import type { TrafficSample } from "./traffic";
 
-export interface ControlHandlersOptions {
+export interface ControlHandlersOptions extends ClusterScope {
   readonly administered: AdministeredNode;
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
-  readonly catalog: ShardCatalog;
   readonly jobs: Jobs;
   readonly traffic: () => readonly TrafficSample[];
 }

@@ -3,9 +3,7 @@
 // It reads from the node's own copies, so it can say what is wrong while group 1 has no leader. A change goes to that leader, and is answered when
 // all connected nodes have applied it.
 import { Level } from "../../base/index";
-import type { Clock, ClusterLevel } from "../../base/index";
 import type { Reached } from "../../dispatch/index";
-import type { ReadOnlyGroups } from "../../kv/index";
 import type { Answer, BalancerStatus } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
@@ -28,19 +26,11 @@ import { KeyCounts } from "./key-counts";
 import { noShard } from "./shard-changes";
 import { TRAFFIC_SECONDS, sumOfSamples } from "./traffic";
 import type { TrafficSample } from "./traffic";
-import type { Storage } from "../../storage/index";
 
 export interface ManagementOptions extends ControlHandlersOptions, ControlCallsOptions {
   readonly balancing: Balancing;
-  readonly directory: Pick<NodeDirectory, "nodes">;
-  readonly reports: ClusterReports;
-  readonly isConnected: (node: number) => boolean;
   /** Resolves when all connected nodes have applied this entry of group 1. */
   readonly spread: (index: number) => Promise<void>;
-  readonly storage: Pick<Storage, "scan" | "loadScan" | "readTallies">;
-  readonly readOnly: ReadOnlyGroups;
-  readonly level: ClusterLevel;
-  readonly clock: Clock;
 }
 
 /** `noLeader`: the request has certainly not run. */

@@ -1,15 +1,12 @@
 // Creates and deletes shards, submits jobs that name new ones, and sets their status. All this runs on the leader of group 1.
-import type { Scheduler } from "../../base/index";
 import { READ_ONLY_ROW, decodeReadOnly, encodeReadOnly, notReady } from "../../kv/index";
-import type { Evaluator, ReadOnlyGroups } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
-import type { Storage } from "../../storage/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
-import type { ShardCatalog } from "../catalog/shard-catalog";
 import { decodeFact, factKey, factRow, readShardFacts } from "../catalog/shard-facts";
 import type { ShardFacts } from "../catalog/shard-facts";
+import type { ClusterScope } from "../cluster-scope";
 import { isFinished } from "../jobs/job";
 import type { Job, JobRequest } from "../jobs/job";
 import { presentGroups } from "../jobs/job-plans";
@@ -20,17 +17,11 @@ import { Tenure } from "../moves/tenure";
 import type { ReplicaControl } from "../replicas/replica-control";
 import type { ShardAdministration } from "../shards/shard-administration";
 
-export interface ShardChangesOptions {
-  /** Of group 1. */
-  readonly evaluator: Evaluator;
-  readonly catalog: ShardCatalog;
+export interface ShardChangesOptions extends ClusterScope {
   readonly jobs: Jobs;
   readonly shards: ShardAdministration;
   readonly replicaControl: ReplicaControl;
-  readonly readOnly: ReadOnlyGroups;
   readonly ask: Ask;
-  readonly storage: Pick<Storage, "scan">;
-  readonly scheduler: Scheduler;
 }
 
 export interface NewShard {

@@ -1,11 +1,11 @@
 // Creates, changes or deletes a user, on the leader of group 1.
 import { changeUser, textOfUtf8 } from "../../access/index";
 import type { UserChange, UserChanges, Users } from "../../access/index";
-import type { ClusterLevel, Scheduler } from "../../base/index";
-import type { AwaitedBatch, Evaluator } from "../../kv/index";
+import type { AwaitedBatch } from "../../kv/index";
 import { notReady } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { refused } from "../administration/refusals";
+import type { ClusterScope } from "../cluster-scope";
 import { Tenure } from "../moves/tenure";
 import { LEADER_CHANGED } from "./shard-changes";
 
@@ -15,11 +15,8 @@ export interface UserKeeper {
   changed(changes: UserChanges, awaited: AwaitedBatch | undefined): void;
 }
 
-export interface StoreUserOptions {
+export interface StoreUserOptions extends ClusterScope {
   readonly access: () => UserKeeper;
-  readonly evaluator: Evaluator;
-  readonly level: ClusterLevel;
-  readonly scheduler: Scheduler;
 }
 
 export async function storeUser(options: StoreUserOptions, change: UserChange): Promise<Answer<undefined>> {

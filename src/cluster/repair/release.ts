@@ -1,23 +1,8 @@
 // The leader of group 1 releases a node whose files are damaged: it removes the node from all groups, if they can do without it.
 import { BasaltError, nodeOfReplica } from "../../base/index";
-import type { Scheduler } from "../../base/index";
-import type { Logger } from "../../observability/index";
-import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { ClusterScope } from "../cluster-scope";
 import { eventually } from "../membership/membership-change";
-import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
-import type { Replica } from "../shards/shard-groups";
-
-export interface ReleaseOptions {
-  readonly self: number;
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
-  readonly catalog: Pick<ShardCatalog, "routes">;
-  readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "reaches">;
-  readonly isConnected: (node: number) => boolean;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
-}
 
 const WAIT_MS = 3000;
 /** A node that was told to leave counts as absent for this long, although its row may not show it yet. */
@@ -26,7 +11,7 @@ const CHOSEN_MS = 5000;
 export class Release {
   private chosen: number | undefined;
 
-  constructor(private readonly options: ReleaseOptions) {}
+  constructor(private readonly options: ClusterScope) {}
 
   /**
    * Resolves when no group has this incarnation as a member. Rejects with a BasaltError: STILL_LEAVING while the groups are at work,

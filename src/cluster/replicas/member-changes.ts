@@ -2,28 +2,22 @@
 //
 // Each step follows from what is committed. So if the leader fails, the next one goes on from there.
 import { nodeOfReplica } from "../../base/index";
-import type { Scheduler } from "../../base/index";
-import type { Logger } from "../../observability/index";
 import { ConfChangeTransition } from "../../raft/core/index";
 import type { ConfChange } from "../../raft/core/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { isChanging } from "../../routing/index";
 import type { ReplicaSet } from "../../routing/index";
-import type { Storage } from "../../storage/index";
+import type { ClusterScope } from "../cluster-scope";
 import { eventually } from "../membership/membership-change";
 import type { Replica } from "../shards/shard-groups";
 import { nextMemberStep } from "./member-steps";
 import type { MemberStep } from "./member-steps";
 import { storeEpoch, storedEpoch } from "./replica-rows";
 
-export interface MemberChangesOptions {
+export interface MemberChangesOptions extends ClusterScope {
   readonly setOf: (group: number) => ReplicaSet | undefined;
   /** Tells the leader of group 1 that the group has the members of this epoch. The message may be lost. */
   readonly confirm: (group: number, epoch: number) => void;
-  readonly isConnected: (node: number) => boolean;
-  readonly storage: Pick<Storage, "get">;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 /** The work of one leadership on one epoch. */

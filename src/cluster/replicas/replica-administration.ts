@@ -1,23 +1,14 @@
 // `basalt replicas`: shows which nodes have which shards, sets the replication factor, and moves a replica by hand.
 import { nodeOfReplica } from "../../base/index";
 import type { Site } from "../../kv/index";
-import type { Logger } from "../../observability/index";
 import type { Answer, PlacedShard, PlacementMessage } from "../../peers/index";
 import { FIRST_GROUP, groupOf, isChanging, wantedNodesOf } from "../../routing/index";
 import { refused } from "../administration/refusals";
-import type { Refused } from "../administration/refusals";
-import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { ClusterScope } from "../cluster-scope";
 import type { ReplicaControl, ReplicaRefusal } from "./replica-control";
 
-export interface ReplicaAdministrationOptions {
+export interface ReplicaAdministrationOptions extends ClusterScope {
   readonly control: ReplicaControl;
-  /** All groups of the cluster. Group 1 comes first. */
-  readonly sites: readonly Site[];
-  readonly catalog: Pick<ShardCatalog, "routes">;
-  readonly addressOf: (node: number) => string;
-  readonly isConnected: (node: number) => boolean;
-  readonly notLeading: () => Refused;
-  readonly logger: Logger;
 }
 
 export type Move = Readonly<Record<"shard" | "from" | "to", number>>;

@@ -1,15 +1,9 @@
 // The parts of a node that decide about replicas, as one object.
 import { ByteReader, putU32 } from "../../base/index";
-import type { ClusterLevel, Scheduler } from "../../base/index";
-import type { ServerConfig } from "../../config/index";
-import type { Logger } from "../../observability/index";
 import { FIRST_GROUP, groupOf, isChanging, replicaOn } from "../../routing/index";
 import type { ReplicaSet } from "../../routing/index";
-import type { Storage } from "../../storage/index";
-import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { ClusterScope } from "../cluster-scope";
 import type { PlacedGroups } from "../membership/placed-groups";
-import type { NodeDirectory } from "../nodes/node-directory";
-import type { ClusterReports } from "../reports/cluster-reports";
 import type { Replica } from "../shards/shard-groups";
 import { firstFactorOf } from "./first-factor";
 import { nextVoterStep } from "./first-voters";
@@ -19,22 +13,10 @@ import { PlacementUpkeep } from "./placement-upkeep";
 import { ReplicaControl } from "./replica-control";
 import { storedEpoch } from "./replica-rows";
 
-export interface ReplicationOptions {
-  readonly config: Pick<ServerConfig, "nodeId" | "replicas">;
-  /** This node's replicas. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
-  readonly catalog: ShardCatalog;
-  readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
-  readonly reports: Pick<ClusterReports, "nodes">;
-  readonly isConnected: (node: number) => boolean;
+export interface ReplicationOptions extends ClusterScope {
   /** The balancer is emptying these nodes. */
   readonly drainingNodes: () => readonly number[];
   readonly tell: (node: number, message: Buffer) => void;
-  readonly level: ClusterLevel;
-  readonly storage: Storage;
-  readonly clock: { monotonicMs(): number };
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 const CONFIRMATION = 0x14;

@@ -1,60 +1,43 @@
 // Connects a node to the others: Raft messages, forwarded commands, and the introductions that found or join a cluster.
-import type { Audit } from "../../access/index";
 import { BasaltError, errorText, machineOf } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
 import { ioThreadsOf } from "../../config/index";
-import type { ServerConfig } from "../../config/index";
 import type { Database } from "../../database/index";
 import type { Introduction } from "../../peers/index";
 import type { ForwardAnswer, ForwardedRequest, ForwardingTransport, Receiver } from "../../dispatch/index";
 import type {
   AdministeredNode,
-  ClusterReports,
+  ClusterScope,
   ClusterStart,
   Handovers,
   MemberLogs,
   Membership,
-  NodeDirectory,
-  NodeLevel,
   NodeMoves,
   NodeRow,
   PeerLevels,
   Release,
 } from "../../cluster/index";
 import type { TransactionRouter } from "../../transactions/index";
-import type { Logger } from "../../observability/index";
-import type { ClusterRecord, NodeHost, RaftGroup } from "../../raft/host/index";
-import type { Storage } from "../../storage/index";
+import type { ClusterRecord, NodeHost } from "../../raft/host/index";
 import { FirstMeeting, NodeStarts, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { ClusterSpace } from "./cluster-space";
 import type { CreateLinks, Links, LinksOptions } from "./links";
 
-export interface ClusterNetworkOptions {
-  readonly config: ServerConfig;
+export interface ClusterNetworkOptions extends ClusterScope {
   /** The number of groups over which the cluster spreads its keys. */
   readonly shards: number;
   readonly port: number;
   readonly start: ClusterStart;
-  readonly storage: Storage;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
   readonly host: NodeHost;
-  readonly group: RaftGroup;
-  readonly directory: NodeDirectory;
   readonly membership: Membership;
   readonly release: Release;
   readonly memberLogs: Pick<MemberLogs, "forgotten">;
   /** The last entries of this node's logs, except that of group 1. */
   readonly otherLogs: LinksOptions["otherLogs"];
   readonly administered: AdministeredNode;
-  readonly audit: Audit;
   readonly space: ClusterSpace;
   readonly replication: { receive(message: Buffer): boolean };
-  readonly reports: ClusterReports;
   readonly moves: NodeMoves;
   readonly handovers: Handovers;
-  readonly level: NodeLevel;
   readonly peerLevels: PeerLevels;
   readonly createLinks: CreateLinks;
   readonly transactions: TransactionRouter;

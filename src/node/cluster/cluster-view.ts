@@ -1,17 +1,12 @@
 // The cluster as this node sees it, for the Redis commands that describe it (CLUSTER, SENTINEL, ROLE, WAIT, INFO).
-import type { NodeDirectory } from "../../cluster/index";
+import type { ClusterScope } from "../../cluster/index";
 import type { ClusterMember, ClusterView, LedGroup } from "../../database/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { endpointOf, redisEndpointOf } from "../../cluster/index";
 
-export interface ServerClusterViewOptions {
-  readonly self: number;
+export interface ServerClusterViewOptions extends ClusterScope {
   readonly clusterId: () => string;
-  /** Group 1, and all groups of this node. */
-  readonly group: RaftGroup;
   readonly groups: () => readonly RaftGroup[];
-  readonly directory: NodeDirectory;
-  readonly isConnected: (node: number) => boolean;
 }
 
 export class ServerClusterView implements ClusterView {

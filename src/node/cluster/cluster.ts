@@ -44,15 +44,12 @@ import type {
   ManagementOptions,
   RedisPorts,
   Refused,
-  Replica,
   ReplicaControl,
   ReportedDisk,
   ReporterOptions,
-  ShardCatalog,
   SlotOffers,
   StoreUserOptions,
 } from "../../cluster/index";
-import type { Site } from "../../kv/index";
 import { ownsKeys } from "../../routing/index";
 import type { AllKeysLock } from "../../transactions/index";
 import { renewRow } from "../restored-rows";
@@ -64,9 +61,9 @@ import type { Links } from "./links";
 import { Standing } from "./standing";
 import { ServerClusterView } from "./cluster-view";
 
+type GivenScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
 type Given =
-  | "directory"
-  | "group"
+  | GivenScope
   | "memberLogs"
   | "membership"
   | "release"
@@ -80,7 +77,7 @@ export interface ClusterOptions
   extends
     Omit<ClusterNetworkOptions, Given>,
     Pick<ReporterOptions, "processor" | "calls" | "troubles">,
-    Pick<ManagementOptions, "readOnly" | "traffic" | "spread">,
+    Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
     Pick<AdministeredNode, "times"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
@@ -89,15 +86,9 @@ export interface ClusterOptions
   readonly balancerTuning?: BalancerTuning | undefined;
   readonly leaderWaits: LeaderWaits;
   readonly tracer: Tracer | undefined;
-  /** The catalog of the groups and their slots. */
-  readonly catalog: ShardCatalog;
   readonly offers: Pick<SlotOffers, "areSettled">;
   /** About this much of a job goes in one move. */
   readonly moveBytes: number | undefined;
-  /** All groups of this node. Group 1 comes first. Groups come and go while the node runs. */
-  readonly replicas: readonly Replica[];
-  /** All groups of the cluster. */
-  readonly sites: readonly Site[];
   /** This node cannot stay in the cluster. */
   readonly failed: (error: BasaltError) => void;
 }
@@ -125,7 +116,7 @@ export class Cluster implements PeerTransport, ClusterBus {
   private cancelWatch: (() => void) | undefined;
 
   constructor(private readonly options: ClusterOptions) {
-    const { config, storage, scheduler, logger, clock, catalog, replicas } = options;
+    const { config, storage, scheduler, logger, catalog, replicas } = options;
     const self = config.nodeId;
     const { raft: group, evaluator } = replicas[0]!;
     const directory = new NodeDirectory({
@@ -156,8 +147,8 @@ export class Cluster implements PeerTransport, ClusterBus {
       tell: (node, message) => void this.tell(node, message),
     }));
     this.replicaControl = placed.control;
-    const upkeep = new MembershipUpkeep({ ...options, self, directory, placed });
-    const membership = new Membership({ replicas, directory, upkeep, placed, scheduler, logger });
+    const upkeep = new MembershipUpkeep({ ...shared, placed });
+    const membership: Membership = new Membership({ ...shared, upkeep, placed });
     const groupOf = (id: number): RaftGroup | undefined =>
       replicas.find((replica) => replica.group === id)?.raft;
     const { level } = options;
@@ -183,10 +174,9 @@ export class Cluster implements PeerTransport, ClusterBus {
     const shards = new ShardAdministration({ ...shared, jobs, removal, placement: placed.upkeep });
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);
     const balancing = (this.balancing = new Balancing({
-      ...options,
+      ...shared,
       cluster: new CatalogCluster({ ...shared, first: group, jobs, replicaControl: placed.control }),
       mayLead: (node) => isConnected(node) && this.space.takesSnapshot(node) && !membership.isLeaving(node),
-      addressOf: (node) => membership.addressOf(node),
       tell: (node, message) => void this.tell(node, message),
     }));
     options.moves.backups = this.backups = new Backups({
@@ -215,33 +205,21 @@ export class Cluster implements PeerTransport, ClusterBus {
     this.management = new Management({ ...shared, administered, jobs, balancing });
     options.receiver.offer(CONTROL_SERVICE, this.management.calls.serve);
     const groups = (): readonly RaftGroup[] => replicas.map(({ raft }) => raft);
-    const memberLogs = new MemberLogs({ replicas, directory, storage, scheduler });
+    const memberLogs = new MemberLogs(shared);
     const space = (this.space = new ClusterSpace({
-      self,
+      ...shared,
       disk: options.diskSpace,
       groups,
       firstOwnsKeys: () => ownsKeys(catalog.routes.catalog, group.id),
-      isConnected,
       tell,
-      clock,
-      logger,
     }));
     const { zone } = config;
-    this.reporter = new Reporter({ ...options, self, zone, disk: options.diskSpace, isConnected, tell });
+    this.reporter = new Reporter({ ...shared, zone, disk: options.diskSpace, tell });
     const founders =
       options.start.kind === "founding" ? options.start.addresses : options.start.record.founders;
-    const distribution = new ShardDistribution({
-      catalog,
-      scheduler,
-      shards: options.shards,
-      ring: config,
-      logger,
-      founders: [...founders.keys()],
-    });
+    const distribution = new ShardDistribution({ ...shared, ring: config, founders: [...founders.keys()] });
     const network = new ClusterNetwork({
-      ...options,
-      group,
-      directory,
+      ...shared,
       membership,
       release: new Release(shared),
       memberLogs,
@@ -252,7 +230,7 @@ export class Cluster implements PeerTransport, ClusterBus {
       replication: placed,
     });
     this.network = network;
-    this.standing = new Standing({ ...options, self, directory, network });
+    this.standing = new Standing({ ...shared, network });
     this.periodic = [
       directory,
       upkeep,
@@ -267,13 +245,10 @@ export class Cluster implements PeerTransport, ClusterBus {
     const { leaderWaits, processNumber } = options;
     this.forwarder = new Forwarder({ process: processNumber, transport: network.transport(), leaderWaits });
     this.log = new ClusterLog({
-      self,
+      ...shared,
       groups,
       isFounded: () => network.clusterId !== "",
-      isConnected: (node) => network.links.isConnected(node),
       addressOf: (node) => directory.nodes.get(node)?.address,
-      clock,
-      logger,
     });
     this.view = new ServerClusterView({ ...shared, groups, clusterId: () => network.clusterId });
   }

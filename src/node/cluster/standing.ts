@@ -1,18 +1,12 @@
 // This node's own place in its cluster: whether it still has one, and whether it has all its data.
 import { machineOf } from "../../base/index";
-import type { BasaltError, Clock } from "../../base/index";
-import type { MemberRecord, NodeDirectory, Replica, ShardCatalog } from "../../cluster/index";
+import type { BasaltError } from "../../base/index";
+import type { ClusterScope, MemberRecord } from "../../cluster/index";
 import { replicaOn } from "../../routing/index";
 import type { ClusterNetwork } from "./cluster-network";
 
-export interface StandingOptions {
-  readonly self: number;
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
-  readonly catalog: Pick<ShardCatalog, "routes">;
-  readonly directory: Pick<NodeDirectory, "nodes">;
+export interface StandingOptions extends ClusterScope {
   readonly network: ClusterNetwork;
-  readonly clock: Clock;
   /** This node cannot stay in the cluster. */
   readonly failed: (error: BasaltError) => void;
 }

@@ -1,0 +1,41 @@
+// The surroundings that the parts of a node's control plane share. A part that is tested alone names its few needs instead.
+import type { Audit } from "../access/index";
+import type { Clock, Scheduler } from "../base/index";
+import type { ServerConfig } from "../config/index";
+import type { Evaluator, ReadOnlyGroups, Site } from "../kv/index";
+import type { Logger } from "../observability/index";
+import type { RaftGroup } from "../raft/host/index";
+import type { Storage } from "../storage/index";
+import type { Refused } from "./administration/refusals";
+import type { ShardCatalog } from "./catalog/shard-catalog";
+import type { NodeLevel } from "./level/node-level";
+import type { NodeDirectory } from "./nodes/node-directory";
+import type { ClusterReports } from "./reports/cluster-reports";
+import type { Replica } from "./shards/shard-groups";
+
+export interface ClusterScope {
+  readonly self: number;
+  readonly config: ServerConfig;
+  /** All groups of this node. Group 1 comes first. Groups come and go while the node runs. */
+  readonly replicas: readonly Replica[];
+  /** All groups of the cluster. Group 1 comes first. */
+  readonly sites: readonly Site[];
+  /** Group 1, and its evaluator. */
+  readonly group: RaftGroup;
+  readonly evaluator: Evaluator;
+  readonly catalog: ShardCatalog;
+  readonly directory: NodeDirectory;
+  readonly reports: ClusterReports;
+  readonly level: NodeLevel;
+  readonly readOnly: ReadOnlyGroups;
+  readonly isConnected: (node: number) => boolean;
+  /** Empty if the address is not known. */
+  readonly addressOf: (node: number) => string;
+  /** The refusal of a node that does not lead group 1. */
+  readonly notLeading: () => Refused;
+  readonly audit: Audit;
+  readonly storage: Storage;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly logger: Logger;
+}
