@@ -1,7 +1,7 @@
 // Three nodes with generated data, and the jobs and loads that `npm run bench:reshard` measures on them.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/cli/index";
 import type { JobMessage, SubmitJobRequest } from "../../src/peers/index";
 import type { Children } from "../children";
 import { basaltCluster, grpcAddressOf, joiningNode } from "../cluster/members";

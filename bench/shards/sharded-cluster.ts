@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { BasaltError } from "../../src/base/index";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/cli/index";
 import type { Children } from "../children";
 import { say } from "../command-line";
 import { basaltCluster, grpcAddressOf } from "../cluster/members";

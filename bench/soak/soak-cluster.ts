@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, SLOT_COUNT } from "../../src/base/index";
-import { AdminClient } from "../../src/cli/admin-client";
+import { AdminClient } from "../../src/cli/index";
 import type { Children } from "../children";
 import { basaltCluster, grpcAddressOf } from "../cluster/members";
 import { RunningCluster } from "../cluster/running-cluster";

@@ -4,3 +4,4 @@ export type { CommandLine } from "./command-line";
 export { ExitCode, serve } from "./serve";
 export type { ProcessPort, ServeOptions } from "./serve";
 export type { RunningServer, StartServer } from "./running-server";
+export { AdminClient } from "./admin-client";

@@ -4,6 +4,7 @@ import type { Api, ApiCall, CallOptions } from "./api";
 import { ManagerCalls } from "./manager-calls";
 import type { AccessKey, AuditEntry, Balancer, FailoverStatus, Job, JobStatus } from "./manager-calls";
 import type { Role, Shard, TrafficSample } from "./manager-calls";
+import type { IssuedToken } from "./tokens";
 import { pause } from "./waiting";
 
 export type NewShard = NonNullable<Parameters<Manager["createShard"]>[0]>;
@@ -13,12 +14,9 @@ export type UserChange = NonNullable<Parameters<Manager["updateUser"]>[1]>;
 export type ShardSize = Pick<Shard, "keys" | "bytes" | "load" | "slot_count">;
 export type JobPhase = Exclude<JobStatus, "pending" | "paused" | "completed" | "failed" | "cancelled">;
 
-export interface Login {
-  readonly token: string;
+export interface Login extends IssuedToken {
   readonly username: string;
   readonly roles: readonly Role[];
-  /** In seconds. */
-  readonly expires_in: number;
 }
 
 export interface Split {

@@ -1,7 +1,12 @@
 // Logs in when a token is needed, and renews the token before it expires. All requests share one login.
-import type { Login } from "./manager";
 import { BasaltError } from "./errors";
 import { unlessAborted } from "./waiting";
+
+export interface IssuedToken {
+  readonly token: string;
+  /** In seconds. */
+  readonly expires_in: number;
+}
 
 interface HeldToken {
   readonly authorization: string;
@@ -19,7 +24,7 @@ export class Tokens {
   private pending: Promise<string> | undefined;
 
   constructor(
-    private readonly logIn: () => Promise<Login>,
+    private readonly logIn: () => Promise<IssuedToken>,
     /** The header with the password, for a cluster that has no tokens before its upgrade is finished. */
     private readonly basic: string,
   ) {}
