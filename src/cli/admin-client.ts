@@ -62,7 +62,7 @@ export class AdminClient {
         (error, response) => {
           if (error !== null) reject(failureOf(error, address));
           // The schema has decoded the response, so it has the type that AdminMethods gives it.
-          else resolve(response as AdminMethods[Name]["response"]);
+          else resolve(response);
         },
       );
     });

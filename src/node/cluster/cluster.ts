@@ -171,7 +171,12 @@ export class Cluster implements PeerTransport, ClusterBus {
     }));
     const removal = new RemovalChecks(shared);
     options.receiver.offer(REMOVAL_SERVICE, removal.serve);
-    const shards = new ShardAdministration({ ...shared, jobs, removal, placement: placed.upkeep });
+    const shards: ShardAdministration = new ShardAdministration({
+      ...shared,
+      jobs,
+      removal,
+      placement: placed.upkeep,
+    });
     options.receiver.offer(MOVE_SERVICE, options.moves.serve);
     const balancing = (this.balancing = new Balancing({
       ...shared,
