@@ -26,6 +26,7 @@ export class ListeningCluster {
     const { cluster, ports } = started;
     cluster.lead(1);
     for (const [id, { server, view }] of cluster.nodes) {
+      server.database.start();
       ports.set(id, (await server.listen(HOST, 0)).port);
       view.endpointOf = (other) => ({ host: HOST, redisPort: ports.get(other) ?? 0 });
     }
@@ -43,7 +44,7 @@ export class ListeningCluster {
     const { server } = this.cluster.node(id);
     this.cluster.hosts.isolate(id);
     for (const { view } of this.cluster.nodes.values()) view.unreachable.add(id);
-    const closed = server.close();
+    const closed = server.database.close();
     for (const client of [...server.clients.values()]) client.cutOff();
     await closed;
   }

@@ -20,7 +20,7 @@ test("a user that was created on one node can log in on every other", () => {
 test("a node that has missed the message reads the users itself", () => {
   const cluster = new RedisCluster();
   cluster.lead(1);
-  cluster.node(3).server.receive = () => undefined;
+  cluster.node(3).server.database.receive = () => undefined;
   const administrator = cluster.connect(1);
   administrator.call("ACL", "SETUSER", "ada", "on", "nopass");
   administrator.call("ACL", "SETUSER", "bob", "on", "nopass");
