@@ -1,5 +1,5 @@
 // Long reads over a group's data, which run on loader threads: the sample of how many rows each slot has, and the search
-// for garbage that the sweeper may reclaim. src/storage/memory/row-reads.ts must give the same answers.
+// for garbage that the sweeper may reclaim. test/sim/storage/row-reads.ts must give the same answers.
 //
 // Samples run in parts. Both read a snapshot and leave the block cache as it is.
 //

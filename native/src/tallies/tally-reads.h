@@ -1,4 +1,4 @@
-// Counts and searches by time, from the tallies in a snapshot. src/storage/memory/row-tallies.ts must give the same answers.
+// Counts and searches by time, from the tallies in a snapshot. test/sim/storage/row-tallies.ts must give the same answers.
 //
 // They run on loader threads. A RowCount belongs to one thread at a time.
 #pragma once
