@@ -1,7 +1,7 @@
 // Raft messages as protobuf. The core's objects are written as they are, and received messages are read into new ones.
 import type { Reader, Writer } from "protobufjs/minimal";
-import { EntryType, Message, MessageType } from "../raft/core/index";
-import type { Entry } from "../raft/core/index";
+import { Message, MessageType } from "../raft/core/index";
+import type { Entry, EntryType } from "../raft/core/index";
 import {
   DOUBLE_LENGTH,
   bytes,

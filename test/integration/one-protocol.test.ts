@@ -30,7 +30,7 @@ test("Redis", async () => {
     const client = await RedisClient.connect(port);
     await client.send("SET", "k", "v");
     expect(await client.send("GET", "k")).toBe("v");
-    client.close();
+    await client.close();
   });
   expect(loaded).toEqual(["redis"]);
 });

@@ -2,7 +2,7 @@
 // they need besides their data: settings, statistics, subscriptions, monitors.
 import type { Allocator } from "../../addon/index";
 import { randomBytes } from "node:crypto";
-import {
+import type {
   AccessControl,
   Broadcasts,
   Confirmations,
@@ -10,12 +10,12 @@ import {
   SharedSettings,
 } from "../../database/index";
 import type { BusMessage, Database, DiskSpace, LiveSettings, Protocol } from "../../database/index";
-import { LeaderWaits } from "../../dispatch/index";
+import type { LeaderWaits } from "../../dispatch/index";
 import type { Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
-import { Coordinator } from "../../transactions/index";
-import { DataLimit, SinglePlacement } from "../../kv/index";
-import type { Evaluator, Placement } from "../../kv/index";
+import type { Coordinator } from "../../transactions/index";
+import { SinglePlacement } from "../../kv/index";
+import type { Evaluator, Placement, DataLimit } from "../../kv/index";
 import type { OutputBlockPool, ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import { memoryFigures } from "./accounting/memory-figures";

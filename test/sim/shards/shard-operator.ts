@@ -2,7 +2,6 @@
 // go on.
 import { Level } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import type { ShardAdministration } from "../../../src/cluster/index";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { SimulatedCluster } from "../cluster/simulated-cluster";
 import { ADDED_GROUPS } from "./shard-keys";
@@ -13,7 +12,7 @@ const RETRY_MS = 150;
 export function useOffers({ offers, peers }: ClusterProcess): void {
   const level = { promised: Level.moves - 1 };
   Object.assign(offers["options"], { level });
-  Object.assign((peers.administered.shards as ShardAdministration)["options"], { level });
+  Object.assign(peers.administered.shards["options"], { level });
 }
 
 export class ShardOperator {
