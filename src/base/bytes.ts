@@ -47,7 +47,7 @@ export function getU32(source: Uint8Array, at: number): number {
   return ((source[at]! << 24) | (source[at + 1]! << 16) | (source[at + 2]! << 8) | source[at + 3]!) >>> 0;
 }
 
-/** Exact only below 2^53. Decoders must check the result with `assertSafeInteger`. */
+/** Exact only below 2^53. `ByteReader.u64` checks that. */
 export function getU64(source: Uint8Array, at: number): number {
   return getU32(source, at) * 0x1_0000_0000 + getU32(source, at + 4);
 }
@@ -88,16 +88,13 @@ export function putVarint(target: Uint8Array, at: number, value: number): number
  * reads return 0 (`skip` returns -1). So a decoder can read all fields first and check `failed` once.
  */
 export class ByteReader {
-  readonly bytes: Uint8Array;
-  at: number;
-  readonly end: number;
   failed = false;
 
-  constructor(bytes: Uint8Array, at = 0, end = bytes.length) {
-    this.bytes = bytes;
-    this.at = at;
-    this.end = end;
-  }
+  constructor(
+    readonly bytes: Uint8Array,
+    public at: number = 0,
+    readonly end: number = bytes.length,
+  ) {}
 
   get remaining(): number {
     return this.end - this.at;

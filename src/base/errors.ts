@@ -39,17 +39,6 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionFailure(message);
 }
 
-/**
- * Returns a decoded 64-bit integer, or throws if a JavaScript number cannot hold it exactly.
- * `what` names it in the message.
- */
-export function assertSafeInteger(value: number, what: string): number {
-  if (!Number.isSafeInteger(value) || value < 0) {
-    throw new AssertionFailure(`${what} is not a safe integer: ${value}`);
-  }
-  return value;
-}
-
 /** The message of any thrown value. */
 export function errorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

@@ -1,6 +1,5 @@
 // The public interface of base/. Other rooms import from here only.
-export { BasaltError, AssertionFailure, assert, assertSafeInteger, errorText } from "./errors";
-export type { BasaltErrorOptions } from "./errors";
+export { BasaltError, AssertionFailure, assert, errorText } from "./errors";
 export {
   ByteReader,
   byteString,

@@ -8,7 +8,7 @@ import type { Storage } from "../storage/index";
 import { Coordinator } from "../transactions/index";
 import type { CoordinatorOptions } from "../transactions/index";
 import { Broadcasts } from "./bus/broadcasts";
-import { decodeBusMessage, encodeGroupSizes } from "./bus/bus-message";
+import { decodeBusMessage } from "./bus/bus-message";
 import { CatchUp } from "./bus/catch-up";
 import type { ClusterBus } from "./bus/cluster-bus";
 import { Confirmations } from "./bus/confirmations";
@@ -132,7 +132,8 @@ export class Database {
     this.dataLimit = new DataLimit({
       ...options,
       isHeld: () => this.isHeld,
-      tell: (sizes) => broadcasts.peers.forEach((node) => broadcasts.tell(node, encodeGroupSizes(sizes))),
+      tell: (sizes) =>
+        broadcasts.peers.forEach((node) => broadcasts.tell(node, { kind: "groupSizes", sizes })),
     });
     this.startedAtMs = clock.wallMs();
   }

@@ -11,25 +11,9 @@ export { UNMEASURED_DISK } from "./disk-space";
 export type { ClusterBus } from "./bus/cluster-bus";
 export { ParameterRegistry } from "./settings/parameter-registry";
 export { AccessControl } from "./users/access-control";
-export { MissedChanges } from "./users/missed-changes";
 export { Broadcasts } from "./bus/broadcasts";
-export { CatchUp } from "./bus/catch-up";
 export { Confirmation, Confirmations } from "./bus/confirmations";
 export { SharedSettings } from "./settings/shared-settings";
-export {
-  decodeBusMessage,
-  encodeGroupSizes,
-  encodeMonitorRequest,
-  encodeMonitored,
-  encodeOwnSettings,
-  encodePause,
-  encodePublished,
-  encodeScript,
-  encodeScriptFlush,
-  encodeSubscriptions,
-  encodeSubscriptionsRequest,
-  encodeUnpause,
-} from "./bus/bus-message";
 export { KeyspaceEvent } from "./settings/keyspace-events";
 export type { OutputBufferLimit } from "./settings/live-settings";
 export type { DeniedAccess } from "./users/access-log";

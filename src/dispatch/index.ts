@@ -11,7 +11,7 @@ export type { NotRunReason, Outcome } from "./outcome";
 export type { Codec, Operation, OperationRunner, Rows, RunOptions, Target } from "./operations/operation";
 export { Operations } from "./operations/operations";
 export { Forwarder } from "./forwarder";
-export type { ForwardOutcome, Replies } from "./forwarder";
+export type { ForwardOutcome } from "./forwarder";
 export { LeaderWaits } from "./leader-waits";
 export type { Wait } from "./leader-waits";
 export { NodeReceipts } from "./receipts/node-receipts";

@@ -61,7 +61,6 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   readonly session: Session;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  private readonly group: GroupHandle;
   private readonly storage: RowStorage;
   readonly hlc: HybridClock;
   private readonly cache: RowCache;
@@ -129,14 +128,16 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   onEntries: ((entries: readonly CommittedEntry[]) => void) | undefined;
   readonly statistics: EvaluatorStatistics;
 
-  constructor(group: GroupHandle, options: EvaluatorOptions) {
+  constructor(
+    private readonly group: GroupHandle,
+    options: EvaluatorOptions,
+  ) {
     const { clock, scheduler, storage, memory } = options;
     const limits = limitsOf(options);
     this.clock = clock;
     this.scheduler = scheduler;
     this.storage = storage;
     this.memory = memory;
-    this.group = group;
     this.statistics = options.statistics ?? new EvaluatorStatistics();
     this.hlc = new HybridClock(clock);
     this.locks = new KeyLocks(scheduler);

@@ -16,7 +16,6 @@ const COUNTER_MAX = 0xffff;
 const MAX_LEAD_MS = 10_000;
 
 export class HybridClock {
-  private readonly clock: Clock;
   /** The last reading of the node's time, in the current era. */
   private wallMs = 0;
   /** The last value taken or observed. */
@@ -25,9 +24,7 @@ export class HybridClock {
   /** The beginning of its era. */
   eraMs = 0;
 
-  constructor(clock: Clock) {
-    this.clock = clock;
-  }
+  constructor(private readonly clock: Clock) {}
 
   /** Reads the node's time and returns the time at which expiry is judged. It is never below the time of the last value. */
   nowMs(): number {

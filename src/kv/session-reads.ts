@@ -42,7 +42,6 @@ export interface ReadScope {
 export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   protected readonly overlay: Overlay;
   protected readonly locks: KeyLocks;
-  protected readonly scope: Scope;
   protected committed = false;
   private tier: ReadTier = "memory";
   /** The highest batch this evaluation depends on or wrote to; 0 for none. */
@@ -63,8 +62,7 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   /** Set while keys are evicted by their last use. */
   recency: Recency | undefined = undefined;
 
-  constructor(scope: Scope) {
-    this.scope = scope;
+  constructor(protected readonly scope: Scope) {
     this.overlay = scope.overlay;
     this.locks = scope.locks;
   }

@@ -32,7 +32,7 @@ import {
 import type { ReadTier, ValueHeader } from "../storage/index";
 import type { Batch, ChangeListener } from "./batches/batch";
 import type { HeldValue } from "./batches/held-value";
-import type { ReleaseSource, ReleaseWaiter } from "./batches/release";
+import type { ReleaseSource } from "./batches/release";
 import { PLAIN_PHYSICAL } from "./databases";
 import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/expired-fields";
 import type { StoredHash } from "./hash-fields/stored-fields";
@@ -494,12 +494,6 @@ export class Session extends SessionReads<SessionScope> {
     if (this.committed || operations === 0) return;
     this.batch.put(...authorRow(author, operations));
     this.wrote();
-  }
-
-  /** Registers for the release of this evaluation's batch, as the reply does. For messages that tell of its effects. */
-  onRelease(waiter: ReleaseWaiter): void {
-    assert(this.hasWritten, "only an evaluation that wrote has a release");
-    this.batch.waiters.push(waiter);
   }
 
   /**

@@ -22,12 +22,11 @@ export class Arguments {
   buffer: Buffer = NO_BYTES;
   /** The number of arguments, including the command's name. */
   count = 0;
-  /** Start and end of each argument: [start0, end0, start1, end1, …]. Only the parser may use this. */
-  offsets: Int32Array;
 
-  constructor(offsets = new Int32Array(INITIAL_OFFSETS)) {
-    this.offsets = offsets;
-  }
+  constructor(
+    /** Start and end of each argument: [start0, end0, start1, end1, …]. Only the parser may use this. */
+    public offsets: Int32Array = new Int32Array(INITIAL_OFFSETS),
+  ) {}
 
   start(index: number): number {
     return this.offsets[index << 1]!;

@@ -44,7 +44,6 @@ export class CommandInput {
   lineFrom = 0;
   lineTo = 0;
 
-  private readonly args: Arguments;
   /** Start of the current command's bytes in `chunk`, without those already in `gathered`. */
   private commandStart = 0;
   private readonly gathered = new GatheredBytes();
@@ -54,9 +53,7 @@ export class CommandInput {
   /** Start of an incomplete line in `gathered`, or -1 if the current line begins at `position`. */
   private lineStart = -1;
 
-  constructor(args: Arguments) {
-    this.args = args;
-  }
+  constructor(private readonly args: Arguments) {}
 
   /** All bytes held: those of the current command, and those after it. */
   get bytes(): number {

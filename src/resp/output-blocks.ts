@@ -14,15 +14,16 @@ export class OutputBlock implements ViewedBytes {
   readonly view: DataView;
   /** Bytes filled, from the start. */
   length = 0;
-  /** The pool's list that the block returns to. Only the pool may use this. */
-  readonly sizeClass: number;
   /** Whether the block is in use. Only the pool may change this. */
   lent = true;
 
-  constructor(size: number, sizeClass: number) {
+  constructor(
+    size: number,
+    /** The pool's list that the block returns to. Only the pool may use this. */
+    readonly sizeClass: number,
+  ) {
     this.bytes = Buffer.allocUnsafeSlow(size);
     this.view = new DataView(this.bytes.buffer);
-    this.sizeClass = sizeClass;
   }
 
   /** The filled part of the block, for a socket. Valid until the block is released. */
@@ -37,12 +38,9 @@ export class OutputBlockPool {
   /** Total size of the blocks in use. */
   lentBytes = 0;
 
-  private readonly maxRetainedBytes: number;
   private readonly free: OutputBlock[][] = BLOCK_SIZES.map(() => []);
 
-  constructor(maxRetainedBytes = 16 * 1024 * 1024) {
-    this.maxRetainedBytes = maxRetainedBytes;
-  }
+  constructor(private readonly maxRetainedBytes: number = 16 * 1024 * 1024) {}
 
   /** Returns an empty block with room for at least `minBytes`. */
   acquire(minBytes: number): OutputBlock {

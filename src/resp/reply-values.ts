@@ -4,11 +4,7 @@ import type { ByteString } from "../base/index";
 
 /** An error reply. Its `code` is the first word of the message, such as `ERR` or `WRONGTYPE`. */
 export class ReplyError {
-  readonly message: ByteString;
-
-  constructor(message: ByteString) {
-    this.message = message;
-  }
+  constructor(readonly message: ByteString) {}
 
   get code(): ByteString {
     const space = this.message.indexOf(" ");
@@ -18,22 +14,15 @@ export class ReplyError {
 
 /** Out-of-band data of RESP3. */
 export class PushReply {
-  readonly items: readonly Reply[];
-
-  constructor(items: readonly Reply[]) {
-    this.items = items;
-  }
+  constructor(readonly items: readonly Reply[]) {}
 }
 
 /** A reply with its type byte. Maps are flat arrays [key, value, key, value, …] in the order of arrival. */
 export class TypedReply {
-  readonly type: string;
-  readonly value: Reply;
-
-  constructor(type: string, value: Reply) {
-    this.type = type;
-    this.value = value;
-  }
+  constructor(
+    readonly type: string,
+    readonly value: Reply,
+  ) {}
 }
 
 export type Reply =

@@ -49,14 +49,11 @@ export class ReplyWriter {
   /** The protocol version that the client chose with HELLO. */
   protocol: 2 | 3 = 2;
 
-  private readonly pool: OutputBlockPool;
   private block: OutputBlock | undefined;
   private bytes: Buffer = NO_BYTES;
   private position = 0;
 
-  constructor(pool: OutputBlockPool) {
-    this.pool = pool;
-  }
+  constructor(private readonly pool: OutputBlockPool) {}
 
   /** The number of bytes written but not yet taken. Also a mark for `rollback`. */
   get length(): number {

@@ -29,7 +29,6 @@ export {
   u32String,
   userKeyOfHeader,
 } from "./keys";
-export type { ElementKeyParts } from "./keys";
 export {
   COMMIT_TIME,
   groupRowKey,
@@ -44,20 +43,13 @@ export {
   stamped,
   stampedKey,
 } from "./plain-rows";
-export { SnapshotFamily, decodeSnapshotDescription, encodeSnapshotDescription } from "./group-snapshot";
-export type {
-  ExportOptions,
-  GroupSnapshots,
-  RestoredState,
-  SnapshotDescription,
-  SnapshotFile,
-} from "./group-snapshot";
-export { LogBatch, LogRecord } from "./log-batch";
+export { decodeSnapshotDescription, encodeSnapshotDescription } from "./group-snapshot";
+export type { SnapshotDescription, SnapshotFile } from "./group-snapshot";
+export { LogBatch } from "./log-batch";
 export {
   MAX_PAYLOAD_BYTES,
   OperationReader,
   OperationTag,
-  PAYLOAD_FORMAT,
   PAYLOAD_HEADER_BYTES,
   PayloadFlag,
   endsBatch,
@@ -88,13 +80,11 @@ export {
 export { MAX_ROW_KEY_BYTES, mayBeRowKey, rowBound } from "./row-limits";
 export { EXPIRING_ITEM, EXPIRY_KINDS, LAST_EXPIRY_MS, itemExpiryOf } from "./tallies";
 export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally, TallyName } from "./tallies";
-export { ABSENT_LENGTH, EntryKind, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
+export { ABSENT_LENGTH, NOT_IN_MEMORY_LENGTH, notInMemory } from "./types";
 export type {
   AppliedRecord,
   CountRequest,
   Garbage,
-  GarbageRequest,
-  GroupLogState,
   HardStateRecord,
   NotInMemory,
   ReadTier,
@@ -106,13 +96,10 @@ export type {
   Snapshot,
   Storage,
   StorageListener,
-  StorageMemory,
-  StorageStatistics,
   StoredEntry,
 } from "./types";
 export {
   INLINE_STRING_MAX_BYTES,
-  VALUE_HEADER_FORMAT,
   VALUE_HEADER_MAX_BYTES,
   ValueEncoding,
   ValueType,

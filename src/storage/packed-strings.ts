@@ -38,16 +38,13 @@ export function unpackStrings(packed: ByteString): ByteString[] {
 
 /** Visits packed strings one after another, and creates none of them unless asked. */
 export class PackedCursor {
-  readonly packed: ByteString;
   /** Where the present string's length begins. A string that is inserted here precedes it. */
   at = 0;
   /** The bytes of the present string are [start, end). */
   start = 0;
   end = 0;
 
-  constructor(packed: ByteString) {
-    this.packed = packed;
-  }
+  constructor(readonly packed: ByteString) {}
 
   /** Moves to the next string. Returns false behind the last one. Throws BasaltError CORRUPT_ROW. */
   next(): boolean {

@@ -1,8 +1,7 @@
 // The door of transactions/: coordinator and participant of transactions over several groups.
 export { AllKeysLock } from "./coordinator/all-keys-lock";
 export type { LockEvent } from "./coordinator/all-keys-lock";
-export { Coordinator } from "./coordinator/coordinator";
-export { Transaction } from "./coordinator/coordinator";
+export { Coordinator, Transaction } from "./coordinator/coordinator";
 export type { CoordinatorOptions } from "./coordinator/coordinator";
 export { MAX_GLANCED_KEYS, positionsBySite } from "./coordinator/glances";
 export type { AttemptEnd } from "./coordinator/transaction-attempt";

@@ -4,6 +4,8 @@ import { Level } from "../../base/index";
 import type { ClusterLevel } from "../../base/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch } from "../../kv/index";
+import { encodeBusMessage } from "./bus-message";
+import type { BusMessage } from "./bus-message";
 import type { ClusterBus } from "./cluster-bus";
 
 const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
@@ -34,28 +36,29 @@ export class Broadcasts {
   }
 
   /** Sends a message to one member at once. Returns false if it is lost. */
-  tell(node: number, message: Buffer): boolean {
-    return this.bus?.tell(node, message) === true;
+  tell(node: number, message: BusMessage): boolean {
+    return this.bus?.tell(node, encodeBusMessage(message)) === true;
   }
 
   /** Sends a message once the awaited batch is committed. If that batch is lost, the message is dropped. */
-  send(message: Buffer, awaited?: AwaitedBatch): void {
-    const { length } = message;
+  send(message: BusMessage, awaited?: AwaitedBatch): void {
+    if (this.bus === undefined) return;
+    const bytes = encodeBusMessage(message);
+    const { length } = bytes;
     if (length > MAX_MESSAGE_BYTES) this.statistics.droppedTotal++;
-    else if (awaited === undefined || isReleased(awaited)) this.pass(message);
+    else if (awaited === undefined || isReleased(awaited)) this.pass(bytes);
     else if (this.waitingBytes + length > MAX_WAITING_BYTES) this.statistics.droppedTotal++;
     else {
       this.waitingBytes += length;
       awaitVerdict(awaited, (verdict) => {
         this.waitingBytes -= length;
-        if (verdict === "done") this.pass(message);
+        if (verdict === "done") this.pass(bytes);
       });
     }
   }
 
-  private pass(message: Buffer): void {
-    if (this.bus === undefined) return;
+  private pass(bytes: Buffer): void {
     this.statistics.sentTotal++;
-    this.statistics.droppedTotal += this.bus.broadcast(message);
+    this.statistics.droppedTotal += this.bus!.broadcast(bytes);
   }
 }

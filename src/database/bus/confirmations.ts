@@ -12,7 +12,6 @@ import type { ClusterLevel, Scheduler } from "../../base/index";
 import { awaitVerdict, isReleased } from "../../kv/index";
 import type { AwaitedBatch, ReleaseSource, ReleaseWaiter } from "../../kv/index";
 import type { Broadcasts } from "./broadcasts";
-import { encodeRound } from "./bus-message";
 import type { CatchUp } from "./catch-up";
 
 const POLL_MS = 100;
@@ -75,14 +74,17 @@ export class Confirmations {
   private askToCatchUp(index: number, done: () => void): void {
     const { broadcasts, catchUp, level, self } = this;
     if (level.current >= Level.receipts)
-      for (const node of broadcasts.peers) broadcasts.tell(node, encodeRound("catchUp", self, index));
+      for (const node of broadcasts.peers)
+        broadcasts.tell(node, { kind: "catchUp", node: self, number: index });
     catchUp.to(index);
     this.ask(() => catchUp.whenDone(done));
   }
 
   /** Another node wants a confirmation. */
   asked(node: number, round: number): void {
-    this.catchUp.whenDone(() => this.broadcasts.tell(node, encodeRound("confirmed", this.self, round)));
+    this.catchUp.whenDone(() =>
+      this.broadcasts.tell(node, { kind: "confirmed", node: this.self, number: round }),
+    );
   }
 
   answered(node: number, round: number): void {
@@ -98,7 +100,7 @@ export class Confirmations {
 
   private beginRound(): void {
     const number = ++this.lastRound;
-    const question = encodeRound("confirm", this.self, number);
+    const question = { kind: "confirm", node: this.self, number } as const;
     const nodes = this.broadcasts.peers.filter((node) => this.broadcasts.tell(node, question));
     this.open.push({ number, nodes, waiters: this.next, polls: 0 });
     this.next = [];
@@ -136,7 +138,7 @@ export class Confirmations {
     const { broadcasts, lastRound, self } = this;
     for (const node of this.silent) {
       if (!broadcasts.peers.includes(node)) this.silent.delete(node);
-      else if (isDue) broadcasts.tell(node, encodeRound("confirm", self, lastRound));
+      else if (isDue) broadcasts.tell(node, { kind: "confirm", node: self, number: lastRound });
     }
   }
 }

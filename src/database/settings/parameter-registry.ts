@@ -24,17 +24,17 @@ export interface SetFailure {
 type Pair = readonly [name: ByteString, value: ByteString];
 
 export class ParameterRegistry {
-  readonly settings: LiveSettings;
   /** Undefined if the server was started without a configuration file. */
   readonly rewriter: ConfigRewriter | undefined;
-  private readonly parameters: readonly Parameter[];
   private readonly byName = new Map<string, Parameter>();
   private readonly changedParameters = new Set<Parameter>();
 
-  constructor(settings: LiveSettings, parameters: readonly Parameter[], rewriter?: ConfigRewriter) {
-    this.settings = settings;
+  constructor(
+    readonly settings: LiveSettings,
+    private readonly parameters: readonly Parameter[],
+    rewriter?: ConfigRewriter,
+  ) {
     this.rewriter = rewriter;
-    this.parameters = parameters;
     for (const parameter of parameters) {
       for (const name of [parameter.name, ...parameter.aliases]) {
         assert(!this.byName.has(name), "a parameter has a name of its own");

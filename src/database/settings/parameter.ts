@@ -72,71 +72,38 @@ export function parseMemory(text: string): bigint | undefined {
   return BigInt(match[1]!) * unit;
 }
 
-function outside(low: bigint | number, high: bigint | number): { problem: string } {
-  return { problem: `argument must be between ${low} and ${high} inclusive` };
-}
-
-/** CONFIG GET shows the exact number that was set. The settings hold a JavaScript number, which may be rounded. */
-function numeric(
-  settings: LiveSettings,
-  name: string,
-  key: SettingOf<number>,
-  bounds: { readonly low: bigint | number; readonly high?: bigint | number },
-  parse: (text: string) => Judged<bigint>,
-  traits: ParameterTraits,
-): Parameter {
-  const { aliases = [], changed, ...rest } = traits;
-  const { low, high = INT64_MAX } = bounds;
-  let exact: bigint | undefined;
-  return {
-    name,
-    aliases,
-    access: "mutable",
-    ...rest,
-    get: () => String(exact !== undefined && Number(exact) === settings[key] ? exact : settings[key]),
-    judge(text) {
-      const parsed = parse(text);
-      if ("problem" in parsed) return parsed;
-      const { value } = parsed;
-      if (value < low || value > high) return outside(low, high);
-      return {
-        value: () => {
-          exact = value;
-          settings[key] = Number(value);
-          changed?.();
-        },
-      };
-    },
-  };
-}
-
 /** Returns a function that makes numeric parameters with the given notation. */
 function numericKind(read: (text: string) => bigint | undefined, problem: string) {
-  const parse = (text: string): Judged<bigint> => {
-    const value = read(text);
-    return value === undefined ? { problem } : { value };
-  };
   return (
     settings: LiveSettings,
     name: string,
     key: SettingOf<number>,
     low: number,
-    high?: number,
+    high: bigint | number = INT64_MAX,
     traits: ParameterTraits = {},
-  ): Parameter =>
-    numeric(settings, name, key, { low, ...(high === undefined ? {} : { high }) }, parse, traits);
+  ): Parameter => {
+    // CONFIG GET shows the exact number that was set. The settings hold a JavaScript number, which may be rounded.
+    let exact: bigint | undefined;
+    return valueParameter(
+      name,
+      () => String(exact !== undefined && Number(exact) === settings[key] ? exact : settings[key]),
+      (text) => {
+        const value = read(text);
+        if (value === undefined) return { problem };
+        if (value < low || value > high)
+          return { problem: `argument must be between ${low} and ${high} inclusive` };
+        return { value: () => void (settings[key] = Number((exact = value))) };
+      },
+      traits,
+    );
+  };
 }
 
 export const integerParameter = numericKind(parseInteger, "argument couldn't be parsed into an integer");
 
 export const memoryParameter = numericKind(parseMemory, "argument must be a memory value");
 
-export function booleanParameter(
-  settings: LiveSettings,
-  name: string,
-  key: SettingOf<boolean>,
-  traits: ParameterTraits = {},
-): Parameter {
+export function booleanParameter(settings: LiveSettings, name: string, key: SettingOf<boolean>): Parameter {
   return valueParameter(
     name,
     () => (settings[key] ? "yes" : "no"),
@@ -145,7 +112,6 @@ export function booleanParameter(
       if (word !== "yes" && word !== "no") return { problem: "argument must be 'yes' or 'no'" };
       return { value: () => void (settings[key] = word === "yes") };
     },
-    traits,
   );
 }
 
@@ -197,14 +163,16 @@ export function valueParameter(
 }
 
 /** A parameter that Redis can change and Basalt cannot. `why` explains this to clients that try. */
-export function fixedParameter(name: string, value: ByteString, why: string): Parameter {
-  return {
-    name,
-    aliases: [],
-    access: "fixed",
-    get: () => value,
-    judge: (text) => (text.toLowerCase() === value ? { value: () => undefined } : { problem: why }),
-  };
+export function fixedParameter(
+  name: string,
+  value: ByteString,
+  why: string,
+  shown = /^\d/.test(value) ? value : `'${value}'`,
+): Parameter {
+  const problem = `${why}. The only accepted value is ${shown}`;
+  const judge: Parameter["judge"] = (text) =>
+    text.toLowerCase() === value ? { value: () => undefined } : { problem };
+  return { name, aliases: [], access: "fixed", get: () => value, judge };
 }
 
 export function immutableParameter(

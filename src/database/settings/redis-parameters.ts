@@ -136,30 +136,20 @@ function connectionParameters(settings: LiveSettings, listener: ParameterListene
 }
 
 /** Before Redis 7, listpacks were ziplists, and the parameters were named after them. The old names still work. */
-function alsoZiplist(name: string): { aliases: string[] } {
-  return { aliases: [name.replace("listpack", "ziplist")] };
+function alsoZiplist(parameter: Parameter): Parameter {
+  return { ...parameter, aliases: [parameter.name.replace("listpack", "ziplist")] };
 }
 
 function encodingParameters(settings: LiveSettings): readonly Parameter[] {
   return [
-    integerParameter(settings, "hash-max-listpack-entries", "hashMaxListpackEntries", 0, undefined, {
-      ...alsoZiplist("hash-max-listpack-entries"),
-    }),
-    memoryParameter(settings, "hash-max-listpack-value", "hashMaxListpackValue", 0, undefined, {
-      ...alsoZiplist("hash-max-listpack-value"),
-    }),
-    integerParameter(settings, "zset-max-listpack-entries", "zsetMaxListpackEntries", 0, undefined, {
-      ...alsoZiplist("zset-max-listpack-entries"),
-    }),
-    memoryParameter(settings, "zset-max-listpack-value", "zsetMaxListpackValue", 0, undefined, {
-      ...alsoZiplist("zset-max-listpack-value"),
-    }),
-    integerParameter(settings, "set-max-intset-entries", "setMaxIntsetEntries", 0, undefined),
-    integerParameter(settings, "set-max-listpack-entries", "setMaxListpackEntries", 0, undefined),
-    memoryParameter(settings, "set-max-listpack-value", "setMaxListpackValue", 0, undefined),
-    integerParameter(settings, "list-max-listpack-size", "listMaxListpackSize", -5, undefined, {
-      ...alsoZiplist("list-max-listpack-size"),
-    }),
+    alsoZiplist(integerParameter(settings, "hash-max-listpack-entries", "hashMaxListpackEntries", 0)),
+    alsoZiplist(memoryParameter(settings, "hash-max-listpack-value", "hashMaxListpackValue", 0)),
+    alsoZiplist(integerParameter(settings, "zset-max-listpack-entries", "zsetMaxListpackEntries", 0)),
+    alsoZiplist(memoryParameter(settings, "zset-max-listpack-value", "zsetMaxListpackValue", 0)),
+    integerParameter(settings, "set-max-intset-entries", "setMaxIntsetEntries", 0),
+    integerParameter(settings, "set-max-listpack-entries", "setMaxListpackEntries", 0),
+    memoryParameter(settings, "set-max-listpack-value", "setMaxListpackValue", 0),
+    alsoZiplist(integerParameter(settings, "list-max-listpack-size", "listMaxListpackSize", -5)),
     memoryParameter(settings, "hll-sparse-max-bytes", "hllSparseMaxBytes", 0),
     booleanParameter(settings, "rdbcompression", "rdbCompression"),
     integerParameter(settings, "list-compress-depth", "listCompressDepth", 0, INT32_MAX),
@@ -233,55 +223,23 @@ function dataLimitParameters(
   ];
 }
 
-const ALWAYS_LAZY = "Basalt always deletes in the background. The only accepted value is 'yes'";
+const ALWAYS_LAZY = "Basalt always deletes in the background";
 
 const FIXED: readonly Parameter[] = [
-  fixedParameter(
-    "tcp-keepalive",
-    "300",
-    "Basalt probes idle connections after 300 seconds. The only accepted value is 300",
-  ),
-  fixedParameter(
-    "maxmemory-samples",
-    "5",
-    "Basalt chooses the size of its samples. The only accepted value is 5",
-  ),
-  fixedParameter(
-    "maxmemory-eviction-tenacity",
-    "10",
-    "Basalt evicts as fast as clients write. The only accepted value is 10",
-  ),
-  fixedParameter(
-    "maxmemory-clients",
-    "0",
-    "memory is limited for each client, not for all together. The only accepted value is 0",
-  ),
-  fixedParameter(
-    "appendonly",
-    "yes",
-    "Basalt logs every write before it replies. The only accepted value is 'yes'",
-  ),
-  fixedParameter(
-    "save",
-    "",
-    "Basalt has no schedule for checkpoints. The only accepted value is empty. Use BGSAVE",
-  ),
+  fixedParameter("tcp-keepalive", "300", "Basalt probes idle connections after 300 seconds"),
+  fixedParameter("maxmemory-samples", "5", "Basalt chooses the size of its samples"),
+  fixedParameter("maxmemory-eviction-tenacity", "10", "Basalt evicts as fast as clients write"),
+  fixedParameter("maxmemory-clients", "0", "memory is limited for each client, not for all together"),
+  fixedParameter("appendonly", "yes", "Basalt logs every write before it replies"),
+  fixedParameter("save", "", "Basalt has no schedule for checkpoints", "empty. Use BGSAVE"),
   fixedParameter("lazyfree-lazy-eviction", "yes", ALWAYS_LAZY),
   fixedParameter("lazyfree-lazy-expire", "yes", ALWAYS_LAZY),
   fixedParameter("lazyfree-lazy-server-del", "yes", ALWAYS_LAZY),
   fixedParameter("lazyfree-lazy-user-del", "yes", ALWAYS_LAZY),
   fixedParameter("lazyfree-lazy-user-flush", "yes", ALWAYS_LAZY),
   fixedParameter("replica-lazy-flush", "yes", ALWAYS_LAZY),
-  fixedParameter(
-    "stop-writes-on-bgsave-error",
-    "no",
-    "writes are durable without checkpoints. The only accepted value is 'no'",
-  ),
-  fixedParameter(
-    "activedefrag",
-    "no",
-    "Basalt has no active defragmentation. The only accepted value is 'no'",
-  ),
+  fixedParameter("stop-writes-on-bgsave-error", "no", "writes are durable without checkpoints"),
+  fixedParameter("activedefrag", "no", "Basalt has no active defragmentation"),
 ];
 
 /** Converts text of the server, such as a path, to a ByteString of its UTF-8 bytes. */

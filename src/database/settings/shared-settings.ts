@@ -17,9 +17,8 @@ import type { AwaitedBatch } from "../../kv/index";
 import type { Storage } from "../../storage/index";
 import type { MissedChanges } from "../users/missed-changes";
 import type { Broadcasts } from "../bus/broadcasts";
-import { encodeSharedSettings } from "../bus/bus-message";
 import type { ParameterRegistry } from "./parameter-registry";
-import { SETTINGS_KEY, decodeCopy, decodeSettings, encodeCopy, encodeSettings } from "./stored-settings";
+import { SETTINGS_KEY, decodeCopy, decodeSettings, encodeCopy } from "./stored-settings";
 import type { CopiedSetting, StoredSetting } from "./stored-settings";
 
 const GROUP = 1;
@@ -77,7 +76,7 @@ export class SharedSettings {
   /** This node has evaluated a change. It counts here at once, so that the client's next command sees it. */
   changed(settings: readonly StoredSetting[], awaited: AwaitedBatch | undefined): void {
     this.use(settings);
-    this.options.broadcasts.send(encodeSharedSettings(encodeSettings(settings)), awaited);
+    this.options.broadcasts.send({ kind: "sharedSettings", settings }, awaited);
     if (awaited === undefined || isReleased(awaited)) return this.take(settings);
     awaited.source.waitFor(awaited.sequence, {
       released: () => this.take(settings),
@@ -113,7 +112,7 @@ export class SharedSettings {
   /** A node has connected. If it is new, it would otherwise be without the password until it has all data of group 1. */
   greet(node: number): void {
     if (this.committed.size === 0) return;
-    this.options.broadcasts.tell(node, encodeSharedSettings(encodeSettings([...this.committed.values()])));
+    this.options.broadcasts.tell(node, { kind: "sharedSettings", settings: [...this.committed.values()] });
   }
 
   /** Two parameters may be names of one setting, so the values are set in the order of their changes. */

@@ -15,7 +15,6 @@ import type { AwaitedBatch } from "../../kv/index";
 import { notInMemory, packStrings, unpackStrings } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import type { Broadcasts } from "../bus/broadcasts";
-import { encodeUserChanges } from "../bus/bus-message";
 import type { LiveSettings } from "../settings/live-settings";
 import { AccessLog } from "./access-log";
 import type {
@@ -131,7 +130,7 @@ export class AccessControl {
   /** Users were changed on this node, in a batch that will be committed. */
   changed(changes: UserChanges, awaited: AwaitedBatch | undefined): void {
     this.take(changes);
-    this.options.broadcasts.send(encodeUserChanges(changes), awaited);
+    this.options.broadcasts.send({ kind: "users", changes }, awaited);
     if (awaited === undefined || isReleased(awaited)) return this.committed(changes);
     awaited.source.waitFor(awaited.sequence, {
       released: () => this.committed(changes),
@@ -156,7 +155,7 @@ export class AccessControl {
     if (version === "") return;
     // This is no change from any version, so the node takes only the default user.
     const changes = { previous: version, version, rows: new Map([[DEFAULT_USER, row]]) };
-    this.options.broadcasts.tell(node, encodeUserChanges(changes));
+    this.options.broadcasts.tell(node, { kind: "users", changes });
   }
 
   /** Reads the stored users if they are newer than those in memory. */

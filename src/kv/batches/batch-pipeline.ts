@@ -69,10 +69,7 @@ export function firstBatch(sequence = 1): Batch {
 }
 
 export class BatchPipeline {
-  private readonly owner: BatchOwner;
-  private readonly parts: PipelineParts;
   private readonly overlay: Overlay;
-  private readonly limits: EvaluatorLimits;
   /** Sealed batches, oldest first. */
   private readonly uncommitted = new RingQueue<Batch>();
   private readonly unapplied = new RingQueue<Batch>();
@@ -94,11 +91,12 @@ export class BatchPipeline {
   doubt: Doubt | undefined;
   committedClockCounter = 0;
 
-  constructor(owner: BatchOwner, limits: EvaluatorLimits, parts: PipelineParts) {
-    this.owner = owner;
-    this.parts = parts;
+  constructor(
+    private readonly owner: BatchOwner,
+    private readonly limits: EvaluatorLimits,
+    private readonly parts: PipelineParts,
+  ) {
     this.overlay = parts.overlay;
-    this.limits = limits;
   }
 
   // ── Sealing ───────────────────────────────────────────────────────────────────────────────────────────────────────

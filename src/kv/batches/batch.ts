@@ -56,8 +56,6 @@ const GROWTH_MAX_BYTES = 256 * 1024 * 1024;
 const VARINT_MAX_BYTES = 5;
 
 export class Batch implements ViewedBytes {
-  /** Position in the evaluator's order of batches. It identifies the batch before there is a log index. */
-  readonly sequence: number;
   bytes: Buffer;
   view: DataView;
   length = PAYLOAD_HEADER_BYTES;
@@ -95,8 +93,11 @@ export class Batch implements ViewedBytes {
   private readonly copier = new WordCopier();
 
   /** `room` is the first buffer, or its size. */
-  constructor(sequence: number, room: Buffer | number) {
-    this.sequence = sequence;
+  constructor(
+    /** Position in the evaluator's order of batches. It identifies the batch before there is a log index. */
+    readonly sequence: number,
+    room: Buffer | number,
+  ) {
     this.bytes = typeof room === "number" ? Buffer.allocUnsafeSlow(room) : room;
     this.view = new DataView(this.bytes.buffer, this.bytes.byteOffset);
   }

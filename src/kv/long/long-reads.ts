@@ -97,20 +97,17 @@ export class LongReads {
 }
 
 export class LongRead {
-  private readonly evaluator: LongReadScope;
-  private readonly client: LongReadClient;
-  /** Receives 0 when the reply is complete, or `effectsNotProposed`. */
-  private readonly done: (sequence: number) => void;
   private reader: PinnedReader | undefined;
   private runner: StepRunner | undefined;
   private timeIsLogged = false;
   private isReleased = false;
 
-  constructor(evaluator: LongReadScope, client: LongReadClient, done: (sequence: number) => void) {
-    this.evaluator = evaluator;
-    this.client = client;
-    this.done = done;
-  }
+  constructor(
+    private readonly evaluator: LongReadScope,
+    private readonly client: LongReadClient,
+    /** Receives 0 when the reply is complete, or `effectsNotProposed`. */
+    private readonly done: (sequence: number) => void,
+  ) {}
 
   start(steps: (reader: PinnedReader) => Steps): void {
     const { client, evaluator } = this;

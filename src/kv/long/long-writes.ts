@@ -49,16 +49,15 @@ export interface LongWriteScope {
 const LOADS_IN_MEMORY = 3;
 
 export class LongWrites {
-  /** Used by every long write. Reads of committed state use the evaluator's own session in between. */
-  readonly session: Session;
-  private readonly evaluator: LongWriteScope;
   private readonly scope: StepScope;
   private current: { readonly runner: StepRunner; readonly done: (sequence: number) => void } | undefined;
   private readonly idle: (() => void)[] = [];
 
-  constructor(session: Session, evaluator: LongWriteScope) {
-    this.session = session;
-    this.evaluator = evaluator;
+  constructor(
+    /** Used by every long write. Reads of committed state use the evaluator's own session in between. */
+    readonly session: Session,
+    private readonly evaluator: LongWriteScope,
+  ) {
     this.scope = this.newScope();
   }
 

@@ -39,21 +39,20 @@ interface PageAnswer extends Answer {
 }
 
 export class PinnedReader implements Reader {
-  readonly view: ReadView;
   readonly nowMs: number;
   bytesRead = 0;
   /** The reply leaves out an expired key, so the time must be logged before the reply is sent. */
   needsFixedTime = false;
-  private readonly tell: (announcement: Announcement) => void;
   private readonly rows = new BusyMap<ByteString, RowAnswer>();
   private readonly pages = new BusyMap<ByteString, PageAnswer>();
   private missingRows = new Set<ByteString>();
   private missingPages = new Map<ByteString, Request>();
 
-  constructor(view: ReadView, tell: (announcement: Announcement) => void) {
-    this.view = view;
+  constructor(
+    readonly view: ReadView,
+    private readonly tell: (announcement: Announcement) => void,
+  ) {
     this.nowMs = view.nowMs;
-    this.tell = tell;
   }
 
   /** Fetches everything that reads have missed. */

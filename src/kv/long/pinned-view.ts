@@ -45,8 +45,6 @@ export interface DecodedOwnership {
 }
 
 export class PinnedView {
-  private readonly storage: RowStorage;
-  private readonly group: number;
   private readonly snapshot: Snapshot;
   private readonly counts = new Set<Count>();
   private calledOff = false;
@@ -61,13 +59,11 @@ export class PinnedView {
    * shows.
    */
   constructor(
-    storage: RowStorage,
-    group: number,
+    private readonly storage: RowStorage,
+    private readonly group: number,
     nowMsAt: (appliedIndex: number) => number,
     private readonly decoded: DecodedOwnership = { value: null, row: undefined },
   ) {
-    this.storage = storage;
-    this.group = group;
     this.snapshot = storage.pinSnapshot();
     // Read both rows from the snapshot itself: storage may have applied more entries by now.
     const applied = this.metaRow(MetaField.applied);

@@ -37,17 +37,15 @@ const SLICE_SHARE = 1 / 16;
 const LONGEST_SLICE_MS = 4;
 
 export class StepRunner {
-  private readonly scope: StepScope;
-  private readonly steps: Steps;
   private loads = 0;
   /** When the last slice was used up; undefined if the steps have waited for something else since. */
   private sliceEndedMs: number | undefined;
   private isDropped = false;
 
-  constructor(scope: StepScope, steps: Steps) {
-    this.scope = scope;
-    this.steps = steps;
-  }
+  constructor(
+    private readonly scope: StepScope,
+    private readonly steps: Steps,
+  ) {}
 
   /** Runs steps until one has to wait or the slice is used up. */
   advance(): void {

@@ -19,10 +19,7 @@ const REMOVED = -1;
 const NO_LISTS = new Int32Array(0);
 
 export class Generation {
-  readonly epoch: number;
   readonly segments: Segment[] = [];
-  /** Segments of a dropped generation. Filling them again avoids page faults and garbage collections. */
-  readonly spare: Segment[];
   /** The first record of each list of element-table.ts. Empty in a table of headers. */
   lists = NO_LISTS;
   private slots = new Int32Array(FIRST_SLOTS * 2);
@@ -31,10 +28,11 @@ export class Generation {
   private taken = 0;
   rows = 0;
 
-  constructor(epoch: number, spare: Segment[] = []) {
-    this.epoch = epoch;
-    this.spare = spare;
-  }
+  constructor(
+    readonly epoch: number,
+    /** Segments of a dropped generation. Filling them again avoids page faults and garbage collections. */
+    readonly spare: Segment[] = [],
+  ) {}
 
   /** The slot of a key, or -1. */
   find(hash: number, database: number, source: Uint8Array, start: number, end: number): number {

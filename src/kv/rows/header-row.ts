@@ -55,14 +55,15 @@ export class Segment implements ViewedBytes {
   readonly view: DataView;
   readonly words: Int32Array;
   readonly doubles: Float64Array;
-  /** The generation it belongs to. */
-  epoch: number;
   /** Bytes in use. The first 8 stay unused, so that a reference or link of 0 can mean that there is none. */
   used = 8;
 
-  constructor(epoch: number, size: number) {
+  constructor(
+    /** The generation it belongs to. */
+    public epoch: number,
+    size: number,
+  ) {
     assert(size % 8 === 0, "a segment holds whole units");
-    this.epoch = epoch;
     this.bytes = Buffer.allocUnsafeSlow(size);
     const { buffer } = this.bytes;
     this.view = new DataView(buffer);
@@ -79,14 +80,11 @@ export class Segment implements ViewedBytes {
 
 /** One version of a header. If `type` is 0, the key does not exist in this version. */
 export class HeaderRow implements ValueHeader {
-  readonly segment: Segment;
-  /** Where the record begins in the segment, in bytes. */
-  readonly at: number;
-
-  constructor(segment: Segment, at: number) {
-    this.segment = segment;
-    this.at = at;
-  }
+  constructor(
+    readonly segment: Segment,
+    /** Where the record begins in the segment, in bytes. */
+    readonly at: number,
+  ) {}
 
   /** A row that says that a key does not exist, for keys under a range deletion. */
   static absent(sequence: number, order: number): HeaderRow {

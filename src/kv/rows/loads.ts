@@ -43,12 +43,9 @@ interface Missed {
 }
 
 export class Loads {
-  private readonly scope: LoadScope;
   private missed: Missed | undefined;
 
-  constructor(scope: LoadScope) {
-    this.scope = scope;
-  }
+  constructor(private readonly scope: LoadScope) {}
 
   /** Starts the reads that the last evaluation of `session` missed. Calls `arrived` when all of them have finished. */
   load(session: Session, arrived: () => void): void {

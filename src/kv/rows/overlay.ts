@@ -82,8 +82,6 @@ export interface OverlayRow {
 }
 
 export class Overlay {
-  readonly cache: RowCache;
-  open: Batch;
   committedSequence = 0;
   appliedSequence = 0;
   /** Sealed batches that are not applied, oldest first. */
@@ -100,10 +98,10 @@ export class Overlay {
   private ranges: RangeDeletion[] = [];
   private order = 0;
 
-  constructor(cache: RowCache, open: Batch) {
-    this.cache = cache;
-    this.open = open;
-  }
+  constructor(
+    readonly cache: RowCache,
+    public open: Batch,
+  ) {}
 
   /** The open batch was sealed, and `next` takes its place. */
   sealed(next: Batch): void {

@@ -63,9 +63,6 @@ export const KEY_TEXT = Buffer.allocUnsafeSlow(MAX_ROW_KEY_BYTES + 16);
 export const KEY: ViewedBytes = { bytes: KEY_TEXT, view: new DataView(KEY_TEXT.buffer) };
 
 export abstract class RecordTable {
-  private readonly budget: RowBudget;
-  /** Whether this is the table of headers. Their values are decoded when they are added. */
-  private readonly hasHeaders: boolean;
   protected young = new Generation(1);
   protected old = new Generation(0);
   /**
@@ -83,10 +80,11 @@ export abstract class RecordTable {
   admitsAll = false;
   /** The slot that `locate` found last. */
   private foundSlot = -1;
-  constructor(budget: RowBudget, hasHeaders: boolean) {
-    this.budget = budget;
-    this.hasHeaders = hasHeaders;
-  }
+  constructor(
+    private readonly budget: RowBudget,
+    /** Whether this is the table of headers. Their values are decoded when they are added. */
+    private readonly hasHeaders: boolean,
+  ) {}
 
   /** Number of rows. A row that was copied from the old generation counts twice until that generation goes. */
   get size(): number {

@@ -12,20 +12,18 @@
 import type { Garbage } from "../../storage/index";
 
 export class GarbagePass {
-  /**
-   * Storage's applied index before the pass. Storage raises it after changing the rows, so the pass saw at least this
-   * state.
-   */
-  private readonly appliedIndex: number;
-  /** Compared by identity: each version of the map has a list of its own. */
-  private readonly databases: readonly number[];
   private isOver = false;
   private hasCandidates = false;
 
-  constructor(appliedIndex: number, databases: readonly number[]) {
-    this.appliedIndex = appliedIndex;
-    this.databases = databases;
-  }
+  constructor(
+    /**
+     * Storage's applied index before the pass. Storage raises it after changing the rows, so the pass saw at least this
+     * state.
+     */
+    private readonly appliedIndex: number,
+    /** Compared by identity: each version of the map has a list of its own. */
+    private readonly databases: readonly number[],
+  ) {}
 
   /** Adds one answer of storage. The last answer of a pass has no `next`. */
   met({ orphans, databases, next }: Garbage): void {

@@ -39,8 +39,6 @@ const STEP_MS = 100;
 const REST_MAX_MS = 60_000;
 
 export class Sweeper {
-  private readonly evaluator: Evaluator;
-  private readonly options: SweeperOptions;
   private next: ByteString | undefined = undefined;
   /** The current pass, or the last one. The first value stands for a pass that never ends. */
   private pass = new GarbagePass(0, []);
@@ -56,10 +54,11 @@ export class Sweeper {
   readonly statistics: SweeperStatistics;
   private readonly idle: SharedPause;
 
-  constructor(evaluator: Evaluator, options: SweeperOptions) {
+  constructor(
+    private readonly evaluator: Evaluator,
+    private readonly options: SweeperOptions,
+  ) {
     this.idle = options.idle ?? idlePause(options.scheduler);
-    this.evaluator = evaluator;
-    this.options = options;
     this.statistics = options.statistics ?? new SweeperStatistics();
     const isHeld = (): boolean => this.stopped || options.isHeld?.() === true;
     this.checks = new CandidateChecks(evaluator, isHeld);

@@ -6,7 +6,7 @@
 //
 // LogTail holds only numbers and asserts that the caller keeps the rules, for example that indexes follow each other.
 // GroupLog holds entries as the bytes of raft_log rows, so a read checks format and checksum, as the addon does.
-import { assert, assertSafeInteger, getU32, getU64 } from "../../../src/base/index";
+import { assert, getU32, getU64 } from "../../../src/base/index";
 import { LogRecord } from "../../../src/storage/log-batch";
 import type { LogBatch } from "../../../src/storage/log-batch";
 import { decodeLogEntry, encodeLogEntry } from "./log-entry";
@@ -42,7 +42,9 @@ export interface LogWrite {
 }
 
 function readU64(source: Uint8Array, at: number, what: string): number {
-  return assertSafeInteger(getU64(source, at), what);
+  const value = getU64(source, at);
+  assert(Number.isSafeInteger(value), `${what} is a safe integer`);
+  return value;
 }
 
 /** Decodes a log batch. The result does not refer to the control buffer, but shares the payloads. */

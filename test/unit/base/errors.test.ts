@@ -1,5 +1,5 @@
 // Tests error codes, causes and assertions.
-import { AssertionFailure, BasaltError, assert, assertSafeInteger, errorText } from "../../../src/base/index";
+import { AssertionFailure, BasaltError, assert, errorText } from "../../../src/base/index";
 
 test("a BasaltError carries its code, its cause and whether a retry may help", () => {
   const cause = new Error("disk");
@@ -19,10 +19,6 @@ test("an assertion that does not hold throws an AssertionFailure with its senten
   expect(() => assert(1, "fine")).not.toThrow();
   expect(() => assert(0, "it holds")).toThrow(AssertionFailure);
   expect(() => assert(0, "it holds")).toThrow("internal invariant broken: it holds");
-  expect(assertSafeInteger(2 ** 53 - 1, "an index")).toBe(2 ** 53 - 1);
-  for (const value of [2 ** 53, -1, 0.5, Number.NaN]) {
-    expect(() => assertSafeInteger(value, "an index")).toThrow("an index");
-  }
 });
 
 test("errorText gives the message of an Error and the text of any other thrown value", () => {

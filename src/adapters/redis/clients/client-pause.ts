@@ -36,17 +36,9 @@ export class ClientPause {
     return this.kind === "write";
   }
 
-  get heldCommands(): number {
-    return this.waiting.length;
-  }
-
   holds(command: Command, transaction: { readonly mayReplicate: boolean }): boolean {
     if (this.kind === undefined) return false;
     return this.kind === "all" || mayWrite(command, transaction);
-  }
-
-  get holdsAll(): boolean {
-    return this.kind === "all";
   }
 
   /** Starts a pause, or extends the current one. A pause never becomes shorter or less strict. */

@@ -7,7 +7,6 @@
 // send them as long as these requests come.
 import type { Clock } from "../../../base/index";
 import type { Broadcasts } from "../../../database/index";
-import { encodeMonitorRequest, encodeMonitored } from "../../../database/index";
 import type { AwaitedBatch } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import type { Command } from "../table/command";
@@ -79,7 +78,7 @@ export class Monitors {
 
   private ask(): void {
     this.askedMs = this.clock.monotonicMs();
-    this.broadcasts.send(encodeMonitorRequest());
+    this.broadcasts.send({ kind: "monitor" });
   }
 
   /** Another node wants the lines of this one. */
@@ -112,7 +111,7 @@ export class Monitors {
   /** Shows the line of a command that has run on this node. */
   tell(line: Buffer, awaited: AwaitedBatch | undefined): void {
     this.show(line, awaited);
-    if (this.isWanted) this.broadcasts.send(encodeMonitored(line), awaited);
+    if (this.isWanted) this.broadcasts.send({ kind: "monitored", line }, awaited);
   }
 
   /** Shows a line to the clients of this node. */

@@ -416,8 +416,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     const stop = !this.closing && (holdsBack || this.pace.isOverLimit);
     if (stop === this.paused) return;
     this.paused = stop;
-    if (stop) this.socket.pause();
-    else this.socket.resume();
+    if (stop) this.socket.pause?.();
+    else this.socket.resume?.();
   }
 
   /** Runs these commands before the client's next ones. */

@@ -186,14 +186,6 @@ export class StandIn implements ClientSocket {
     this.connection.closed();
   }
 
-  pause(): void {
-    // There is nothing to hold back: the client's node limits the commands that are under way.
-  }
-
-  resume(): void {
-    // `pause` has stopped nothing.
-  }
-
   /** Called when the connection has sent its last reply. Commands behind that one have not begun. */
   end(): void {
     this.refuse();

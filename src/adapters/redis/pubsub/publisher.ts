@@ -3,7 +3,7 @@
 // `awaited` is the batch that must be committed before the message may be seen. Each receiver's reply stream holds the
 // message until then, in its place between the replies.
 import type { ByteString } from "../../../base/index";
-import { encodePublished } from "../../../database/index";
+import type { Broadcasts } from "../../../database/index";
 import type { AwaitedBatch } from "../../../kv/index";
 import { Message } from "./message";
 import type { Payload } from "./message";
@@ -15,17 +15,11 @@ export interface Receiver {
   push(bytes: Buffer, awaited?: AwaitedBatch): void;
 }
 
-/** Sends messages to the servers of other nodes. */
-interface Broadcaster {
-  readonly areWanted: boolean;
-  send(message: Buffer, awaited?: AwaitedBatch): void;
-}
-
 export class Publisher<Subscriber extends Receiver> {
   private readonly subscriptions: Subscriptions<Subscriber>;
-  private readonly broadcasts: Broadcaster;
+  private readonly broadcasts: Pick<Broadcasts, "areWanted" | "send">;
 
-  constructor(subscriptions: Subscriptions<Subscriber>, broadcasts: Broadcaster) {
+  constructor(subscriptions: Subscriptions<Subscriber>, broadcasts: Pick<Broadcasts, "areWanted" | "send">) {
     this.subscriptions = subscriptions;
     this.broadcasts = broadcasts;
   }
@@ -46,7 +40,7 @@ export class Publisher<Subscriber extends Receiver> {
   /** Sends a message to the subscribers of all nodes. */
   publish(kind: "channel" | "shard", channel: ByteString, payload: Payload, awaited?: AwaitedBatch): void {
     this.deliver(kind, channel, payload, awaited);
-    if (this.broadcasts.areWanted) this.broadcasts.send(encodePublished(kind, channel, payload), awaited);
+    this.broadcasts.send({ kind: "published", to: kind, channel, payload }, awaited);
   }
 
   /** Sends a message to the subscribers of this node. */

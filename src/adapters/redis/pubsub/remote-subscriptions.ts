@@ -1,7 +1,6 @@
 // How many subscribers the other nodes have, as they have told (subscription-feed.ts). PUBLISH and PUBSUB count them without asking.
 import type { ByteString } from "../../../base/index";
 import type { Broadcasts, SubscriptionCount, SubscriptionKind } from "../../../database/index";
-import { encodeSubscriptionsRequest } from "../../../database/index";
 import { PatternIndex } from "./pattern-index";
 
 /** The subscribers of one node. */
@@ -69,7 +68,7 @@ export class RemoteSubscriptions {
     const connected = this.broadcasts.connectedNodes;
     for (const [node, { hasGap }] of this.tables) {
       if (!connected.includes(node)) this.forget(node);
-      else if (hasGap) this.broadcasts.tell(node, encodeSubscriptionsRequest(this.self));
+      else if (hasGap) this.broadcasts.tell(node, { kind: "resubscribe", node: this.self, number: 0 });
     }
   }
 

@@ -5,7 +5,6 @@
 // name of its own. Otherwise number 5 of a new table, whose beginning was lost, would seem to follow number 4 of the old one.
 import type { ByteString, Scheduler } from "../../../base/index";
 import type { Broadcasts, SubscriptionCount, SubscriptionKind } from "../../../database/index";
-import { encodeSubscriptions } from "../../../database/index";
 import type { Subscriptions } from "./subscriptions";
 
 /** A message has about this size at most. Of a large table, one message leaves at each `refresh`. */
@@ -97,6 +96,12 @@ export class SubscriptionFeed {
   }
 
   private send(node: number, receiver: Receiver, counts: readonly SubscriptionCount[]): void {
-    this.broadcasts.tell(node, encodeSubscriptions(this.self, ++receiver.lastNumber, receiver.name, counts));
+    this.broadcasts.tell(node, {
+      kind: "subscriptions",
+      node: this.self,
+      number: ++receiver.lastNumber,
+      table: receiver.name,
+      counts,
+    });
   }
 }

@@ -227,14 +227,6 @@ export class RequestSocket implements ClientSocket {
     if (this.replicaClientId !== 0) connection.server.forwarder!.release(this.replicaClientId);
   }
 
-  pause(): void {
-    // The whole request has arrived already.
-  }
-
-  resume(): void {
-    // `pause` has stopped nothing.
-  }
-
   /** The connection has ended without a reply: the node stops, or the client was killed. A wait for data ends without effects. */
   end(): void {
     const { request, connection } = this;

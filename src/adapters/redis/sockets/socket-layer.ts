@@ -22,9 +22,9 @@ export interface ClientSocket {
   writeBorrowed?(parts: readonly Buffer[]): void;
   /** Tells that the next `bytes` bytes of input belong to one value. They may then arrive in larger chunks. */
   expect?(bytes: number): void;
-  /** Stops reading until `resume`. Chunks that were read already may still arrive. */
-  pause(): void;
-  resume(): void;
+  /** Stops reading until `resume`. Chunks that were read already may still arrive. Absent if the sender limits its input. */
+  pause?(): void;
+  resume?(): void;
   /** Sends the buffered output, then closes. */
   end(): void;
   /** Closes immediately. */

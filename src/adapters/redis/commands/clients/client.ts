@@ -1,5 +1,4 @@
 // The subcommands of CLIENT: a connection's own settings, the list of clients, and ways to end or pause them.
-import { encodePause, encodeUnpause } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import type { ClientType } from "../../clients/client-listing";
 import { onAllCores, sumOf } from "../server/all-cores";
@@ -106,7 +105,7 @@ function pause({ args, connection, reply, server }: CommandContext): void {
   if (durationMs < 0) return reply.error(ERR_TIMEOUT_NEGATIVE);
   const kind = writesOnly ? "write" : "all";
   server.pause.pause(kind, durationMs);
-  server.broadcasts.send(encodePause(kind, durationMs));
+  server.broadcasts.send({ kind: "pause", holds: kind, durationMs });
   connection.awaitsAllNodes = true;
   reply.ok();
 }
@@ -114,7 +113,7 @@ function pause({ args, connection, reply, server }: CommandContext): void {
 function unpause({ connection, reply, server }: CommandContext): void {
   reply.ok();
   server.scheduler.atTurnEnd("evaluate", () => server.pause.unpause());
-  server.broadcasts.send(encodeUnpause());
+  server.broadcasts.send({ kind: "unpause" });
   connection.awaitsAllNodes = true;
 }
 

@@ -1,5 +1,4 @@
 // EVAL, EVALSHA, FCALL and their read-only forms.
-import { encodeScript } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_DATA_IS_FULL, ERR_DISK_IS_SHORT } from "../../dispatch-errors";
@@ -83,7 +82,7 @@ function remember({ connection, server }: CommandContext, script: Script): void 
   if (server.scripts.known(script.name) !== undefined) return;
   server.scripts.remember(script);
   if (server.broadcasts.peers.length === 0) return;
-  server.broadcasts.send(encodeScript(script.code));
+  server.broadcasts.send({ kind: "script", code: script.code });
   connection.awaitsAllNodes = true;
 }
 

@@ -1,5 +1,4 @@
 // SCRIPT: the scripts that EVALSHA can run, and the one that runs at present.
-import { encodeScriptFlush } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_SCRIPT_DEBUG, ERR_SCRIPT_FLUSH, ERR_SCRIPT_KILLED } from "../../errors";
 import { deleteStoredScripts, storeScript, storedScript } from "../../scripting/stored-scripts";
@@ -49,7 +48,7 @@ function* flush(context: CommandContext): Steps {
   yield* deleteStoredScripts(session);
   session.announce((awaited) => {
     server.scripts.forgetAll();
-    server.broadcasts.send(encodeScriptFlush(), awaited);
+    server.broadcasts.send({ kind: "scripts" }, awaited);
     context.connection.awaitsAllNodes = true;
   });
   reply.ok();

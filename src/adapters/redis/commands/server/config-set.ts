@@ -2,7 +2,7 @@
 // share (database/settings/shared-settings.ts). The others belong to the node to which the client is connected.
 import { Level, machineOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { SETTINGS_KEY, decodeSettings, encodeOwnSettings, encodeSettings } from "../../../../database/index";
+import { SETTINGS_KEY, decodeSettings, encodeSettings } from "../../../../database/index";
 import type { SetFailure } from "../../../../database/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
@@ -91,7 +91,7 @@ function setOnHomeNode({ connection, server }: CommandContext, pairs: readonly P
   const { peers } = server.broadcasts;
   const machine = machineOf(homeNode !== undefined && peers.includes(homeNode) ? homeNode : server.nodeId);
   for (const core of peers.filter((node) => machineOf(node) === machine)) {
-    server.broadcasts.tell(core, encodeOwnSettings(pairs));
+    server.broadcasts.tell(core, { kind: "ownSettings", pairs });
     connection.awaitsAllNodes = true;
   }
   if (machine === machineOf(server.nodeId)) server.parameters.set(pairs);

@@ -61,14 +61,6 @@ export class Repetition implements ClientSocket {
     this.parts = [];
   }
 
-  pause(): void {
-    // All commands have arrived already.
-  }
-
-  resume(): void {
-    // `pause` has stopped nothing.
-  }
-
   end(): void {
     this.destroy();
   }

@@ -1,15 +1,6 @@
 // Tests that messages, keyspace events and pauses reach the clients of every node, and the format in which they travel.
 import { fixedLevel } from "../../../../../src/base/index";
-import {
-  decodeBusMessage,
-  encodeRound,
-  encodeMonitored,
-  encodeMonitorRequest,
-  encodeScriptFlush,
-  encodePause,
-  encodePublished,
-  encodeUnpause,
-} from "../../../../../src/database/bus/bus-message";
+import { decodeBusMessage, encodeBusMessage } from "../../../../../src/database/bus/bus-message";
 import { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import type { AwaitedBatch } from "../../../../../src/kv/index";
 import { KvNode } from "../../../kv/kv-node";
@@ -72,29 +63,37 @@ describe("the clients of every node", () => {
 });
 
 describe("the format of messages", () => {
-  const VECTORS = [
-    ["01 01 00000002 6162 ff00", encodePublished("channel", "ab", Buffer.from([0xff, 0]))],
-    ["01 02 00000001 61 78", encodePublished("shard", "a", "x")],
-    ["01 03 01 0000000000000102", encodePause("all", 258)],
-    ["01 03 00 0000000000000000", encodePause("write", 0)],
-    ["01 04", encodeUnpause()],
-    ["01 06 2b4f4b", encodeMonitored(Buffer.from("+OK"))],
-    ["01 07", encodeMonitorRequest()],
-    ["01 08", encodeScriptFlush()],
-  ] as const;
-
-  test("does not change", () => {
-    for (const [hex, message] of VECTORS) expect(message.toString("hex")).toBe(hex.replaceAll(" ", ""));
-    expect(VECTORS.map(([, message]) => decodeBusMessage(message))).toEqual([
+  test.each([
+    [
+      "01 01 00000002 6162 ff00",
       { kind: "published", to: "channel", channel: "ab", payload: Buffer.from([0xff, 0]) },
-      { kind: "published", to: "shard", channel: "a", payload: Buffer.from("x") },
-      { kind: "pause", holds: "all", durationMs: 258 },
-      { kind: "pause", holds: "write", durationMs: 0 },
-      { kind: "unpause" },
-      { kind: "monitored", line: Buffer.from("+OK") },
-      { kind: "monitor" },
-      { kind: "scripts" },
-    ]);
+    ],
+    ["01 02 00000001 61 78", { kind: "published", to: "shard", channel: "a", payload: Buffer.from("x") }],
+    ["01 03 01 0000000000000102", { kind: "pause", holds: "all", durationMs: 258 }],
+    ["01 03 00 0000000000000000", { kind: "pause", holds: "write", durationMs: 0 }],
+    ["01 04", { kind: "unpause" }],
+    [
+      "01 05 0161 0162 0175 0172 0176 00",
+      {
+        kind: "users",
+        changes: {
+          previous: "a",
+          version: "b",
+          rows: new Map([
+            ["u", "r"],
+            ["v", undefined],
+          ]),
+        },
+      },
+    ],
+    ["01 06 2b4f4b", { kind: "monitored", line: Buffer.from("+OK") }],
+    ["01 07", { kind: "monitor" }],
+    ["01 08", { kind: "scripts" }],
+    ["01 10 0000000000000002 0000000000000135", { kind: "catchUp", node: 2, number: 309 }],
+  ] as const)("does not change: %s", (hex, message) => {
+    const bytes = Buffer.from(hex.replaceAll(" ", ""), "hex");
+    expect(encodeBusMessage(message)).toEqual(bytes);
+    expect(decodeBusMessage(bytes)).toEqual(message);
   });
 
   test("damaged messages and those of later versions are ignored", () => {
@@ -115,24 +114,18 @@ test("messages that wait for a commit take limited memory, and are dropped if th
     node.evaluator.beginLatest().put("\u0001key", "value");
     return { source: node.evaluator, sequence: node.evaluator.finish() };
   };
-  const large = Buffer.alloc(16 * 1024 * 1024);
+  const large = { kind: "monitored", line: Buffer.alloc(16 * 1024 * 1024 - 2) } as const;
   const awaited = write();
   for (let i = 0; i < 5; i++) broadcasts.send(large, awaited);
   expect(broadcasts.statistics.droppedTotal).toBe(1);
   expect(sent).toHaveLength(0);
   node.settle();
   expect(sent).toHaveLength(4);
-  broadcasts.send(Buffer.alloc(large.length + 1));
+  broadcasts.send({ ...large, line: Buffer.alloc(large.line.length + 1) });
   expect(broadcasts.statistics.droppedTotal).toBe(2);
 
   broadcasts.send(large, write());
   node.evaluator.following();
   node.settle();
   expect(sent).toHaveLength(4);
-});
-
-test("the request to catch up has the bytes of its description", () => {
-  const bytes = Buffer.from("0110" + "0000000000000002" + "0000000000000135", "hex");
-  expect(encodeRound("catchUp", 2, 309)).toEqual(bytes);
-  expect(decodeBusMessage(bytes)).toEqual({ kind: "catchUp", node: 2, number: 309 });
 });

@@ -1,22 +1,13 @@
 // State that nodes keep outside the log: settings, users, subscriptions, scripts of EVAL. A change must hold on every node when it is
 // acknowledged.
 import { bytesOf, fixedLevel } from "../../../../../src/base/index";
-import {
-  decodeBusMessage,
-  encodeGroupSizes,
-  encodeOwnSettings,
-  encodeRound,
-  encodeScript,
-  encodeSharedSettings,
-  encodeSubscriptions,
-  encodeSubscriptionsRequest,
-} from "../../../../../src/database/bus/bus-message";
+import { decodeBusMessage, encodeBusMessage } from "../../../../../src/database/bus/bus-message";
 import { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import { settingsWith } from "../../../../../src/database/settings/live-settings";
 import { ParameterRegistry } from "../../../../../src/database/settings/parameter-registry";
 import { redisParameters } from "../../../../../src/database/settings/redis-parameters";
 import { SharedSettings } from "../../../../../src/database/settings/shared-settings";
-import { decodeCopy, encodeCopy, encodeSettings } from "../../../../../src/database/settings/stored-settings";
+import { decodeCopy, encodeCopy } from "../../../../../src/database/settings/stored-settings";
 import { AccessControl } from "../../../../../src/database/users/access-control";
 import { CommandParser } from "../../../../../src/resp/index";
 import { versionBytes } from "../../../../../src/storage/index";
@@ -56,36 +47,23 @@ test("golden bytes", () => {
   const row = "01" + "0774696d656f7574" + "0135" + "020001";
   const counts = [{ kind: "pattern", name: "n*", count: 300 }] as const;
   const cases = [
-    [encodeScript("return 1"), "0109" + "72657475726e2031", { kind: "script", code: "return 1" }],
+    ["0109" + "72657475726e2031", { kind: "script", code: "return 1" }],
+    ["010a00000000000000020000000000000007", { kind: "confirm", node: 2, number: 7 }],
+    ["010b00000000000000020000000000000007", { kind: "confirmed", node: 2, number: 7 }],
     [
-      encodeRound("confirm", 2, 7),
-      "010a00000000000000020000000000000007",
-      { kind: "confirm", node: 2, number: 7 },
-    ],
-    [
-      encodeRound("confirmed", 2, 7),
-      "010b00000000000000020000000000000007",
-      { kind: "confirmed", node: 2, number: 7 },
-    ],
-    [
-      encodeSubscriptions(2, 7, 9, counts),
       "010c00000000000000020000000000000007" + "00000009" + "07010000012c6e2a",
       { kind: "subscriptions", node: 2, number: 7, table: 9, counts },
     ],
+    ["010d00000000000000020000000000000000", { kind: "resubscribe", node: 2, number: 0 }],
     [
-      encodeSubscriptionsRequest(2),
-      "010d00000000000000020000000000000000",
-      { kind: "resubscribe", node: 2, number: 0 },
-    ],
-    [
-      encodeGroupSizes([{ group: 2, bytes: 309, canEvict: true }]),
       "011100000002000000000000013501",
       { kind: "groupSizes", sizes: [{ group: 2, bytes: 309, canEvict: true }] },
     ],
-    [encodeSharedSettings(encodeSettings(settings)), `010e${row}`, { kind: "sharedSettings", settings }],
-    [encodeOwnSettings([["a", "1"]]), "010f01610131", { kind: "ownSettings", pairs: [["a", "1"]] }],
+    [`010e${row}`, { kind: "sharedSettings", settings }],
+    ["010f01610131", { kind: "ownSettings", pairs: [["a", "1"]] }],
   ] as const;
-  for (const [message, hex, decoded] of cases) {
+  for (const [hex, decoded] of cases) {
+    const message = encodeBusMessage(decoded);
     expect(message.toString("hex")).toBe(hex);
     expect(decodeBusMessage(message)).toEqual(decoded);
     if (decoded.kind !== "script") expect(decodeBusMessage(message.subarray(0, -1))).toBeUndefined();

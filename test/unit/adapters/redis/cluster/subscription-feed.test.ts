@@ -1,5 +1,5 @@
 // The counts of subscribers that one node tells another, while messages are lost.
-import { decodeBusMessage } from "../../../../../src/database/bus/bus-message";
+import type { BusMessage } from "../../../../../src/database/bus/bus-message";
 import type { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import { RemoteSubscriptions } from "../../../../../src/adapters/redis/pubsub/remote-subscriptions";
 import { SubscriptionFeed } from "../../../../../src/adapters/redis/pubsub/subscription-feed";
@@ -8,11 +8,11 @@ import { TestScheduler } from "../../../kv/kv-node";
 test("a node asks again if it has lost as many messages of a new table as it had got of the old one", () => {
   let subscribers = 1;
   let isLost = false;
-  const linkTo = (node: number, told: (message: Buffer) => void) =>
+  const linkTo = (node: number, told: (message: BusMessage) => void) =>
     ({
       peers: [node],
       connectedNodes: [node],
-      tell: (_: number, message: Buffer) => told(message),
+      tell: (_: number, message: BusMessage) => told(message),
     }) as unknown as Broadcasts;
   const remote = new RemoteSubscriptions(
     2,
@@ -27,9 +27,8 @@ test("a node asks again if it has lost as many messages of a new table as it had
       },
       subscribersOf: () => subscribers,
     },
-    linkTo(2, (bytes) => {
-      const message = decodeBusMessage(bytes);
-      if (message?.kind === "subscriptions" && !isLost)
+    linkTo(2, (message) => {
+      if (message.kind === "subscriptions" && !isLost)
         remote.told(1, message.number, message.table, message.counts);
     }),
     new TestScheduler(),

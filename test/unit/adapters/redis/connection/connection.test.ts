@@ -202,8 +202,8 @@ describe("after leadership is lost", () => {
     const told: string[] = [];
     const session = node.evaluator.beginLatest();
     session.put("\x20k", "v");
-    session.onRelease({ released: () => told.push("released"), lost: () => told.push("lost") });
-    node.evaluator.finish();
+    const waiter = { released: () => told.push("released"), lost: () => told.push("lost") };
+    node.evaluator.waitFor(node.evaluator.finish(), waiter);
     node.propose();
     expect(told).toEqual([]);
     node.evaluator.following();

@@ -114,13 +114,13 @@ describe.each(["native", "epoll", "net", "threads"] as const)("the socket layer 
     const server = await RecordingServer.listen(layer);
     const client = await server.client();
     const handler = server.handlerOf(client);
-    handler.socket.pause();
+    handler.socket.pause!();
     const all = randomBytes(new SeededRandom(14), 32 * MIB);
     client.socket.write(all);
     await turns(50);
     expect(client.socket.writableLength).toBeGreaterThan(0);
     expect(handler.receivedBytes).toBeLessThan(256 * KIB);
-    handler.socket.resume();
+    handler.socket.resume!();
     await until(() => handler.receivedBytes === all.length);
     expect(handler.received.equals(all)).toBe(true);
     await closeAll(server, [client]);
@@ -129,8 +129,8 @@ describe.each(["native", "epoll", "net", "threads"] as const)("the socket layer 
   test("a handler can pause and resume its connection at every chunk", async () => {
     const server = await RecordingServer.listen(layer, {
       chunk: ({ socket }) => {
-        socket.pause();
-        setImmediate(() => socket.resume());
+        socket.pause!();
+        setImmediate(() => socket.resume!());
       },
     });
     const client = await server.client();
@@ -201,16 +201,16 @@ describe.each(["native", "epoll", "net", "threads"] as const)("the socket layer 
           await turns(2);
           handler.write(Buffer.alloc(16 * MIB));
         }
-        if (state === "paused") handler.socket.pause();
+        if (state === "paused") handler.socket.pause!();
         if (state === "ended") handler.socket.end();
         await turns(3);
         client.socket.resetAndDestroy();
         // A paused Node stream does not read, so it notices the reset only after it is resumed.
-        if (state === "paused" && layer === "net") handler.socket.resume();
+        if (state === "paused" && layer === "net") handler.socket.resume!();
         await until(() => handler.closedTimes === 1);
         handler.write("nobody is there");
-        handler.socket.pause();
-        handler.socket.resume();
+        handler.socket.pause!();
+        handler.socket.resume!();
         handler.socket.end();
         handler.socket.destroy();
         await turns(3);
@@ -345,10 +345,10 @@ describe("the native layer", () => {
       },
     });
     const clients = await Promise.all(Array.from({ length: 20 }, () => server.client()));
-    for (const { socket } of server.handlers) socket.pause();
+    for (const { socket } of server.handlers) socket.pause!();
     for (const client of clients) client.socket.write(Buffer.alloc(MIB));
     await turns();
-    for (const { socket } of server.handlers) socket.resume();
+    for (const { socket } of server.handlers) socket.resume!();
     await until(() => server.handlers.every((handler) => handler.receivedBytes === MIB));
     expect(most).toBeGreaterThan(0);
     expect(most).toBeLessThan(192 * KIB);
