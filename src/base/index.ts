@@ -27,6 +27,9 @@ export {
   slotOf,
   slotOfString,
 } from "./hashes";
+export { Layout, StoredFormat } from "./layout";
+export type { LaidOut } from "./layout";
+export { Periodic } from "./periodic";
 export { xxhash32 } from "./xxhash";
 export { WordCopier, copyBytes, copyWords, textOf, writeText } from "./short-bytes";
 export type { ViewedBytes } from "./short-bytes";

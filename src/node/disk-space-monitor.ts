@@ -2,6 +2,7 @@
 //
 // A write that fails because the disk is full ends the node. So the leader refuses commands that add data before that
 // happens. What remains of the disk is needed for deletions, and by the compactions that turn them into free space.
+import { Periodic } from "../base/index";
 import type { Scheduler } from "../base/index";
 import type { DiskSpace, LiveSettings } from "../database/index";
 
@@ -50,34 +51,24 @@ export interface DiskSpaceMonitorOptions {
   readonly logger: DiskSpaceLog;
 }
 
-export class DiskSpaceMonitor implements DiskSpace {
+export class DiskSpaceMonitor extends Periodic implements DiskSpace {
   isShort = false;
   freeBytes: number | undefined;
   totalBytes: number | undefined;
-  private readonly options: DiskSpaceMonitorOptions;
   private hasDefault: boolean;
   private cannotRead = false;
   private readings = 0;
-  private stopped = false;
-  private cancel: (() => void) | undefined;
 
-  constructor(options: DiskSpaceMonitorOptions) {
-    this.options = options;
+  constructor(private readonly options: DiskSpaceMonitorOptions) {
+    super(options.scheduler, READING_INTERVAL_MS);
     this.hasDefault = options.minFreeBytes !== undefined;
     options.settings.minFreeDiskBytes = options.minFreeBytes ?? DEFAULT_MIN_FREE_BYTES;
   }
 
   /** Resolves after the first reading, so that a node with a full disk refuses even its first command. */
-  async start(): Promise<void> {
-    await this.measure();
-    if (this.stopped) return;
-    // The next reading starts when this one has ended. So a disk that hangs has at most one reading.
-    this.cancel = this.options.scheduler.after(this.intervalMs, () => void this.start());
-  }
-
-  stop(): void {
-    this.stopped = true;
-    this.cancel?.();
+  async begin(): Promise<void> {
+    await this.poll();
+    this.start();
   }
 
   get refusesData(): boolean {
@@ -92,18 +83,13 @@ export class DiskSpaceMonitor implements DiskSpace {
     return this.isShort;
   }
 
-  private get intervalMs(): number {
-    const { minFreeDiskBytes } = this.options.settings;
-    const isNear = (this.freeBytes ?? Infinity) < minFreeDiskBytes * NEAR;
-    return isNear ? NEAR_INTERVAL_MS : READING_INTERVAL_MS;
-  }
-
-  private async measure(): Promise<void> {
+  /** The next reading starts when this one has ended. So a disk that hangs has at most one reading. */
+  protected async poll(): Promise<void> {
     const { read, logger } = this.options;
     try {
       const reading = await read();
       this.cannotRead = false;
-      if (this.stopped) return;
+      if (this.isStopped) return;
       this.judge(reading);
       this.options.measured?.(reading);
     } catch (error) {
@@ -123,6 +109,7 @@ export class DiskSpaceMonitor implements DiskSpace {
     const { minFreeDiskBytes } = settings;
     this.freeBytes = freeBytes;
     this.totalBytes = totalBytes;
+    this.intervalMs = freeBytes < minFreeDiskBytes * NEAR ? NEAR_INTERVAL_MS : READING_INTERVAL_MS;
     const isShort = freeBytes < minFreeDiskBytes * (this.isShort ? MARGIN : 1);
     if (++this.readings % READINGS_PER_RECLAIM === 0 && freeBytes >= (this.options.unflushedBytes?.() ?? 0)) {
       if (isShort) this.options.reclaim();

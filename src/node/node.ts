@@ -86,7 +86,7 @@ export class Node {
     shards.startUpkeep();
     this.access.audit.start();
     shards.placement.readOnly.refresh();
-    if (monitor !== undefined) await monitor.start();
+    if (monitor !== undefined) await monitor.begin();
     loadRedisTable(config, database);
     database.start();
     tellOfStoredSettings(database, logger);

@@ -5,7 +5,7 @@ import { open, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
 import { replaceFile, syncFolder } from "../../config/index";
-import { FRAME_HEAD_BYTES, frameHeadOf } from "../../cluster/index";
+import { FRAME_HEAD, FRAME_HEAD_BYTES } from "../../cluster/index";
 import type { Chunk } from "../../cluster/index";
 import type { KeyBorders } from "../../routing/index";
 
@@ -114,7 +114,7 @@ export async function* chunksOf(folder: string, { name, bytes }: RowFile): Async
   };
   try {
     while (position < bytes) {
-      const { length, count, checksum } = frameHeadOf(await read(FRAME_HEAD_BYTES));
+      const { length, count, checksum } = FRAME_HEAD.ofMessage(await read(FRAME_HEAD_BYTES))!;
       yield { operations: await read(length), count, checksum };
     }
   } finally {

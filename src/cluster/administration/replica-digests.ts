@@ -12,7 +12,8 @@ import type { Scheduler } from "../../base/index";
 import type { Answer, ReplicaDigest } from "../../peers/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { Space, u32String } from "../../storage/index";
-import type { ScanPage, ScanRequest, Snapshot, Storage } from "../../storage/index";
+import type { ScanPage, Snapshot, Storage } from "../../storage/index";
+import { storedPages } from "../group-rows";
 import { eventually } from "../membership/membership-change";
 import { noGroup, refused } from "./refusals";
 
@@ -108,18 +109,17 @@ export class ReplicaDigests {
     const hash = createHash("sha256");
     let rows = 0;
     for (const [lower, upper] of RANGES) {
-      for (let next: string | undefined = lower; next !== undefined;) {
-        const page = await this.load(group, { lower: next, upper, snapshot, ...PAGE });
+      for await (const page of storedPages(this.options.storage, group, {
+        lower,
+        upper,
+        snapshot,
+        ...PAGE,
+      })) {
         addRows(hash, page);
         rows += page.keys.length;
-        next = page.done ? undefined : `${page.keys.at(-1)}\0`;
       }
     }
     return { digest: hash.digest(), rows };
-  }
-
-  private load(group: number, request: ScanRequest): Promise<ScanPage> {
-    return new Promise((resolve) => this.options.storage.loadScan(group, request, resolve));
   }
 }
 

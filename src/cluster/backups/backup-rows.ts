@@ -1,6 +1,6 @@
 // The rows of a backup: how its files frame them, which of them belong to no key, and their sum.
 import { ACCESS_KEY_PREFIX } from "../../access/index";
-import { BasaltError, murmur3 } from "../../base/index";
+import { BasaltError, Layout, murmur3 } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { LOGICAL_DATABASES } from "../../kv/index";
 import { KeySet } from "../../routing/index";
@@ -22,7 +22,8 @@ export const TABLE_ROWS = metaKey(MetaField.table);
 export const ROWS_OF_EVERY_GROUP = USER_ROWS.inEveryGroup.filter((prefix) => prefix !== TABLE_ROWS);
 export const ROWS_OF_FIRST_GROUP = [...USER_ROWS.inFirstGroup, ACCESS_KEY_PREFIX];
 
-/** length of the operations u32 ‖ their number u32 ‖ checksum u32 */
+/** The length of the operations, their number, and their checksum. */
+export const FRAME_HEAD = Layout.of({ length: Layout.u32, count: Layout.u32, checksum: Layout.u32 });
 export const FRAME_HEAD_BYTES = 12;
 export const NO_ROWS: RowSum = { rows: 0, sum: 0 };
 const SUM_MODULUS = 2 ** 48;
@@ -30,17 +31,7 @@ const SUM_MODULUS = 2 ** 48;
 const MIN_REDIS_KEY_BYTES = 7;
 
 export function frameOf({ operations, count, checksum }: Chunk): Buffer {
-  const head = Buffer.alloc(FRAME_HEAD_BYTES);
-  [operations.length, count, checksum].forEach((number, at) => head.writeUInt32BE(number, 4 * at));
-  return Buffer.concat([head, operations]);
-}
-
-export function frameHeadOf(head: Buffer): {
-  readonly length: number;
-  readonly count: number;
-  readonly checksum: number;
-} {
-  return { length: head.readUInt32BE(0), count: head.readUInt32BE(4), checksum: head.readUInt32BE(8) };
+  return Buffer.concat([FRAME_HEAD.toMessage({ length: operations.length, count, checksum }), operations]);
 }
 
 export interface EncodedRow {

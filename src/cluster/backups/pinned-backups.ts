@@ -5,6 +5,7 @@ import { notReady } from "../../kv/index";
 import type { PinnedView } from "../../kv/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { KeySet } from "../../routing/index";
+import { pagesFrom } from "../group-rows";
 import { chunkOfRows } from "../moves/chunk";
 import { pagesOf, sourceOfView } from "../moves/key-rows";
 import type { RowSource, Rows } from "../moves/key-rows";
@@ -119,12 +120,6 @@ export class PinnedBackups {
 }
 
 async function* sharedPages(source: RowSource): AsyncGenerator<Rows> {
-  for (const prefix of [...ROWS_OF_EVERY_GROUP, ...ROWS_OF_FIRST_GROUP, TABLE_ROWS]) {
-    for (let from = prefix; ;) {
-      const page = await source.scan(from, prefixEnd(prefix)!, PAGE);
-      yield page;
-      if (page.done) break;
-      from = `${page.keys.at(-1)!}\0`;
-    }
-  }
+  for (const prefix of [...ROWS_OF_EVERY_GROUP, ...ROWS_OF_FIRST_GROUP, TABLE_ROWS])
+    yield* pagesFrom(prefix, (from) => source.scan(from, prefixEnd(prefix)!, PAGE));
 }

@@ -1,9 +1,9 @@
 // The state of the latest restore, a row of group 1. It keeps jobs from moving keys meanwhile, and lets an interrupted restore go on.
-import { BasaltError } from "../../base/index";
+import { Layout } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { FIRST_GROUP } from "../../routing/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { GroupRow } from "../group-rows";
 import type { OfRestore } from "./backup-calls";
 
 export interface RestoreRow extends OfRestore {
@@ -18,22 +18,20 @@ export interface RestoreRow extends OfRestore {
   readonly isShared?: true | undefined;
 }
 
-export const RESTORE_KEY = metaKey(MetaField.restore);
-const FORMAT = "\x01";
+export const RESTORE_ROW = new GroupRow(
+  metaKey(MetaField.restore),
+  Layout.bytes().format(1),
+  "The state of a restore",
+);
 
 export function encodeRestore({ move, attempt, phase, backup, isShared }: RestoreRow): ByteString {
-  return FORMAT + JSON.stringify({ move, attempt, phase, backup, isShared });
+  return RESTORE_ROW.encode(JSON.stringify({ move, attempt, phase, backup, isShared }));
 }
 
 /** Throws BasaltError CORRUPT_ROW. */
 export function storedRestore(storage: Pick<Storage, "get">): RestoreRow | undefined {
-  const row = storage.get(FIRST_GROUP, RESTORE_KEY, "anywhere");
-  if (typeof row !== "string") return undefined;
-  if (row.startsWith(FORMAT)) return JSON.parse(row.slice(FORMAT.length)) as RestoreRow;
-  throw new BasaltError(
-    "CORRUPT_ROW",
-    "The state of a restore cannot be decoded. Restore this node from another copy.",
-  );
+  const json = RESTORE_ROW.read(storage);
+  return json === undefined ? undefined : (JSON.parse(json) as RestoreRow);
 }
 
 export function isRestoring(storage: Pick<Storage, "get">): boolean {

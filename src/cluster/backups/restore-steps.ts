@@ -15,7 +15,7 @@ import type { Chunk } from "../moves/chunk";
 import type { Ask } from "../moves/move-messages";
 import { Tenure } from "../moves/tenure";
 import type { OfRestore } from "./backup-calls";
-import { RESTORE_KEY, encodeRestore, isUnderWay, storedRestore } from "./restore-row";
+import { RESTORE_ROW, encodeRestore, isUnderWay, storedRestore } from "./restore-row";
 import type { RestoreRow } from "./restore-row";
 
 export interface RestoreOptions {
@@ -182,7 +182,7 @@ export class RestoreSteps {
 
   /** Resolves when storage shows the row. */
   private async write(tenure: Tenure, row: RestoreRow): Promise<RestoreRow> {
-    await tenure.evaluate((session) => session.put(RESTORE_KEY, encodeRestore(row)));
+    await tenure.evaluate((session) => session.put(RESTORE_ROW.key, encodeRestore(row)));
     await tenure.viewing(() => Promise.resolve());
     return row;
   }

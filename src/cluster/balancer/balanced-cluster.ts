@@ -32,7 +32,7 @@ export interface Roster {
   readonly shards: readonly number[];
 }
 
-export interface Layout {
+export interface ClusterLayout {
   /** undefined: every node holds every shard. */
   readonly copies: number | undefined;
   readonly hasJob: boolean;
@@ -47,7 +47,7 @@ export type Change = Exclude<Action, { kind: "moveLeader" }>;
 export interface BalancedCluster {
   /** A part of the layout that costs less. */
   roster(): Roster;
-  layout(): Layout;
+  layout(): ClusterLayout;
   /** Starts a change. Resolves when `layout` shows it, or with the reason why it was refused. */
   start(change: Change): Promise<string | undefined>;
 }

@@ -1,13 +1,11 @@
 // What operators have told the balancer: whether it is on, and which nodes to drain. Both are one row of group 1.
-import { BasaltError } from "../../base/index";
-import type { ByteString, Scheduler } from "../../base/index";
-import { writeRow } from "../../kv/index";
+import { Layout } from "../../base/index";
+import type { Scheduler } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
-import { FIRST_GROUP } from "../../routing/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { GroupRow } from "../group-rows";
 import { eventually } from "../membership/membership-change";
-import { packNumbers, unpackNumbers } from "../number-rows";
 
 /** `unset`: the cluster was upgraded, and nobody has decided. Then the nodes spread their leaders as older releases do. */
 const MODES = ["unset", "on", "off"] as const;
@@ -27,8 +25,25 @@ export interface BalancerSettingsOptions {
   readonly scheduler: Scheduler;
 }
 
-const KEY = metaKey(MetaField.balancer);
-const FORMAT = 1;
+const { varint } = Layout;
+const FIELDS = Layout.of({
+  modes: varint,
+  draining: Layout.of({ node: varint, incarnation: varint }).list(),
+}).as<Settings>(
+  ({ mode, repairs, draining }) => ({
+    modes: MODES.indexOf(mode) + MODES.length * MODES.indexOf(repairs ?? "unset"),
+    draining,
+  }),
+  ({ modes, draining }) => {
+    const [mode, repairs] = [MODES[modes % MODES.length]!, MODES[Math.floor(modes / MODES.length)]];
+    return repairs && { mode, draining, ...(repairs !== "unset" && { repairs }) };
+  },
+);
+export const BALANCER_ROW = new GroupRow(
+  metaKey(MetaField.balancer),
+  FIELDS.format(1),
+  "The balancer's settings",
+);
 const APPLY_TIMEOUT_MS = 5000;
 
 export class BalancerSettings {
@@ -38,8 +53,7 @@ export class BalancerSettings {
   constructor(private readonly options: BalancerSettingsOptions) {}
 
   read(): Settings {
-    const { row } = this;
-    return row === undefined ? { mode: "unset", draining: [] } : decodeSettings(row);
+    return BALANCER_ROW.read(this.options.storage) ?? { mode: "unset", draining: [] };
   }
 
   /** On the leader of group 1. Changes follow one another. Resolves with true once `read` shows the change. */
@@ -47,12 +61,11 @@ export class BalancerSettings {
     const { evaluator, scheduler } = this.options;
     return (this.latestChange = this.latestChange.then(async () => {
       if (this.isStopped || !evaluator.available) return false;
-      const row = encodeSettings(make(this.read()));
-      if (!(await writeRow(evaluator, KEY, row))) return false;
-      return (
-        (await eventually(scheduler, APPLY_TIMEOUT_MS, () => this.isStopped || this.row === row)) &&
-        !this.isStopped
-      );
+      const wanted = make(this.read());
+      if (!(await BALANCER_ROW.write(evaluator, wanted))) return false;
+      const isOver = (): boolean =>
+        this.isStopped || BALANCER_ROW.encode(this.read()) === BALANCER_ROW.encode(wanted);
+      return (await eventually(scheduler, APPLY_TIMEOUT_MS, isOver)) && !this.isStopped;
     }));
   }
 
@@ -60,30 +73,4 @@ export class BalancerSettings {
   stop(): void {
     this.isStopped = true;
   }
-
-  private get row(): ByteString | undefined {
-    const row = this.options.storage.get(FIRST_GROUP, KEY, "anywhere");
-    return typeof row === "string" ? row : undefined;
-  }
-}
-
-export function encodeSettings({ mode, repairs, draining }: Settings): ByteString {
-  return packNumbers(FORMAT, [
-    MODES.indexOf(mode) + MODES.length * MODES.indexOf(repairs ?? "unset"),
-    ...draining.flatMap(({ node, incarnation }) => [node, incarnation]),
-  ]);
-}
-
-/** Throws BasaltError CORRUPT_ROW. */
-export function decodeSettings(row: ByteString): Settings {
-  const [number = -1, ...pairs] = unpackNumbers(FORMAT, row) ?? [];
-  const [mode, repairs] = [MODES[number % MODES.length], MODES[Math.floor(number / MODES.length)]];
-  if (mode === undefined || repairs === undefined || pairs.length % 2 !== 0) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The balancer's settings cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  const draining = pairs.flatMap((node, at) => (at % 2 === 0 ? [{ node, incarnation: pairs[at + 1]! }] : []));
-  return { mode, draining, ...(repairs !== "unset" && { repairs }) };
 }

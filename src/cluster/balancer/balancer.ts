@@ -1,12 +1,13 @@
 // Runs the planner on the leader of group 1, and starts its steps. The catalog and the jobs carry them to their end.
 import type { Audit } from "../../access/index";
+import { Periodic } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { SILENT_MS } from "../reports/cluster-reports";
 import type { ClusterReports } from "../reports/cluster-reports";
 import type { BalancedCluster } from "./balanced-cluster";
 import { BalancerLog } from "./balancer-log";
-import { encodeOrders } from "./handovers";
+import { ORDERS } from "./handovers";
 import type { Obstacle, Step } from "./planner/picture";
 import { plan } from "./planner/planner";
 import type { RecentSteps } from "./recent-steps";
@@ -31,36 +32,21 @@ export interface BalancerOptions {
 const MIN_ROUND_MS = 1000;
 const MAX_ROUND_MS = 5000;
 
-export class Balancer {
+export class Balancer extends Periodic {
   readonly log: BalancerLog;
   /** The reasons of the latest round for not doing something. undefined until this node has planned. */
   obstacles: readonly Obstacle[] | undefined;
   private inChargeSinceMs: number | undefined;
-  private roundMs = MIN_ROUND_MS;
-  private cancel: (() => void) | undefined;
-  private isStopped = false;
 
   constructor(private readonly options: BalancerOptions) {
+    super(options.scheduler, MIN_ROUND_MS);
     this.log = new BalancerLog(options);
   }
 
-  start(): void {
-    if (this.isStopped) return;
-    this.cancel = this.options.scheduler.after(
-      this.roundMs,
-      () => void this.round().then(() => this.start()),
-    );
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    this.cancel?.();
-  }
-
-  private async round(): Promise<void> {
+  protected async poll(): Promise<void> {
     const { survey, isInCharge, clock } = this.options;
     const { shards } = survey.sample();
-    this.roundMs = Math.min(MAX_ROUND_MS, Math.max(MIN_ROUND_MS, shards.length));
+    this.intervalMs = Math.min(MAX_ROUND_MS, Math.max(MIN_ROUND_MS, shards.length));
     if (!isInCharge()) return (this.inChargeSinceMs = this.obstacles = undefined);
     this.inChargeSinceMs ??= clock.monotonicMs();
     const picture = survey.picture();
@@ -85,7 +71,7 @@ export class Balancer {
       }));
       for (const { group, term, to } of orders) recent.movedLeader(group, term, to);
       for (const step of own) this.log.started(step);
-      tell(from, encodeOrders(orders));
+      tell(from, ORDERS.toMessage(orders));
     }
   }
 

@@ -2,9 +2,9 @@
 import { Level } from "../../base/index";
 import type { ClusterScope } from "../cluster-scope";
 import { FailoverHistory } from "../health/failover-history";
+import { foundedLevelOf } from "../level/node-level";
 import { LeadershipBalance } from "../shards/leadership-balance";
 import type { Replica } from "../shards/shard-groups";
-import { foundedLevelOf } from "../start/founded-level";
 import type { BalancedCluster } from "./balanced-cluster";
 import { Balancer } from "./balancer";
 import { BalancerAdministration } from "./balancer-administration";

@@ -10,7 +10,7 @@ import type { Jobs } from "../jobs/jobs";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
 import type { ReplicaControl } from "../replicas/replica-control";
-import type { BalancedCluster, Change, Layout, Roster } from "./balanced-cluster";
+import type { BalancedCluster, Change, ClusterLayout, Roster } from "./balanced-cluster";
 
 export interface CatalogClusterOptions {
   readonly first: Pick<RaftGroup, "configuration">;
@@ -29,7 +29,7 @@ export class CatalogCluster implements BalancedCluster {
     return { nodes: this.members.map(({ node }) => node), shards: this.groups.map(({ id }) => id) };
   }
 
-  layout(): Layout {
+  layout(): ClusterLayout {
     const { first, replicaControl, jobs, catalog } = this.options;
     const { factor, votingNodes, isPlacing } = replicaControl;
     const { routes, orderedRoutes } = catalog.routes.catalog;

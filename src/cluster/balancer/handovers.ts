@@ -1,18 +1,10 @@
 // Hands the leadership of this node's groups over for balance, also on the balancer's order.
-import { bytesOf } from "../../base/index";
+import { Layout } from "../../base/index";
 import type { Clock } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
-import { packNumbers, unpackNumbers } from "../number-rows";
 
 export type BalancedGroup = Pick<RaftGroup, "id" | "status" | "progress" | "transferLeadership">;
-
-export interface HandoverOrder {
-  readonly group: number;
-  /** The order is void in any other term. */
-  readonly term: number;
-  readonly to: number;
-}
 
 export interface HandoversOptions {
   readonly groups: () => readonly BalancedGroup[];
@@ -21,7 +13,9 @@ export interface HandoversOptions {
 }
 
 const KIND = 0x19;
-const FORMAT = 1;
+/** An order is void in any other term. */
+const ORDER = Layout.of({ group: Layout.varint, term: Layout.varint, to: Layout.varint });
+export const ORDERS = ORDER.list().format(KIND, 1);
 /** A group that came back is not handed over again for this time. The other node may have a reason not to lead, such as a wrong clock. */
 const KEEP_MS = 60_000;
 /** The next leader must not lack more entries. Clients would have to wait for them. */
@@ -45,7 +39,8 @@ export class Handovers {
   /** Returns false if the message has no orders. */
   receive(message: Buffer): boolean {
     if (message[0] !== KIND) return false;
-    const orders = decodeOrders(message);
+    // A message of a later format has no orders.
+    const orders = ORDERS.ofMessage(message) ?? [];
     for (const successor of new Set(orders.map(({ to }) => to))) {
       const isOrdered = ({ id, status }: BalancedGroup): boolean =>
         orders.some(({ group, term, to }) => group === id && term === status.term && to === successor);
@@ -64,17 +59,4 @@ export class Handovers {
     this.handedOverMs.set(group.id, nowMs);
     return true;
   }
-}
-
-export function encodeOrders(orders: readonly HandoverOrder[]): Buffer {
-  const numbers = orders.flatMap(({ group, term, to }) => [group, term, to]);
-  return bytesOf(String.fromCharCode(KIND) + packNumbers(FORMAT, numbers));
-}
-
-/** A message of a later format has no orders. */
-export function decodeOrders(message: Buffer): HandoverOrder[] {
-  const numbers = unpackNumbers(FORMAT, message.toString("latin1", 1)) ?? [];
-  return Array.from({ length: Math.floor(numbers.length / 3) }, (_, at) => {
-    return { group: numbers[3 * at]!, term: numbers[3 * at + 1]!, to: numbers[3 * at + 2]! };
-  });
 }

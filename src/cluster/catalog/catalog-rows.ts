@@ -1,35 +1,14 @@
 // The catalog as rows of group 1. README.md describes the formats.
 //
 // Each change is also stored as one row, which repeats the rows that it has written and deleted. Nodes follow the catalog by these rows.
-import {
-  BasaltError,
-  ByteReader,
-  byteString,
-  bytesOf,
-  prefixEnd,
-  putU16,
-  putU32,
-  putU64,
-} from "../../base/index";
+import { Layout, StoredFormat, prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { MetaField, metaKey, packStrings, u16String, u32String, unpackStrings } from "../../storage/index";
-import { FIRST_ORDERED_ROUTE, checked } from "../../routing/index";
-import type {
-  Catalog,
-  CatalogChange,
-  OrderedRoute,
-  ReplicaSet,
-  RingOptions,
-  Route,
-  RouteState,
-  ShardGroup,
-  Timestamp,
-} from "../../routing/index";
+import { MetaField, metaKey } from "../../storage/index";
+import { FIRST_ORDERED_ROUTE, RouteState, checked } from "../../routing/index";
+import type { Catalog, CatalogChange } from "../../routing/index";
 
-const FORMAT = 1;
-const HASHES = ["murmur3", "xxhash"] as const;
-const IS_REMOVED = 1;
-const HAS_REPLICAS = 2;
+const { u8, u16, u32, u48, u64, varint } = Layout;
+const SUBJECT = "The stored catalog of shards";
 
 const CATALOG = metaKey(MetaField.catalog);
 const Kind = { head: "\x01", group: "\x02", route: "\x03", change: "\x04", orderedRoute: "\x05" } as const;
@@ -42,90 +21,70 @@ export const CHANGE_ROWS_END = prefixEnd(CATALOG + Kind.change)!;
 /** A key with its new value; undefined deletes the row. */
 export type RowChange = readonly [key: ByteString, value: ByteString | undefined];
 
-type Head = Pick<Catalog, "version" | "ring" | "nextRoute" | "nextGroup">;
-
-// ── Keys ──────────────────────────────────────────────────────────────────────────────────────────────────────────────
-
-function u64String(value: number): ByteString {
-  const bytes = Buffer.alloc(8);
-  putU64(bytes, 0, value);
-  return byteString(bytes, 0, bytes.length);
-}
-
-const groupKey = (id: number): ByteString => CATALOG + Kind.group + u32String(id);
-const routeKey = (id: number): ByteString => CATALOG + Kind.route + u64String(id);
-const orderedRouteKey = (id: number): ByteString => CATALOG + Kind.orderedRoute + u64String(id);
+type Written = Omit<CatalogChange, "previousVersion"> & Pick<Catalog, "version">;
 
 /** The row of the change that led to this version. */
-export const changeKey = (version: number): ByteString => CATALOG + Kind.change + u64String(version);
+export const changeKey = (version: number): ByteString => CATALOG + Kind.change + u64.encode(version);
+
+const IDS = Layout.replicaId.list(u16);
+const STATE = u8.choice(Object.values(RouteState), RouteState.active);
+const ORIGIN = { parent: u64, splitAt: Layout.of({ ms: u48, counter: u16 }) };
+const RING = Layout.of({ hash: u8.choice(["murmur3", "xxhash"], 1), virtualNodes: u16 });
+const REPLICAS = Layout.of({ epoch: u32, settledEpoch: u32, voters: IDS, learners: IDS, leaving: IDS });
+
+const HEAD = stored(Layout.of({ version: u64, ring: RING, nextRoute: u64, nextGroup: u32 }));
+const ROUTE = stored(Layout.of({ state: STATE, start: u16, end: u16, group: u32, ...ORIGIN }));
+const ORDERED_ROUTE = stored(
+  Layout.of({ state: STATE, group: u32, ...ORIGIN, start: Layout.text(u32), end: Layout.text(u32) }),
+);
+const GROUP = stored(
+  Layout.of({})
+    .andBits(u8, { isRemoved: 1, hasReplicas: 2 })
+    .and({ founders: IDS })
+    .andIf(({ hasReplicas }) => hasReplicas, { replicas: REPLICAS }),
+);
+/** An empty value stands for a deleted row. */
+const CHANGE = stored(Layout.of({ key: Layout.text(varint), value: Layout.text(varint) }).list());
+
+function stored<T>(layout: Layout<T>): StoredFormat<T> {
+  return new StoredFormat(layout.format(1), SUBJECT);
+}
 
 // ── Writing ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export function rowsOfCatalog(catalog: Catalog): RowChange[] {
   // Releases below the level of ordered keys refuse such rows, so there is none until the first split.
   const ordered = catalog.orderedRoutes.filter(({ id }) => id !== FIRST_ORDERED_ROUTE.id);
-  return [
-    headRow(catalog),
-    ...catalog.groups.map(groupRow),
-    ...catalog.routes.map(routeRow),
-    ...ordered.map(orderedRouteRow),
-  ];
+  return rowsOf({ ...catalog, orderedRoutes: ordered, deletedRoutes: [], deletedOrderedRoutes: [] });
 }
 
 export function rowsOfChange(change: CatalogChange): RowChange[] {
+  return rowsOf({ ...change, version: change.previousVersion + 1 });
+}
+
+function rowsOf(written: Written): RowChange[] {
+  const routeRow = (kind: string, id: number, value?: ByteString): RowChange => [
+    CATALOG + kind + u64.encode(id),
+    value,
+  ];
   return [
-    headRow({ ...change, version: change.previousVersion + 1 }),
-    ...change.groups.map(groupRow),
-    ...change.deletedRoutes.map((id): RowChange => [routeKey(id), undefined]),
-    ...change.routes.map(routeRow),
-    ...change.deletedOrderedRoutes.map((id): RowChange => [orderedRouteKey(id), undefined]),
-    ...change.orderedRoutes.map(orderedRouteRow),
+    [HEAD_KEY, HEAD.encode(written)],
+    ...written.groups.map((group): RowChange => [
+      CATALOG + Kind.group + u32.encode(group.id),
+      GROUP.encode({ ...group, hasReplicas: group.replicas !== undefined }),
+    ]),
+    ...written.deletedRoutes.map((id) => routeRow(Kind.route, id)),
+    ...written.routes.map((route) => routeRow(Kind.route, route.id, ROUTE.encode(route))),
+    ...written.deletedOrderedRoutes.map((id) => routeRow(Kind.orderedRoute, id)),
+    ...written.orderedRoutes.map((route) =>
+      routeRow(Kind.orderedRoute, route.id, ORDERED_ROUTE.encode(route)),
+    ),
   ];
 }
 
 /** Several changed rows as one value. */
 export function encodeChange(rows: readonly RowChange[]): ByteString {
-  return String.fromCharCode(FORMAT) + packStrings(rows.flatMap(([key, value = ""]) => [key, value]));
-}
-
-function headRow({ version, ring, nextRoute, nextGroup }: Head): RowChange {
-  const bytes = Buffer.alloc(24);
-  bytes[0] = FORMAT;
-  putU64(bytes, 1, version);
-  bytes[9] = HASHES.indexOf(ring.hash) + 1;
-  putU16(bytes, 10, ring.virtualNodes);
-  putU64(bytes, 12, nextRoute);
-  putU32(bytes, 20, nextGroup);
-  return [HEAD_KEY, byteString(bytes, 0, bytes.length)];
-}
-
-function groupRow({ id, isRemoved, founders, replicas }: ShardGroup): RowChange {
-  const flags = (isRemoved ? IS_REMOVED : 0) | (replicas === undefined ? 0 : HAS_REPLICAS);
-  const head = String.fromCharCode(FORMAT, flags) + idsString(founders);
-  return [groupKey(id), replicas === undefined ? head : head + replicasString(replicas)];
-}
-
-function replicasString({ epoch, settledEpoch, voters, learners, leaving }: ReplicaSet): ByteString {
-  return u32String(epoch) + u32String(settledEpoch) + [voters, learners, leaving].map(idsString).join("");
-}
-
-function idsString(ids: readonly number[]): ByteString {
-  return u16String(ids.length) + ids.map(u64String).join("");
-}
-
-function routeRow({ id, state, start, end, group, parent, splitAt }: Route): RowChange {
-  const head = String.fromCharCode(FORMAT, state) + u16String(start) + u16String(end) + u32String(group);
-  return [routeKey(id), head + u64String(parent) + timestampString(splitAt)];
-}
-
-function orderedRouteRow({ id, state, start, end, group, parent, splitAt }: OrderedRoute): RowChange {
-  const head =
-    String.fromCharCode(FORMAT, state) + u32String(group) + u64String(parent) + timestampString(splitAt);
-  return [orderedRouteKey(id), head + u32String(start.length) + start + u32String(end.length) + end];
-}
-
-function timestampString({ ms, counter }: Timestamp): ByteString {
-  return u64String(ms).slice(2) + u16String(counter);
+  return CHANGE.encode(rows.map(([key, value = ""]) => ({ key, value })));
 }
 
 // ── Reading ───────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -133,124 +92,49 @@ function timestampString({ ms, counter }: Timestamp): ByteString {
 /** Skips the rows of changes. Throws BasaltError CORRUPT_ROW. */
 export function decodeCatalog(keys: readonly ByteString[], values: readonly ByteString[]): Catalog {
   const rows = keys.map((key, at): RowChange => [key, values[at]]);
-  const { head, groups, routes, orderedRoutes } = decodeRows(
-    rows.filter(([key]) => !key.startsWith(CATALOG + Kind.change)),
-  );
-  if (orderedRoutes.length === 0) orderedRoutes.push(FIRST_ORDERED_ROUTE);
-  return checked({ ...head, groups, routes, orderedRoutes });
+  const current = rows.filter(([key]) => !key.startsWith(CATALOG + Kind.change));
+  const { deletedRoutes: _slots, deletedOrderedRoutes: _keys, orderedRoutes, ...rest } = decodeRows(current);
+  return checked({
+    ...rest,
+    orderedRoutes: orderedRoutes.length > 0 ? orderedRoutes : [FIRST_ORDERED_ROUTE],
+  });
 }
 
 /** Takes the row of a change. Throws BasaltError CORRUPT_ROW. */
-export function decodeChange(value: ByteString): CatalogChange {
-  demand(value.charCodeAt(0) === FORMAT);
-  const texts = unpackStrings(value.slice(1));
-  demand(texts.length % 2 === 0);
-  const pairs = Array.from({ length: texts.length / 2 }, (_, at): RowChange => {
-    const row = texts[2 * at + 1]!;
-    return [texts[2 * at]!, row === "" ? undefined : row];
-  });
-  const { head, ...rows } = decodeRows(pairs);
-  const { version, ...rest } = head;
-  return { ...rest, ...rows, previousVersion: version - 1 };
+export function decodeChange(row: ByteString): CatalogChange {
+  const { version, ...rest } = decodeRows(
+    CHANGE.decode(row).map(({ key, value }) => [key, value || undefined]),
+  );
+  return { ...rest, previousVersion: version - 1 };
 }
 
 export function versionOf(head: ByteString): number {
-  return decodeHead(readerOf(head)).version;
+  return HEAD.decode(head).version;
 }
 
-function decodeRows(rows: readonly RowChange[]): {
-  head: Head;
-  groups: ShardGroup[];
-  routes: Route[];
-  orderedRoutes: OrderedRoute[];
-  deletedRoutes: number[];
-  deletedOrderedRoutes: number[];
-} {
-  let head: Head | undefined;
-  const groups: ShardGroup[] = [];
-  const routes: Route[] = [];
-  const orderedRoutes: OrderedRoute[] = [];
-  const deletedRoutes: number[] = [];
-  const deletedOrderedRoutes: number[] = [];
-  for (const [key, value] of rows) {
-    const kind = key.slice(CATALOG.length, CATALOG.length + 1);
-    const id = new ByteReader(bytesOf(key.slice(CATALOG.length + 1)));
-    if (value === undefined) {
-      demand(kind === Kind.route || kind === Kind.orderedRoute);
-      (kind === Kind.route ? deletedRoutes : deletedOrderedRoutes).push(id.u64());
-    } else {
-      const reader = readerOf(value);
-      if (kind === Kind.head) head = decodeHead(reader);
-      else if (kind === Kind.group) groups.push(decodeGroup(id.u32(), reader));
-      else if (kind === Kind.route) routes.push(decodeRoute(id.u64(), reader));
-      else if (kind === Kind.orderedRoute) orderedRoutes.push(decodeOrderedRoute(id.u64(), reader, value));
-      else demand(false);
-      demand(!reader.failed && reader.remaining === 0);
-    }
-    demand(!id.failed && id.remaining === 0);
-  }
-  demand(head !== undefined);
-  return { head, groups, routes, orderedRoutes, deletedRoutes, deletedOrderedRoutes };
-}
-
-function decodeHead(reader: ByteReader): Head {
-  const version = reader.u64();
-  const hash: RingOptions["hash"] | undefined = HASHES[reader.u8() - 1];
-  demand(hash !== undefined);
-  const virtualNodes = reader.u16();
-  return { version, ring: { hash, virtualNodes }, nextRoute: reader.u64(), nextGroup: reader.u32() };
-}
-
-function decodeGroup(id: number, reader: ByteReader): ShardGroup {
-  const flags = reader.u8();
-  const group = { id, isRemoved: (flags & IS_REMOVED) !== 0, founders: decodeIds(reader) };
-  if ((flags & HAS_REPLICAS) === 0) return group;
-  const [epoch, settledEpoch] = [reader.u32(), reader.u32()];
-  const [voters, learners, leaving] = [decodeIds(reader), decodeIds(reader), decodeIds(reader)];
-  return { ...group, replicas: { epoch, settledEpoch, voters, learners, leaving } };
-}
-
-function decodeIds(reader: ByteReader): number[] {
-  const count = reader.u16();
-  demand(reader.remaining >= count * 8);
-  return Array.from({ length: count }, () => reader.replicaId());
-}
-
-function decodeRoute(id: number, reader: ByteReader): Route {
-  const state = decodeState(reader);
-  const [start, end, group, parent] = [reader.u16(), reader.u16(), reader.u32(), reader.u64()];
-  return { id, state, start, end, group, parent, splitAt: { ms: reader.u48(), counter: reader.u16() } };
-}
-
-function decodeOrderedRoute(id: number, reader: ByteReader, value: ByteString): OrderedRoute {
-  const [state, group, parent] = [decodeState(reader), reader.u32(), reader.u64()];
-  const splitAt = { ms: reader.u48(), counter: reader.u16() };
-  const key = (): ByteString => {
-    const length = reader.u32();
-    const at = reader.skip(length);
-    return value.slice(at, at + length);
+function decodeRows(rows: readonly RowChange[]): Written {
+  const rest = new Set(rows);
+  const take = (kind: string, id: Layout<number>, isDeleted = false): { id: number; value: ByteString }[] =>
+    rows.flatMap((row) => {
+      const [key, value] = row;
+      if (!key.startsWith(CATALOG + kind) || isDeleted !== (value === undefined)) return [];
+      rest.delete(row);
+      return { id: new StoredFormat(id, SUBJECT).decode(key.slice(HEAD_KEY.length)), value: value ?? "" };
+    });
+  const written = {
+    groups: take(Kind.group, u32).map(({ id, value }) => {
+      const { hasReplicas: _, ...group } = GROUP.decode(value);
+      return { id, ...group };
+    }),
+    routes: take(Kind.route, u64).map(({ id, value }) => ({ id, ...ROUTE.decode(value) })),
+    orderedRoutes: take(Kind.orderedRoute, u64).map(({ id, value }) => ({
+      id,
+      ...ORDERED_ROUTE.decode(value),
+    })),
+    deletedRoutes: take(Kind.route, u64, true).map(({ id }) => id),
+    deletedOrderedRoutes: take(Kind.orderedRoute, u64, true).map(({ id }) => id),
   };
-  const [start, end] = [key(), key()];
-  return { id, state, start, end, group, parent, splitAt };
-}
-
-function decodeState(reader: ByteReader): RouteState {
-  const state = reader.u8();
-  demand(state === 1 || state === 2 || state === 3 || state === 4);
-  return state;
-}
-
-/** Reads behind the format byte. */
-function readerOf(value: ByteString): ByteReader {
-  const reader = new ByteReader(bytesOf(value));
-  demand(reader.u8() === FORMAT);
-  return reader;
-}
-
-function demand(condition: boolean): asserts condition {
-  if (condition) return;
-  throw new BasaltError(
-    "CORRUPT_ROW",
-    "The stored catalog of shards cannot be decoded. Restore this node from another copy.",
-  );
+  // Only the head may be left. Otherwise this decodes nothing, which fails.
+  const [[key, head = ""] = []] = rest;
+  return { ...HEAD.decode(rest.size === 1 && key === HEAD_KEY ? head : ""), ...written };
 }

@@ -7,17 +7,17 @@
 //      Route 3 is older than route 9, so this leader does not serve slot 7. It waits for a newer catalog.
 //
 // If the catalog gives the slot back to the group, that happens by a newer route. Then the group serves it again.
-import { BasaltError, ByteReader, SLOT_COUNT, byteString, bytesOf, putU32, putU64 } from "../../base/index";
+import { Layout, SLOT_COUNT, StoredFormat, bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import type { Route } from "../../routing/index";
 
-const FORMAT = 1;
-const HEAD_BYTES = 13;
 const SLOT_BYTES = SLOT_COUNT / 8;
 
 export const OWNERSHIP_KEY = metaKey(MetaField.ownership);
+const FIELDS = Layout.of({ firstRoute: Layout.u64, offeredTo: Layout.u32, bits: Layout.bytes(SLOT_BYTES) });
+const ROW = new StoredFormat(FIELDS.format(1), "The stored slots of a group");
 
 export class ReleasedSlots {
   constructor(
@@ -38,28 +38,14 @@ export class ReleasedSlots {
   }
 
   encode(): ByteString {
-    const bytes = Buffer.alloc(HEAD_BYTES + SLOT_BYTES);
-    bytes[0] = FORMAT;
-    putU64(bytes, 1, this.firstRoute);
-    putU32(bytes, 9, this.offeredTo);
-    bytes.set(this.bits, HEAD_BYTES);
-    return byteString(bytes, 0, bytes.length);
+    return ROW.encode({ ...this, bits: Buffer.from(this.bits).toString("latin1") });
   }
 
   /** Without a row, the group has released nothing. Throws BasaltError CORRUPT_ROW. */
   static decode(row: ByteString | null): ReleasedSlots {
     if (row === null) return NOTHING_RELEASED;
-    const bytes = bytesOf(row);
-    const reader = new ByteReader(bytes);
-    const format = reader.u8();
-    const [firstRoute, offeredTo] = [reader.u64(), reader.u32()];
-    if (reader.failed || format !== FORMAT || reader.remaining !== SLOT_BYTES) {
-      throw new BasaltError(
-        "CORRUPT_ROW",
-        "The stored slots of a group cannot be decoded. Restore this node from another copy.",
-      );
-    }
-    return new ReleasedSlots(firstRoute, offeredTo, Uint8Array.from(bytes.subarray(HEAD_BYTES)));
+    const { firstRoute, offeredTo, bits } = ROW.decode(row);
+    return new ReleasedSlots(firstRoute, offeredTo, Uint8Array.from(bytesOf(bits)));
   }
 }
 

@@ -1,10 +1,10 @@
 // The names of shards, and the times of their changes. Each fact is a row of its own, so it can be written without a read. README.md has the formats.
-import { BasaltError, prefixEnd } from "../../base/index";
+import { BasaltError } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { FIRST_GROUP } from "../../routing/index";
 import type { Catalog, CatalogChange } from "../../routing/index";
-import { MetaField, getU32String, metaKey, notInMemory, u32String } from "../../storage/index";
+import { MetaField, getU32String, metaKey, u32String } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { rowsBelow } from "../group-rows";
 
 /** Shards from before the level of management lack them. */
 export interface ShardFacts {
@@ -20,8 +20,6 @@ export interface ShardFacts {
 const FACTS = ["createdMs", "changed", "name", "status"] as const;
 const PREFIX = metaKey(MetaField.shardFacts);
 const FORMAT = "\x01";
-/** Far more than the rows of all groups. A scan must have limits. */
-const LIMITS = { maxRows: 1_000_000, maxBytes: 256 * 1024 * 1024 } as const;
 
 type Row = readonly [key: ByteString, value: ByteString | undefined];
 
@@ -68,14 +66,10 @@ export function factsOfChange(before: Catalog, change: CatalogChange, atMs: numb
 
 /** As this node has applied them. */
 export function readShardFacts(storage: Pick<Storage, "scan">): ReadonlyMap<number, ShardFacts> {
-  const page = storage.scan(FIRST_GROUP, { lower: PREFIX, upper: prefixEnd(PREFIX)!, ...LIMITS }, "anywhere");
-  const facts = new Map<number, Record<string, unknown>>();
-  if (page === notInMemory) return facts;
-  page.keys.forEach((key, at) => {
+  const facts = new Map<number, ShardFacts>();
+  for (const [key, value] of rowsBelow(storage, PREFIX)) {
     const group = getU32String(key, PREFIX.length);
-    const own = facts.get(group) ?? {};
-    own[FACTS[key.charCodeAt(key.length - 1)]!] = decodeFact(page.values[at]!);
-    facts.set(group, own);
-  });
+    facts.set(group, { ...facts.get(group), [FACTS[key.charCodeAt(key.length - 1)]!]: decodeFact(value) });
+  }
   return facts;
 }

@@ -3,13 +3,13 @@
 //
 //   before the catalog has the group   the catalog waits for a change that is under way, so every replica that knows the group has it
 //   afterwards                         group 1 refuses a change that leaves the group out, and the group refuses it until it has its copy
-import { assert, prefixEnd } from "../../base/index";
-import type { ByteString } from "../../base/index";
+import { prefixEnd } from "../../base/index";
 import { OWNERSHIP_ROW, eachPage } from "../../kv/index";
 import type { Session, Steps } from "../../kv/index";
-import { USER_ROWS, notInMemory } from "../../storage/index";
+import { USER_ROWS } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import { FIRST_GROUP } from "../../routing/index";
+import { rowsBelow } from "../group-rows";
 import { releasedBy } from "./released-slots";
 
 const PAGE = { maxRows: 100, maxBytes: 16 * 1024 * 1024 } as const;
@@ -35,16 +35,5 @@ export function* copySharedRows(session: Session, source: SharedRowsSource): Ste
       for (const key of keys) session.delete(key);
     });
     for (const [key, value] of rowsBelow(source, prefix)) session.put(key, value);
-  }
-}
-
-/** The rows of group 1 whose keys begin with `prefix`. */
-function* rowsBelow(source: SharedRowsSource, prefix: ByteString): Generator<[ByteString, ByteString]> {
-  const upper = prefixEnd(prefix)!;
-  for (let lower: ByteString | undefined = prefix; lower !== undefined;) {
-    const page = source.scan(FIRST_GROUP, { lower, upper, ...PAGE }, "anywhere");
-    assert(page !== notInMemory, "a read that may block is answered");
-    for (const [at, key] of page.keys.entries()) yield [key, page.values[at]!];
-    lower = page.done ? undefined : `${page.keys.at(-1)!}\0`;
   }
 }

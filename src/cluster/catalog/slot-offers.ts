@@ -6,7 +6,7 @@
 //
 // Between 2 and 3, nobody serves these slots, and commands wait. Every step follows from what is committed. So if a leader fails, the next one
 // goes on from there.
-import { Level, SLOT_COUNT } from "../../base/index";
+import { Level, Periodic, SLOT_COUNT } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { loaded } from "../../kv/index";
 import type { Evaluator, Site, Steps } from "../../kv/index";
@@ -32,11 +32,9 @@ export interface SlotOffersOptions {
   readonly released: (site: Site, slots: ReleasedSlots) => void;
 }
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
-export class SlotOffers {
-  private cancel: (() => void) | undefined;
-  private isStopped = false;
+export class SlotOffers extends Periodic {
   private isAssigning = false;
   /** Groups that are looking for empty slots. */
   private readonly offering = new Set<number>();
@@ -44,19 +42,8 @@ export class SlotOffers {
   private readonly copying = new Set<number>();
   private plan: Plan | undefined;
 
-  constructor(private readonly options: SlotOffersOptions) {}
-
-  start(): void {
-    if (this.isStopped) return;
-    this.cancel = this.options.scheduler.after(LOOK_MS, () => {
-      this.look();
-      this.start();
-    });
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    this.cancel?.();
+  constructor(private readonly options: SlotOffersOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
   /** Whether every group has offered its empty slots to the newest one, and the catalog shows the result. */
@@ -72,7 +59,7 @@ export class SlotOffers {
     return this.plan;
   }
 
-  private look(): void {
+  protected poll(): void {
     const { sites, storage, level } = this.options;
     const plan = this.presentPlan();
     if (!this.haveSharedRows(plan) || plan.settled.size >= sites.length) return;

@@ -2,41 +2,32 @@
 //
 // Every node notes the failovers that it sees in the reports. The leader of group 1 adds those that the row lacks. So the failure of
 // that leader is recorded, too: by its successor.
-import type { Audit } from "../../access/index";
-import { BasaltError } from "../../base/index";
-import type { ByteString, Clock } from "../../base/index";
-import { writeRow } from "../../kv/index";
-import type { Evaluator } from "../../kv/index";
-import { FIRST_GROUP } from "../../routing/index";
+import { Layout } from "../../base/index";
+import type { LaidOut } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
-import type { Storage } from "../../storage/index";
-import { packNumbers, unpackNumbers } from "../number-rows";
-import type { ClusterReports } from "../reports/cluster-reports";
+import type { ClusterScope } from "../cluster-scope";
+import { GroupRow } from "../group-rows";
 
-export interface Failover {
+const { varint } = Layout;
+const FAILOVER = Layout.of({
   /** When the new leader's first report arrived, in milliseconds since the epoch. */
-  readonly atMs: number;
-  readonly shard: number;
+  atMs: varint,
+  shard: varint,
   /** The new leader's term. */
-  readonly term: number;
-  readonly from: number;
-  readonly to: number;
+  term: varint,
+  from: varint,
+  to: varint,
   /** From the last heartbeat of the old leader until the new one served. */
-  readonly leaderlessMs: number;
-}
+  leaderlessMs: varint,
+});
+export type Failover = LaidOut<typeof FAILOVER>;
 
-export interface FailoverHistoryOptions {
-  readonly reports: ClusterReports;
-  readonly storage: Pick<Storage, "get">;
-  /** That of group 1. */
-  readonly evaluator: Evaluator;
-  readonly clock: Clock;
-  readonly audit?: Audit;
-}
+export const FAILOVERS = new GroupRow(
+  metaKey(MetaField.failovers),
+  FAILOVER.list().format(1),
+  "The history of failovers",
+);
 
-const KEY = metaKey(MetaField.failovers);
-const FORMAT = 1;
-const NUMBERS_EACH = 6;
 const KEPT = 256;
 
 export class FailoverHistory {
@@ -47,13 +38,13 @@ export class FailoverHistory {
   private readonly notedTerms = new Map<number, number>();
   private isWriting = false;
 
-  constructor(private readonly options: FailoverHistoryOptions) {
+  constructor(private readonly options: ClusterScope) {
     options.reports.watch((groups) => groups.forEach((group) => this.note(group)));
   }
 
   /** Oldest first. */
   list(): readonly Failover[] {
-    const stored = this.stored();
+    const stored = FAILOVERS.read(this.options.storage) ?? [];
     const all = [...stored, ...this.unstored.filter((failover) => !has(stored, failover))];
     return all.sort((one, other) => one.atMs - other.atMs).slice(-KEPT);
   }
@@ -61,14 +52,14 @@ export class FailoverHistory {
   /** Call this every second. */
   store(): void {
     if (this.unstored.length === 0 || this.isWriting) return;
-    const stored = this.stored();
+    const stored = FAILOVERS.read(this.options.storage) ?? [];
     const all = this.list();
     this.unstored = all.filter((failover) => !has(stored, failover));
     const { evaluator } = this.options;
     if (this.unstored.length === 0 || !evaluator.available) return;
     this.isWriting = true;
     const added = this.unstored;
-    void writeRow(evaluator, KEY, encodeFailovers(all)).then((isStored) => {
+    void FAILOVERS.write(evaluator, all).then((isStored) => {
       this.isWriting = false;
       if (isStored) for (const failover of added) this.audit(failover);
     });
@@ -77,7 +68,7 @@ export class FailoverHistory {
   private audit({ shard, from, to, leaderlessMs }: Failover): void {
     const detail = `node ${to} took over from node ${from} after ${leaderlessMs} ms`;
     const event = { action: "shard.failover", resourceId: String(shard), detail };
-    void this.options.audit?.({ user: "(balancer)", via: "balancer", ...event });
+    void this.options.audit({ user: "(balancer)", via: "balancer", ...event });
   }
 
   private note(shard: number): void {
@@ -98,40 +89,8 @@ export class FailoverHistory {
     this.seenTotal++;
     this.unstored = [...this.unstored.slice(1 - KEPT), failover];
   }
-
-  private stored(): readonly Failover[] {
-    const row = this.options.storage.get(FIRST_GROUP, KEY, "anywhere");
-    return typeof row === "string" ? decodeFailovers(row) : [];
-  }
 }
 
 function has(failovers: readonly Failover[], { shard, term }: Failover): boolean {
   return failovers.some((each) => each.shard === shard && each.term === term);
-}
-
-export function encodeFailovers(failovers: readonly Failover[]): ByteString {
-  const numbers = failovers.flatMap((each) => [
-    each.atMs,
-    each.shard,
-    each.term,
-    each.from,
-    each.to,
-    each.leaderlessMs,
-  ]);
-  return packNumbers(FORMAT, numbers);
-}
-
-/** Throws BasaltError CORRUPT_ROW. */
-export function decodeFailovers(row: ByteString): Failover[] {
-  const numbers = unpackNumbers(FORMAT, row);
-  if (numbers === undefined || numbers.length % NUMBERS_EACH !== 0) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The history of failovers cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  return Array.from({ length: numbers.length / NUMBERS_EACH }, (_, index) => {
-    const at = (field: number): number => numbers[index * NUMBERS_EACH + field]!;
-    return { atMs: at(0), shard: at(1), term: at(2), from: at(3), to: at(4), leaderlessMs: at(5) };
-  });
 }

@@ -1,11 +1,11 @@
 // A job changes which groups own which keys. It consists of moves, and lives in a row of group 1. README.md has the formats.
-import { BasaltError, prefixEnd } from "../../base/index";
+import { Layout, StoredFormat } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { parseWithKeySets } from "../../kv/index";
-import { FIRST_GROUP } from "../../routing/index";
 import type { KeySet } from "../../routing/index";
-import { MetaField, metaKey, notInMemory, u32String } from "../../storage/index";
+import { MetaField, metaKey, u32String } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { rowsBelow } from "../group-rows";
 import type { MoveStatus, Wish } from "../moves/move-messages";
 
 /** For the groups that a job adds. */
@@ -94,18 +94,16 @@ export interface JobsHead {
   readonly balancerGroups: readonly number[];
 }
 
-const FORMAT = "\x01";
+const ROW = new StoredFormat(Layout.bytes().format(1), "The stored jobs");
 export const HEAD_KEY = metaKey(MetaField.job);
 const FIRST_HEAD: JobsHead = { nextJob: 1, nextMove: 1, balancerGroups: [] };
-/** Far more than all jobs that are kept. A scan must have limits. */
-const LIMITS = { maxRows: 100_000, maxBytes: 256 * 1024 * 1024 } as const;
 
 export function jobKey(id: number): ByteString {
   return HEAD_KEY + u32String(id);
 }
 
 export function encodeJobRow(value: Job | JobsHead): ByteString {
-  return FORMAT + JSON.stringify(value);
+  return ROW.encode(JSON.stringify(value));
 }
 
 export function addedGroups({ adds, alsoAdds = [] }: JobPlan): readonly number[] {
@@ -121,23 +119,8 @@ export function isFinished({ state }: Job): boolean {
 }
 
 /** The jobs that this node has applied, oldest first. Throws BasaltError CORRUPT_ROW. */
-export function readJobs(storage: Pick<Storage, "scan">): {
-  readonly head: JobsHead;
-  readonly jobs: readonly Job[];
-} {
-  const page = storage.scan(
-    FIRST_GROUP,
-    { lower: HEAD_KEY, upper: prefixEnd(HEAD_KEY)!, ...LIMITS },
-    "anywhere",
-  );
-  if (page === notInMemory || !page.values.every((value) => value.startsWith(FORMAT))) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The stored jobs cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  const [head = FIRST_HEAD, ...jobs] = page.values.map((value) =>
-    parseWithKeySets(value.slice(FORMAT.length)),
-  );
+export function readJobs(storage: Pick<Storage, "scan">): { head: JobsHead; jobs: readonly Job[] } {
+  const rows = Array.from(rowsBelow(storage, HEAD_KEY), ([, value]) => parseWithKeySets(ROW.decode(value)));
+  const [head = FIRST_HEAD, ...jobs] = rows;
   return { head: head as JobsHead, jobs: jobs as Job[] };
 }

@@ -1,23 +1,27 @@
 // The level of the cluster, as this node's data directory records it. README.md in this folder explains both numbers.
-import { BasaltError, HIGHEST_LEVEL, Level } from "../../base/index";
-import type { ByteString, ClusterLevel } from "../../base/index";
+import { BasaltError, HIGHEST_LEVEL, Layout, Level, StoredFormat } from "../../base/index";
+import type { ClusterLevel, LaidOut } from "../../base/index";
 import type { Logger } from "../../observability/index";
-import { getU32String, u32String } from "../../storage/index";
+import { u32String } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 
 const RECORD = "level";
-const RECORD_FORMAT = "\x01";
-const RECORD_BYTES = 9;
 /** Releases that know no levels refuse every directory whose format is not 1. */
 const DIRECTORY_FORMAT = "format-version";
 const FORMAT_WITH_LEVELS = u32String(2);
 
-export interface Levels {
+const FIELDS = Layout.of({
   /** No release below this level can open the directory. */
-  readonly promised: number;
+  promised: Layout.u32,
   /** The cluster has reached this level. It is never above `promised`. */
-  readonly current: number;
-}
+  current: Layout.u32,
+});
+export type Levels = LaidOut<typeof FIELDS>;
+export const LEVELS = new StoredFormat(
+  FIELDS.format(1),
+  "The level of the data directory",
+  "CORRUPT_METADATA",
+);
 
 export class NodeLevel implements ClusterLevel {
   private levels: Levels;
@@ -33,7 +37,7 @@ export class NodeLevel implements ClusterLevel {
   ) {
     const record = storage.readMetadata(RECORD);
     this.levels =
-      record === undefined ? { promised: Level.first, current: Level.first } : decodeLevels(record);
+      record === undefined ? { promised: Level.first, current: Level.first } : LEVELS.decode(record);
     if (this.promised > HIGHEST_LEVEL) {
       throw new BasaltError(
         "DIR_FORMAT",
@@ -86,22 +90,19 @@ export class NodeLevel implements ClusterLevel {
   private sync(levels: Levels): void {
     // In the other order, a crash could leave a promise that old releases do not see.
     if (this.promised === Level.first) this.storage.writeMetadata(DIRECTORY_FORMAT, FORMAT_WITH_LEVELS);
-    this.storage.writeMetadata(RECORD, encodeLevels(levels));
+    this.storage.writeMetadata(RECORD, LEVELS.encode(levels));
     this.levels = levels;
   }
 }
 
-export function encodeLevels({ promised, current }: Levels): ByteString {
-  return RECORD_FORMAT + u32String(promised) + u32String(current);
+/** The level at which this node has founded its cluster. Some defaults differ between a new cluster and an upgraded one. */
+const FOUNDED = { record: "founded level", layout: Layout.u32.format(1) };
+
+export function noteFoundedLevel(storage: Pick<Storage, "writeMetadata">, level: number): void {
+  storage.writeMetadata(FOUNDED.record, FOUNDED.layout.encode(level));
 }
 
-/** Throws BasaltError CORRUPT_METADATA. */
-export function decodeLevels(record: ByteString): Levels {
-  if (record.length !== RECORD_BYTES || !record.startsWith(RECORD_FORMAT)) {
-    throw new BasaltError(
-      "CORRUPT_METADATA",
-      "The level of the data directory cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  return { promised: getU32String(record, 1), current: getU32String(record, 5) };
+/** 0 if the node has joined its cluster, or has founded it with a release that did not note the level. */
+export function foundedLevelOf(storage: Pick<Storage, "readMetadata">): number {
+  return FOUNDED.layout.decode(storage.readMetadata(FOUNDED.record) ?? "") ?? 0;
 }

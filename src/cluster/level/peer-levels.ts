@@ -1,9 +1,24 @@
 // Keeps the levels of a cluster's nodes in step: refuses nodes whose release is too old, and follows when the level rises.
-import { HIGHEST_LEVEL, Level } from "../../base/index";
-import { FIRST_GROUP } from "../../routing/index";
+import { HIGHEST_LEVEL, Layout, Level } from "../../base/index";
+import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
-import { LEVEL_KEY, decodeLevelReport, decodeLevelRow, encodeLevelReport } from "./level-formats";
+import { GroupRow } from "../group-rows";
 import type { Levels, NodeLevel } from "./node-level";
+
+export const LEVEL_ROW = new GroupRow(
+  metaKey(MetaField.level),
+  Layout.u32.format(1),
+  "The stored level of the cluster",
+);
+
+/** The first byte tells the message from other broadcasts. */
+export const LEVEL_REPORT = Layout.of({
+  /** The receivers answer with their own reports. */
+  wantsAnswers: Layout.flag,
+  node: Layout.u64,
+  promised: Layout.u32,
+  current: Layout.u32,
+}).format(3);
 
 /** The levels in a hello or an introduction. Releases without levels send 0. */
 export interface ToldLevels {
@@ -59,12 +74,14 @@ export class PeerLevels {
   /** Tells the other nodes this node's levels. They follow. */
   report(wantsAnswers: boolean): void {
     const { level, self, tell } = this.options;
-    tell(encodeLevelReport({ node: self, promised: level.promised, current: level.current, wantsAnswers }));
+    tell(
+      LEVEL_REPORT.toMessage({ node: self, promised: level.promised, current: level.current, wantsAnswers }),
+    );
   }
 
   /** Returns false if the message is no report about levels. */
   receive(message: Buffer): boolean {
-    const report = decodeLevelReport(message);
+    const report = LEVEL_REPORT.ofMessage(message);
     if (report === undefined) return false;
     const { level } = this.options;
     this.reports.set(report.node, report);
@@ -79,9 +96,7 @@ export class PeerLevels {
   /** Follows the row of group 1, in case that the leader has failed before it could tell anybody. Call this from time to time. */
   refresh(): void {
     const { level, storage } = this.options;
-    if (level.current === level.promised) return;
-    const row = storage.get(FIRST_GROUP, LEVEL_KEY, "anywhere");
-    if (typeof row === "string") level.raise(decodeLevelRow(row));
+    if (level.current < level.promised) level.raise(LEVEL_ROW.read(storage) ?? level.current);
   }
 }
 

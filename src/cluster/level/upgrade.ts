@@ -2,14 +2,13 @@
 import { HIGHEST_LEVEL } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { Answer, LevelStatus } from "../../peers/index";
-import { writeRow } from "../../kv/index";
 import type { Evaluator } from "../../kv/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { notLeading, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import { eventually } from "../membership/membership-change";
-import { LEVEL_KEY, encodeLevelRow } from "./level-formats";
 import type { Levels, NodeLevel } from "./node-level";
+import { LEVEL_ROW } from "./peer-levels";
 import type { PeerLevels } from "./peer-levels";
 
 export interface UpgradeOptions {
@@ -77,7 +76,7 @@ export class Upgrade {
     const isSettled = await eventually(scheduler, ANSWER_TIMEOUT_MS, () => membership.isSettled);
     if (!isSettled || membership.nodes.join() !== nodes.join())
       return unfinished("The members are changing.");
-    if (!(await writeRow(evaluator, LEVEL_KEY, encodeLevelRow(HIGHEST_LEVEL)))) {
+    if (!(await LEVEL_ROW.write(evaluator, HIGHEST_LEVEL))) {
       return unfinished("The leader could not log the level.");
     }
     level.raise(HIGHEST_LEVEL);

@@ -1,12 +1,12 @@
 // Counts the keys of the groups that this node leads. Redis keys and DynamoDB items come from storage's tallies, and the entries of local
 // indexes count as items. Ordered keys have no tally, and are read up to a limit.
-import { prefixEnd } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { OwnedView } from "../../kv/index";
 import type { Evaluator } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
-import { Space, hasDatabase, spacesWhere } from "../../storage/index";
-import type { RowCount, ScanPage, Storage } from "../../storage/index";
+import { Space, hasDatabase, spaceRange, spacesWhere } from "../../storage/index";
+import type { RowCount, Storage } from "../../storage/index";
+import { storedPages } from "../group-rows";
 
 export interface KeyCount {
   readonly slotted: number;
@@ -77,17 +77,15 @@ export class KeyCounts {
   }
 
   private async countOrdered(group: number, owned: KeySet): Promise<number> {
-    let lower = String.fromCharCode(Space.ordered);
-    const upper = prefixEnd(lower)!;
-    let total = 0;
-    for (let pages = 0; pages < MAX_PAGES && !this.isStopped; pages++) {
-      const { keys, done } = await new Promise<ScanPage>((resolve) =>
-        this.options.storage.loadScan(group, { lower, upper, ...PAGE }, resolve),
-      );
+    let [total, pages] = [0, 0];
+    if (this.isStopped) return total;
+    for await (const { keys } of storedPages(this.options.storage, group, {
+      ...spaceRange(Space.ordered),
+      ...PAGE,
+    })) {
       // Rows that have moved away stay until they are wiped.
       total += keys.filter((key) => owned.hasRow(key) === true).length;
-      if (done) break;
-      lower = `${keys.at(-1)!}\0`;
+      if (++pages === MAX_PAGES || this.isStopped) break;
     }
     return total;
   }

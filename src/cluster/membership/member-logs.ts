@@ -1,6 +1,6 @@
 // Makes sure that no member takes part with an old copy of its directory. cluster/nodes/log-ends.ts explains it for one group; this file does it for
 // all groups of the node.
-import { generationOfReplica, nodeOfReplica } from "../../base/index";
+import { Periodic, generationOfReplica, nodeOfReplica } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { LogEnds } from "../nodes/log-ends";
 import type { LogEnd } from "../nodes/log-ends";
@@ -32,23 +32,16 @@ export interface ToldLog {
 
 const WRITE_EVERY_MS = 1000;
 
-export class MemberLogs {
+export class MemberLogs extends Periodic {
   private readonly ends = new WeakMap<Replica, LogEnds>();
-  private cancel: (() => void) | undefined;
 
-  constructor(private readonly options: MemberLogsOptions) {}
-
-  start(): void {
-    this.cancel = this.options.scheduler.after(WRITE_EVERY_MS, () => {
-      for (const replica of this.options.replicas) {
-        if (replica.evaluator.available) this.endsOf(replica).write();
-      }
-      this.start();
-    });
+  constructor(private readonly options: MemberLogsOptions) {
+    super(options.scheduler, WRITE_EVERY_MS);
   }
 
-  stop(): void {
-    this.cancel?.();
+  protected poll(): void {
+    for (const replica of this.options.replicas)
+      if (replica.evaluator.available) this.endsOf(replica).write();
   }
 
   /**

@@ -9,10 +9,10 @@
 //
 // A group that is on some nodes only follows its replica set instead (`../replicas/`). It is polled here, too, so that the two ways
 // never change one group at the same time.
-import { machineOf } from "../../base/index";
+import { Periodic, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
+import { departureRow } from "../nodes/departures";
 import { NOT_STARTED, isFurtherCore } from "../nodes/node-row";
-import { departedIncarnation, noteDeparture } from "../nodes/departures";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
 import type { Logger } from "../../observability/index";
@@ -43,7 +43,7 @@ interface Step {
   readonly row: NodeRow;
 }
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** A learner that lacks fewer entries has caught up: it gets them within a moment. */
 const MAX_MISSING_ENTRIES = 1000;
 
@@ -51,24 +51,14 @@ export function isMember({ voters, learners }: ConfState, node: number): boolean
   return voters.includes(node) || learners.includes(node);
 }
 
-export class MembershipUpkeep {
-  private cancel: (() => void) | undefined;
+export class MembershipUpkeep extends Periodic {
   /** Groups whose members are being changed. */
   private readonly busy = new Set<number>();
   /** The present leadership of group 1, and the last entry of earlier ones. */
   private leadership = { term: 0, afterIndex: 0 };
 
-  constructor(private readonly options: UpkeepOptions) {}
-
-  start(): void {
-    this.cancel = this.options.scheduler.after(LOOK_MS, () => {
-      this.look();
-      this.start();
-    });
-  }
-
-  stop(): void {
-    this.cancel?.();
+  constructor(private readonly options: UpkeepOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
   /** Whether all groups except group 1 have removed the node, so that none of them will let it in again. */
@@ -92,7 +82,7 @@ export class MembershipUpkeep {
     return this.options.replicas[0]!.raft;
   }
 
-  private look(): void {
+  protected poll(): void {
     const { replicas, placed } = this.options;
     const { isPlacing } = placed;
     for (const replica of replicas) {
@@ -151,7 +141,7 @@ export class MembershipUpkeep {
   private mayEnter(raft: RaftGroup, { node, incarnation }: NodeRow): boolean {
     if (!isMember(this.first.configuration, node)) return false;
     if (isFurtherCore(node, this.options.directory.nodes)) return false;
-    const departed = departedIncarnation(this.options.storage, raft.id, node);
+    const departed = departureRow(node).read(this.options.storage, raft.id);
     return departed === undefined || (departed !== incarnation && incarnation !== NOT_STARTED);
   }
 
@@ -170,7 +160,7 @@ export class MembershipUpkeep {
     const { scheduler, logger } = this.options;
     if (kind === "handOver") return this.handOver(raft);
     if (kind === "remove" && raft !== this.first && row.incarnation !== NOT_STARTED) {
-      if (!(await noteDeparture(evaluator, row.node, row.incarnation))) return;
+      if (!(await departureRow(row.node).write(evaluator, row.incarnation))) return;
     }
     await changeMembers(raft, kind, row.node, { scheduler, logger, addressOf: () => "" });
   }
@@ -201,7 +191,7 @@ export class MembershipUpkeep {
   private hasLeft(raft: RaftGroup, { node, incarnation }: NodeRow): boolean {
     if (isMember(raft.configuration, node)) return false;
     if (incarnation === NOT_STARTED) return true;
-    return departedIncarnation(this.options.storage, raft.id, node) === incarnation;
+    return departureRow(node).read(this.options.storage, raft.id) === incarnation;
   }
 
   /**

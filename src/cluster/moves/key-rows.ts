@@ -22,6 +22,7 @@ import {
 } from "../../storage/index";
 import type { ScanPage } from "../../storage/index";
 import { rowInDatabase } from "../../transactions/index";
+import { pagesFrom } from "../group-rows";
 
 /** Rows from `lower` up to, but without, `upper`. */
 export interface RowRange {
@@ -118,9 +119,8 @@ export async function* pagesIn(
   source: RowSource,
   limits: ScanLimits,
 ): AsyncGenerator<Rows> {
-  for (let from: ByteString | undefined = range.lower; from !== undefined;) {
-    const page: ScanPage = await source.scan(from, range.upper, { ...limits, isBulk: true });
-    from = page.done ? undefined : `${page.keys.at(-1)!}\0`;
+  const bulk = { ...limits, isBulk: true };
+  for await (const page of pagesFrom(range.lower, (from) => source.scan(from, range.upper, bulk))) {
     if (!isScattered(range.lower.charCodeAt(0))) yield page;
     else {
       const isWanted = page.keys.map((key) => keys.hasRow(key));

@@ -8,27 +8,22 @@
 //   an old copy of node 3 starts      its hello says that its log ends at 50, so every member refuses it
 //
 // A copy that lacks only the entries of the last second is not found.
-import {
-  BasaltError,
-  ByteReader,
-  byteString,
-  bytesOf,
-  nodeOfReplica,
-  putU16,
-  putU64,
-} from "../../base/index";
-import type { ByteString } from "../../base/index";
+import { Layout, nodeOfReplica } from "../../base/index";
+import type { LaidOut } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import type { Evaluator } from "../../kv/index";
+import { GroupRow } from "../group-rows";
 
 /** A member has synced all entries up to `index`, and they are committed. */
-export interface LogEnd {
-  /** The replica id. */
-  readonly node: number;
-  readonly incarnation: number;
-  readonly index: number;
-}
+const LOG_END = Layout.of({ node: Layout.replicaId, incarnation: Layout.u64, index: Layout.u64 });
+export type LogEnd = LaidOut<typeof LOG_END>;
+
+export const LOG_ENDS = new GroupRow(
+  metaKey(MetaField.logEnds),
+  LOG_END.list(Layout.u16).format(1),
+  "The stored positions of the cluster's members",
+);
 
 export interface LogEndsOptions {
   readonly storage: Storage;
@@ -37,11 +32,6 @@ export interface LogEndsOptions {
   /** The members as the leader knows them now. */
   readonly present: () => readonly LogEnd[];
 }
-
-const KEY = metaKey(MetaField.logEnds);
-const FORMAT = 1;
-const HEAD_BYTES = 3;
-const MEMBER_BYTES = 24;
 
 export class LogEnds {
   /** The commit index after the last write of this object. Without later entries there is no news. */
@@ -60,11 +50,8 @@ export class LogEnds {
   /** The same for the member on a node, whatever its generation. */
   endOn(node: number, incarnation: number): LogEnd | undefined {
     const { storage, group } = this.options;
-    const row = storage.get(group, KEY, "anywhere");
-    if (typeof row !== "string") return undefined;
-    return decodeLogEnds(row).find(
-      (end) => nodeOfReplica(end.node) === node && end.incarnation === incarnation,
-    );
+    const ends = LOG_ENDS.read(storage, group);
+    return ends?.find((end) => nodeOfReplica(end.node) === node && end.incarnation === incarnation);
   }
 
   /** A new leader knows nothing of a member that has not answered yet. Then the position from earlier terms counts. */
@@ -88,39 +75,9 @@ export class LogEnds {
     if (evaluator.committedIndex <= this.writtenIndex) return;
     const ends = present();
     if (ends.length < 2) return;
-    evaluator.beginLatest().put(KEY, encodeLogEnds(ends.map((end) => this.furthest(end))));
+    evaluator.beginLatest().put(LOG_ENDS.key, LOG_ENDS.encode(ends.map((end) => this.furthest(end))));
     const sequence = evaluator.finish();
     const noteIndex = (): void => void (this.writtenIndex = evaluator.committedIndex);
     if (sequence > 0) evaluator.waitFor(sequence, { released: noteIndex, lost: () => undefined });
   }
-}
-
-export function encodeLogEnds(ends: readonly LogEnd[]): ByteString {
-  const bytes = Buffer.alloc(HEAD_BYTES + ends.length * MEMBER_BYTES);
-  bytes[0] = FORMAT;
-  putU16(bytes, 1, ends.length);
-  ends.forEach(({ node, incarnation, index }, position) => {
-    const at = HEAD_BYTES + position * MEMBER_BYTES;
-    putU64(bytes, at, node);
-    putU64(bytes, at + 8, incarnation);
-    putU64(bytes, at + 16, index);
-  });
-  return byteString(bytes, 0, bytes.length);
-}
-
-/** Throws BasaltError CORRUPT_ROW. */
-export function decodeLogEnds(row: ByteString): LogEnd[] {
-  const reader = new ByteReader(bytesOf(row));
-  const format = reader.u8();
-  const count = reader.u16();
-  if (reader.failed || format !== FORMAT || reader.remaining !== count * MEMBER_BYTES) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The stored positions of the cluster's members cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  return Array.from({ length: count }, () => {
-    const [node, incarnation, index] = [reader.replicaId(), reader.u64(), reader.u64()];
-    return { node, incarnation, index };
-  });
 }

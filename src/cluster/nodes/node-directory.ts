@@ -9,11 +9,11 @@ import type { Scheduler } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { Evaluator } from "../../kv/index";
 import {
+  NODE_ROW,
   NODE_ROWS,
   NOT_STARTED,
   decodeNodeRow,
   decodeNodeRows,
-  encodeNodeRow,
   encodeNodeRows,
   nodeRowKey,
 } from "./node-row";
@@ -142,7 +142,7 @@ export class NodeDirectory {
     const missing = this.missingRows();
     if (missing.length === 0 || !evaluator.available || evaluator.congested) return;
     const session = evaluator.beginLatest();
-    for (const row of missing) session.put(nodeRowKey(row.node), encodeNodeRow(row));
+    for (const row of missing) session.put(nodeRowKey(row.node), NODE_ROW.encode(row));
     evaluator.finish();
   }
 
@@ -169,7 +169,7 @@ export function dismissOthers(
       const known = keys.map((key, at) => decodeNodeRow(key, values[at]!));
       const rows = known.map((row) => ({ ...row, isRemoved: row.node !== self, isLeaving: false }));
       const session = evaluator.beginLatest();
-      for (const row of rows) session.put(nodeRowKey(row.node), encodeNodeRow(row));
+      for (const row of rows) session.put(nodeRowKey(row.node), NODE_ROW.encode(row));
       evaluator.waitFor(evaluator.finish(), {
         released: () => {
           storeNodes(storage, rows);
@@ -203,5 +203,5 @@ function isOutdated(row: NodeRow, earlier: NodeRow | undefined): boolean {
 }
 
 function isSame(row: NodeRow, other: NodeRow | undefined): boolean {
-  return other !== undefined && encodeNodeRow(row) === encodeNodeRow(other);
+  return other !== undefined && NODE_ROW.encode(row) === NODE_ROW.encode(other);
 }

@@ -6,8 +6,8 @@
 //   the copy starts: 8 has mark c         refused, now and after further starts, because its start 8 is not b
 //
 // A copy of a running node has all marks. It is refused while the original is connected, and later by `log-ends.ts`.
-import { BasaltError, ByteReader, byteString, bytesOf, putU64 } from "../../base/index";
-import type { ByteString } from "../../base/index";
+import { Layout, StoredFormat } from "../../base/index";
+import type { LaidOut } from "../../base/index";
 import type { ProcessStart } from "../../proto/index";
 import type { Storage } from "../../storage/index";
 
@@ -27,15 +27,19 @@ export interface Caller {
 
 const OWN = "starts";
 const OTHERS = "starts of others";
-const FORMAT = "\x01";
-const NUMBER_BYTES = 8;
+const { u64 } = Layout;
+const SEEN = Layout.of({ node: u64, incarnation: u64, count: u64, mark: u64 });
+const SUBJECT = "The record of the nodes' starts";
+/** Whether the last start was used, the number of starts, and their marks. */
+const OWN_RECORD = new StoredFormat(u64.list().format(1), SUBJECT, "CORRUPT_METADATA", "");
+const OTHERS_RECORD = new StoredFormat(SEEN.list().format(1), SUBJECT, "CORRUPT_METADATA", "");
 /** A node that has missed more starts than this cannot judge. */
 const KEPT_MARKS = 32;
 
 export class NodeStarts {
   readonly own: ProcessStart;
   private isUsed = false;
-  private readonly seen = new Map<number, { incarnation: number; count: number; mark: number }>();
+  private readonly seen = new Map<number, LaidOut<typeof SEEN>>();
   /** The process of each node that was accepted last. */
   private readonly processes = new Map<number, number>();
 
@@ -44,20 +48,18 @@ export class NodeStarts {
     const { storage, processNumber } = options;
     // Protobuf leaves zeros out.
     const number = processNumber + 1;
-    const [wasUsed = 1, count = 0, ...marks] = decodeNumbers(storage.readMetadata(OWN));
+    const [wasUsed = 1, count = 0, ...marks] = OWN_RECORD.decode(
+      storage.readMetadata(OWN) ?? OWN_RECORD.encode([]),
+    );
     // A copy that a supervisor starts again and again must not outgrow the marks that betray it.
     this.own =
       wasUsed === 1
         ? { number, count: count + 1, marks: [number, ...marks].slice(0, KEPT_MARKS) }
         : { number, count, marks };
     if (wasUsed === 1) this.syncOwn();
-    const others = decodeNumbers(storage.readMetadata(OTHERS));
-    for (let at = 0; at + 4 <= others.length; at += 4)
-      this.seen.set(others[at]!, {
-        incarnation: others[at + 1]!,
-        count: others[at + 2]!,
-        mark: others[at + 3]!,
-      });
+    const others = storage.readMetadata(OTHERS);
+    for (const seen of others === undefined ? [] : OTHERS_RECORD.decode(others))
+      this.seen.set(seen.node, seen);
   }
 
   /** The cluster has accepted this process. So the next start gets a mark of its own. */
@@ -96,26 +98,12 @@ export class NodeStarts {
     this.processes.set(node, start.number);
     const seen = this.seen.get(node);
     if (seen?.incarnation === incarnation && seen.count === start.count) return;
-    this.seen.set(node, { incarnation, count: start.count, mark: start.marks[0] ?? 0 });
-    const numbers = [...this.seen].flatMap(([id, each]) => [id, each.incarnation, each.count, each.mark]);
-    this.options.storage.writeMetadata(OTHERS, encodeNumbers(numbers));
+    this.seen.set(node, { node, incarnation, count: start.count, mark: start.marks[0] ?? 0 });
+    this.options.storage.writeMetadata(OTHERS, OTHERS_RECORD.encode([...this.seen.values()]));
   }
 
   private syncOwn(): void {
     const { count, marks } = this.own;
-    this.options.storage.writeMetadata(OWN, encodeNumbers([this.isUsed ? 1 : 0, count, ...marks]));
+    this.options.storage.writeMetadata(OWN, OWN_RECORD.encode([this.isUsed ? 1 : 0, count, ...marks]));
   }
-}
-
-function encodeNumbers(numbers: readonly number[]): ByteString {
-  const bytes = Buffer.alloc(numbers.length * NUMBER_BYTES);
-  numbers.forEach((number, at) => putU64(bytes, at * NUMBER_BYTES, number));
-  return FORMAT + byteString(bytes, 0, bytes.length);
-}
-
-function decodeNumbers(record: ByteString = FORMAT): number[] {
-  const reader = new ByteReader(bytesOf(record.slice(FORMAT.length)));
-  const numbers = Array.from({ length: Math.ceil(reader.remaining / NUMBER_BYTES) }, () => reader.u64());
-  if (record.startsWith(FORMAT) && !reader.failed) return numbers;
-  throw new BasaltError("CORRUPT_METADATA", "The record of the nodes' starts cannot be decoded.");
 }

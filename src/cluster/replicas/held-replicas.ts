@@ -2,9 +2,7 @@
 //
 // Its copy of the catalog cannot serve: after a crash it may be older than before, and list a replica that the node has deleted.
 // Opened again, that replica would be empty but have its old vote.
-import { BasaltError } from "../../base/index";
-import type { ByteString } from "../../base/index";
-import { getU32String, u32String } from "../../storage/index";
+import { Layout, StoredFormat } from "../../base/index";
 import type { Storage } from "../../storage/index";
 
 export interface HeldReplica {
@@ -14,8 +12,18 @@ export interface HeldReplica {
 }
 
 const RECORD = "replicas";
-const FORMAT = "\x01";
-const ENTRY_BYTES = 9;
+const ENTRY = Layout.of({ group: Layout.u32, generation: Layout.u32, isRetired: Layout.flag });
+export const HELD_REPLICAS = new StoredFormat(
+  ENTRY.list()
+    .format(1)
+    .as<Map<number, HeldReplica>>(
+      (replicas) => Array.from(replicas, ([group, replica]) => ({ group, ...replica })),
+      (entries) => new Map(entries.map(({ group, ...replica }) => [group, replica])),
+    ),
+  "The list of this node's replicas",
+  "CORRUPT_METADATA",
+  "Remove the node, and let it join again with an empty directory.",
+);
 /** Of a group without an entry. */
 const FIRST: HeldReplica = { generation: 0, isRetired: false };
 
@@ -24,7 +32,7 @@ export class HeldReplicas {
 
   /** Throws BasaltError CORRUPT_METADATA. */
   constructor(private readonly storage: Pick<Storage, "readMetadata" | "writeMetadata">) {
-    this.byGroup = decodeHeldReplicas(storage.readMetadata(RECORD) ?? FORMAT);
+    this.byGroup = HELD_REPLICAS.decode(storage.readMetadata(RECORD) ?? HELD_REPLICAS.encode(new Map()));
   }
 
   get all(): ReadonlyMap<number, HeldReplica> {
@@ -45,28 +53,6 @@ export class HeldReplicas {
   write(entries: ReadonlyMap<number, HeldReplica>): void {
     if (entries.size === 0) return;
     for (const [group, replica] of entries) this.byGroup.set(group, replica);
-    this.storage.writeMetadata(RECORD, encodeHeldReplicas(this.byGroup));
+    this.storage.writeMetadata(RECORD, HELD_REPLICAS.encode(this.byGroup));
   }
-}
-
-export function encodeHeldReplicas(replicas: ReadonlyMap<number, HeldReplica>): ByteString {
-  const entries = Array.from(replicas, ([group, { generation, isRetired }]) => {
-    return u32String(group) + u32String(generation) + (isRetired ? "\x01" : "\x00");
-  });
-  return FORMAT + entries.join("");
-}
-
-export function decodeHeldReplicas(record: ByteString): Map<number, HeldReplica> {
-  if (!record.startsWith(FORMAT) || (record.length - FORMAT.length) % ENTRY_BYTES !== 0) {
-    throw new BasaltError(
-      "CORRUPT_METADATA",
-      "The list of this node's replicas cannot be decoded. Remove the node, and let it join again with an empty directory.",
-    );
-  }
-  const replicas = new Map<number, HeldReplica>();
-  for (let at = FORMAT.length; at < record.length; at += ENTRY_BYTES) {
-    const generation = getU32String(record, at + 4);
-    replicas.set(getU32String(record, at), { generation, isRetired: record[at + 8] !== "\x00" });
-  }
-  return replicas;
 }

@@ -1,5 +1,6 @@
 // A node that has joined replays the history of the catalog. That history may list replicas of an earlier node with the same id. So the
 // node opens nothing before its copy of the catalog is as new as its own row in group 1.
+import { Periodic } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { Storage } from "../../storage/index";
@@ -15,24 +16,22 @@ export interface JoinPointOptions {
 
 const POLL_MS = 50;
 
-export class JoinPoint {
+export class JoinPoint extends Periodic {
   isReached = false;
   /** An applied entry of group 1 at which this node's row exists. */
   private index: number | undefined;
-  private cancel: (() => void) | undefined;
 
-  constructor(private readonly options: JoinPointOptions) {}
-
-  start(): void {
-    const { storage, catalog, scheduler, reached } = this.options;
-    if (this.index === undefined && this.hasOwnRow) this.index = storage.readApplied(FIRST_GROUP).index;
-    this.isReached = this.index !== undefined && catalog.reaches(this.index);
-    if (this.isReached) reached();
-    else this.cancel = scheduler.after(POLL_MS, () => this.start());
+  constructor(private readonly options: JoinPointOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
-  stop(): void {
-    this.cancel?.();
+  protected poll(): void {
+    const { storage, catalog, reached } = this.options;
+    if (this.index === undefined && this.hasOwnRow) this.index = storage.readApplied(FIRST_GROUP).index;
+    this.isReached = this.index !== undefined && catalog.reaches(this.index);
+    if (!this.isReached) return;
+    this.stop();
+    reached();
   }
 
   private get hasOwnRow(): boolean {

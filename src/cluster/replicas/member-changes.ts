@@ -12,7 +12,7 @@ import { eventually } from "../membership/membership-change";
 import type { Replica } from "../shards/shard-groups";
 import { nextMemberStep } from "./member-steps";
 import type { MemberStep } from "./member-steps";
-import { storeEpoch, storedEpoch } from "./replica-rows";
+import { EPOCH_ROW } from "./replica-rows";
 
 export interface MemberChangesOptions extends ClusterScope {
   readonly setOf: (group: number) => ReplicaSet | undefined;
@@ -51,7 +51,7 @@ export class MemberChanges {
     if (step.kind === "handOver") raft.transferLeadership(nodeOfReplica(step.to));
     if (step.kind !== "done") return;
     // A voter that has a later entry knows that the last change is committed. Until then, it may need the old voters for an election.
-    attempt.isComplete ||= await storeEpoch(evaluator, set.epoch);
+    attempt.isComplete ||= await EPOCH_ROW.write(evaluator, set.epoch);
     if (attempt.isComplete) this.options.confirm(group, set.epoch);
   }
 
@@ -63,14 +63,14 @@ export class MemberChanges {
     const { term } = raft;
     const known = this.attempts.get(raft);
     if (known?.term === term && known.epoch === epoch) return known;
-    if (this.isOutdated(group, epoch) || !(await storeEpoch(evaluator, epoch))) return undefined;
+    if (this.isOutdated(group, epoch) || !(await EPOCH_ROW.write(evaluator, epoch))) return undefined;
     const attempt = { term, epoch, readyIndex: raft.status.commitIndex, isComplete: false };
     this.attempts.set(raft, attempt);
     return attempt;
   }
 
   private isOutdated(group: number, epoch: number): boolean {
-    return epoch < storedEpoch(this.options.storage, group);
+    return epoch < (EPOCH_ROW.read(this.options.storage, group) ?? 0);
   }
 
   private nextStep(raft: RaftGroup, set: ReplicaSet, { term, readyIndex }: Attempt): MemberStep {

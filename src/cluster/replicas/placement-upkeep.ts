@@ -1,6 +1,6 @@
 // Keeps the replica sets in line with the nodes and the replication factor, on the leader of group 1. It also retires the leaving
 // replicas of groups that have confirmed their members.
-import { Level, generationOfReplica } from "../../base/index";
+import { Level, Periodic, generationOfReplica } from "../../base/index";
 import type { ClusterLevel, Scheduler } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import {
@@ -38,9 +38,7 @@ const POLL_MS = 200;
 /** Each new replica needs a snapshot, which takes room on its leader's disk until it is sent. */
 const MAX_COPYING_GROUPS = 16;
 
-export class PlacementUpkeep {
-  private cancel: (() => void) | undefined;
-  private isStopped = false;
+export class PlacementUpkeep extends Periodic {
   /** The epoch that each group has confirmed. */
   private readonly confirmed = new Map<number, number>();
   /** The current leadership of group 1, and the last entry of earlier ones. */
@@ -48,16 +46,8 @@ export class PlacementUpkeep {
   /** The facts for which nothing was left to do. */
   private restingFacts = "";
 
-  constructor(private readonly options: PlacementUpkeepOptions) {}
-
-  start(): void {
-    if (this.isStopped) return;
-    this.cancel = this.options.scheduler.after(POLL_MS, () => void this.poll().then(() => this.start()));
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    this.cancel?.();
+  constructor(private readonly options: PlacementUpkeepOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
   confirm(group: number, epoch: number): void {
@@ -114,7 +104,7 @@ export class PlacementUpkeep {
     return typeof next === "string" ? undefined : next;
   }
 
-  private async poll(): Promise<void> {
+  protected async poll(): Promise<void> {
     const { control, catalog, level, firstFactor, isUsable, drainingNodes } = this.options;
     if (level.current < Level.placement || !this.knowsAllNodes) return;
     const { factor, votingNodes, learningNodes } = control;

@@ -11,7 +11,7 @@ import { eventually } from "../membership/membership-change";
 import type { NodeDirectory } from "../nodes/node-directory";
 import { NOT_STARTED } from "../nodes/node-row";
 import type { Replica } from "../shards/shard-groups";
-import { storeFactor, storedFactor } from "./replica-rows";
+import { FACTOR_ROW } from "./replica-rows";
 
 export interface ReplicaControlOptions {
   /** This node's replica of group 1. */
@@ -58,7 +58,7 @@ export class ReplicaControl {
 
   /** The number of voters that each group should have. undefined: every node keeps every group. Every node knows it. */
   get factor(): number | undefined {
-    return storedFactor(this.options.storage);
+    return FACTOR_ROW.read(this.options.storage);
   }
 
   /** From now on, waiting calls leave the storage alone. */
@@ -109,7 +109,7 @@ export class ReplicaControl {
   async setFactor(factor: number): Promise<"changed" | "belowLevel" | "unknown"> {
     const { level, first, scheduler } = this.options;
     if (!level.use(Level.placement)) return "belowLevel";
-    if (!(await storeFactor(first.evaluator, factor))) return "unknown";
+    if (!(await FACTOR_ROW.write(first.evaluator, factor))) return "unknown";
     const isHalted = (): boolean => this.isStopped || first.raft.failed;
     await eventually(scheduler, APPLY_TIMEOUT_MS, () => isHalted() || this.factor === factor);
     return isHalted() ? "unknown" : "changed";

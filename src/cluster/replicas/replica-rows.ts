@@ -1,52 +1,41 @@
-// The rows with which groups remember how they are replicated. README.md describes the formats.
-import { BasaltError } from "../../base/index";
-import type { ByteString } from "../../base/index";
-import { writeRow } from "../../kv/index";
-import type { Evaluator } from "../../kv/index";
-import { FIRST_GROUP } from "../../routing/index";
-import { MetaField, getU32String, metaKey, u32String } from "../../storage/index";
+// The rows and records with which groups remember how they are replicated. README.md describes the formats.
+import { Layout, Level } from "../../base/index";
+import type { ServerConfig } from "../../config/index";
+import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import { GroupRow } from "../group-rows";
 
-type Rows = Pick<Storage, "get">;
+const NUMBER = Layout.u32.format(1);
+const SUBJECT = "A stored row about the replicas of a shard";
 
-const FORMAT = "\x01";
-const ROW_BYTES = 5;
-const FACTOR_KEY = metaKey(MetaField.replicationFactor);
-const EPOCH_KEY = metaKey(MetaField.replicaEpoch);
+/** The number of voters that each group should have. Without the row, every node keeps every group. */
+export const FACTOR_ROW = new GroupRow(metaKey(MetaField.replicationFactor), NUMBER, SUBJECT);
+/** The newest epoch of its replica set on which a leader of the group has acted. */
+export const EPOCH_ROW = new GroupRow(metaKey(MetaField.replicaEpoch), NUMBER, SUBJECT);
 
-/** The number of voters that each group should have. undefined: every node keeps every group. */
-export function storedFactor(storage: Rows): number | undefined {
-  return read(storage, FIRST_GROUP, FACTOR_KEY);
+// The first members of a new cluster note its factor in their directories, and the first of them to lead group 1 logs it.
+// An upgraded cluster has no such note, so it keeps every group on every node until an administrator sets a factor.
+
+type Config = Pick<ServerConfig, "replicas">;
+
+const RECORD = "first replication factor";
+const LEAST_DEFAULT = 3;
+
+/** This node founds a cluster that begins at `level`. */
+export function noteFirstFactor(
+  { replicas }: Config,
+  storage: Pick<Storage, "writeMetadata">,
+  { founders, level }: { readonly founders: number; readonly level: number },
+): void {
+  if (level >= Level.placement)
+    storage.writeMetadata(RECORD, FACTOR_ROW.encode(replicas ?? Math.max(founders, LEAST_DEFAULT)));
 }
 
-/** On the leader of group 1. Resolves with true when the row is committed. */
-export function storeFactor(evaluator: Evaluator, factor: number): Promise<boolean> {
-  return writeRow(evaluator, FACTOR_KEY, encodeNumberRow(factor));
-}
-
-/** The newest epoch of its replica set on which a leader of the group has acted; 0 if there is none. */
-export function storedEpoch(storage: Rows, group: number): number {
-  return read(storage, group, EPOCH_KEY) ?? 0;
-}
-
-export function storeEpoch(evaluator: Evaluator, epoch: number): Promise<boolean> {
-  return writeRow(evaluator, EPOCH_KEY, encodeNumberRow(epoch));
-}
-
-export function encodeNumberRow(value: number): ByteString {
-  return FORMAT + u32String(value);
-}
-
-/** Throws BasaltError CORRUPT_ROW. */
-export function decodeNumberRow(row: ByteString): number {
-  if (row.length === ROW_BYTES && row.startsWith(FORMAT)) return getU32String(row, FORMAT.length);
-  throw new BasaltError(
-    "CORRUPT_ROW",
-    "A stored row about the replicas of a shard cannot be decoded. Restore this node from another copy.",
-  );
-}
-
-function read(storage: Rows, group: number, key: ByteString): number | undefined {
-  const row = storage.get(group, key, "anywhere");
-  return typeof row === "string" ? decodeNumberRow(row) : undefined;
+/** A node that has been alone so far may get --replicas at a later start. */
+export function firstFactorOf(
+  { replicas }: Config,
+  storage: Pick<Storage, "readMetadata">,
+): number | undefined {
+  const record = storage.readMetadata(RECORD);
+  return record === undefined ? undefined : (replicas ?? FACTOR_ROW.decode(record));
 }

@@ -1,17 +1,16 @@
 // The parts of a node that decide about replicas, as one object.
-import { ByteReader, putU32 } from "../../base/index";
+import { Layout } from "../../base/index";
 import { FIRST_GROUP, groupOf, isChanging, replicaOn } from "../../routing/index";
 import type { ReplicaSet } from "../../routing/index";
 import type { ClusterScope } from "../cluster-scope";
 import type { PlacedGroups } from "../membership/placed-groups";
 import type { Replica } from "../shards/shard-groups";
-import { firstFactorOf } from "./first-factor";
 import { nextVoterStep } from "./first-voters";
 import type { VoterStep } from "./first-voters";
 import { MemberChanges } from "./member-changes";
 import { PlacementUpkeep } from "./placement-upkeep";
 import { ReplicaControl } from "./replica-control";
-import { storedEpoch } from "./replica-rows";
+import { EPOCH_ROW, firstFactorOf } from "./replica-rows";
 
 export interface ReplicationOptions extends ClusterScope {
   /** The balancer is emptying these nodes. */
@@ -19,8 +18,7 @@ export interface ReplicationOptions extends ClusterScope {
   readonly tell: (node: number, message: Buffer) => void;
 }
 
-const CONFIRMATION = 0x14;
-const CONFIRMATION_BYTES = 9;
+export const CONFIRMATION = Layout.of({ group: Layout.u32, epoch: Layout.u32 }).format(0x14);
 /** After this time, a voter of group 1 that does not answer is replaced by a learner. That copies no data, so it need not wait long. */
 const SILENT_MS = 30_000;
 
@@ -71,18 +69,16 @@ export class Replication implements PlacedGroups {
 
   /** Returns false if the message is no confirmation of a group's members. */
   receive(message: Buffer): boolean {
-    if (message[0] !== CONFIRMATION) return false;
-    const reader = new ByteReader(message.subarray(1));
-    const [group, epoch] = [reader.u32(), reader.u32()];
-    if (!reader.failed) this.upkeep.confirm(group, epoch);
-    return true;
+    const confirmed = CONFIRMATION.ofMessage(message);
+    if (confirmed !== undefined) this.upkeep.confirm(confirmed.group, confirmed.epoch);
+    return confirmed !== undefined;
   }
 
   private confirm(group: number, epoch: number): void {
     const { config, replicas, tell } = this.options;
     const { leader } = replicas[0]!;
     if (leader === config.nodeId) this.upkeep.confirm(group, epoch);
-    else if (leader !== 0) tell(leader, encodeConfirmation(group, epoch));
+    else if (leader !== 0) tell(leader, CONFIRMATION.toMessage({ group, epoch }));
   }
 
   private setOf(group: number): ReplicaSet | undefined {
@@ -106,9 +102,8 @@ export class Replication implements PlacedGroups {
   governs(group: number, isPlacing: boolean): boolean {
     const { catalog, storage } = this.options;
     if (group === FIRST_GROUP) return false;
-    return (
-      (isPlacing && groupOf(catalog.routes.catalog, group) !== undefined) || storedEpoch(storage, group) > 0
-    );
+    if (isPlacing && groupOf(catalog.routes.catalog, group) !== undefined) return true;
+    return EPOCH_ROW.read(storage, group) !== undefined;
   }
 
   advance(replica: Replica): Promise<void> {
@@ -168,12 +163,4 @@ export class Replication implements PlacedGroups {
   isPlaced(group: number): boolean {
     return this.setOf(group) !== undefined;
   }
-}
-
-export function encodeConfirmation(group: number, epoch: number): Buffer {
-  const message = Buffer.alloc(CONFIRMATION_BYTES);
-  message[0] = CONFIRMATION;
-  putU32(message, 1, group);
-  putU32(message, 5, epoch);
-  return message;
 }

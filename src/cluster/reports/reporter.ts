@@ -1,5 +1,5 @@
 // Broadcasts this node's report every second, and right after it has won an election.
-import { Level } from "../../base/index";
+import { Level, Periodic } from "../../base/index";
 import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
 import type { Trouble } from "../health/troubles";
 import type { ClusterReports } from "./cluster-reports";
@@ -39,9 +39,9 @@ const REPORT_MS = 1000;
 /** A failed node's groups hold their elections at almost the same time. Those within this time share one report. */
 const GATHER_MS = 2;
 
-export class Reporter {
+export class Reporter extends Periodic {
   private meters = new Map<MeteredGroup, GroupMeter>();
-  private cancelTick: (() => void) | undefined;
+  private isStarted = false;
   private cancelExtra: (() => void) | undefined;
   private startedMs = 0;
   private totals = { atMs: 0, busyMs: 0, all: 0, multiKey: 0 };
@@ -49,24 +49,26 @@ export class Reporter {
   private isStopping = false;
   private routerPort = 0;
 
-  constructor(private readonly options: ReporterOptions) {}
+  constructor(private readonly options: ReporterOptions) {
+    super(options.scheduler, REPORT_MS);
+  }
 
-  start(): void {
+  override start(): void {
     this.measure();
     this.startedMs = this.totals.atMs;
-    this.schedule();
+    this.isStarted = true;
+    super.start();
     this.soon();
   }
 
-  stop(): void {
-    this.cancelTick?.();
+  override stop(): void {
+    super.stop();
     this.cancelExtra?.();
-    this.cancelTick = this.cancelExtra = undefined;
   }
 
   /** This node has begun to lead a group. */
   soon(): void {
-    if (this.cancelTick === undefined || !this.isUnderstood) return;
+    if (!this.isStarted || this.isStopped || !this.isUnderstood) return;
     this.cancelExtra ??= this.options.scheduler.after(GATHER_MS, () => {
       this.cancelExtra = undefined;
       this.followLeadership();
@@ -90,14 +92,8 @@ export class Reporter {
     return this.options.level.current >= Level.reports;
   }
 
-  private schedule(): void {
-    this.cancelTick = this.options.scheduler.after(REPORT_MS, () => {
-      this.schedule();
-      if (this.isUnderstood) this.tick();
-    });
-  }
-
-  private tick(): void {
+  protected poll(): void {
+    if (!this.isUnderstood) return;
     const before = this.totals;
     const now = this.measure();
     this.shares = {

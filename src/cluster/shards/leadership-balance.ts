@@ -6,6 +6,7 @@
 //   node 1 leads 1, 2, 3      node 2 none     node 3 none     node 1 hands group 3 to node 2
 //   node 1 leads 1, 2         node 2 leads 3  node 3 none     node 1 hands group 2 to node 3
 //   each node leads one group                                 balanced
+import { Periodic } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { Handovers } from "../balancer/handovers";
@@ -25,29 +26,19 @@ export interface LeadershipBalanceOptions {
   readonly scheduler: Scheduler;
 }
 
-const LOOK_MS = 2000;
+const POLL_MS = 2000;
 /** Handing over delays the clients of a group for some milliseconds, so only a few groups change at once. */
 const MAX_AT_ONCE = 8;
 
-export class LeadershipBalance {
-  private cancel: (() => void) | undefined;
+export class LeadershipBalance extends Periodic {
   /** The node with the fewest groups at the last look. It may be about to stop, so it gets none before the next look. */
   private candidate = 0;
 
-  constructor(private readonly options: LeadershipBalanceOptions) {}
-
-  start(): void {
-    this.cancel = this.options.scheduler.after(LOOK_MS, () => {
-      this.look();
-      this.start();
-    });
+  constructor(private readonly options: LeadershipBalanceOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
-  stop(): void {
-    this.cancel?.();
-  }
-
-  private look(): void {
+  protected poll(): void {
     const { self, handovers, isWanted } = this.options;
     const groups = this.options.groups();
     if (groups.length < 2 || !isWanted()) return;

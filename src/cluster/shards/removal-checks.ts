@@ -4,8 +4,8 @@
 //   - it has receipts. A node whose connection broke may still ask what became of a forwarded write.
 //
 // A group without keys refuses to prepare any, and gets no new receipts. So an answer stays true, if the group itself is asked first.
-import { putU32 } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import { Layout } from "../../base/index";
+import type { LaidOut, Scheduler } from "../../base/index";
 import { hasReceipts } from "../../dispatch/index";
 import type { CallHandler, Forwarder, PeerService } from "../../dispatch/index";
 import type { Site } from "../../kv/index";
@@ -26,21 +26,16 @@ export interface RemovalChecksOptions {
 const NEEDS = ["none", "transaction", "receipts"] as const;
 export type Need = (typeof NEEDS)[number] | "noAnswer";
 
-const FORMAT = 1;
-const QUESTION_BYTES = 9;
+export const QUESTION = Layout.of({ asked: Layout.u32, emptied: Layout.u32 }).format(1);
+type Question = LaidOut<typeof QUESTION>;
 const ANSWER_TIMEOUT_MS = 2000;
-
-type Question = readonly [asked: number, emptied: number];
 
 export const REMOVAL_SERVICE: PeerService<Question, Need> = {
   name: "removal",
   codec: {
-    encodeInput: (question) => encodeQuestion(...question),
+    encodeInput: (question) => QUESTION.toMessage(question),
     // No node has group 0.
-    decodeInput: (bytes) =>
-      bytes[0] === FORMAT && bytes.length >= QUESTION_BYTES
-        ? [bytes.readUInt32BE(1), bytes.readUInt32BE(5)]
-        : [0, 0],
+    decodeInput: (bytes) => QUESTION.ofMessage(bytes) ?? { asked: 0, emptied: 0 },
     encodeOutput: (need) => Buffer.of(NEEDS.findIndex((each) => each === need)),
     decodeOutput: (bytes) => NEEDS[bytes[0] ?? -1] ?? "noAnswer",
   },
@@ -59,12 +54,12 @@ export class RemovalChecks {
 
   private async ask(asked: number, emptied: number): Promise<Need> {
     const leader = this.options.sites.find(({ group }) => group === asked)?.leader ?? 0;
-    const call = { service: REMOVAL_SERVICE, input: [asked, emptied] as const, timeoutMs: ANSWER_TIMEOUT_MS };
+    const call = { service: REMOVAL_SERVICE, input: { asked, emptied }, timeoutMs: ANSWER_TIMEOUT_MS };
     const reached = await this.options.forwarder().calls.ask(leader, call);
     return typeof reached === "string" ? "noAnswer" : reached.output;
   }
 
-  readonly serve: CallHandler<Question, Need> = ([asked, emptied], answer) => {
+  readonly serve: CallHandler<Question, Need> = ({ asked, emptied }, answer) => {
     const replica = this.options.replicas.find(({ group }) => group === asked);
     if (replica === undefined) return answer(undefined);
     void this.needAt(replica, emptied).then((need) => answer(need === "noAnswer" ? undefined : need));
@@ -84,12 +79,4 @@ export class RemovalChecks {
     if (takesPart(storage, [group], emptied)) return "transaction";
     return group === emptied && hasReceipts(storage, group) ? "receipts" : "none";
   }
-}
-
-export function encodeQuestion(asked: number, emptied: number): Buffer {
-  const question = Buffer.alloc(QUESTION_BYTES);
-  question[0] = FORMAT;
-  putU32(question, 1, asked);
-  putU32(question, 5, emptied);
-  return question;
 }

@@ -1,5 +1,6 @@
 // Distributes the slots of a new cluster over its groups. All first members have agreed on the number of groups, and have opened them.
 // The leader of group 1 then decides who owns which slots. Until a node knows that, it runs no command with keys.
+import { Periodic } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Logger } from "../../observability/index";
@@ -7,7 +8,7 @@ import { distribute } from "../../routing/index";
 import { chooseRing, ringOf } from "./ring-choice";
 import type { RingConfig } from "./ring-choice";
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export interface ShardDistributionOptions {
   readonly catalog: ShardCatalog;
@@ -19,25 +20,10 @@ export interface ShardDistributionOptions {
   readonly founders: readonly number[];
 }
 
-export class ShardDistribution {
-  private cancel: (() => void) | undefined;
-  private isStopped = false;
-  private hasRing = false;
-
-  constructor(private readonly options: ShardDistributionOptions) {}
-
-  /** Ends by itself when the slots are distributed. */
-  start(): void {
-    if (this.isStopped || this.hasRing) return;
-    this.cancel = this.options.scheduler.after(
-      LOOK_MS,
-      () => void this.distribute().then(() => this.start()),
-    );
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    this.cancel?.();
+/** Stops by itself when the slots are distributed. */
+export class ShardDistribution extends Periodic {
+  constructor(private readonly options: ShardDistributionOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
   private get isDistributed(): boolean {
@@ -45,9 +31,9 @@ export class ShardDistribution {
   }
 
   /** Does nothing unless this node leads group 1. If the change fails, this node or another one tries again. */
-  private async distribute(): Promise<void> {
+  protected async poll(): Promise<void> {
     const { catalog, shards, founders, ring, logger } = this.options;
-    if (this.isDistributed) return void (this.hasRing = await chooseRing(ring, catalog, logger));
+    if (this.isDistributed) return (await chooseRing(ring, catalog, logger)) ? this.stop() : undefined;
     const groups = Array.from({ length: shards }, (_, at) => ({ id: at + 1, founders, isRemoved: false }));
     const { version } = catalog.routes.catalog;
     // The copy may have caught up since the last poll. A second distribution would take slots with keys from groups that were added.

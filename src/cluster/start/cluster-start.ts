@@ -4,6 +4,7 @@
 import { BasaltError, HIGHEST_LEVEL, coreOf, machineOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
+import { noteFoundedLevel } from "../level/node-level";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
 import type { Logger } from "../../observability/index";
 import { Founding, decodeClusterRecord, encodeClusterRecord } from "../../raft/host/index";
@@ -11,8 +12,7 @@ import type { ClusterRecord } from "../../raft/host/index";
 import type { Storage } from "../../storage/index";
 import type { NodeLevel } from "../level/node-level";
 import { endpointOf } from "../addresses";
-import { noteFoundedLevel } from "./founded-level";
-import { noteFirstFactor } from "../replicas/first-factor";
+import { noteFirstFactor } from "../replicas/replica-rows";
 import type { AskToJoin } from "./joining";
 import { joinCluster } from "./joining";
 

@@ -7,12 +7,12 @@ import type { Logger } from "../../observability/index";
 import { Founding } from "../../raft/host/index";
 import type { ClusterRecord, Introduction } from "../../raft/host/index";
 import type { Storage } from "../../storage/index";
+import { noteFoundedLevel } from "../level/node-level";
 import type { NodeLevel } from "../level/node-level";
 import { toldLevels } from "../level/peer-levels";
-import { noteFirstFactor } from "../replicas/first-factor";
+import { noteFirstFactor } from "../replicas/replica-rows";
 import { badOption, syncRecord } from "./cluster-start";
 import type { Addresses, ClusterStart } from "./cluster-start";
-import { noteFoundedLevel } from "./founded-level";
 import { eventually } from "../membership/membership-change";
 
 const MEET_AGAIN_MS = 100;

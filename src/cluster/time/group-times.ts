@@ -1,15 +1,13 @@
 // Watches the times of a node's groups, and resets a time that is far ahead. README.md in this folder has the rules.
-import { BasaltError, ERA_MS, LAST_ERA, Level, eraOf } from "../../base/index";
-import type { ByteString, Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
-import { writeRow } from "../../kv/index";
+import { ERA_MS, LAST_ERA, Layout, Level, Periodic, eraOf } from "../../base/index";
+import type { Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
 import type { Logger } from "../../observability/index";
 import type { Answer } from "../../peers/index";
-import { FIRST_GROUP } from "../../routing/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import { refused } from "../administration/refusals";
-import { packNumbers, unpackNumbers } from "../number-rows";
+import { GroupRow } from "../group-rows";
 
 export interface GroupTimesOptions {
   /** All groups of this node. Group 1 comes first. */
@@ -21,30 +19,21 @@ export interface GroupTimesOptions {
   readonly logger: Pick<Logger, "info" | "error">;
 }
 
-const KEY = metaKey(MetaField.eras);
-const FORMAT = 1;
+const BEGINNINGS = Layout.varint.list().as<readonly number[]>(
+  (all) => all,
+  (all) => (all.length > LAST_ERA ? undefined : all),
+);
+export const ERAS = new GroupRow(metaKey(MetaField.eras), BEGINNINGS.format(1), "The list of eras");
 const POLL_MS = 1000;
 export const RESET_ADVICE =
   "Make sure that the clocks of the machines are right, then run: basalt time reset";
 
-export class GroupTimes implements Eras {
-  private cancelPoll: (() => void) | undefined;
+export class GroupTimes extends Periodic implements Eras {
   private wasAhead = false;
-  private isStopped = false;
   private lastBeginnings: readonly number[] = [];
 
-  constructor(private readonly options: GroupTimesOptions) {}
-
-  start(): void {
-    this.cancelPoll = this.options.scheduler.after(POLL_MS, () => {
-      this.start();
-      this.poll();
-    });
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    this.cancelPoll?.();
+  constructor(private readonly options: GroupTimesOptions) {
+    super(options.scheduler, POLL_MS);
   }
 
   /** The groups that this node leads, and whose time is far ahead. */
@@ -90,11 +79,10 @@ export class GroupTimes implements Eras {
   private get beginnings(): readonly number[] {
     // A request under way may still ask after the storage has failed.
     if (this.isStopped) return this.lastBeginnings;
-    const row = this.options.storage.get(FIRST_GROUP, KEY, "anywhere");
-    return (this.lastBeginnings = typeof row === "string" ? decodeEras(row) : []);
+    return (this.lastBeginnings = ERAS.read(this.options.storage) ?? []);
   }
 
-  private poll(): void {
+  protected poll(): void {
     const { groups, level, logger } = this.options;
     const era = this.beginnings.length;
     for (const { evaluator } of era === 0 ? [] : groups()) this.catchUp(evaluator, era);
@@ -115,21 +103,6 @@ export class GroupTimes implements Eras {
     const nowMs = this.options.clock.wallMs();
     // An earlier era may have begun while the clocks were ahead.
     const all = Array.from({ length: era }, (_, at) => Math.min(beginnings[at] ?? nowMs, nowMs));
-    return writeRow(this.first, KEY, encodeEras(all));
+    return ERAS.write(this.first, all);
   }
-}
-
-export function encodeEras(beginnings: readonly number[]): ByteString {
-  return packNumbers(FORMAT, beginnings);
-}
-
-/** Throws BasaltError CORRUPT_ROW. */
-export function decodeEras(row: ByteString): readonly number[] {
-  const beginnings = unpackNumbers(FORMAT, row);
-  if (beginnings === undefined || beginnings.length > LAST_ERA)
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The list of eras cannot be decoded. Restore this node from another copy.",
-    );
-  return beginnings;
 }

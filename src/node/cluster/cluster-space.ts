@@ -13,12 +13,12 @@
 // A leader whose own disk is short hands leadership over, if the other nodes are a majority with space. All this is judged for each
 // group by its own voters.
 import type { Clock } from "../../base/index";
+import { DISK_REPORT } from "../../cluster/index";
 import type { DiskSpace } from "../../database/index";
 import { jointCommitted } from "../../raft/core/index";
 import type { DiskRoom, RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { DiskSpaceLog } from "../disk-space-monitor";
-import { decodeDiskReport, encodeDiskReport } from "../../cluster/index";
 import type { DiskReport } from "../../cluster/index";
 
 /** A leader whose disk is short still accepts data for this time, while it hands over. So clients notice nothing. */
@@ -82,12 +82,12 @@ export class ClusterSpace implements DiskSpace, DiskRoom {
     this.judgeSelf();
     const { isShort, refusesData, exempt } = this;
     const addsData = !refusesData && this.options.groups().some(({ status }) => status.leading);
-    tell(encodeDiskReport({ node: self, isShort, addsData, refusesData, exempt }));
+    tell(DISK_REPORT.toMessage({ node: self, isShort, addsData, refusesData, exempt }));
   }
 
   /** Returns false if the message is no report about a disk. */
   receive(message: Buffer): boolean {
-    const report = decodeDiskReport(message);
+    const report = DISK_REPORT.ofMessage(message);
     if (report === undefined) return false;
     this.reports.set(report.node, report);
     this.judgeCluster();

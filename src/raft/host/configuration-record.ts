@@ -1,6 +1,6 @@
 // Encodes and decodes the group configuration that is stored in `raft_state`, with the index of the entry that created
 // it. The format is described in [README.md](README.md), "Configuration record". Pure functions.
-import { BasaltError, ByteReader, putU16, putU64 } from "../../base/index";
+import { Layout, StoredFormat, bytesOf } from "../../base/index";
 import type { ConfState, LogIndex } from "../core/index";
 
 /** Format 1 has no index. It dates from before configurations could change. */
@@ -13,39 +13,21 @@ export interface StoredConfiguration {
   readonly index: LogIndex;
 }
 
+const IDS = Layout.replicaId.list(Layout.u16);
+const RECORD = new StoredFormat(
+  Layout.of({ format: Layout.u8.choice([FIRST_FORMAT, FORMAT], FIRST_FORMAT), autoLeave: Layout.flag })
+    .andIf(({ format }) => format !== FIRST_FORMAT, { index: Layout.u64 })
+    .and({ voters: IDS, votersOutgoing: IDS, learners: IDS, learnersNext: IDS }),
+  "The stored configuration of a raft group",
+  "CORRUPT_LOG",
+);
+
 export function encodeConfiguration({ state, index }: StoredConfiguration): Buffer {
-  const lists = [state.voters, state.votersOutgoing, state.learners, state.learnersNext];
-  const bytes = Buffer.alloc(lists.reduce((sum, list) => sum + 2 + 8 * list.length, 10));
-  bytes[0] = FORMAT;
-  bytes[1] = state.autoLeave ? 1 : 0;
-  putU64(bytes, 2, index);
-  let at = 10;
-  for (const list of lists) {
-    putU16(bytes, at, list.length);
-    at += 2;
-    for (const id of list) {
-      putU64(bytes, at, id);
-      at += 8;
-    }
-  }
-  return bytes;
+  return bytesOf(RECORD.encode({ ...state, format: FORMAT, index }));
 }
 
 /** Throws BasaltError CORRUPT_LOG if the bytes are not a valid record. */
 export function decodeConfiguration(bytes: Uint8Array): StoredConfiguration {
-  const reader = new ByteReader(bytes);
-  const format = reader.u8();
-  const autoLeave = reader.u8();
-  const index = format === FIRST_FORMAT ? 0 : reader.u64();
-  const list = (): number[] =>
-    Array.from({ length: reader.failed ? 0 : reader.u16() }, () => reader.replicaId());
-  const [voters, votersOutgoing, learners, learnersNext] = [list(), list(), list(), list()];
-  const known = format === FORMAT || format === FIRST_FORMAT;
-  if (reader.failed || reader.remaining !== 0 || !known || autoLeave > 1) {
-    throw new BasaltError(
-      "CORRUPT_LOG",
-      "The stored configuration of a raft group cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  return { state: { voters, votersOutgoing, learners, learnersNext, autoLeave: autoLeave === 1 }, index };
+  const { format: _, index = 0, ...state } = RECORD.decode(Buffer.from(bytes).toString("latin1"));
+  return { state, index };
 }

@@ -1,10 +1,10 @@
 // A cluster without data: shards are sizes and loads, and a copy takes the time that its size needs. The reports, their format, the
 // survey, the planner and the balancer are the production code.
 import { SeededRandom, assert, machineCount, sharesMachine } from "../../../src/base/index";
-import type { BalancedCluster, Layout, Roster } from "../../../src/cluster/balancer/balanced-cluster";
+import type { BalancedCluster, ClusterLayout, Roster } from "../../../src/cluster/balancer/balanced-cluster";
 import { Balancer } from "../../../src/cluster/balancer/balancer";
 import type { Settings } from "../../../src/cluster/balancer/balancer-settings";
-import { decodeOrders } from "../../../src/cluster/balancer/handovers";
+import { ORDERS } from "../../../src/cluster/balancer/handovers";
 import type { Action } from "../../../src/cluster/balancer/planner/picture";
 import { RecentSteps } from "../../../src/cluster/balancer/recent-steps";
 import { Survey } from "../../../src/cluster/balancer/survey";
@@ -161,7 +161,7 @@ export class ModelCluster implements BalancedCluster {
     return { nodes: [...this.nodes.keys()], shards: [...this.shards.keys()] };
   }
 
-  layout(): Layout {
+  layout(): ClusterLayout {
     const action = this.job?.action;
     const members = [...this.nodes.keys()].map((node) => ({
       node,
@@ -234,7 +234,7 @@ export class ModelCluster implements BalancedCluster {
 
   private obey(from: number, message: Buffer): void {
     this.traffic.orders++;
-    for (const { group, term, to } of decodeOrders(message)) {
+    for (const { group, term, to } of ORDERS.ofMessage(message)!) {
       const shard = this.shards.get(group)!;
       this.actions.push({ kind: "moveLeader", shard: group, from, to, second: this.seconds });
       if (shard.leader !== from || shard.term !== term || !this.isUp(to)) continue;

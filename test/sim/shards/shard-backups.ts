@@ -5,7 +5,8 @@ import type { SeededRandom } from "../../../src/base/index";
 import type { Manifest, RowFile } from "../../../src/cli/backup/backup-files";
 import { restoreBackup } from "../../../src/cli/backup/restore-backup";
 import type { RestoreJob } from "../../../src/cli/backup/restore-backup";
-import { FRAME_HEAD_BYTES, SHARED_FILE, frameHeadOf } from "../../../src/cluster/index";
+import { FRAME_HEAD } from "../../../src/cluster/backups/backup-rows";
+import { FRAME_HEAD_BYTES, SHARED_FILE } from "../../../src/cluster/index";
 import type { Chunk } from "../../../src/cluster/index";
 import type { Answer, BackupMethods } from "../../../src/peers/index";
 import type { KeyBorders } from "../../../src/routing/index";
@@ -121,7 +122,7 @@ function fileOf(shard: number): RowFile {
 
 function* chunksIn(file: Buffer): Generator<Chunk> {
   for (let at = 0; at < file.length;) {
-    const { length, count, checksum } = frameHeadOf(file.subarray(at));
+    const { length, count, checksum } = FRAME_HEAD.ofMessage(file.subarray(at))!;
     at += FRAME_HEAD_BYTES + length;
     yield { operations: file.subarray(at - length, at), count, checksum };
   }

@@ -2,7 +2,7 @@
 import { Users, encodeUser } from "../../../src/access/index";
 import { SIGNING_KEYS_ROW, decodeSigningKeys } from "../../../src/access/tokens/signing-keys";
 import { ALL_COMMANDS, CommandTable } from "../../../src/adapters/redis/index";
-import { decodeSettings, encodeSettings } from "../../../src/cluster/balancer/balancer-settings";
+import { BALANCER_ROW } from "../../../src/cluster/balancer/balancer-settings";
 import { factRow } from "../../../src/cluster/catalog/shard-facts";
 import { READ_ONLY_ROW, decodeReadOnly, encodeReadOnly } from "../../../src/kv/index";
 
@@ -49,5 +49,5 @@ test("read-only shards", () => {
 
 test("the failover switch in the balancer's settings", () => {
   const settings = { mode: "on", repairs: "off", draining: [] } as const;
-  expect([encodeSettings(settings), decodeSettings("\x01\x07")]).toEqual(["\x01\x07", settings]);
+  expect([BALANCER_ROW.encode(settings), BALANCER_ROW.decode("\x01\x07")]).toEqual(["\x01\x07", settings]);
 });

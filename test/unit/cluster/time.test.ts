@@ -1,6 +1,6 @@
 // The time of a node that is alone, eras in the hybrid clock, and their row. test/sim/shards/wrong-clocks.test.ts has whole clusters.
 import { ERA_MS } from "../../../src/base/index";
-import { decodeEras, encodeEras } from "../../../src/cluster/time/group-times";
+import { ERAS } from "../../../src/cluster/time/group-times";
 import { HybridClock } from "../../../src/kv/hybrid-clock";
 import { nextMoment } from "../../../src/kv/index";
 import { NodeTime } from "../../../src/raft/host/time/node-time";
@@ -88,7 +88,7 @@ test("the counter of a moment stays within 16 bits", () => {
 
 test("the row of eras is as in its vector, and a damaged one is refused", () => {
   const row = Buffer.from("01" + "7f" + "808080808040", "hex").toString("latin1");
-  expect(encodeEras([127, 2 ** 41])).toBe(row);
-  expect(decodeEras(row)).toEqual([127, 2 ** 41]);
-  expect(() => decodeEras(row.slice(0, -1))).toThrow(/cannot be decoded/);
+  expect(ERAS.encode([127, 2 ** 41])).toBe(row);
+  expect(ERAS.decode(row)).toEqual([127, 2 ** 41]);
+  expect(() => ERAS.decode(row.slice(0, -1))).toThrow(/cannot be decoded/);
 });

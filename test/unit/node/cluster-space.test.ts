@@ -1,8 +1,8 @@
 // Tests when a cluster refuses more data, from the free disk space of its nodes. The nodes are real Raft hosts over
 // in-memory storage. Their reports are delivered at once, unless a connection is cut.
+import { DISK_REPORT } from "../../../src/cluster/disk-report";
 import type { RaftGroup } from "../../../src/raft/host/index";
 import { ClusterSpace } from "../../../src/node/cluster/cluster-space";
-import { decodeDiskReport, encodeDiskReport } from "../../../src/cluster/disk-report";
 import { ELECTION_MS, HostCluster } from "../raft/host/host-cluster";
 
 const MIN = 1000;
@@ -124,12 +124,12 @@ test("if all disks are short, the leader refuses data and stays", () => {
 
 test("reports have a fixed format, and other messages are none", () => {
   const report = { node: 258, isShort: true, addsData: false, refusesData: true, exempt: [3] };
-  expect(encodeDiskReport(report).toString("hex")).toBe("0205000000000000010200000003");
-  expect(decodeDiskReport(encodeDiskReport(report))).toEqual(report);
+  expect(DISK_REPORT.toMessage(report).toString("hex")).toBe("0205000000000000010200000003");
+  expect(DISK_REPORT.ofMessage(DISK_REPORT.toMessage(report))).toEqual(report);
   const leader = { node: 1, isShort: false, addsData: true, refusesData: false, exempt: [] };
-  expect(decodeDiskReport(Buffer.from("02020000000000000001", "hex"))).toEqual(leader);
-  expect(decodeDiskReport(Buffer.from("0402", "hex"))).toBeUndefined();
-  expect(decodeDiskReport(Buffer.from("0202", "hex"))).toBeUndefined();
+  expect(DISK_REPORT.ofMessage(Buffer.from("02020000000000000001", "hex"))).toEqual(leader);
+  expect(DISK_REPORT.ofMessage(Buffer.from("0402", "hex"))).toBeUndefined();
+  expect(DISK_REPORT.ofMessage(Buffer.from("0202", "hex"))).toBeUndefined();
 });
 
 test("each group is judged by its own voters, and group 1 without keys needs no space", () => {

@@ -46,7 +46,7 @@ class Scene {
 
 test("the log tells once when a shortage begins, and once when it ends", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   expect(scene.monitor.isShort).toBe(false);
   expect(await scene.second(10 * GiB)).toBe(false);
   expect(await scene.second(10 * GiB - 1)).toBe(true);
@@ -59,7 +59,7 @@ test("the log tells once when a shortage begins, and once when it ends", async (
 
 test("a shortage ends only when a tenth more than the minimum is free, because compactions take space and return it", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   expect(await scene.second(9 * GiB)).toBe(true);
   expect(await scene.second(10.9 * GiB)).toBe(true);
   expect(await scene.second(11.1 * GiB)).toBe(false);
@@ -69,28 +69,28 @@ test("a shortage ends only when a tenth more than the minimum is free, because c
 test("a disk that is short at the start is known before the first command", async () => {
   const scene = new Scene(10 * GiB);
   scene.freeBytes = 5;
-  await scene.monitor.start();
+  await scene.monitor.begin();
   expect([scene.monitor.isShort, scene.monitor.freeBytes]).toEqual([true, 5]);
 });
 
 test("the default minimum is 1 GiB, or a tenth of a small disk", async () => {
   const large = new Scene(undefined);
-  await large.monitor.start();
+  await large.monitor.begin();
   expect(large.settings.minFreeDiskBytes).toBe(GiB);
   const small = new Scene(undefined, 5 * GiB);
-  await small.monitor.start();
+  await small.monitor.begin();
   expect(small.settings.minFreeDiskBytes).toBe(GiB / 2);
 });
 
 test("with a minimum of 0, even a full disk refuses nothing", async () => {
   const scene = new Scene(0);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   expect(await scene.second(0)).toBe(false);
 });
 
 test("a minimum that CONFIG SET has changed applies from the next reading", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   scene.settings.minFreeDiskBytes = 150 * GiB;
   expect(await scene.second(100 * GiB)).toBe(true);
   scene.settings.minFreeDiskBytes = 0;
@@ -99,7 +99,7 @@ test("a minimum that CONFIG SET has changed applies from the next reading", asyn
 
 test("if the disk cannot be read, the last judgement stays, and the log tells once", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   await scene.second(1 * GiB);
   expect(await scene.second(new Error("EIO"))).toBe(true);
   expect(await scene.second(new Error("EIO"))).toBe(true);
@@ -109,7 +109,7 @@ test("if the disk cannot be read, the last judgement stays, and the log tells on
 
 test("during a shortage, all deletions are brought to the disk again and again, and otherwise the large ones", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   for (let i = 0; i < 20; i++) await scene.second(20 * GiB);
   expect([scene.reclaims, scene.deletions]).toEqual([0, 2]);
   for (let i = 0; i < 20; i++) await scene.second(1 * GiB);
@@ -118,7 +118,7 @@ test("during a shortage, all deletions are brought to the disk again and again, 
 
 test("while the free space is near the minimum, the disk is read ten times a second", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   scene.scheduler.pass(999);
   expect(scene.readings).toBe(1);
   await scene.second(39 * GiB);
@@ -129,7 +129,7 @@ test("while the free space is near the minimum, the disk is read ten times a sec
 
 test("after a stop, the disk is not read any more", async () => {
   const scene = new Scene(10 * GiB);
-  await scene.monitor.start();
+  await scene.monitor.begin();
   scene.monitor.stop();
   await scene.second(1);
   expect(scene.readings).toBe(1);

@@ -2,6 +2,7 @@
 //
 // RocksDB frees deleted rows when it compacts their tables. While clients write, it does so by itself. Otherwise it has to be asked.
 // That rewrites all data, so it is asked only when the garbage since the last time is a good part of them.
+import { Periodic } from "../../../base/index";
 import type { Scheduler } from "../../../base/index";
 import { notInMemory } from "../../../storage/index";
 import type { Storage } from "../../../storage/index";
@@ -19,34 +20,24 @@ const MIN_GARBAGE_SHARE = 0.25;
 /** Each request moves the deletions down by one level. */
 const REQUESTS = 4;
 
-export class SpaceReturn {
+export class SpaceReturn extends Periodic {
   /** For each group, its count of collected bytes at the last look. */
   private readonly counts = new Map<number, number>();
   private garbageBytes = 0;
   private requestsLeft = 0;
-  private cancel: (() => void) | undefined;
 
-  constructor(private readonly options: SpaceReturnOptions) {}
+  constructor(private readonly options: SpaceReturnOptions) {
+    super(options.scheduler, options.intervalMs);
+  }
 
-  start(): void {
+  override start(): void {
     this.countGarbage();
     // Rows that were collected before this start may or may not still be on the disk.
     this.garbageBytes = 0;
-    this.wait();
+    super.start();
   }
 
-  stop(): void {
-    this.cancel?.();
-  }
-
-  private wait(): void {
-    this.cancel = this.options.scheduler.after(this.options.intervalMs, () => {
-      this.poll();
-      this.wait();
-    });
-  }
-
-  private poll(): void {
+  protected poll(): void {
     const { storage } = this.options;
     const isCollecting = this.countGarbage();
     const isIdle = (): boolean => (storage.statistics()["dataRunningCompactions"] ?? 0) === 0;

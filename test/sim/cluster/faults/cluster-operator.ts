@@ -8,7 +8,7 @@
 // A node whose files are only damaged needs no operator. It asks for its removal itself.
 import { assert } from "../../../../src/base/index";
 import type { BasaltError, SeededRandom } from "../../../../src/base/index";
-import { decodeLogEnds } from "../../../../src/cluster/nodes/log-ends";
+import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
 import type { ConfState } from "../../../../src/raft/core/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
@@ -229,7 +229,7 @@ export class ClusterOperator {
     const others = this.surroundings.nodes.filter((node) => node.nodeId !== nodeId && !this.isAway(node));
     return others.every(({ disk }) => {
       const row = disk.data.get(u32String(GROUP) + metaKey(MetaField.logEnds));
-      const ends = row === undefined ? [] : decodeLogEnds(row);
+      const ends = row === undefined ? [] : LOG_ENDS.decode(row);
       const isOwn = ({ node, incarnation }: LogEnd): boolean => {
         return node === nodeId && incarnation === copy.incarnation;
       };

@@ -1,15 +1,8 @@
 // The level of a cluster: its formats, who may connect, and how `basalt upgrade finish` raises it.
 import { Level, bytesOf } from "../../../../src/base/index";
 import { createLogger } from "../../../../src/observability/index";
-import {
-  LEVEL_KEY,
-  decodeLevelReport,
-  decodeLevelRow,
-  encodeLevelReport,
-  encodeLevelRow,
-} from "../../../../src/cluster/level/level-formats";
-import { NodeLevel, decodeLevels, encodeLevels } from "../../../../src/cluster/level/node-level";
-import { PeerLevels } from "../../../../src/cluster/level/peer-levels";
+import { LEVELS, NodeLevel } from "../../../../src/cluster/level/node-level";
+import { LEVEL_REPORT, LEVEL_ROW, PeerLevels } from "../../../../src/cluster/level/peer-levels";
 import { Upgrade } from "../../../../src/cluster/level/upgrade";
 import { RedisCluster } from "../../adapters/redis/redis-cluster";
 
@@ -50,14 +43,14 @@ function newCluster() {
 }
 
 test("golden bytes", () => {
-  expect(bytesOf(encodeLevels({ promised: 2, current: 1 })).toString("hex")).toBe("010000000200000001");
-  expect(decodeLevels(encodeLevels({ promised: 2, current: 1 }))).toEqual({ promised: 2, current: 1 });
-  expect(bytesOf(LEVEL_KEY + encodeLevelRow(2)).toString("hex")).toBe("000d" + "0100000002");
+  expect(bytesOf(LEVELS.encode({ promised: 2, current: 1 })).toString("hex")).toBe("010000000200000001");
+  expect(LEVELS.decode(LEVELS.encode({ promised: 2, current: 1 }))).toEqual({ promised: 2, current: 1 });
+  expect(bytesOf(LEVEL_ROW.key + LEVEL_ROW.encode(2)).toString("hex")).toBe("000d" + "0100000002");
   const report = { node: 300, promised: 2, current: 1, wantsAnswers: true };
-  expect(encodeLevelReport(report).toString("hex")).toBe("0301000000000000012c0000000200000001");
-  expect(decodeLevelReport(encodeLevelReport(report))).toEqual(report);
-  expect(() => decodeLevels("\x01\0\0")).toThrow(/cannot be decoded/);
-  expect(() => decodeLevelRow("\x02\0\0\0\x02")).toThrow(/cannot be decoded/);
+  expect(LEVEL_REPORT.toMessage(report).toString("hex")).toBe("0301000000000000012c0000000200000001");
+  expect(LEVEL_REPORT.ofMessage(LEVEL_REPORT.toMessage(report))).toEqual(report);
+  expect(() => LEVELS.decode("\x01\0\0")).toThrow(/cannot be decoded/);
+  expect(() => LEVEL_ROW.decode("\x02\0\0\0\x02")).toThrow(/cannot be decoded/);
 });
 
 test("finishing marks all directories and raises the level of all nodes", async () => {
@@ -125,6 +118,6 @@ test("a node that is alone raises its level only for a row", () => {
   level.isAlone = () => true;
   expect([level.understands(2), level.current]).toEqual([true, 1]);
   expect([level.use(2), level.current]).toEqual([true, 2]);
-  storage.writeMetadata("level", encodeLevels({ promised: 6, current: 2 }));
+  storage.writeMetadata("level", LEVELS.encode({ promised: 6, current: 2 }));
   expect(() => new NodeLevel(storage, SILENT)).toThrow(/has level 6, but this release can run level 5/);
 });

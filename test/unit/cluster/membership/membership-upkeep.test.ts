@@ -1,6 +1,6 @@
 // How the members of all groups follow the nodes of the cluster. The Raft groups are fakes that carry out each change at once.
-import { departedIncarnation } from "../../../../src/cluster/index";
 import type { NodeRow } from "../../../../src/cluster/index";
+import { departureRow } from "../../../../src/cluster/nodes/departures";
 import { createLogger } from "../../../../src/observability/index";
 import { ConfChangeType } from "../../../../src/raft/core/index";
 import type { ConfChange } from "../../../../src/raft/core/index";
@@ -174,7 +174,7 @@ test("a leader with an old list of the nodes does not bring back a node that has
   cluster.rows.set(3, rowOf(3, { isLeaving: true }));
   await cluster.look();
   expect(cluster.second.voters).toEqual([1, 2]);
-  expect(departedIncarnation(cluster.node.storage, GROUP, 3)).toBe(30);
+  expect(departureRow(3).read(cluster.node.storage, GROUP)).toBe(30);
   cluster.rows.set(3, rowOf(3));
   await cluster.look();
   expect(cluster.second.learners).toEqual([]);

@@ -1,7 +1,7 @@
 // Tests how the cluster remembers which entries its members have acknowledged.
 import { LogEnds } from "../../../../src/cluster/index";
 import type { LogEnd } from "../../../../src/cluster/index";
-import { decodeLogEnds, encodeLogEnds } from "../../../../src/cluster/nodes/log-ends";
+import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import { GROUP, KvNode } from "../../kv/kv-node";
 
 const ENDS: readonly LogEnd[] = [
@@ -27,15 +27,15 @@ function write(node: KvNode): void {
 }
 
 test("the row has a fixed format, and damage is found", () => {
-  const row = encodeLogEnds(ENDS);
+  const row = LOG_ENDS.encode(ENDS);
   expect(Buffer.from(row, "latin1").toString("hex")).toBe(
     "010002" +
       "0000000000000001000000000000000a0000000000000102" +
       "000000000000000200000000000000140000000000000003",
   );
-  expect(decodeLogEnds(row)).toEqual(ENDS);
+  expect(LOG_ENDS.decode(row)).toEqual(ENDS);
   for (const damaged of ["", row.slice(1), row.slice(0, -1)]) {
-    expect(() => decodeLogEnds(damaged)).toThrow(/positions of the cluster's members/);
+    expect(() => LOG_ENDS.decode(damaged)).toThrow(/positions of the cluster's members/);
   }
 });
 

@@ -2,7 +2,7 @@
 import { NOT_STARTED, NodeDirectory, dismissOthers, storedNodes } from "../../../../src/cluster/index";
 import { Watcher } from "../../../../src/kv/index";
 import type { NodeRow } from "../../../../src/cluster/index";
-import { decodeNodeRow, encodeNodeRow, nodeRowKey } from "../../../../src/cluster/nodes/node-row";
+import { NODE_ROW, decodeNodeRow, nodeRowKey } from "../../../../src/cluster/nodes/node-row";
 import { endlessLongWrites } from "../../kv/endless-long-writes";
 import { GROUP, KvNode } from "../../kv/kv-node";
 
@@ -38,9 +38,9 @@ function wait(node: KvNode): void {
 
 test("the row of a node has a fixed format, and damage is found", () => {
   expect(hex(nodeRowKey(3))).toBe("00050000000000000003");
-  expect(hex(encodeNodeRow(ROW))).toBe("01020000000000000102" + "0003613a31" + "0000");
-  expect(decodeNodeRow(nodeRowKey(3), encodeNodeRow(ROW))).toEqual(ROW);
-  for (const damaged of ["", encodeNodeRow(ROW).slice(0, -1), `\x02${encodeNodeRow(ROW).slice(1)}`]) {
+  expect(hex(NODE_ROW.encode(ROW))).toBe("01020000000000000102" + "0003613a31" + "0000");
+  expect(decodeNodeRow(nodeRowKey(3), NODE_ROW.encode(ROW))).toEqual(ROW);
+  for (const damaged of ["", NODE_ROW.encode(ROW).slice(0, -1), `\x02${NODE_ROW.encode(ROW).slice(1)}`]) {
     expect(() => decodeNodeRow(nodeRowKey(3), damaged)).toThrow(/address of a node/);
   }
 });
@@ -100,7 +100,7 @@ test("a new leader does not bring back an old address", () => {
   // Another leader has written a newer row.
   const replaced = { ...ROW, incarnation: 259 };
   node.evaluator.leading(++node.group.term);
-  node.evaluator.beginLatest().put(nodeRowKey(3), encodeNodeRow(replaced));
+  node.evaluator.beginLatest().put(nodeRowKey(3), NODE_ROW.encode(replaced));
   node.evaluator.finish();
   node.settle();
   wait(node);
@@ -117,7 +117,7 @@ test("a restarted node writes down its new address, although the old one arrives
   wait(node);
   // The log of the earlier process is applied only now.
   node.evaluator.leading(++node.group.term);
-  node.evaluator.beginLatest().put(nodeRowKey(own.node), encodeNodeRow({ ...own, redisAddress: "old:1" }));
+  node.evaluator.beginLatest().put(nodeRowKey(own.node), NODE_ROW.encode({ ...own, redisAddress: "old:1" }));
   node.evaluator.finish();
   node.settle();
   wait(node);
@@ -180,7 +180,7 @@ test("a client that watches a key does not take the row of a node for a change o
   evaluator.watches.watch(watcher, { logical: 0, physical: 0, userKey: "k", seen: { expiryMs: 0 } });
   evaluator.finish();
   const session = evaluator.beginLatest();
-  session.put(nodeRowKey(3), encodeNodeRow(ROW));
+  session.put(nodeRowKey(3), NODE_ROW.encode(ROW));
   expect(evaluator.finish()).toBeGreaterThan(0);
   expect(watcher.touched).toBe(false);
 });

@@ -1,11 +1,11 @@
 // Tests the rows, records and messages of replicas against their vectors.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { decodeHeldReplicas, encodeHeldReplicas } from "../../../../src/cluster/replicas/held-replicas";
+import { HELD_REPLICAS } from "../../../../src/cluster/replicas/held-replicas";
 import type { HeldReplica } from "../../../../src/cluster/replicas/held-replicas";
-import { decodeNumberRow, encodeNumberRow } from "../../../../src/cluster/replicas/replica-rows";
-import { encodeConfirmation } from "../../../../src/cluster/replicas/replication";
-import { encodeQuestion } from "../../../../src/cluster/shards/removal-checks";
+import { FACTOR_ROW } from "../../../../src/cluster/replicas/replica-rows";
+import { CONFIRMATION } from "../../../../src/cluster/replicas/replication";
+import { QUESTION } from "../../../../src/cluster/shards/removal-checks";
 import { textOf, vectorsFolder } from "../../vectors";
 
 const { number, held, confirmation, question } = JSON.parse(
@@ -20,22 +20,22 @@ const { number, held, confirmation, question } = JSON.parse(
 const damagedFormsOf = (hex: string): string[] => [hex.slice(0, -2), `02${hex.slice(2)}`].map(textOf);
 
 test("a factor or an epoch", () => {
-  expect([encodeNumberRow(number.value), decodeNumberRow(textOf(number.hex))]).toEqual([
+  expect([FACTOR_ROW.encode(number.value), FACTOR_ROW.decode(textOf(number.hex))]).toEqual([
     textOf(number.hex),
     number.value,
   ]);
   for (const row of damagedFormsOf(number.hex))
-    expect(() => decodeNumberRow(row)).toThrow("cannot be decoded");
+    expect(() => FACTOR_ROW.decode(row)).toThrow("cannot be decoded");
 });
 
 test("the replicas of a node", () => {
-  expect(encodeHeldReplicas(new Map(held.entries))).toBe(textOf(held.hex));
-  expect([...decodeHeldReplicas(textOf(held.hex))]).toEqual(held.entries);
+  expect(HELD_REPLICAS.encode(new Map(held.entries))).toBe(textOf(held.hex));
+  expect([...HELD_REPLICAS.decode(textOf(held.hex))]).toEqual(held.entries);
   for (const record of damagedFormsOf(held.hex))
-    expect(() => decodeHeldReplicas(record)).toThrow("cannot be decoded");
+    expect(() => HELD_REPLICAS.decode(record)).toThrow("cannot be decoded");
 });
 
 test("the messages", () => {
-  expect(encodeConfirmation(confirmation.group, confirmation.epoch).toString("hex")).toBe(confirmation.hex);
-  expect(encodeQuestion(question.asked, question.emptied).toString("hex")).toBe(question.hex);
+  expect(CONFIRMATION.toMessage(confirmation).toString("hex")).toBe(confirmation.hex);
+  expect(QUESTION.toMessage(question).toString("hex")).toBe(question.hex);
 });

@@ -3,12 +3,12 @@ import { MAX_GENERATION, replicaIdOf } from "../../../../src/base/index";
 import { MemberLogs } from "../../../../src/cluster/index";
 import type { Replica } from "../../../../src/cluster/index";
 import type { ToldLog } from "../../../../src/cluster/membership/member-logs";
-import { encodeLogEnds } from "../../../../src/cluster/nodes/log-ends";
+import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import type { Storage } from "../../../../src/storage/index";
 import { TestScheduler } from "../../kv/kv-node";
 
 const [GROUP, NODE, INCARNATION] = [2, 3, 99];
-const ROW = encodeLogEnds([{ node: replicaIdOf(NODE, 5), incarnation: INCARNATION, index: 70 }]);
+const ROW = LOG_ENDS.encode([{ node: replicaIdOf(NODE, 5), incarnation: INCARNATION, index: 70 }]);
 
 test.each<[string, ToldLog | undefined, boolean]>([
   ["has everything that it has acknowledged", { generation: 5, lastIndex: 70 }, false],

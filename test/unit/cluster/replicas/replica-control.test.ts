@@ -6,7 +6,7 @@ import { PlacementUpkeep } from "../../../../src/cluster/replicas/placement-upke
 import type { PlacementUpkeepOptions } from "../../../../src/cluster/replicas/placement-upkeep";
 import { ReplicaControl } from "../../../../src/cluster/replicas/replica-control";
 import type { ReplicaControlOptions } from "../../../../src/cluster/replicas/replica-control";
-import { encodeNumberRow } from "../../../../src/cluster/replicas/replica-rows";
+import { FACTOR_ROW } from "../../../../src/cluster/replicas/replica-rows";
 import { FIRST_CATALOG, firstSet, settledSet, wantedNodesOf } from "../../../../src/routing/index";
 import type { ReplicaSet } from "../../../../src/routing/index";
 import { ManualTime } from "../manual-time";
@@ -30,7 +30,7 @@ function leaderOf(voters: readonly number[], replicas?: ReplicaSet) {
     catalog: { routes: { catalog } },
     directory: { nodes: new Map(voters.map((node) => [node, { node, incarnation: 7 }])) },
     level: { use: (level: number) => level <= Level.placement },
-    storage: { get: jest.fn(() => encodeNumberRow(3)) },
+    storage: { get: jest.fn(() => FACTOR_ROW.encode(3)) },
     scheduler: new ManualTime(),
     jobs: { list: () => [], balancerGroups: [] },
     isUsable: () => true,

@@ -1,6 +1,6 @@
 // Runs background jobs in the groups that this node leads. A job runs when a table has changed, when this node has begun to lead, and
 // at its interval. All progress is in the rows, so the next leader goes on where this one has stopped.
-import { assert } from "../../../../base/index";
+import { Periodic, assert } from "../../../../base/index";
 import { FIRST_GROUP } from "../../../../routing/index";
 import { notInMemory } from "../../../../storage/index";
 import type { Storage } from "../../../../storage/index";
@@ -46,27 +46,21 @@ interface JobState {
 const POLL_MS = 500;
 const PAGE = { maxRows: 100, maxBytes: 1024 * 1024 } as const;
 
-export class Jobs {
+export class Jobs extends Periodic {
   /** By group, in the order of `jobs`. */
   private readonly states = new Map<number, readonly JobState[]>();
   private known: { readonly revision: number; readonly tables: readonly Table[] } | undefined;
-  private cancelPoll: (() => void) | undefined;
 
   constructor(
     private readonly jobs: readonly Job[],
     private readonly scope: TaskScope,
     private readonly options: JobsOptions,
-  ) {}
-
-  start(): void {
-    this.cancelPoll = this.scope.scheduler.after(POLL_MS, () => {
-      this.start();
-      this.poll();
-    });
+  ) {
+    super(scope.scheduler, POLL_MS);
   }
 
-  stop(): void {
-    this.cancelPoll?.();
+  override stop(): void {
+    super.stop();
     for (const group of this.states.keys()) this.leave(group);
   }
 
@@ -75,7 +69,7 @@ export class Jobs {
     this.states.delete(group);
   }
 
-  private poll(): void {
+  protected poll(): void {
     // A cluster that never had a table pays one read for each poll.
     if (this.revisionIn(FIRST_GROUP) === 0) return;
     const groups = this.options.ledGroups();
