@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../src/base/index";
 import { AdminClient } from "../../src/cli/index";
-import type { JobMessage, SubmitJobRequest } from "../../src/peers/index";
+import type { JobMessage, SubmitJobRequest } from "../../src/cluster/index";
 import type { Children } from "../children";
 import { basaltCluster, grpcAddressOf, joiningNode } from "../cluster/members";
 import { RunningCluster } from "../cluster/running-cluster";

@@ -12,7 +12,6 @@ import {
   definitionOf,
   secretMetadata,
 } from "../peers/index";
-import type { DistributionMethods } from "../peers/index";
 import type { ServiceMethod } from "../proto/index";
 
 export interface AdminClientOptions {
@@ -20,7 +19,7 @@ export interface AdminClientOptions {
   readonly tls: TlsFiles | undefined;
 }
 
-export type AdminMethods = OperationMethods & DistributionMethods;
+export type AdminMethods = OperationMethods;
 
 /** Connections to the nodes of one cluster. */
 export class AdminClient {

@@ -1,19 +1,19 @@
-// The surroundings that the parts of a node's control plane share. A part that is tested alone names its few needs instead.
+// The surroundings that the parts of a node's control plane share. A part that is tested alone names its few `Needs` instead.
 import type { Audit } from "../access/index";
-import type { Clock, Scheduler } from "../base/index";
 import type { ServerConfig } from "../config/index";
+import type { PeerCalls } from "../dispatch/index";
 import type { Evaluator, ReadOnlyGroups, Site } from "../kv/index";
-import type { Logger } from "../observability/index";
 import type { RaftGroup } from "../raft/host/index";
-import type { Storage } from "../storage/index";
 import type { Refused } from "./administration/refusals";
 import type { ShardCatalog } from "./catalog/shard-catalog";
 import type { NodeLevel } from "./level/node-level";
+import type { Ask } from "./moves/move-messages";
 import type { NodeDirectory } from "./nodes/node-directory";
 import type { ClusterReports } from "./reports/cluster-reports";
 import type { Replica } from "./shards/shard-groups";
+import type { Surroundings } from "./surroundings";
 
-export interface ClusterScope {
+export interface ClusterScope extends Surroundings {
   readonly self: number;
   readonly config: ServerConfig;
   /** All groups of this node. Group 1 comes first. Groups come and go while the node runs. */
@@ -34,8 +34,15 @@ export interface ClusterScope {
   /** The refusal of a node that does not lead group 1. */
   readonly notLeading: () => Refused;
   readonly audit: Audit;
-  readonly storage: Storage;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
+  /** The Raft groups of `replicas`. */
+  readonly groups: () => readonly RaftGroup[];
+  /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
+  readonly isSettled: () => boolean;
+  readonly ask: Ask;
+  readonly calls: PeerCalls;
+  /** Sends a message to one other node, or to all. */
+  readonly tell: (node: number, message: Buffer) => void;
+  readonly broadcast: (message: Buffer) => void;
 }
+
+export type Needs<Name extends keyof ClusterScope> = Pick<ClusterScope, Name>;

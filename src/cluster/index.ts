@@ -1,16 +1,45 @@
 // The door of cluster/: the control plane: nodes, membership, the catalog and levels.
 export { addressOf, endpointOf, isLoopback, redisAddressOf, redisEndpointOf } from "./addresses";
 export type { RedisPorts } from "./addresses";
+export { listReplicas } from "./administration/group-status";
+export type { MemberMessage, NodeReplicas, StatusResponse } from "./administration/group-status";
 export { GroupAdministration } from "./administration/raft-administration";
 export { BELOW_LEVEL, notLeading, refused } from "./administration/refusals";
 export { ReplicaDigests } from "./administration/replica-digests";
-export { listReplicas } from "./administration/replica-list";
 export type { RowSum } from "./backups/backup-calls";
 export { FRAME_HEAD, FRAME_HEAD_BYTES, NO_ROWS, TABLE_ROWS, addRows, rowsOf } from "./backups/backup-rows";
 export { Backups } from "./backups/backups";
 export { SHARED_FILE } from "./backups/pinned-backups";
 export type { RenewRow } from "./backups/restore-target";
+export type { BalancerStatus, HealthList, NodeList, NodeMessage } from "./balancer/balancer-administration";
+export {
+  UNKNOWN_SPACE,
+  getCatalogCapabilities,
+  getRoute,
+  listRoutes,
+  spaceOf,
+  splitRange,
+} from "./catalog/distribution";
+export type { Distribution, SplitRequest } from "./catalog/distribution";
+export {
+  CATALOG_PROTOCOL,
+  DISTRIBUTION,
+  DISTRIBUTION_SCHEMA,
+  KeySpace,
+  MAX_BATCH_SIZE,
+  mutationsOf,
+  slotKey,
+  slotOfRouteKey,
+  snapshotEvent,
+} from "./catalog/distribution-messages";
+export type {
+  CatalogEvent,
+  RouteMessage,
+  RoutesMessage,
+  WatchRequest,
+} from "./catalog/distribution-messages";
 export { DISK_REPORT } from "./disk-report";
+export type { LevelStatus } from "./level/upgrade";
 export { chunkOf } from "./moves/chunk";
 export type { Chunk } from "./moves/chunk";
 export { Balancing } from "./balancer/balancing";
@@ -39,7 +68,7 @@ export type { MoveNetwork } from "./moves/node-moves";
 export { LogEnds } from "./nodes/log-ends";
 export type { LogEnd } from "./nodes/log-ends";
 export { NodeDirectory, dismissOthers, storeNodes, storedNodes } from "./nodes/node-directory";
-export { NOT_STARTED } from "./nodes/node-row";
+export { NEW_MEMBER, NOT_STARTED } from "./nodes/node-row";
 export type { NodeRow } from "./nodes/node-row";
 export { NodeStarts } from "./nodes/node-starts";
 export { decodeMemberRecord, encodeMemberRecord } from "./repair/member-record";
@@ -47,6 +76,7 @@ export type { Damage, MemberRecord, RepairStage } from "./repair/member-record";
 export { askForRelease } from "./repair/release-request";
 export type { Introduce, ReleaseAnswer } from "./repair/release-request";
 export { Release } from "./repair/release";
+export type { PlacedShard, PlacementMessage } from "./replicas/replica-administration";
 export { ClusterReports } from "./reports/cluster-reports";
 export { Reporter } from "./reports/reporter";
 export { GroupSites } from "./replicas/group-sites";
@@ -59,6 +89,7 @@ export type { Processor, ReportedDisk, ReporterOptions } from "./reports/reporte
 export { REMOVAL_SERVICE, RemovalChecks } from "./shards/removal-checks";
 export { routesPage } from "./shards/routes-page";
 export { ShardAdministration } from "./shards/shard-administration";
+export type { ShardList, ShardMessage } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";
 export { foundShards } from "./shards/shard-founding";
 export { ShardGroups } from "./shards/shard-groups";
@@ -79,7 +110,13 @@ export { BalancerSettings } from "./balancer/balancer-settings";
 export { isEmptied } from "./balancer/balancer-log";
 export type { ShardFacts } from "./catalog/shard-facts";
 export { isFinished, readJobs } from "./jobs/job";
-export type { ManagedJob } from "./jobs/job-administration";
+export type {
+  JobMessage,
+  KeysMessage,
+  LegMessage,
+  ManagedJob,
+  SubmitJobRequest,
+} from "./jobs/job-administration";
 export { CONTROL_SERVICE } from "./management/control-calls";
 export { Management } from "./management/management";
 export type {
@@ -93,9 +130,15 @@ export type {
 export { TRAFFIC_SECONDS } from "./management/traffic";
 export type { TrafficSample } from "./management/traffic";
 export type { SubmittedRequest } from "./management/control-handlers";
-export type { AdminOperation, Fields, ManagedName, OperationMethods } from "./administration/operations";
+export type {
+  AdminOperation,
+  BackupOperation,
+  Fields,
+  ManagedName,
+  OperationMethods,
+} from "./administration/operations";
 export { OPERATIONS } from "./administration/operations";
-export type { AdministeredNode, Distribution } from "./administration/administered-node";
+export type { AdministeredNode } from "./administration/administered-node";
 export type { StoreUserOptions } from "./management/store-user";
 export { ShardChanges } from "./management/shard-changes";
 export type { Refused } from "./administration/refusals";

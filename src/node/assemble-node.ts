@@ -17,7 +17,7 @@ import { LeaderWaits, NodeReceipts, Operations, PeerCalls, Receiver } from "../d
 import { assert } from "../base/index";
 import { AllKeysLock } from "../transactions/index";
 import { Cluster } from "./cluster/cluster";
-import { NO_NETWORK } from "./cluster/lone-links";
+import { NO_NETWORK } from "./cluster/links";
 import { newAccess } from "./node-access";
 import { DiskSpaceMonitor } from "./disk-space-monitor";
 import { Node } from "./node";
@@ -99,7 +99,7 @@ function newHost(options: NodeOptions, above: Above): NodeHost {
     scheduler,
     clock,
     random: random.fork(),
-    transport: { send: (batch) => above.cluster?.send(batch) },
+    transport: { send: (batch) => above.cluster?.links.send(batch) },
     beforeWaiting: () => above.protocols.forEach((each) => each.flushSockets?.()),
     snapshotEvent: snapshotLog(logger),
     timeEvent: timeLog(logger),
@@ -131,7 +131,7 @@ function newShards(host: NodeHost, options: NodeOptions, above: Above): NodeShar
         { request },
         scheduler,
       ),
-      broadcast: (message) => void above.cluster?.broadcast(message),
+      broadcast: (message) => void above.cluster?.links.broadcast(message),
     },
     groupState: groupStateOf(above),
     requests: () =>
@@ -184,30 +184,38 @@ function newDispatch(
 }
 
 function newCluster(
-  { host, groups, placement, foundedCount, catalog, offers, moves, reports, times, transactions }: NodeShards,
+  shards: NodeShards,
   shared: Dispatch & { readonly diskSpace: DiskSpace },
   { config, logger, clock, scheduler, processNumber, processor, disk, network, tuning, tracer }: NodeOptions,
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
+  const {
+    host,
+    groups,
+    placement,
+    foundedCount,
+    transactions,
+    catalog,
+    offers,
+    moves,
+    calls,
+    reports,
+    times,
+  } = shards;
   return new Cluster({
     ...{ config, logger, clock, scheduler, processNumber, tracer },
     ...disk,
     ...network,
-    host,
+    ...{ host, catalog, offers, moves, calls, reports, times },
     replicas: groups.all,
     sites: placement.all,
     otherLogs: () => groups.otherLogs,
     shards: foundedCount,
-    catalog,
-    offers,
-    moves,
     moveBytes: tuning?.moves?.moveBytes,
-    reports,
-    times,
     troubles: () => above.node!.troubles,
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
-    calls: () => callsOf(above.protocols),
+    commandCounts: () => callsOf(above.protocols),
     newLock: () => new AllKeysLock(above.node!.database.coordinator!),
     isReadableRow: (key, value) => isReadableRow(above.node!.database, key, value),
     readOnly: placement.readOnly,
@@ -226,18 +234,9 @@ function newDatabase(
   { first, placement, transactions }: NodeShards,
   cluster: Cluster | undefined,
   shared: Pick<DatabaseOptions, "settings" | "diskSpace" | "commands" | "leaderWaits">,
-  {
-    config,
-    logger,
-    clock,
-    scheduler,
-    random,
-    processNumber,
-    disk: { storage, level },
-    users,
-    tracer,
-  }: NodeOptions,
+  { config, logger, clock, scheduler, random, processNumber, disk, users, tracer }: NodeOptions,
 ): Database {
+  const { storage, level } = disk;
   return new Database({
     ...{ clock, scheduler, tracer, storage, level, placement },
     ...shared,
@@ -249,7 +248,7 @@ function newDatabase(
     diskSpace: cluster?.space ?? shared.diskSpace,
     parameters: parametersOf(config.core?.server ?? config, logger),
     rewriteConfig: configRewriter(config),
-    network: cluster && { forwarder: cluster.forwarder, view: cluster.view, bus: cluster },
+    network: cluster && { forwarder: cluster.forwarder, view: cluster.view, bus: cluster.links },
   });
 }
 

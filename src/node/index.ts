@@ -1,7 +1,7 @@
 // The door of node/: assembles a node from a clock, a disk and a network.
 export { assembleNode } from "./assemble-node";
-export type { CreateLinks, Links, LinksOptions } from "./cluster/links";
+export type { CreateLinks, Links, LinksOptions, NodeNetwork } from "./cluster/links";
 export type { DiskReading } from "./disk-space-monitor";
 export type { Node } from "./node";
-export type { DamageState, NodeDisk, NodeNetwork, NodeOptions, NodeTuning } from "./node-options";
+export type { DamageState, NodeDisk, NodeOptions, NodeTuning } from "./node-options";
 export type { NodeWith, ProtocolMaker } from "./assemble-node";

@@ -13,7 +13,7 @@ import type { DatabaseOptions } from "../database/index";
 import type { Logger } from "../observability/index";
 import type { NodeHostOptions } from "../raft/host/index";
 import type { Storage } from "../storage/index";
-import type { CreateLinks } from "./cluster/links";
+import type { NodeNetwork } from "./cluster/links";
 import type { DiskReading } from "./disk-space-monitor";
 
 export interface NodeOptions {
@@ -50,12 +50,6 @@ export interface NodeDisk {
 }
 
 export type DamageState = "repairing" | "unrepairable";
-
-export interface NodeNetwork {
-  /** The port on which other nodes connect. */
-  readonly port: number;
-  readonly createLinks: CreateLinks;
-}
 
 /** For simulators: small limits, which make rare paths common, and hooks for their checks. The server uses none of this. */
 export interface NodeTuning {

@@ -16,6 +16,7 @@ import {
 } from "../cluster/index";
 import type { MoveNetwork, OpenGroup } from "../cluster/index";
 import type { GroupState } from "../database/index";
+import type { PeerCalls } from "../dispatch/index";
 import { EvaluatorStatistics, NodeMemory, SweeperStatistics } from "../kv/index";
 import type { NodeHost } from "../raft/host/index";
 import { FIRST_GROUP } from "../routing/index";
@@ -47,6 +48,7 @@ export class NodeShards {
   readonly placement: RoutePlacement;
   readonly offers: SlotOffers;
   readonly moves: NodeMoves;
+  readonly calls: PeerCalls;
   /** What all nodes have reported, with the leader of each group. */
   readonly reports: ClusterReports;
   readonly times: GroupTimes;
@@ -63,16 +65,12 @@ export class NodeShards {
     options: NodeOptions,
     { network, moveNetwork, groupState, requests, isHeld, opened, elected }: ShardUsers,
   ) {
+    this.calls = moveNetwork.calls;
     const { config, logger, clock, scheduler, hotRowsBytes, tuning = {} } = options;
     const { storage, start } = options.disk;
-    const shared = { storage, clock, scheduler };
+    const shared = { storage, clock, scheduler, logger, level: options.disk.level };
     this.reports = new ClusterReports(clock);
-    this.times = new GroupTimes({
-      ...shared,
-      logger,
-      level: options.disk.level,
-      groups: () => this.groups.all,
-    });
+    this.times = new GroupTimes({ ...shared, groups: () => this.groups.all });
     const transactions = (this.transactions = new TransactionGroups({
       ...shared,
       node: config.nodeId,
@@ -118,8 +116,7 @@ export class NodeShards {
 
     const keepsFacts = (): boolean => options.disk.level.current >= Level.management;
     const catalog = (this.catalog = new ShardCatalog({
-      storage,
-      scheduler,
+      ...shared,
       group: FIRST_GROUP,
       evaluator,
       keepsFacts,
@@ -133,16 +130,13 @@ export class NodeShards {
       network: moveNetwork,
       requests,
       state: groupState,
-      logger,
       chunkBytes: tuning.moves?.chunkBytes,
     });
     this.offers = new SlotOffers({
+      ...shared,
       sites,
       routes,
       writer,
-      storage,
-      scheduler,
-      level: options.disk.level,
       released: ({ group }, slots) => placement.release(group, slots),
     });
     const follow = (): void => this.follow();

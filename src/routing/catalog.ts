@@ -135,9 +135,13 @@ export function orderedRouteOf({ orderedRoutes }: Catalog, key: ByteString): Ord
 }
 
 /** The ids of the groups that exist, and which ordered keys they own. */
-export function orderedRangesOf({ groups, orderedRoutes }: Catalog): {
-  readonly groups: readonly number[];
-  readonly ranges: readonly OrderedRoute[];
+export function orderedRangesOf(catalog: Catalog): {
+  groups: readonly number[];
+  ranges: readonly OrderedRoute[];
 } {
-  return { groups: groups.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id), ranges: orderedRoutes };
+  return { groups: presentGroups(catalog), ranges: catalog.orderedRoutes };
+}
+
+export function presentGroups({ groups }: Catalog): readonly number[] {
+  return groups.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id);
 }

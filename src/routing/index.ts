@@ -7,6 +7,7 @@ export {
   orderedRangesOf,
   orderedRouteOf,
   ownsKeys,
+  presentGroups,
   routeOf,
 } from "./catalog";
 export type { Catalog, CatalogChange, ShardGroup } from "./catalog";

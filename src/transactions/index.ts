@@ -9,6 +9,7 @@ export type { ShortForm, TransactionCommand, TransactionEnd } from "./coordinato
 export { TransactionRouter } from "./coordinator/transaction-router";
 export { WatchedKeys } from "./coordinator/watched-keys";
 export type { Effect } from "./effects";
+export type { Answer } from "./group/group-writes";
 export { Overtaking } from "./group/overtaking";
 export { Participant } from "./group/participant";
 export { takesPart } from "./group/records";

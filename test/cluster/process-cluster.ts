@@ -5,10 +5,10 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { AdminClient } from "../../src/cli/admin-client";
+import type { JobMessage } from "../../src/cluster/jobs/job-administration";
 import { BasaltProcess, ENTRY, temporaryDirectory } from "../integration/support/basalt-process";
 import type { Exit } from "../integration/support/basalt-process";
 import { RedisClient } from "../integration/support/redis-client";
-import type { JobMessage } from "../../src/peers/index";
 import { eventually, pause, within } from "./deadlines";
 import { freePort } from "./free-ports";
 

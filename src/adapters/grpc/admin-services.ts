@@ -4,18 +4,17 @@ import type { ServerUnaryCall, ServerWritableStream, handleUnaryCall } from "@gr
 import type { AuditEvent } from "../../access/index";
 import { AssertionFailure, assert, errorText } from "../../base/index";
 import { OPERATIONS } from "../../cluster/index";
-import type { AdminOperation, AdministeredNode, Fields } from "../../cluster/index";
-import {
-  CLIENT_HEADER,
-  KeySpace,
-  SECRET_HEADER,
-  adminSchemas,
-  definitionOf,
-  isAuthorized,
-} from "../../peers/index";
-import type { CatalogEvent, PortService, Refusal, WatchRequest } from "../../peers/index";
+import type {
+  AdminOperation,
+  AdministeredNode,
+  CatalogEvent,
+  Fields,
+  WatchRequest,
+} from "../../cluster/index";
+import { CLIENT_HEADER, SECRET_HEADER, adminSchemas, definitionOf, isAuthorized } from "../../peers/index";
+import type { PortService, Refusal } from "../../peers/index";
 import type { ServiceMethod } from "../../proto/index";
-import { auditOfSplit, distributionHandlers, watchCatalog } from "./distribution/distribution-calls";
+import { watchCatalog } from "./distribution/catalog-stream";
 import { reflectionServices } from "./reflection-service";
 import type { StatusName } from "./server/method";
 
@@ -30,13 +29,7 @@ const SECRET_NEEDED: Failure = {
 
 /** Pass the result to `NodeLinks`. Callers need the secret, unless it is empty. */
 export function adminServices(node: AdministeredNode, secret: string): readonly PortService[] {
-  const operations: Record<string, AdminOperation> = { ...OPERATIONS };
-  // On this port, a request for routes means slots unless it names another key space.
-  for (const [name, handle] of Object.entries(distributionHandlers(node.distribution, KeySpace.slots)))
-    operations[name] = {
-      run: (_, request) => handle(request),
-      ...(name === "splitRange" && { audit: auditOfSplit }),
-    };
+  const operations: Readonly<Record<string, AdminOperation>> = OPERATIONS;
   const serviceOf = (method: ServiceMethod): PortService => {
     const { name } = method;
     const serve = name === "watchCatalog" ? watching(node, secret) : unary(node, secret, operations[name]);
@@ -75,7 +68,7 @@ function unary(
 function watching({ distribution }: AdministeredNode, secret: string) {
   return (stream: ServerWritableStream<WatchRequest, CatalogEvent>): void => {
     if (!isAuthorized(stream.metadata, secret)) return void stream.emit("error", errorOf(SECRET_NEEDED));
-    const answer = watchCatalog(distribution, stream.request, KeySpace.slots, (event) => stream.write(event));
+    const answer = watchCatalog(distribution, stream.request, (event) => stream.write(event));
     if ("refusal" in answer) return void stream.emit("error", errorOf(answer.refusal));
     const watcher = answer.value;
     stream.on("drain", () => watcher.resume());

@@ -1,6 +1,7 @@
 // The services of `--kv-port`, put together.
+import { DISTRIBUTION_SCHEMA } from "../../cluster/index";
 import type { Distribution } from "../../cluster/index";
-import { DISTRIBUTION_SCHEMA, readSchema } from "../../peers/index";
+import { readSchema } from "../../peers/index";
 import { KV_SCHEMA } from "../../proto/index";
 import type { ServiceSchema } from "../../proto/index";
 import { distributionMethods } from "./distribution/distribution-methods";

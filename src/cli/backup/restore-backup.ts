@@ -3,10 +3,10 @@ import { BasaltError, SLOT_COUNT } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { NO_ROWS, TABLE_ROWS, addRows, chunkOf, rowsOf } from "../../cluster/index";
 import type { Chunk, RowSum } from "../../cluster/index";
-import type { BackupMethods } from "../../peers/index";
 import { KeySet } from "../../routing/index";
 import type { KeyBorders } from "../../routing/index";
 import { slotOfRow } from "../../storage/index";
+import type { AdminMethods } from "../admin-client";
 import type { Manifest, RowFile } from "./backup-files";
 import { PIECE_BYTES } from "./restore-client";
 import type { RestoreClient } from "./restore-client";
@@ -19,7 +19,7 @@ export interface RestoreJob {
   readonly sent: (bytes: number) => void;
 }
 
-type Begun = BackupMethods["beginRestore"]["response"];
+type Begun = AdminMethods["beginRestore"]["response"];
 
 /** A shard of the new cluster. */
 interface Owner {

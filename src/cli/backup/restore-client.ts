@@ -1,13 +1,12 @@
 // The calls of `basalt restore`. Each goes to the leader of shard 1, and is repeated while leaders change.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
-import type { Chunk } from "../../cluster/index";
-import type { BackupMethods } from "../../peers/index";
+import type { BackupOperation, Chunk } from "../../cluster/index";
 import type { AdminClient, AdminMethods } from "../admin-client";
 import { RaftGroupClient } from "../raft/raft-group";
 
-type Request<Name extends keyof BackupMethods> = Partial<AdminMethods[Name]["request"]>;
-type Response<Name extends keyof BackupMethods> = Promise<AdminMethods[Name]["response"]>;
+type Request<Name extends BackupOperation> = Partial<AdminMethods[Name]["request"]>;
+type Response<Name extends BackupOperation> = Promise<AdminMethods[Name]["response"]>;
 
 /** A larger chunk is uploaded in pieces. A node takes one such chunk at a time. */
 export const PIECE_BYTES = 4 * 1024 * 1024;
@@ -48,7 +47,7 @@ export class RestoreClient {
     ];
   }
 
-  call<Name extends keyof BackupMethods>(name: Name, request: Request<Name>): Response<Name> {
+  call<Name extends BackupOperation>(name: Name, request: Request<Name>): Response<Name> {
     return this.repeat((leader) =>
       this.client.call(leader, name, request, name === "sumRows" ? SUM_TIMEOUT_MS : TIMEOUT_MS),
     );

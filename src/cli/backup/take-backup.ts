@@ -5,9 +5,8 @@ import { dirname, join, resolve } from "node:path";
 import { BasaltError } from "../../base/index";
 import { SHARED_FILE } from "../../cluster/index";
 import { syncFolder } from "../../config/index";
-import type { BackupMethods } from "../../peers/index";
 import type { KeyBorders } from "../../routing/index";
-import type { AdminClient } from "../admin-client";
+import type { AdminClient, AdminMethods } from "../admin-client";
 import { LOST_AND_FOUND } from "../folder-files";
 import { writeManifest } from "./backup-files";
 import type { Manifest, RowFile } from "./backup-files";
@@ -21,7 +20,7 @@ export interface BackupJob {
   readonly written: (bytes: number) => void;
 }
 
-type Begun = BackupMethods["beginBackup"]["response"];
+type Begun = AdminMethods["beginBackup"]["response"];
 
 const TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 2000;

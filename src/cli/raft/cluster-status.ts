@@ -1,6 +1,6 @@
 // The table that `raft status` prints for a cluster with several groups: one line for each node.
 import { BasaltError } from "../../base/index";
-import type { NodeReplicas, PlacementMessage } from "../../peers/index";
+import type { NodeReplicas, PlacementMessage } from "../../cluster/index";
 import type { NodeStatus } from "./raft-cluster";
 import { tableText } from "../table-text";
 

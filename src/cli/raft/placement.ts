@@ -1,6 +1,6 @@
 // Asks a node which nodes have which shards.
 import { BasaltError } from "../../base/index";
-import type { PlacedShard, PlacementMessage } from "../../peers/index";
+import type { PlacedShard, PlacementMessage } from "../../cluster/index";
 import type { AdminClient } from "../admin-client";
 
 const TIMEOUT_MS = 5000;

@@ -1,6 +1,6 @@
 // The groups on which a command of `basalt raft` acts: all of the cluster, or the one that --group names.
 import { BasaltError } from "../../base/index";
-import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../peers/index";
+import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../cluster/index";
 import type { AdminClient } from "../admin-client";
 import { placementAt } from "./placement";
 import { RaftGroupClient } from "./raft-group";

@@ -1,7 +1,7 @@
 // A Raft group of a running cluster, as its nodes describe it. Any node is enough to find the others.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, RaftState } from "../../base/index";
-import type { MemberMessage, StatusResponse } from "../../peers/index";
+import type { MemberMessage, StatusResponse } from "../../cluster/index";
 import type { AdminClient, AdminMethods } from "../admin-client";
 
 /** A node that answers at all does so at once. */

@@ -1,6 +1,6 @@
 // The table that `raft status` prints.
 import { BasaltError, RaftState } from "../../base/index";
-import type { StatusResponse } from "../../peers/index";
+import type { StatusResponse } from "../../cluster/index";
 import type { MemberStatus } from "./raft-group";
 import { tableText } from "../table-text";
 

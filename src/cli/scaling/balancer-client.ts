@@ -1,6 +1,6 @@
 // The calls of `basalt nodes` and `basalt balancer`, and the texts that both print.
 import { BasaltError } from "../../base/index";
-import type { BalancerStatus } from "../../peers/index";
+import type { BalancerStatus } from "../../cluster/index";
 import type { AdminClient, AdminMethods } from "../admin-client";
 import { RaftGroupClient } from "../raft/raft-group";
 

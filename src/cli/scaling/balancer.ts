@@ -1,6 +1,6 @@
 // `basalt balancer`: says what the balancer does or why it does nothing, and turns it on and off.
+import type { BalancerStatus } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
-import type { BalancerStatus } from "../../peers/index";
 import { BalancerClient, obstacleLines, shardsText, timeText } from "./balancer-client";
 import { JSON_SWITCH, runClusterCommand } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";

@@ -1,7 +1,7 @@
 // Submits resharding jobs to a cluster, and follows them through changes of its leader.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
-import type { JobMessage, SubmitJobRequest } from "../../peers/index";
+import type { JobMessage, SubmitJobRequest } from "../../cluster/index";
 import type { AdminClient } from "../admin-client";
 import type { ClusterCommandLine } from "../cluster-command";
 import { endText, planText, progressText } from "./job-text";

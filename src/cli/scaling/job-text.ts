@@ -1,5 +1,5 @@
 // Resharding jobs in words and tables.
-import type { JobMessage, KeysMessage, LegMessage } from "../../peers/index";
+import type { JobMessage, KeysMessage, LegMessage } from "../../cluster/index";
 import { tableText } from "../table-text";
 import { count, duration, size } from "../transfer/progress-line";
 

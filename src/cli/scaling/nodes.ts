@@ -1,7 +1,7 @@
 // `basalt nodes`: shows the nodes and the health of their shards, and drains a node.
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HealthList, NodeList, NodeMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
-import type { HealthList, NodeList, NodeMessage } from "../../peers/index";
 import { BalancerClient, obstacleLines, timeText } from "./balancer-client";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";

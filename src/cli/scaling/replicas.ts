@@ -1,6 +1,6 @@
 // `basalt replicas`: shows and changes which nodes have a copy of which shard.
+import type { PlacedShard, PlacementMessage } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
-import type { PlacedShard, PlacementMessage } from "../../peers/index";
 import type { AdminClient } from "../admin-client";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";

@@ -1,7 +1,7 @@
 // `basalt reshard`: moves keys between shards, and steers the jobs that do so.
 import { BasaltError, SLOT_COUNT } from "../../base/index";
+import type { KeysMessage } from "../../cluster/index";
 import { jobOptions } from "../../config/index";
-import type { KeysMessage } from "../../peers/index";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";
 import { JOB_SWITCHES, JobClient, jsonOf } from "./job-client";

@@ -1,8 +1,8 @@
 // `basalt shards`: shows and changes which Raft group owns which hash slots.
 import { BasaltError, SLOT_COUNT } from "../../base/index";
+import { slotKey, slotOfRouteKey } from "../../cluster/index";
+import type { PlacedShard, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../../cluster/index";
 import { jobOptions } from "../../config/index";
-import { slotKey, slotOfRouteKey } from "../../peers/index";
-import type { PlacedShard, RouteMessage, RoutesMessage, ShardList, ShardMessage } from "../../peers/index";
 import type { AdminClient } from "../admin-client";
 import { JOB_SWITCHES, JobClient } from "./job-client";
 import { JSON_SWITCH, runClusterCommand, usageError } from "../cluster-command";

@@ -1,7 +1,7 @@
 // `basalt upgrade`: shows the level of a cluster, and raises it when all nodes run the new release.
 import { BasaltError } from "../../base/index";
+import type { LevelStatus } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
-import type { LevelStatus } from "../../peers/index";
 import type { AdminClient } from "../admin-client";
 import { runClusterCommand } from "../cluster-command";
 import type { Action, ClusterCommandLine } from "../cluster-command";

@@ -1,13 +1,23 @@
 // The operations of administration. README.md in this folder says what follows from an entry, and how to add one.
 import type { Right, UserChange } from "../../access/index";
-import type { Answer, BackupMethods, SubmitJobRequest } from "../../peers/index";
+import type { Answer } from "../../peers/index";
+import type { Backups } from "../backups/backups";
 import type { Drain } from "../balancer/balancer-administration";
+import {
+  getCatalogCapabilities,
+  getRoute,
+  getTimestamp,
+  listRoutes,
+  splitRange,
+} from "../catalog/distribution";
+import type { SplitRequest } from "../catalog/distribution";
+import type { SubmitJobRequest } from "../jobs/job-administration";
 import type { NewShard } from "../management/shard-changes";
 import type { Move } from "../replicas/replica-administration";
 import type { AdministeredNode } from "./administered-node";
-import { add, changeOf, groupOf, memberMessage, statusMessage, transfer } from "./raft-messages";
+import { add, changeOf, groupOf, transfer } from "./raft-messages";
 import type { AddRequest, InGroup, MemberRequest, PromoteRequest, TransferRequest } from "./raft-messages";
-import { mapped } from "./refusals";
+import type { Answered } from "./refusals";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -20,20 +30,17 @@ export interface AdminOperation {
 }
 
 type AtIndex = InGroup & { readonly index: number };
-type Backup<Name extends keyof BackupMethods> = BackupMethods[Name]["request"];
+export type BackupOperation = Exclude<keyof Backups, "stop" | "answer">;
+type Backup<Name extends BackupOperation> = Parameters<Backups[Name]>[0];
 
 const JOB_KINDS: readonly unknown[] = ["add", "split", "merge", "move", "rollback"];
 const STEERINGS: readonly unknown[] = ["pause", "resume", "cancel"];
 
 export const OPERATIONS = {
   // The members of groups.
-  status: {
-    run: ({ administration }, { groupId }: InGroup) =>
-      mapped(administration.status(groupOf(groupId)), statusMessage),
-  },
+  status: { run: ({ administration }, { groupId }: InGroup) => administration.status(groupOf(groupId)) },
   configuration: {
-    run: ({ administration }, { groupId }: InGroup) =>
-      mapped(administration.members(groupOf(groupId)), (all) => ({ servers: all.map(memberMessage) })),
+    run: ({ administration }, { groupId }: InGroup) => administration.members(groupOf(groupId)),
   },
   addVoter: {
     audit: ({ id }) => ["node.add", id],
@@ -98,6 +105,18 @@ export const OPERATIONS = {
     audit: () => ["shard.set_status"],
     run: ({ shardChanges }, { id, isReadOnly }: { id: number; isReadOnly: boolean }) =>
       shardChanges.setReadOnly(id, isReadOnly),
+  },
+
+  // Routes.
+  getRoute: {
+    run: ({ distribution }, request: Parameters<typeof getRoute>[1]) => getRoute(distribution, request),
+  },
+  listRoutes: { run: ({ distribution }, request: { keySpace: number }) => listRoutes(distribution, request) },
+  getTimestamp: { run: ({ distribution }) => getTimestamp(distribution) },
+  getCatalogCapabilities: { run: ({ distribution }) => getCatalogCapabilities(distribution) },
+  splitRange: {
+    audit: ({ routeId }) => ["route.split", String(routeId)] as const,
+    run: ({ distribution }, request: SplitRequest) => splitRange(distribution, request),
   },
 
   // Jobs that move keys.
@@ -178,7 +197,7 @@ type Table = typeof OPERATIONS;
 export type OperationMethods = {
   readonly [Name in keyof Table]: {
     request: Parameters<Table[Name]["run"]> extends [unknown, infer Input] ? Input : object;
-    response: Extract<Awaited<ReturnType<Table[Name]["run"]>>, { value: unknown }>["value"];
+    response: Answered<Table[Name]["run"]>;
   };
 };
 

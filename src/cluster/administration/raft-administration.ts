@@ -3,7 +3,6 @@ import { coreOf, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import type { Logger } from "../../observability/index";
-import { StateType } from "../../raft/core/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
 import { nextLeader } from "../membership/leader-choice";
@@ -11,54 +10,26 @@ import type { Transfer } from "../membership/leader-choice";
 import { changeMembers, eventually, refusalOf } from "../membership/membership-change";
 import type { ChangeKind } from "../membership/membership-change";
 import { isMember } from "../membership/membership-upkeep";
+import { statusMessage } from "./group-status";
+import type { MemberMessage, StatusResponse } from "./group-status";
 import { noGroup, notLeading, refused } from "./refusals";
 import type { Refused } from "./refusals";
 
-export interface GroupStatus {
-  readonly role: "follower" | "candidate" | "leader" | "failed";
-  /** The leader that this node knows, or 0. */
-  readonly leader: number;
-  readonly leaderAddress: string;
-  readonly term: number;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly lastIndex: number;
-  /** The log begins behind this index. */
-  readonly compactedIndex: number;
-  readonly otherVoters: number;
-  /** Time since the last heartbeat of the leader. undefined if there was none. */
-  readonly lastContactMs: number | undefined;
-  readonly configurationIndex: number;
-  readonly isChanging: boolean;
-}
-
-export interface GroupMember {
+/** A change applies only to the configuration with `previousIndex`. 0 accepts any. */
+interface Removal {
   readonly id: number;
-  /** Empty if it is not known. */
-  readonly address: string;
-  readonly isVoter: boolean;
-}
-
-/** A change applies only to the configuration with this index. 0 accepts any. */
-interface Guarded {
   readonly previousIndex: number;
 }
 
-interface Addition extends Guarded {
-  readonly id: number;
+interface Addition extends Removal {
   readonly address: string;
   readonly isVoter: boolean;
 }
 
-interface Promotion extends Guarded {
-  readonly id: number;
+interface Promotion extends Removal {
   /** The learner must have the log up to here. 0 means all that is committed now. */
   readonly minAppliedIndex: number;
   readonly isUnchecked: boolean;
-}
-
-interface Removal extends Guarded {
-  readonly id: number;
 }
 
 /** The nodes of the cluster, and the members of the groups besides group 1. The leader of group 1 asks it. */
@@ -102,40 +73,23 @@ export class GroupAdministration {
 
   constructor(private readonly options: RaftAdministrationOptions) {}
 
-  status(id: number): Answer<GroupStatus> {
+  status(id: number): Answer<StatusResponse> {
     const group = this.options.group(id);
-    if (group === undefined) return noGroup(id);
-    const report = group.report();
-    const { leader, term, committed, applied, lastIndex, firstIndex, configuration } = report;
-    const isLeader = report.state === StateType.leader;
-    return {
-      value: {
-        role: group.failed ? "failed" : roleOf(report),
-        leader,
-        leaderAddress: leader === 0 ? "" : this.addressOf(leader),
-        term,
-        commitIndex: committed,
-        appliedIndex: applied,
-        lastIndex,
-        compactedIndex: firstIndex - 1,
-        otherVoters: configuration.voters.filter((voter) => voter !== report.id).length,
-        lastContactMs: isLeader ? 0 : report.lastContactMs,
-        configurationIndex: report.configurationIndex,
-        isChanging: isLeader && report.pendingChangeIndex > applied,
-      },
-    };
+    return group === undefined ? noGroup(id) : { value: statusMessage(group, this.addressOf) };
   }
 
-  members(id: number): Answer<readonly GroupMember[]> {
+  members(id: number): Answer<{ readonly servers: readonly MemberMessage[] }> {
     const group = this.options.group(id);
     if (group === undefined) return noGroup(id);
     const { voters, votersOutgoing, learners } = group.configuration;
-    const all = new Set([...voters, ...votersOutgoing, ...learners]);
-    return {
-      value: [...all]
-        .sort((one, other) => one - other)
-        .map((node) => ({ id: node, address: this.addressOf(node), isVoter: !learners.includes(node) })),
-    };
+    const all = [...new Set([...voters, ...votersOutgoing, ...learners])].sort((one, other) => one - other);
+    const suffrageOf = (node: number): string => (learners.includes(node) ? "learner" : "voter");
+    const servers = all.map((node) => ({
+      id: String(node),
+      address: this.addressOf(node),
+      suffrage: suffrageOf(node),
+    }));
+    return { value: { servers } };
   }
 
   /**
@@ -324,9 +278,4 @@ function changedSince(previousIndex: number, report: GroupReport): Refused | und
     "ABORTED",
     `The members have changed: the configuration has ${current}. Look at them first.`,
   );
-}
-
-function roleOf({ state }: GroupReport): GroupStatus["role"] {
-  if (state === StateType.leader) return "leader";
-  return state === StateType.follower ? "follower" : "candidate";
 }

@@ -1,17 +1,9 @@
 // Translates the messages of raft-admin.proto for `GroupAdministration`, and back. The schema explains the fields.
-import { RaftState } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
-import type { Answer, MemberMessage, StatusResponse } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import type { TransferTarget } from "../membership/leader-choice";
-import type { GroupAdministration, GroupMember, GroupStatus } from "./raft-administration";
+import type { GroupAdministration } from "./raft-administration";
 import { mapped, refused } from "./refusals";
-
-const STATES = {
-  follower: RaftState.follower,
-  candidate: RaftState.candidate,
-  leader: RaftState.leader,
-  failed: RaftState.shutdown,
-} as const satisfies Record<GroupStatus["role"], number>;
 
 export interface InGroup {
   readonly groupId: number;
@@ -104,27 +96,4 @@ function badId(text: string): string {
 function isAddress(text: string): boolean {
   const port = /^\S+:([0-9]{1,5})$/.exec(text)?.[1];
   return port !== undefined && Number(port) > 0 && Number(port) < 65_536;
-}
-
-export function memberMessage({ id, address, isVoter }: GroupMember): MemberMessage {
-  return { id: String(id), address, suffrage: isVoter ? "voter" : "learner" };
-}
-
-export function statusMessage(status: GroupStatus): StatusResponse {
-  const { role, leader, lastContactMs, commitIndex, appliedIndex } = status;
-  return {
-    state: STATES[role],
-    leaderId: leader === 0 ? "" : String(leader),
-    leaderAddress: status.leaderAddress,
-    term: status.term,
-    commitIndex,
-    appliedIndex,
-    lastLogIndex: status.lastIndex,
-    lastSnapshotIndex: status.compactedIndex,
-    fsmPending: commitIndex - appliedIndex,
-    numPeers: status.otherVoters,
-    lastContactNanos: lastContactMs === undefined ? -1 : Math.round(lastContactMs * 1e6),
-    configurationIndex: status.configurationIndex,
-    pendingConfChange: status.isChanging,
-  };
 }

@@ -4,6 +4,12 @@ import type { GroupReport } from "../../raft/host/index";
 
 export type Refused = { readonly refusal: Refusal };
 
+/** The value with which a function answers unless it refuses. */
+export type Answered<F extends (...given: never) => unknown> = Extract<
+  Awaited<ReturnType<F>>,
+  { value: unknown }
+>["value"];
+
 export function refused(status: Refusal["status"], reason: string, code?: Refusal["code"]): Refused {
   return { refusal: { status, reason, ...(code && { code }) } };
 }

@@ -9,7 +9,7 @@ import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import { assert } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import type { Answer, ReplicaDigest } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { Space, u32String } from "../../storage/index";
 import type { ScanPage, Snapshot, Storage } from "../../storage/index";
@@ -37,6 +37,8 @@ interface Mark {
   /** Forgets the mark. */
   readonly end: () => void;
 }
+
+export type ReplicaDigest = { readonly digest: Uint8Array; readonly rows: number };
 
 export interface ReplicaDigestsOptions {
   readonly group: (id: number) => RaftGroup | undefined;

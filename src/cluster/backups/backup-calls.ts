@@ -19,13 +19,13 @@ export interface RowSum {
 }
 
 /** A restore is a move without a source. Each run of `basalt restore` is an attempt. */
-export interface OfRestore {
+export interface OfAttempt {
   readonly move: number;
   readonly attempt: number;
 }
 
 /** A chunk follows as the body. */
-interface WithChunk extends OfRestore {
+export interface WithChunk extends OfAttempt {
   readonly count: number;
   readonly checksum: number;
 }
@@ -33,23 +33,15 @@ interface WithChunk extends OfRestore {
 /** `keys` are those of the group by the catalog. */
 export interface BackupCalls {
   /** All keys are locked meanwhile. */
-  readonly pin: { request: { readonly backup: string; readonly keys: KeySet }; answer: Pinned };
-
-  readonly isEmpty: { request: { readonly keys: KeySet }; answer: boolean };
+  pin(request: { backup: string; keys: KeySet }): Pinned;
+  isEmpty(request: { keys: KeySet }): boolean;
   /** The group stops serving its keys. The answer says whether it was still empty then. */
-  readonly close: { request: { readonly move: number; readonly keys: KeySet }; answer: boolean };
+  close(request: { move: number; keys: KeySet }): boolean;
   /** Undoes `close`, before any row has arrived. */
-  readonly reopen: { request: { readonly move: number; readonly keys: KeySet }; answer: true };
-  readonly sum: { request: OfRestore; answer: RowSum };
+  reopen(request: { move: number; keys: KeySet }): true;
+  sum(request: OfAttempt): RowSum;
   /** Writes rows that belong to no key. */
-  readonly share: { request: WithChunk; answer: true };
+  share(request: WithChunk): true;
   /** Writes the definitions of tables, and serves the keys again. */
-  readonly open: {
-    request: WithChunk & { readonly clock: Moment; readonly facts: readonly ByteString[] };
-    answer: true;
-  };
+  open(request: WithChunk & { clock: Moment; facts: readonly ByteString[] }): true;
 }
-
-export type BackupEnvelope = {
-  [Name in keyof BackupCalls]: { readonly name: Name; readonly request: BackupCalls[Name]["request"] };
-}[keyof BackupCalls];

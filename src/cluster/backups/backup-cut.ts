@@ -2,19 +2,13 @@
 //
 // Each lock waits for the transactions that have prepared in its group, so none lies half before the cut. A key that is changing
 // its owner may be in two views, or in none. Then the cut is made again.
-import type { Scheduler } from "../../base/index";
-import { KeySet } from "../../routing/index";
-import type { RouteEngine } from "../../routing/index";
+import { KeySet, presentGroups } from "../../routing/index";
 import type { AllKeysLock, LockEvent } from "../../transactions/index";
-import { presentGroups } from "../jobs/job-plans";
-import type { Ask } from "../moves/move-messages";
+import type { Needs } from "../cluster-scope";
 import type { Pinned } from "./backup-calls";
 
-export interface CutOptions {
+export interface CutOptions extends Needs<"catalog" | "ask" | "scheduler"> {
   readonly newLock: () => AllKeysLock;
-  readonly routes: Pick<RouteEngine, "catalog">;
-  readonly ask: Ask;
-  readonly scheduler: Scheduler;
 }
 
 export interface Cut {
@@ -35,7 +29,7 @@ export async function cutAllGroups(id: string, options: CutOptions): Promise<Cut
     const backup = `${id}/${tries}`;
     const lock = options.newLock();
     try {
-      const before = presentGroups(options.routes.catalog).join();
+      const before = presentGroups(options.catalog.routes.catalog).join();
       if ((await new Promise<LockEvent>((told) => lock.lock(told))) !== "locked") return undefined;
       const groups = await pinAll(backup, options);
       const isWhole =
@@ -52,10 +46,9 @@ export async function cutAllGroups(id: string, options: CutOptions): Promise<Cut
   return undefined;
 }
 
-function pinAll(
-  backup: string,
-  { routes: { catalog }, ask, scheduler }: CutOptions,
-): Promise<Cut["groups"] | undefined> {
+function pinAll(backup: string, options: CutOptions): Promise<Cut["groups"] | undefined> {
+  const { ask, scheduler } = options;
+  const { catalog } = options.catalog.routes;
   const groups = presentGroups(catalog);
   return new Promise((resolve) => {
     const cancel = scheduler.after(LOCKED_MS, () => resolve(undefined));

@@ -1,17 +1,17 @@
 // The backups and restores of one node: it answers `basalt backup` and `basalt restore`, and other nodes' requests to its leaders.
 import type { Moment } from "../../kv/index";
-import { BasaltError, ERA_MS, LAST_ERA, Level, eraOf } from "../../base/index";
-import type { ByteString, ClusterLevel } from "../../base/index";
+import { BasaltError, ERA_MS, LAST_ERA, Level, bytesOf, eraOf } from "../../base/index";
+import type { ByteString } from "../../base/index";
 import { isLater } from "../../kv/index";
-import type { Answer, BackupMethods, ChunkMessage } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import { VERSION_BYTES } from "../../storage/index";
-import type { AllKeysLock } from "../../transactions/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import type { Chunk } from "../moves/chunk";
 import type { MoveScope } from "../moves/move-scope";
-import type { BackupEnvelope } from "./backup-calls";
+import type { BackupCalls, OfAttempt, RowSum } from "./backup-calls";
 import { cutAllGroups } from "./backup-cut";
+import type { CutOptions } from "./backup-cut";
 import {
   ROWS_OF_EVERY_GROUP,
   ROWS_OF_FIRST_GROUP,
@@ -27,20 +27,22 @@ import type { RestoreOptions } from "./restore-steps";
 import { RestoreTarget } from "./restore-target";
 import type { RenewRow } from "./restore-target";
 
-export interface BackupsOptions extends RestoreOptions {
-  readonly node: number;
-  readonly level: ClusterLevel;
-  readonly newLock: () => AllKeysLock;
+export interface BackupsOptions extends RestoreOptions, CutOptions {
   readonly renewRow: RenewRow;
   /** Whether the node could decode a row that comes from outside. */
   readonly isReadableRow: (key: ByteString, value: ByteString) => boolean;
-  readonly addressOf: (node: number) => string;
   /** Whether some leader refuses data, because disks are short of space. */
   readonly isShortOfSpace: () => boolean;
 }
 
-type Request<Name extends keyof BackupMethods> = BackupMethods[Name]["request"];
-type Response<Name extends keyof BackupMethods> = Promise<Answer<BackupMethods[Name]["response"]>>;
+/** backups.proto explains the fields of all requests and answers. */
+export type ChunkMessage = Omit<Chunk, "operations"> & {
+  readonly operations: Uint8Array;
+  readonly isUploaded: boolean;
+};
+type WithChunk = OfAttempt & { readonly chunk: ChunkMessage | null };
+type Finish = WithChunk & { clockMs: number; clockCounter: number; facts: readonly Uint8Array[] };
+type Done = Promise<Answer<object>>;
 
 /** More than the largest row. */
 const MAX_UPLOAD_BYTES = 520 * 1024 * 1024;
@@ -64,31 +66,22 @@ export class Backups {
   }
 
   /** Serves a request to a group that this node leads. */
-  answer(scope: MoveScope, { name, request }: BackupEnvelope, body: Buffer): Promise<unknown> {
-    const target = new RestoreTarget(scope, this.options.renewRow);
-    switch (name) {
-      case "pin":
-        return this.pinned.pin(scope, request);
-      case "isEmpty":
-        return target.isEmpty(request);
-      case "close":
-        return target.close(request);
-      case "reopen":
-        return target.reopen(request);
-      case "sum":
-        return target.sum(request);
-      case "share":
-        return target.share(request, body);
-      case "open":
-        return target.open(request, body);
-    }
+  answer(
+    scope: MoveScope,
+    name: keyof BackupCalls,
+    request: never,
+    body: Buffer,
+  ): Promise<unknown> | undefined {
+    if (name === "pin") return this.pinned.pin(scope, request);
+    // A later release may ask for more.
+    return new RestoreTarget(scope, this.options.renewRow)[name]?.(request, body);
   }
 
-  async beginBackup({ id }: Request<"beginBackup">): Response<"beginBackup"> {
-    const { level, catalog, storage, addressOf, logger } = this.options;
+  async beginBackup({ id }: { id: string }) {
+    const { level, storage, addressOf, logger } = this.options;
     if (!level.use(Level.backups)) return TOO_OLD;
     if (isRestoring(storage)) return refused("FAILED_PRECONDITION", "The cluster is being restored.");
-    const cut = await cutAllGroups(id, { ...this.options, routes: catalog.routes });
+    const cut = await cutAllGroups(id, this.options);
     if (cut === undefined) {
       return refused(
         "ABORTED",
@@ -99,40 +92,28 @@ export class Backups {
     const { ms, counter } = [...cut.groups.values()]
       .map(({ clock }) => clock)
       .reduce((one, other) => (isLater(other, one) ? other : one));
-    const shards = [...cut.groups].map(([shard, { node, keys, facts }]) => {
-      return {
-        shard,
-        address: addressOf(node),
-        keys: JSON.stringify(keys),
-        facts: Buffer.from(facts, "latin1"),
-      };
+    const shards = Array.from(cut.groups, ([shard, { node, keys, facts }]) => {
+      return { shard, address: addressOf(node), keys: JSON.stringify(keys), facts: bytesOf(facts) };
     });
-    return {
-      value: {
-        views: cut.backup,
-        level: level.current,
-        clockMs: Math.floor(ms),
-        clockCounter: counter,
-        shards,
-      },
-    };
+    const time = { clockMs: Math.floor(ms), clockCounter: counter };
+    return { value: { views: cut.backup, level: level.current, ...time, shards } };
   }
 
-  async readBackup({ views, shard, offset }: Request<"readBackup">): Response<"readBackup"> {
+  async readBackup({ views, shard, offset }: { views: string; shard: number; offset: number }) {
     const piece = await this.pinned.read(views, shard, offset);
     if (piece !== undefined) return { value: { piece } };
     return refused(
       "NOT_FOUND",
-      `Node ${this.options.node} has lost the view of this backup: it has restarted, or has waited for a minute.`,
+      `Node ${this.options.self} has lost the view of this backup: it has restarted, or has waited for a minute.`,
     );
   }
 
-  endBackup({ views }: Request<"endBackup">): Answer<object> {
+  endBackup({ views }: { views: string }): Answer<object> {
     this.pinned.release(views);
     return { value: {} };
   }
 
-  async beginRestore({ id, level: needed }: Request<"beginRestore">): Response<"beginRestore"> {
+  async beginRestore({ id, level: needed }: { id: string; level: number }) {
     const { level } = this.options;
     if (!level.isKnown) return refused("ABORTED", "The first members of the cluster have not met yet.");
     if (!level.use(Level.backups)) return TOO_OLD;
@@ -150,7 +131,7 @@ export class Backups {
     return { value: { move, attempt, isLoaded, shards } };
   }
 
-  uploadPiece({ offset, piece }: Request<"uploadPiece">): Answer<object> {
+  uploadPiece({ offset, piece }: { offset: number; piece: Uint8Array }): Answer<object> {
     if (offset === 0) this.uploaded = { pieces: [], bytes: 0 };
     if (
       !isRestoring(this.options.storage) ||
@@ -164,7 +145,8 @@ export class Backups {
     return { value: {} };
   }
 
-  async loadRows({ move, attempt, shard, number, chunk: given }: Request<"loadRows">): Response<"loadRows"> {
+  async loadRows(request: WithChunk & { shard: number; number: number }): Done {
+    const { move, attempt, shard, number, chunk: given } = request;
     const { ask, isShortOfSpace } = this.options;
     const chunk = this.chunkOf(given, isKeyRow);
     if ("refusal" in chunk) return chunk;
@@ -175,29 +157,20 @@ export class Backups {
     return taken !== null && taken > number ? { value: {} } : notTaking(shard);
   }
 
-  async sumRows({ move, attempt, shard }: Request<"sumRows">): Response<"sumRows"> {
-    const sum =
-      this.options.level.current < Level.backups
-        ? null
-        : await this.options.ask(shard, "sum", { move, attempt });
+  async sumRows({ move, attempt, shard }: OfAttempt & { shard: number }): Promise<Answer<RowSum>> {
+    const { level, ask } = this.options;
+    const sum = level.current < Level.backups ? null : await ask(shard, "sum", { move, attempt });
     return sum === null ? notTaking(shard) : { value: sum };
   }
 
-  async shareRows({ move, attempt, chunk: given }: Request<"shareRows">): Response<"shareRows"> {
+  async shareRows({ move, attempt, chunk: given }: WithChunk): Done {
     const chunk = this.chunkOf(given, (key) =>
       hasPrefix(key, [...ROWS_OF_EVERY_GROUP, ...ROWS_OF_FIRST_GROUP]),
     );
     return "refusal" in chunk ? chunk : this.steps.share({ move, attempt }, chunk);
   }
 
-  async finishRestore({
-    move,
-    attempt,
-    clockMs,
-    clockCounter,
-    facts,
-    chunk: given,
-  }: Request<"finishRestore">): Response<"finishRestore"> {
+  async finishRestore({ move, attempt, clockMs, clockCounter, facts, chunk: given }: Finish): Done {
     const tables = this.chunkOf(given, (key) => key.startsWith(TABLE_ROWS));
     if ("refusal" in tables) return tables;
     if (

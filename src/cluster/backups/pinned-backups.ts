@@ -1,16 +1,17 @@
 // The views that this node keeps for backups, and the files that it makes of them. A view outlives the leadership in which it was pinned.
 import { prefixEnd } from "../../base/index";
-import type { Scheduler } from "../../base/index";
 import { notReady } from "../../kv/index";
 import type { PinnedView } from "../../kv/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { KeySet } from "../../routing/index";
+import type { Needs } from "../cluster-scope";
 import { pagesFrom } from "../group-rows";
 import { chunkOfRows } from "../moves/chunk";
-import { pagesOf, sourceOfView } from "../moves/key-rows";
+import { pagesOf } from "../moves/key-rows";
 import type { RowSource, Rows } from "../moves/key-rows";
+import type { RequestOf } from "../moves/move-messages";
 import type { MoveScope } from "../moves/move-scope";
-import type { BackupCalls, Pinned } from "./backup-calls";
+import type { Pinned } from "./backup-calls";
 import { ROWS_OF_EVERY_GROUP, ROWS_OF_FIRST_GROUP, TABLE_ROWS, frameOf } from "./backup-rows";
 
 /** Stands for the rows that belong to no key. They are in the view of group 1. */
@@ -37,11 +38,11 @@ interface Backup {
 export class PinnedBackups {
   private readonly backups = new Map<string, Backup>();
 
-  constructor(private readonly options: { readonly node: number; readonly scheduler: Scheduler }) {}
+  constructor(private readonly options: Needs<"self" | "scheduler">) {}
 
   async pin(
     { tenure, state, group }: MoveScope,
-    { backup, keys: routed }: BackupCalls["pin"]["request"],
+    { backup, keys: routed }: RequestOf<"pin">,
   ): Promise<Pinned> {
     const { evaluator } = tenure;
     // No key can change, so the entry that logs the time comes after all writes.
@@ -54,7 +55,7 @@ export class PinnedBackups {
     const view = evaluator.views.pinApplied();
     const keys = view.readOwnership()?.owned ?? routed;
     this.keep(backup, group, view, keys);
-    return { node: this.options.node, keys, clock: evaluator.hlc.read(), facts };
+    return { node: this.options.self, keys, clock: evaluator.hlc.read(), facts };
   }
 
   /** The next bytes of a file; none at its end. undefined if this node has no such file, or if `offset` is not its next byte. */
@@ -99,13 +100,13 @@ export class PinnedBackups {
     this.backups.set(id, backup);
     this.renew(id, backup);
     backup.views.push(view);
-    const ofView = sourceOfView(view);
     const source: RowSource = {
       databases: view.databases,
       scan: (...range) =>
-        this.backups.get(id) === backup
-          ? ofView.scan(...range)
-          : Promise.resolve({ keys: [], values: [], done: true }),
+        new Promise((resolve) => {
+          if (this.backups.get(id) === backup) view.scan(...range, resolve);
+          else resolve({ keys: [], values: [], done: true });
+        }),
     };
     const add = (file: number, pages: AsyncIterator<Rows>): unknown =>
       backup.files.set(file, { pages, offset: 0, ready: Buffer.alloc(0) });

@@ -4,9 +4,9 @@ import type { ByteString } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import { GroupRow } from "../group-rows";
-import type { OfRestore } from "./backup-calls";
+import type { OfAttempt } from "./backup-calls";
 
-export interface RestoreRow extends OfRestore {
+export interface RestoreRow extends OfAttempt {
   /**
    * - `closing`: groups stop serving. Rows that they may have are untouched.
    * - `loading`: all were empty. Each attempt wipes the rows of the one before.

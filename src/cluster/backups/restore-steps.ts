@@ -1,38 +1,23 @@
 // The steps of a restore that concern all groups, on the leader of group 1. Each can be repeated after any failure.
-import type { Scheduler } from "../../base/index";
-import type { Evaluator, Moment } from "../../kv/index";
-import type { Logger } from "../../observability/index";
+import type { Moment } from "../../kv/index";
 import type { Answer } from "../../peers/index";
-import { KeySet } from "../../routing/index";
-import type { Storage } from "../../storage/index";
+import { KeySet, presentGroups } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
-import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { ClusterScope } from "../cluster-scope";
 import { isFinished } from "../jobs/job";
-import { presentGroups } from "../jobs/job-plans";
 import type { Jobs } from "../jobs/jobs";
 import type { Chunk } from "../moves/chunk";
-import type { Ask } from "../moves/move-messages";
 import { Tenure } from "../moves/tenure";
-import type { OfRestore } from "./backup-calls";
+import type { OfAttempt } from "./backup-calls";
 import { RESTORE_ROW, encodeRestore, isUnderWay, storedRestore } from "./restore-row";
 import type { RestoreRow } from "./restore-row";
 
-export interface RestoreOptions {
-  /** That of group 1. */
-  readonly evaluator: Evaluator;
-  readonly storage: Pick<Storage, "get">;
-  readonly catalog: Pick<ShardCatalog, "routes" | "isCurrent">;
+export interface RestoreOptions extends ClusterScope {
   readonly jobs: Pick<Jobs, "list" | "reserveMove">;
-  /** Whether the catalog has the first groups. */
-  readonly isSettled: () => boolean;
-  readonly ask: Ask;
-  readonly notLeading: () => Refused;
-  readonly scheduler: Scheduler;
-  readonly logger: Pick<Logger, "info">;
 }
 
-export interface BegunRestore extends OfRestore {
+export interface BegunRestore extends OfAttempt {
   /** An earlier run has loaded this backup. Only `finish` is left. */
   readonly isLoaded: boolean;
   readonly groups: ReadonlyMap<number, KeySet>;
@@ -91,7 +76,7 @@ export class RestoreSteps {
     });
   }
 
-  share(restore: OfRestore, { operations, count, checksum }: Chunk): Promise<Answer<object>> {
+  share(restore: OfAttempt, { operations, count, checksum }: Chunk): Promise<Answer<object>> {
     return this.step(async (tenure, stored) => {
       if (!isSame(stored, restore) || stored.phase !== "loading") return SUPERSEDED;
       if (stored.isShared !== true) await this.write(tenure, { ...stored, isShared: true });
@@ -103,7 +88,7 @@ export class RestoreSteps {
   }
 
   finish(
-    restore: OfRestore,
+    restore: OfAttempt,
     clock: Moment,
     facts: readonly string[],
     tables: Chunk,
@@ -206,6 +191,6 @@ export class RestoreSteps {
   }
 }
 
-function isSame(stored: RestoreRow | undefined, { move, attempt }: OfRestore): stored is RestoreRow {
+function isSame(stored: RestoreRow | undefined, { move, attempt }: OfAttempt): stored is RestoreRow {
   return stored?.move === move && stored.attempt === attempt;
 }

@@ -5,21 +5,21 @@
 import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { notReady } from "../../kv/index";
-import type { Incoming, NotReady, OwnershipRow, Session } from "../../kv/index";
+import type { NotReady, Session } from "../../kv/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import { chunkOfRows } from "../moves/chunk";
 import type { Chunk } from "../moves/chunk";
 import { pagesOf } from "../moves/key-rows";
+import type { RequestOf } from "../moves/move-messages";
 import { pageLimits, rowsOfView } from "../moves/move-scope";
 import type { MoveScope } from "../moves/move-scope";
 import { firstRow } from "../moves/move-source";
-import type { BackupCalls, OfRestore, RowSum } from "./backup-calls";
+import { incomingOf } from "../moves/move-target";
+import type { OfAttempt, RowSum } from "./backup-calls";
 import { NO_ROWS, ROWS_OF_EVERY_GROUP, TABLE_ROWS, addRows, hasPrefix, rowsOf } from "./backup-rows";
 
 /** Nodes take stored users and settings only if their version is new. So these rows get a new one. Others stay as they are. */
 export type RenewRow = (session: Session, key: ByteString, value: ByteString) => ByteString | NotReady;
-
-type Request<Name extends keyof BackupCalls> = BackupCalls[Name]["request"];
 
 const ONE_ROW = { maxRows: 1, maxBytes: 1 } as const;
 
@@ -30,7 +30,7 @@ export class RestoreTarget {
   ) {}
 
   /** A table that was deleted counts, because the tables of the backup bring their own ids. */
-  isEmpty({ keys }: Request<"isEmpty">): Promise<boolean> {
+  isEmpty({ keys }: RequestOf<"isEmpty">): Promise<boolean> {
     return this.scope.tenure.viewing(async (view) => {
       const source = rowsOfView(this.scope, view);
       for await (const page of pagesOf(keys, source, ONE_ROW)) if (page.keys.length > 0) return false;
@@ -38,7 +38,7 @@ export class RestoreTarget {
     });
   }
 
-  async close({ move, keys }: Request<"close">): Promise<boolean | null> {
+  async close({ move, keys }: RequestOf<"close">): Promise<boolean | null> {
     const { tenure } = this.scope;
     const { ownership, locks } = tenure.evaluator;
     const isClosed = await tenure.evaluate((session) => {
@@ -52,7 +52,7 @@ export class RestoreTarget {
     return isClosed === true ? this.isEmpty({ keys }) : isClosed;
   }
 
-  reopen({ move, keys }: Request<"reopen">): Promise<true> {
+  reopen({ move, keys }: RequestOf<"reopen">): Promise<true> {
     const { tenure } = this.scope;
     const { ownership } = tenure.evaluator;
     return tenure.evaluate((session) => {
@@ -63,7 +63,7 @@ export class RestoreTarget {
     });
   }
 
-  sum(request: OfRestore): Promise<RowSum | null> {
+  sum(request: OfAttempt): Promise<RowSum | null> {
     const { scope } = this;
     return scope.tenure.viewing(async (view) => {
       const incoming = incomingOf(view.readOwnership(), request);
@@ -76,7 +76,7 @@ export class RestoreTarget {
     });
   }
 
-  share(request: Request<"share">, operations: Buffer): Promise<true | null> {
+  share(request: RequestOf<"share">, operations: Buffer): Promise<true | null> {
     const { tenure, group } = this.scope;
     const rows = valuesOf({ ...request, operations }).filter(
       ([key]) => group === FIRST_GROUP || hasPrefix(key, ROWS_OF_EVERY_GROUP),
@@ -94,7 +94,7 @@ export class RestoreTarget {
   }
 
   /** Tables and keys appear in one batch. Earlier, an index would be built of no items. Later, the items would count as garbage. */
-  open(request: Request<"open">, operations: Buffer): Promise<true | null> {
+  open(request: RequestOf<"open">, operations: Buffer): Promise<true | null> {
     const { tenure, state, group } = this.scope;
     const { ownership, hlc } = tenure.evaluator;
     return tenure.evaluate((session) => {
@@ -112,12 +112,6 @@ export class RestoreTarget {
       return true;
     });
   }
-}
-
-function incomingOf(row: OwnershipRow | undefined, { move, attempt }: OfRestore): Incoming | undefined {
-  return row?.lastMove === move && row.move?.phase === "receiving" && row.move.attempt === attempt
-    ? row.move
-    : undefined;
 }
 
 function valuesOf(chunk: Chunk): (readonly [key: ByteString, value: ByteString])[] {

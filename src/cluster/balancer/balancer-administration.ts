@@ -1,8 +1,8 @@
 // `basalt nodes` and `basalt balancer`. Any node shows nodes and health. Everything else needs the leader of group 1.
 import { Level, machineCount, machineOf, sharesMachine } from "../../base/index";
-import type { Answer, BalancerStatus, HealthList, NodeList, NodeMessage } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
-import type { Refused } from "../administration/refusals";
+import type { Answered, Refused } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
 import type { FailoverHistory } from "../health/failover-history";
 import { problemsOf } from "../health/problems";
@@ -17,6 +17,12 @@ export interface BalancerAdministrationOptions extends ClusterScope {
   readonly settings: BalancerSettings;
   readonly history: FailoverHistory;
 }
+
+/** balancer.proto explains the fields. */
+export type NodeMessage = ReturnType<typeof messageOf>;
+export type NodeList = { readonly copies: number; readonly nodes: readonly NodeMessage[] };
+export type HealthList = Answered<BalancerAdministration["getHealth"]>;
+export type BalancerStatus = Answered<BalancerAdministration["getBalancer"]>;
 
 export interface Drain {
   readonly node: number;
@@ -34,20 +40,13 @@ export class BalancerAdministration {
     };
   }
 
-  getHealth(): Answer<HealthList> {
+  getHealth() {
     if (this.isTooOld) return BELOW_LEVEL;
     const { survey, history } = this.options;
     const picture = survey.picture();
     const shards = picture.shards.map(({ shard, shownHealth, leader, replicas, bytes, rowsPerSecond }) => {
-      return {
-        shard,
-        health: shownHealth.state,
-        reason: shownHealth.reason,
-        leader,
-        replicas,
-        bytes,
-        rowsPerSecond,
-      };
+      const { state: health, reason } = shownHealth;
+      return { shard, health, reason, leader, replicas, bytes, rowsPerSecond };
     });
     return { value: { shards, failovers: history.list(), problems: problemsOf(picture) } };
   }
@@ -70,7 +69,7 @@ export class BalancerAdministration {
     return failure ?? this.listNodes();
   }
 
-  getBalancer(): Answer<BalancerStatus> {
+  getBalancer() {
     const refusal = this.whyNotDeciding();
     if (refusal !== undefined) return refusal;
     const { self, survey, balancer } = this.options;
@@ -131,21 +130,12 @@ function whyNotDraining(node: number, { copies, nodes }: Surveyed): string | und
   return `Each shard has ${copies} copies, but only ${others} other ${others === 1 ? "node" : "nodes"} could hold them. Add a node, or lower the number of copies (basalt replicas set).`;
 }
 
-function messageOf(surveyed: SurveyedNode, picture: Surveyed): NodeMessage {
-  const {
-    node,
-    address,
-    zone,
-    state,
-    silentMs,
-    diskBytes,
-    freeBytes,
-    isShort,
-    latestBusyPercent: busyPercent,
-  } = surveyed;
+function messageOf(surveyed: SurveyedNode, picture: Surveyed) {
+  const { node, address, zone, state, silentMs, diskBytes, freeBytes, isShort } = surveyed;
   const held = picture.shards.filter(({ shard, replicas }) => shard === 1 || replicas.includes(node));
   return {
-    ...{ node, address, zone, state, silentMs, diskBytes, freeBytes, isShort, busyPercent },
+    ...{ node, address, zone, state, silentMs, diskBytes, freeBytes, isShort },
+    busyPercent: surveyed.latestBusyPercent,
     drain: !surveyed.isDraining ? "" : isEmptied(node, picture) ? "drained" : "draining",
     replicas: held.length,
     leaders: picture.shards.filter(({ leader }) => leader === node).length,

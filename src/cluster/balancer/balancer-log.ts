@@ -1,9 +1,8 @@
 // Tells operators what the balancer does: in the log, in `basalt balancer status`, and as counts for metrics.
 import { machineOf } from "../../base/index";
-import type { Audit } from "../../access/index";
-import type { Clock } from "../../base/index";
 import type { Logger } from "../../observability/index";
 import { FIRST_GROUP } from "../../routing/index";
+import type { Needs } from "../cluster-scope";
 import type { Cause, Step } from "./planner/picture";
 import type { Surveyed, SurveyedNode } from "./survey";
 
@@ -35,28 +34,21 @@ const ACTIONS: Readonly<Record<Step["kind"], string>> = {
   emptyFirst: "job.evacuate",
 };
 
+export interface BalancerLogOptions extends Needs<"clock">, Partial<Needs<"audit">> {
+  readonly logger: Pick<Logger, "info" | "warn">;
+}
+
 export class BalancerLog {
   /** Oldest first. */
   latest: readonly LoggedStep[] = [];
-  readonly stepsTotal: Record<Cause, number> = {
-    repair: 0,
-    drain: 0,
-    zones: 0,
-    leaders: 0,
-    disks: 0,
-    size: 0,
-    load: 0,
-  };
+  readonly stepsTotal = Object.fromEntries(Object.keys(PURPOSES).map((cause) => [cause, 0])) as Record<
+    Cause,
+    number
+  >;
   /** The last thing that the log has said about each node. */
   private told = new Map<number, News | undefined>();
 
-  constructor(
-    private readonly options: {
-      readonly clock: Clock;
-      readonly logger: Pick<Logger, "info" | "warn">;
-      readonly audit?: Audit;
-    },
-  ) {}
+  constructor(private readonly options: BalancerLogOptions) {}
 
   started(step: Step): void {
     const { clock, logger } = this.options;

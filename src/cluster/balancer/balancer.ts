@@ -1,19 +1,18 @@
 // Runs the planner on the leader of group 1, and starts its steps. The catalog and the jobs carry them to their end.
-import type { Audit } from "../../access/index";
 import { Periodic } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
-import type { Logger } from "../../observability/index";
+import type { Scheduler } from "../../base/index";
 import { SILENT_MS } from "../reports/cluster-reports";
 import type { ClusterReports } from "../reports/cluster-reports";
 import type { BalancedCluster } from "./balanced-cluster";
 import { BalancerLog } from "./balancer-log";
+import type { BalancerLogOptions } from "./balancer-log";
 import { ORDERS } from "./handovers";
 import type { Obstacle, Step } from "./planner/picture";
 import { plan } from "./planner/planner";
 import type { RecentSteps } from "./recent-steps";
 import type { Survey, Surveyed } from "./survey";
 
-export interface BalancerOptions {
+export interface BalancerOptions extends BalancerLogOptions {
   readonly cluster: BalancedCluster;
   readonly survey: Survey;
   readonly reports: ClusterReports;
@@ -22,10 +21,7 @@ export interface BalancerOptions {
   readonly isInCharge: () => boolean;
   /** Sends a message to one node, which may be this one. */
   readonly tell: (node: number, message: Buffer) => void;
-  readonly audit?: Audit;
-  readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly logger: Pick<Logger, "info" | "warn">;
 }
 
 /** A round takes a few microseconds for each shard. With more than 1,000 shards, rounds are a millisecond apart for each. */

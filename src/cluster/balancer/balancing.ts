@@ -1,10 +1,9 @@
 // Builds the balancer and the health checks of one node, and runs them.
-import { Level } from "../../base/index";
+import { Level, Periodic } from "../../base/index";
 import type { ClusterScope } from "../cluster-scope";
 import { FailoverHistory } from "../health/failover-history";
 import { foundedLevelOf } from "../level/node-level";
 import { LeadershipBalance } from "../shards/leadership-balance";
-import type { Replica } from "../shards/shard-groups";
 import type { BalancedCluster } from "./balanced-cluster";
 import { Balancer } from "./balancer";
 import { BalancerAdministration } from "./balancer-administration";
@@ -25,8 +24,6 @@ export interface BalancingOptions extends ClusterScope {
   readonly cluster: BalancedCluster;
   /** Whether another node is connected, has disk space, and stays. */
   readonly mayLead: (node: number) => boolean;
-  /** Sends a message to another node. */
-  readonly tell: (node: number, message: Buffer) => void;
   readonly balancerTuning?: BalancerTuning | undefined;
 }
 
@@ -42,7 +39,8 @@ export interface BalancingStatistics {
 
 const UPKEEP_MS = 1000;
 
-export class Balancing {
+export class Balancing extends Periodic {
+  private isRunning = false;
   readonly administration: BalancerAdministration;
   readonly handovers: Handovers;
   private readonly survey: Survey;
@@ -51,16 +49,15 @@ export class Balancing {
   private readonly settings: BalancerSettings;
   private readonly leadershipBalance: LeadershipBalance;
   private isToBeTurnedOn: boolean;
-  private cancel: (() => void) | undefined;
 
   constructor(private readonly options: BalancingOptions) {
-    const { self, evaluator, config, replicas, level, clock, balancerTuning } = options;
-    const groups = (): readonly Replica["raft"][] => replicas.map((replica) => replica.raft);
+    super(options.scheduler, UPKEEP_MS);
+    const { self, evaluator, config, level, clock, balancerTuning } = options;
     const settings = (this.settings = new BalancerSettings(options));
     const recent = new RecentSteps(clock, balancerTuning?.restMs);
     const limits = { replaceAfterMs: config.replaceAfter * 1000, splitBytes: config.splitSize };
     const survey = (this.survey = new Survey({ ...options, ...limits, settings, recent }));
-    const handovers = (this.handovers = new Handovers({ ...options, groups }));
+    const handovers = (this.handovers = new Handovers(options));
     const history = (this.history = new FailoverHistory(options));
     const balancer = (this.balancer = new Balancer({
       ...options,
@@ -72,15 +69,13 @@ export class Balancing {
     }));
     this.administration = new BalancerAdministration({ ...options, survey, balancer, settings, history });
     const isWanted = (): boolean => settings.read().mode === "unset";
-    this.leadershipBalance = new LeadershipBalance({ ...options, groups, handovers, isWanted });
+    this.leadershipBalance = new LeadershipBalance({ ...options, handovers, isWanted });
     this.isToBeTurnedOn = balancerTuning?.isOnAtFirst ?? true;
   }
 
   /** undefined while nodes send no reports, and after `stop`. */
   picture(): Surveyed | undefined {
-    return this.cancel !== undefined && this.options.level.current >= Level.reports
-      ? this.survey.picture()
-      : undefined;
+    return this.isRunning && this.options.level.current >= Level.reports ? this.survey.picture() : undefined;
   }
 
   get drainingNodes(): readonly number[] {
@@ -92,7 +87,7 @@ export class Balancing {
   get statistics(): BalancingStatistics {
     const { replicas, reports } = this.options;
     return {
-      isOn: this.cancel !== undefined && this.settings.read().mode === "on",
+      isOn: this.isRunning && this.settings.read().mode === "on",
       replicas: replicas.length,
       dataBytes: replicas.reduce((sum, { group }) => sum + (reports.groupOf(group)?.bytes ?? 0), 0),
       failoversTotal: this.history.seenTotal,
@@ -100,24 +95,25 @@ export class Balancing {
     };
   }
 
-  start(): void {
+  override start(): void {
+    this.isRunning = true;
     this.balancer.start();
     this.leadershipBalance.start();
-    this.upkeep();
+    super.start();
+    this.poll();
   }
 
-  stop(): void {
-    this.cancel?.();
-    this.cancel = undefined;
+  override stop(): void {
+    super.stop();
+    this.isRunning = false;
     this.settings.stop();
     this.balancer.stop();
     this.leadershipBalance.stop();
   }
 
-  private upkeep(): void {
-    this.cancel = this.options.scheduler.after(UPKEEP_MS, () => this.upkeep());
+  protected poll(): void {
     this.history.store();
-    if (this.isToBeTurnedOn && this.options.replicas[0]!.evaluator.available) this.turnOnIfNew();
+    if (this.isToBeTurnedOn && this.options.evaluator.available) this.turnOnIfNew();
   }
 
   /** The founders of a new cluster turn the balancer on. An upgraded cluster waits for its operator. */

@@ -3,7 +3,7 @@
 //   leader of group 1 ──change 7──▶ rows of group 1 ──applied on each node──▶ its feed ──▶ its RouteEngine
 //
 // Without a leader of group 1, the copy just stays as it is.
-import type { ByteString, Scheduler } from "../../base/index";
+import type { Scheduler } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { RouteEngine } from "../../routing/index";
 import { CATALOG_ROWS, CHANGE_ROWS_END, changeKey, decodeCatalog, decodeChange } from "./catalog-rows";
@@ -25,11 +25,11 @@ export class CatalogFeed {
   private cancel: (() => void) | undefined;
   private isStopped = false;
 
-  constructor(private readonly options: CatalogFeedOptions) {}
+  constructor(protected readonly options: CatalogFeedOptions) {}
 
-  /** Follows the catalog from now on. Calls `ready` when the copy shows all changes that this node had applied. */
-  start(ready: () => void = () => undefined): void {
-    this.refresh(ready);
+  /** Follows the catalog from now on. Resolves when the copy shows all changes that this node had applied. */
+  start(): Promise<void> {
+    return new Promise((resolve) => this.refresh(resolve));
   }
 
   /** Whether the copy is at least as new as this entry of group 1. */
@@ -46,15 +46,14 @@ export class CatalogFeed {
   private refresh(done: () => void): void {
     const { storage, group, engine } = this.options;
     const { index } = storage.readApplied(group);
-    if (index === this.readAtIndex) return this.refreshed(done);
+    if (index === this.readAtIndex) return this.refreshed(index, done);
     const next = changeKey(engine.catalog.version + 1);
     storage.loadScan(group, { lower: next, upper: CHANGE_ROWS_END, ...LIMITS }, ({ keys, values }) => {
       if (this.isStopped) return;
       // Old changes are deleted.
       if (keys.length > 0 && keys[0] !== next) return this.readAll(index, done);
-      this.take(values);
-      this.readAtIndex = index;
-      this.refreshed(done);
+      for (const change of values) engine.change(decodeChange(change));
+      this.refreshed(index, done);
     });
   }
 
@@ -63,16 +62,12 @@ export class CatalogFeed {
     storage.loadScan(group, { ...CATALOG_ROWS, ...LIMITS }, ({ keys, values }) => {
       if (this.isStopped) return;
       engine.replace(decodeCatalog(keys, values));
-      this.readAtIndex = index;
-      this.refreshed(done);
+      this.refreshed(index, done);
     });
   }
 
-  private take(changes: readonly ByteString[]): void {
-    for (const change of changes) this.options.engine.change(decodeChange(change));
-  }
-
-  private refreshed(done: () => void): void {
+  private refreshed(index: number, done: () => void): void {
+    this.readAtIndex = index;
     this.cancel = this.options.scheduler.after(REFRESH_MS, () => this.refresh(() => undefined));
     done();
   }

@@ -7,22 +7,17 @@
 import type { Scheduler } from "../../base/index";
 import { KeySet, NO_GROUP } from "../../routing/index";
 import type { RouteEngine } from "../../routing/index";
+import type { MovedKeys } from "../moves/move-messages";
 
 /** A source repeats its announcement until the catalog has changed. This leaves time for that change to arrive. */
 const FORGET_MS = 2000;
-
-interface Announcement {
-  readonly move: number;
-  readonly keys: KeySet;
-  readonly group: number;
-}
 
 export class KnownOwners {
   /** The catalog agrees with all that is known here. */
   isSettled = true;
   private readonly owned = new Map<number, KeySet>();
   /** The latest move comes first. */
-  private announced: (Announcement & { readonly cancel: () => void })[] = [];
+  private announced: (MovedKeys & { readonly cancel: () => void })[] = [];
 
   /** `changed` must call `refresh`. */
   constructor(
@@ -38,7 +33,7 @@ export class KnownOwners {
     this.changed();
   }
 
-  hear(announcement: Announcement): void {
+  hear(announcement: MovedKeys): void {
     const { move } = announcement;
     this.forget((other) => other.move === move);
     const cancel = this.scheduler.after(FORGET_MS, () => {
@@ -71,7 +66,7 @@ export class KnownOwners {
     this.forget(() => true);
   }
 
-  private forget(isOutdated: (announcement: Announcement) => boolean): void {
+  private forget(isOutdated: (announcement: MovedKeys) => boolean): void {
     for (const announcement of this.announced) if (isOutdated(announcement)) announcement.cancel();
     this.announced = this.announced.filter((announcement) => !isOutdated(announcement));
   }

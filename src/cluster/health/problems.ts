@@ -59,6 +59,70 @@ const REFUSALS = {
   },
 } as const;
 
+type Wording = Omit<Problem, "text"> & { readonly verbs: readonly [one: string, many: string] };
+
+const NO_LEADER: Wording = {
+  state: "unhealthy",
+  verbs: ["is unavailable", "are unavailable"],
+  nextStep:
+    "An election takes about a second. If it lasts, look for stalled disks and wrong clocks in the logs, and run: basalt raft status",
+};
+const NO_MAJORITY: Wording = {
+  ...NO_LEADER,
+  nextStep:
+    "A majority of its nodes must run. If they are lost for good, restore a backup into a new cluster. Or send READONLY and SAVE to a " +
+    'remaining node, and start a new cluster from that checkpoint. See "Restore a cluster" in docs/backup.md.',
+};
+const FEW_COPIES: Wording = {
+  state: "degraded",
+  verbs: ["has too few current copies", "have too few current copies"],
+  nextStep: "Copies catch up by themselves when their nodes run. To follow them, run: basalt replicas list",
+};
+const CRASHES: Wording = {
+  state: "unhealthy",
+  verbs: ["crashes again and again", "crash again and again"],
+  nextStep:
+    "Read the last lines of its log before each start, and the machine's log, for example for a lack of memory.",
+};
+const CUT_OFF = {
+  state: "unhealthy",
+  verbs: ["cannot reach another node", "cannot reach another node"],
+} as const;
+const RELAYED = { state: "degraded", verbs: ["needs a relay", "need a relay"] } as const;
+const SHORT: Wording = {
+  state: "degraded",
+  verbs: ["is short of disk space", "are short of disk space"],
+  nextStep: "Delete data or old checkpoints, or enlarge the disk.",
+};
+const TROUBLES: readonly (Wording & { readonly kind: TroubleKind })[] = [
+  {
+    kind: TroubleKind.wrongClock,
+    state: "degraded",
+    verbs: ["has a wrong clock", "have a wrong clock"],
+    nextStep: CLOCK_ADVICE,
+  },
+  {
+    kind: TroubleKind.unconfirmedTime,
+    state: "degraded",
+    verbs: ["finds no majority of clocks that agree", "find no majority of clocks that agree"],
+    nextStep: "It cannot lead until then. Start the other nodes, and compare the clocks of the machines.",
+  },
+  {
+    kind: TroubleKind.repairing,
+    state: "degraded",
+    verbs: ["is repairing damaged data", "are repairing damaged data"],
+    nextStep: "It fetches the data from the other nodes by itself. Check its disk.",
+  },
+  {
+    kind: TroubleKind.unrepairable,
+    state: "unhealthy",
+    verbs: ["has damaged data that cannot be repaired", "have damaged data that cannot be repaired"],
+    nextStep:
+      "Start all other nodes. If a shard has no other copy, save what can be read (basalt export), or restore a backup (basalt restore). " +
+      "The node's log names the file.",
+  },
+];
+
 /** The health of a shard as clients feel it. `ofCopies` is the health by which the balancer goes. */
 export function shownHealthOf(ofCopies: ShardHealth, refusal: Refusal | undefined): ShardHealth {
   return refusal === undefined || ofCopies.state === "unhealthy"
@@ -88,56 +152,34 @@ function absenceProblems({ nodes, shards }: Judged, down: readonly number[]): Pr
   const remove = `If ${isOne ? "it is" : "one is"} gone for good, run: basalt raft remove ${isOne ? ids : "ID"}`;
   const mayRemove = !shards.some((shard) => lacksMajority(shard, down));
   // A node in a crash loop is down most of the time. Its last report still says so.
-  const crashing = nodes.filter((each) => each.state !== "lost" && has(each, TroubleKind.crashes));
+  const crashing = nodes.flatMap((each) =>
+    each.state !== "lost" && has(each, TroubleKind.crashes) ? each.node : [],
+  );
+  const nextStep = mayRemove ? `${start} ${remove}` : start;
   return [
-    ...about(
-      "node",
-      down,
-      ["does not answer", "do not answer"],
-      "degraded",
-      mayRemove ? `${start} ${remove}` : start,
-    ),
-    ...about(
-      "node",
-      crashing.map(({ node }) => node),
-      ["crashes again and again", "crash again and again"],
-      "unhealthy",
-      "Read the last lines of its log before each start, and the machine's log, for example for a lack of memory.",
-    ),
+    ...about("node", down, { state: "degraded", verbs: ["does not answer", "do not answer"], nextStep }),
+    ...about("node", crashing, CRASHES),
   ];
 }
 
 function shardProblems({ shards }: Judged, down: readonly number[]): Problem[] {
   const ids = (isMeant: (shard: JudgedShard) => boolean): number[] =>
     shards.filter(isMeant).map(({ shard }) => shard);
-  const unavailable = shards.filter(({ health }) => health === "unhealthy");
-  const whenUnavailable = unavailable.some((shard) => lacksMajority(shard, down))
-    ? "A majority of its nodes must run. If they are lost for good, restore a backup into a new cluster. Or send READONLY and SAVE to a " +
-      'remaining node, and start a new cluster from that checkpoint. See "Restore a cluster" in docs/backup.md.'
-    : "An election takes about a second. If it lasts, look for stalled disks and wrong clocks in the logs, and run: basalt raft status";
+  const isDown = ({ health }: JudgedShard): boolean => health === "unhealthy";
+  const hasNoMajority = shards.some((shard) => isDown(shard) && lacksMajority(shard, down));
   return [
-    ...about(
-      "shard",
-      unavailable.map(({ shard }) => shard),
-      ["is unavailable", "are unavailable"],
-      "unhealthy",
-      whenUnavailable,
-    ),
-    ...Object.entries(REFUSALS).flatMap(([kind, { verbs, nextStep }]) =>
+    ...about("shard", ids(isDown), hasNoMajority ? NO_MAJORITY : NO_LEADER),
+    ...Object.entries(REFUSALS).flatMap(([kind, wording]) =>
       about(
         "shard",
         ids(({ refusal }) => refusal === kind),
-        verbs,
-        "unhealthy",
-        nextStep,
+        { ...wording, state: "unhealthy" },
       ),
     ),
     ...about(
       "shard",
       ids(({ health }) => health === "degraded"),
-      ["has too few current copies", "have too few current copies"],
-      "degraded",
-      "Copies catch up by themselves when their nodes run. To follow them, run: basalt replicas list",
+      FEW_COPIES,
     ),
   ];
 }
@@ -158,56 +200,17 @@ function nodeProblems({ nodes }: Judged, down: readonly number[]): Problem[] {
     return `Repair the network between these nodes: ${[...new Set(pairs)].slice(0, 8).join("; ")}.`;
   };
   return [
-    ...about(
-      "node",
-      ids(isCutOff),
-      ["cannot reach another node", "cannot reach another node"],
-      "unhealthy",
-      pairsOf(TroubleKind.unreachable),
-    ),
-    ...about(
-      "node",
-      withTrouble(TroubleKind.relayed),
-      ["needs a relay", "need a relay"],
-      "degraded",
-      pairsOf(TroubleKind.relayed),
-    ),
+    ...about("node", ids(isCutOff), { ...CUT_OFF, nextStep: pairsOf(TroubleKind.unreachable) }),
+    ...about("node", withTrouble(TroubleKind.relayed), {
+      ...RELAYED,
+      nextStep: pairsOf(TroubleKind.relayed),
+    }),
     ...about(
       "node",
       ids(({ isShort }) => isShort),
-      ["is short of disk space", "are short of disk space"],
-      "degraded",
-      "Delete data or old checkpoints, or enlarge the disk.",
+      SHORT,
     ),
-    ...about(
-      "node",
-      withTrouble(TroubleKind.wrongClock),
-      ["has a wrong clock", "have a wrong clock"],
-      "degraded",
-      CLOCK_ADVICE,
-    ),
-    ...about(
-      "node",
-      withTrouble(TroubleKind.unconfirmedTime),
-      ["finds no majority of clocks that agree", "find no majority of clocks that agree"],
-      "degraded",
-      "It cannot lead until then. Start the other nodes, and compare the clocks of the machines.",
-    ),
-    ...about(
-      "node",
-      withTrouble(TroubleKind.repairing),
-      ["is repairing damaged data", "are repairing damaged data"],
-      "degraded",
-      "It fetches the data from the other nodes by itself. Check its disk.",
-    ),
-    ...about(
-      "node",
-      withTrouble(TroubleKind.unrepairable),
-      ["has damaged data that cannot be repaired", "have damaged data that cannot be repaired"],
-      "unhealthy",
-      "Start all other nodes. If a shard has no other copy, save what can be read (basalt export), or restore a backup (basalt restore). " +
-        "The node's log names the file.",
-    ),
+    ...TROUBLES.flatMap((wording) => about("node", withTrouble(wording.kind), wording)),
   ];
 }
 
@@ -216,19 +219,7 @@ function has({ troubles }: JudgedNode, wanted: TroubleKind): boolean {
 }
 
 /** No problem if `ids` is empty. */
-function about(
-  noun: string,
-  ids: readonly number[],
-  [one, many]: readonly [string, string],
-  state: Problem["state"],
-  nextStep: string,
-): Problem[] {
-  if (ids.length === 0) return [];
-  return [
-    {
-      state,
-      text: ids.length === 1 ? `${noun} ${ids[0]} ${one}` : `${ids.length} ${noun}s ${many}`,
-      nextStep,
-    },
-  ];
+function about(noun: string, ids: readonly number[], { state, verbs, nextStep }: Wording): Problem[] {
+  const text = ids.length === 1 ? `${noun} ${ids[0]} ${verbs[0]}` : `${ids.length} ${noun}s ${verbs[1]}`;
+  return ids.length === 0 ? [] : [{ state, text, nextStep }];
 }

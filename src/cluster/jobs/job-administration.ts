@@ -1,12 +1,12 @@
 // Jobs as administrators see them: translates between the Resharding service and `Jobs`.
-import { SLOT_COUNT, textOf } from "../../base/index";
+import { SLOT_COUNT, bytesOf, textOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import type { Answer, JobMessage, KeysMessage, LegMessage, SubmitJobRequest } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import { KeySet, MAX_ORDERED_KEY_BYTES, MAX_ORDERED_ROUTES, MAX_SPLIT_KEYS_BYTES } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { mapped, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
-import { addedGroups, isFinished } from "./job";
+import { NEW_JOB, addedGroups, isFinished } from "./job";
 import type { Job, JobRequest, Leg } from "./job";
 import { DEFAULT_BYTES_PER_SECOND } from "./jobs";
 import type { Jobs } from "./jobs";
@@ -15,6 +15,10 @@ import type { Jobs } from "./jobs";
 const PROGRESS = { precopy: 0, deltasync: 0.6, validation: 0.65, cutover: 0.95 } as const;
 /** Ordered keys count like this many slots in a job's progress. */
 const ORDERED_WEIGHT = 1024;
+
+/** resharding.proto explains the fields. */
+export type JobMessage = ReturnType<JobAdministration["messageOf"]>;
+export type LegMessage = ReturnType<typeof legMessage>;
 
 /** A job for the manager. It travels as JSON, so it has no keys. */
 export interface ManagedJob extends Omit<JobMessage, "moved" | "remaining"> {
@@ -38,15 +42,14 @@ export class JobAdministration {
     const plan = await this.jobs.plan(request);
     if ("refusal" in plan) return plan;
     const unstored = {
+      ...NEW_JOB,
       id: 0,
       origin: "operator",
-      wish: "run",
-      state: "pending",
       createdMs: 0,
-      moved: [],
-      movedBytes: 0,
+      request,
+      bytesPerSecond,
     } as const;
-    return { value: this.messageOf({ ...unstored, ...plan.value, request, bytesPerSecond }) };
+    return { value: this.messageOf({ ...unstored, ...plan.value }) };
   }
 
   list(): readonly JobMessage[] {
@@ -138,7 +141,7 @@ export class JobAdministration {
     ].reduce((all, each) => all.union(each));
   }
 
-  private messageOf(job: Job): JobMessage {
+  messageOf(job: Job) {
     const { id, request, origin, wish, state, current, legs, moved } = job;
     const status = this.jobs.statusOf(id);
     const running = status?.kind === "running" ? status : undefined;
@@ -152,12 +155,9 @@ export class JobAdministration {
         weightOf(current) *
         (running.phase === "precopy" ? copied * PROGRESS.deltasync : PROGRESS[running.phase]);
     }
+    const isCopying = current?.outcome === undefined && legs.length > 0;
     const idlePhase =
-      moved.length === 0 && current === undefined
-        ? "pending"
-        : current?.outcome === undefined && legs.length > 0
-          ? "precopy"
-          : "cutover";
+      moved.length === 0 && current === undefined ? "pending" : isCopying ? "precopy" : "cutover";
     return {
       id,
       kind: request.kind === "gather" ? "merge" : request.kind,
@@ -166,8 +166,8 @@ export class JobAdministration {
       phase: isFinished(job) ? "" : (running?.phase ?? idlePhase),
       progress: state === "done" ? 1 : done / Math.max(1, sumOf(moved) + sumOf(legs)),
       movedBytes: job.movedBytes + (running?.bytes ?? 0),
-      moved: moved.map((leg) => this.legOf(leg, 0)),
-      remaining: legs.map((leg) => this.legOf(leg, this.bytesIn(leg))),
+      moved: moved.map((leg) => legMessage(leg, 0)),
+      remaining: legs.map((leg) => legMessage(leg, this.bytesIn(leg))),
       addedShard: job.adds ?? 0,
       removedShard: job.removes ?? 0,
       rolledBackJob: request.kind === "rollback" ? request.job : 0,
@@ -185,17 +185,30 @@ export class JobAdministration {
       this.bytesOf(source) * Math.min(1, owned.slotCount === 0 ? 1 : keys.slotCount / owned.slotCount),
     );
   }
+}
 
-  private legOf({ source, target, keys }: Leg, estimatedBytes: number): LegMessage {
-    const slots = keys.slotRanges.map(([start, end]) => ({ first: start, last: end - 1 }));
-    const ordered = keys.orderedRanges.map(([start, end]) => ({
-      start: Buffer.from(start, "latin1"),
-      end: Buffer.from(end, "latin1"),
-    }));
-    return { source, target, keys: { slots, ordered }, estimatedBytes };
-  }
+function legMessage({ source, target, keys }: Leg, estimatedBytes: number) {
+  const slots = keys.slotRanges.map(([start, end]) => ({ first: start, last: end - 1 }));
+  const ordered = keys.orderedRanges.map(([start, end]) => ({ start: bytesOf(start), end: bytesOf(end) }));
+  return { source, target, keys: { slots, ordered }, estimatedBytes };
 }
 
 function textOfKey(key: Uint8Array): ByteString {
   return textOf(Buffer.from(key), 0, key.length);
+}
+
+export interface KeysMessage {
+  readonly slots: readonly { readonly first: number; readonly last: number }[];
+  readonly ordered: readonly { readonly start: Uint8Array; readonly end: Uint8Array }[];
+}
+
+export interface SubmitJobRequest {
+  readonly kind: string;
+  readonly shard: number;
+  readonly into: number;
+  readonly job: number;
+  readonly keys?: KeysMessage | null | undefined;
+  readonly bytesPerSecond: number;
+  readonly unlimited: boolean;
+  readonly dryRun: boolean;
 }

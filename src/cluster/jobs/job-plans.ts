@@ -1,6 +1,6 @@
 // Decides which keys a job moves where. Nothing is changed here.
 import type { ByteString } from "../../base/index";
-import { FIRST_GROUP, KeySet, slotsOnRing } from "../../routing/index";
+import { FIRST_GROUP, KeySet, presentGroups, slotsOnRing } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
@@ -65,10 +65,6 @@ export function planOf(request: JobRequest, facts: PlanFacts): JobPlan | Refused
     case "rollback":
       return rollbackPlan(request.job, facts);
   }
-}
-
-export function presentGroups({ groups }: Catalog): readonly number[] {
-  return groups.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id);
 }
 
 /** The groups that a plan changes. */

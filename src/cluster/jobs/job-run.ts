@@ -3,15 +3,14 @@
 //
 //   add the group ──▶ plan a move ──▶ its source drives it ──▶ switch the routes ──▶ tell the source ──▶ remove an empty group
 //                          ▲──────────────────────────────────────────────────────────────┘
-import type { Clock, Span, SpanFacts, Tracer } from "../../base/index";
-import type { Logger } from "../../observability/index";
-import { KeySet, moveRoutes } from "../../routing/index";
+import type { Span, SpanFacts, Tracer } from "../../base/index";
+import { KeySet, moveRoutes, presentGroups } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
-import type { ShardCatalog } from "../catalog/shard-catalog";
-import type { Ask, MoveStatus } from "../moves/move-messages";
+import type { ClusterScope } from "../cluster-scope";
+import type { MoveStatus } from "../moves/move-messages";
 import { addedGroups, removedGroups } from "./job";
 import type { Job, Leg } from "./job";
-import { presentGroups, withLeg } from "./job-plans";
+import { withLeg } from "./job-plans";
 import type { JobTable } from "./job-table";
 
 /** Both may do nothing at the moment. They are called again until the catalog shows their effect. */
@@ -21,18 +20,14 @@ export interface JobGroups {
   remove(id: number): Promise<unknown>;
 }
 
-export interface JobRunScope {
-  readonly catalog: ShardCatalog;
-  readonly groups: JobGroups;
-  readonly ask: Ask;
+export interface JobRunScope extends ClusterScope {
+  readonly shards: JobGroups;
   /** An estimate of a group's size on disk. */
   readonly bytesOf: (group: number) => number;
   /** Whether a node with a replica of the group is short of disk space. */
   readonly isShort: (group: number) => boolean;
   /** An estimate of the keys in these legs. */
-  readonly keysIn?: (legs: readonly Leg[]) => Promise<number>;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly keysIn: (legs: readonly Leg[]) => Promise<number>;
   readonly tracer?: Tracer | undefined;
   /** About this much goes in one move. */
   readonly moveBytes?: number | undefined;
@@ -89,7 +84,7 @@ export class JobRun {
     const { table, id, scope } = this;
     const { request, legs, moved } = this.job;
     const movesKeys = request.kind !== "remove" && !(request.kind === "add" && request.onlyEmpty === true);
-    if (movesKeys && moved.length === 0 && this.job.totalKeys === undefined && scope.keysIn !== undefined) {
+    if (movesKeys && moved.length === 0 && this.job.totalKeys === undefined) {
       const totalKeys = await scope.keysIn(legs);
       await table.update(id, () => ({ totalKeys }));
     }
@@ -97,7 +92,7 @@ export class JobRun {
       this.enter("add shard", { "basalt.shard": adds });
       await this.until(
         () => this.catalog.nextGroup > adds,
-        () => scope.groups.add(adds, "nodes" in request ? request.nodes : undefined),
+        () => scope.shards.add(adds, "nodes" in request ? request.nodes : undefined),
       );
     }
     for (let { job } = this; job.current !== undefined || this.goesOn; { job } = this) {
@@ -112,7 +107,7 @@ export class JobRun {
       this.enter("remove shard", { "basalt.shard": removes });
       await this.until(
         () => !presentGroups(this.catalog).includes(removes),
-        () => scope.groups.remove(removes),
+        () => scope.shards.remove(removes),
       );
     }
     const { state, failure, movedBytes } = await table.update(id, (job, { balancerGroups }) => ({
@@ -193,12 +188,10 @@ export class JobRun {
     await table.update(id, () => ({ current: undefined }));
   }
 
-  private async outcomeOf({
-    move,
-    source,
-    target,
-    keys,
-  }: Leg & { readonly move: number }): Promise<Exclude<MoveStatus, { kind: "running" }>> {
+  private async outcomeOf(
+    current: NonNullable<Job["current"]>,
+  ): Promise<Exclude<MoveStatus, { kind: "running" }>> {
+    const { move, source, target, keys } = current;
     const { table, scope, catalog } = this;
     const plan = {
       move,

@@ -87,6 +87,8 @@ export interface Job extends JobPlan {
   readonly totalKeys?: number | undefined;
 }
 
+export const NEW_JOB = { wish: "run", state: "pending", legs: [], moved: [], movedBytes: 0 } as const;
+
 export interface JobsHead {
   readonly nextJob: number;
   readonly nextMove: number;

@@ -1,33 +1,18 @@
 // Takes jobs and steers them, on the leader of group 1. They begin in their order, each as soon as no running job uses its groups.
 import { Level } from "../../base/index";
-import type { ClusterLevel, Scheduler } from "../../base/index";
-import type { Evaluator } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { KeySet } from "../../routing/index";
-import type { Storage } from "../../storage/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import { isRestoring } from "../backups/restore-row";
 import type { MoveStatus, Wish } from "../moves/move-messages";
 import { Tenure } from "../moves/tenure";
-import { addedGroups, isFinished, readJobs, removedGroups } from "./job";
+import { NEW_JOB, addedGroups, isFinished, readJobs, removedGroups } from "./job";
 import type { Job, JobOrigin, JobPlan, JobRequest } from "./job";
 import { groupsOf, planOf } from "./job-plans";
 import { JobRun } from "./job-run";
 import type { JobRunScope } from "./job-run";
 import { JobTable } from "./job-table";
-
-export interface JobsOptions extends JobRunScope {
-  /** Of group 1. */
-  readonly evaluator: Evaluator;
-  readonly storage: Pick<Storage, "get" | "scan">;
-  readonly scheduler: Scheduler;
-  readonly level: ClusterLevel;
-  /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
-  readonly isSettled: () => boolean;
-  readonly notLeading: () => Refused;
-  readonly readOnly?: { has(group: number): boolean };
-}
 
 export const DEFAULT_BYTES_PER_SECOND = 32 * 1024 * 1024;
 const NO_ANSWER = refused(
@@ -51,7 +36,7 @@ export class Jobs {
   private leading: Leading | undefined;
   private isStarted = false;
 
-  constructor(private readonly options: JobsOptions) {}
+  constructor(private readonly options: JobRunScope) {}
 
   start(): void {
     this.isStarted = true;
@@ -136,8 +121,7 @@ export class Jobs {
       if ("refusal" in plan) return plan;
       if (request.kind === "rollback")
         await table.update(request.job, (job) => (isFinished(job) ? {} : { wish: "cancel" }));
-      const fresh = { wish: "run", state: "pending", legs: [], moved: [], movedBytes: 0 } as const;
-      const job = await table.add({ request, origin, bytesPerSecond, createdMs: clock.wallMs(), ...fresh });
+      const job = await table.add({ request, origin, bytesPerSecond, createdMs: clock.wallMs(), ...NEW_JOB });
       logger.info({ job: job.id, kind: request.kind, origin }, "a resharding job was submitted");
       this.startJobs(leading);
       return { value: job };
@@ -214,7 +198,7 @@ export class Jobs {
   }
 
   isReadOnly(group: number): boolean {
-    return this.closing.has(group) || this.options.readOnly?.has(group) === true;
+    return this.closing.has(group) || this.options.readOnly.has(group);
   }
 
   private startJobs(leading: Leading): void {

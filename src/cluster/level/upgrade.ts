@@ -1,7 +1,7 @@
 // `basalt upgrade`: raises the level of the cluster, on the leader of group 1. README.md in this folder lists the steps.
 import { HIGHEST_LEVEL } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import type { Answer, LevelStatus } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import type { Evaluator } from "../../kv/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { notLeading, refused } from "../administration/refusals";
@@ -10,6 +10,8 @@ import { eventually } from "../membership/membership-change";
 import type { Levels, NodeLevel } from "./node-level";
 import { LEVEL_ROW } from "./peer-levels";
 import type { PeerLevels } from "./peer-levels";
+
+export type LevelStatus = ReturnType<Upgrade["status"]>;
 
 export interface UpgradeOptions {
   readonly offers: { readonly areSettled: boolean };
@@ -36,7 +38,8 @@ const ASK_AGAIN_MS = 250;
 export class Upgrade {
   constructor(private readonly options: UpgradeOptions) {}
 
-  status(): LevelStatus {
+  /** `highestLevel` is the highest that a node's release can run; 0 if the node is not connected. */
+  status() {
     const { self, level, peers, membership, isConnected } = this.options;
     const nodes = membership.nodes.map((node) => {
       return { node, highestLevel: node === self || isConnected(node) ? peers.highestOf(node) : 0 };

@@ -1,21 +1,16 @@
 // Calls from a node's manager to another node, over the connections that forward commands. A call is format u8 (1) ‖ JSON, and so is its answer.
-import type { Scheduler } from "../../base/index";
 import { jsonCodec } from "../../dispatch/index";
-import type { CallHandler, Forwarder, LeaderWaits, Reached } from "../../dispatch/index";
+import type { CallHandler, LeaderWaits, Reached } from "../../dispatch/index";
 import type { Refused } from "../administration/refusals";
 import type { Site } from "../../kv/index";
+import type { ClusterScope } from "../cluster-scope";
 
 export type ControlHandlers = Readonly<Record<string, (input: never) => unknown>>;
 export type InputOf<H extends ControlHandlers, Name extends keyof H> = Parameters<H[Name]>[0];
 export type OutputOf<H extends ControlHandlers, Name extends keyof H> = Awaited<ReturnType<H[Name]>>;
 
-export interface ControlCallsOptions {
-  readonly self: number;
-  /** All groups of the cluster. */
-  readonly sites: readonly Site[];
-  readonly forwarder: () => Pick<Forwarder, "calls">;
+export interface ControlCallsOptions extends ClusterScope {
   readonly leaderWaits: LeaderWaits;
-  readonly scheduler: Scheduler;
 }
 
 interface Envelope {
@@ -46,7 +41,7 @@ export class ControlCalls<H extends ControlHandlers> {
     group = 0,
   ): Promise<Reached<OutputOf<H, Name>>> {
     const call = { service: CONTROL_SERVICE, input: { name, input, group }, timeoutMs, here: this.run };
-    const reached = await this.options.forwarder().calls.ask(node, call);
+    const reached = await this.options.calls.ask(node, call);
     return (typeof reached === "string" ? reached : reached.output) as Reached<OutputOf<H, Name>>;
   }
 

@@ -1,21 +1,16 @@
 // Counts the keys of the groups that this node leads. Redis keys and DynamoDB items come from storage's tallies, and the entries of local
 // indexes count as items. Ordered keys have no tally, and are read up to a limit.
-import type { Clock } from "../../base/index";
 import { OwnedView } from "../../kv/index";
 import type { Evaluator } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import { Space, hasDatabase, spaceRange, spacesWhere } from "../../storage/index";
-import type { RowCount, Storage } from "../../storage/index";
+import type { RowCount } from "../../storage/index";
 import { storedPages } from "../group-rows";
+import type { Surroundings } from "../surroundings";
 
 export interface KeyCount {
   readonly slotted: number;
   readonly ordered: number;
-}
-
-export interface KeyCountsOptions {
-  readonly storage: Pick<Storage, "loadScan" | "readTallies">;
-  readonly clock: Clock;
 }
 
 const PAGE = { maxRows: 1000, maxBytes: 1024 * 1024, valuePrefixBytes: 1 } as const;
@@ -35,7 +30,7 @@ export class KeyCounts {
   private latest: Promise<unknown> = Promise.resolve();
   private isStopped = false;
 
-  constructor(private readonly options: KeyCountsOptions) {}
+  constructor(private readonly options: Surroundings) {}
 
   /** From now on, this object leaves the storage alone. */
   stop(): void {

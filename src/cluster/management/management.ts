@@ -4,10 +4,11 @@
 // all connected nodes have applied it.
 import { Level } from "../../base/index";
 import type { Reached } from "../../dispatch/index";
-import type { Answer, BalancerStatus } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { BELOW_LEVEL, refused } from "../administration/refusals";
+import type { BalancerStatus } from "../balancer/balancer-administration";
 import type { Balancing } from "../balancer/balancing";
 import type { Surveyed } from "../balancer/survey";
 import { readShardFacts } from "../catalog/shard-facts";
@@ -65,10 +66,7 @@ export class Management {
   private readonly keyCounts: KeyCounts;
   /** The latest count of each shard. It outlasts a leader that does not answer. */
   private readonly keys = new Map<number, number>();
-  private readonly gatherings = new Map<
-    string,
-    { readonly untilMs: number; readonly done: Promise<unknown> }
-  >();
+  private readonly gatherings = new Map<string, { untilMs: number; done: Promise<unknown> }>();
   private readonly samples = new Map<number, readonly TrafficSample[]>();
 
   constructor(private readonly options: ManagementOptions) {
@@ -187,7 +185,7 @@ export class Management {
     const counts = legs.map(async ({ source, keys }) => {
       const owned = KeySet.ofGroup(this.options.catalog.routes.catalog, source);
       const leader = this.calls.siteOf(source)?.leader ?? 0;
-      const reached = leader === 0 ? "notRun" : await this.calls.ask(leader, "countKeys", source, READ_MS);
+      const reached = await this.calls.ask(leader, "countKeys", source, READ_MS);
       const { slotted = 0, ordered = 0 } = typeof reached === "string" ? {} : (reached.output[0] ?? {});
       const orderedShare = keys.ordered.length === 0 ? 0 : keys.covers(owned.onlyOrdered) ? 1 : 0.5;
       return (slotted * keys.slotCount) / Math.max(1, owned.slotCount) + ordered * orderedShare;
@@ -218,9 +216,7 @@ export class Management {
     input: InputOf<Handlers, Name>,
   ): Promise<Reached<OutputOf<Handlers, Name>>> {
     const { leader } = this.options.sites[0]!;
-    return leader === 0
-      ? Promise.resolve("notRun")
-      : this.calls.ask(leader, name, input, READ_MS, FIRST_GROUP);
+    return this.calls.ask(leader, name, input, READ_MS, FIRST_GROUP);
   }
 
   /** Asks all connected nodes, at most once a second however many consoles are open. It does not wait long for slow ones. */

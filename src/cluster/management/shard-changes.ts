@@ -1,7 +1,7 @@
 // Creates and deletes shards, submits jobs that name new ones, and sets their status. All this runs on the leader of group 1.
 import { READ_ONLY_ROW, decodeReadOnly, encodeReadOnly, notReady } from "../../kv/index";
 import type { Answer } from "../../peers/index";
-import { FIRST_GROUP, KeySet } from "../../routing/index";
+import { FIRST_GROUP, KeySet, presentGroups } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 import { decodeFact, factKey, factRow, readShardFacts } from "../catalog/shard-facts";
@@ -9,10 +9,8 @@ import type { ShardFacts } from "../catalog/shard-facts";
 import type { ClusterScope } from "../cluster-scope";
 import { isFinished } from "../jobs/job";
 import type { Job, JobRequest } from "../jobs/job";
-import { presentGroups } from "../jobs/job-plans";
 import type { Jobs } from "../jobs/jobs";
 import { eventually } from "../membership/membership-change";
-import type { Ask } from "../moves/move-messages";
 import { Tenure } from "../moves/tenure";
 import type { ReplicaControl } from "../replicas/replica-control";
 import type { ShardAdministration } from "../shards/shard-administration";
@@ -21,7 +19,6 @@ export interface ShardChangesOptions extends ClusterScope {
   readonly jobs: Jobs;
   readonly shards: ShardAdministration;
   readonly replicaControl: ReplicaControl;
-  readonly ask: Ask;
 }
 
 export interface NewShard {

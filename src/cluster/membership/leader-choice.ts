@@ -47,6 +47,11 @@ export function nextLeader(report: GroupReport, transfer: Transfer, addressOf: A
   return refused("FAILED_PRECONDITION", `No other node can lead now. ${reason}`);
 }
 
+export function bestAmong(voters: readonly number[], report: GroupReport): Answer<number> {
+  const candidates = voters.map((id) => ({ id, address: "" }));
+  return nextLeader(report, { target: undefined, candidates, maxLag: undefined }, String);
+}
+
 /** Returns the id of the voter, or a sentence if there is no such voter. */
 function voterNamed(target: TransferTarget, report: GroupReport, addressOf: AddressOf): number | string {
   const { voters } = report.configuration;

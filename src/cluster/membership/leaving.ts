@@ -3,7 +3,7 @@ import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import type { Logger } from "../../observability/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
-import { nextLeader } from "./leader-choice";
+import { bestAmong } from "./leader-choice";
 import { eventually } from "./membership-change";
 
 /** Handing over takes a few round trips. If it fails, it takes two election timeouts. */
@@ -27,13 +27,8 @@ export interface LeavingNode {
  * Resolves when the node can close its connections without an error for any client. A forwarded request that met a closing
  * connection would have an unknown outcome. So the node refuses requests until no more arrive.
  */
-export async function leave({
-  groups,
-  servedRequests,
-  drain,
-  scheduler,
-  logger,
-}: LeavingNode): Promise<void> {
+export async function leave(node: LeavingNode): Promise<void> {
+  const { groups, servedRequests, drain, scheduler, logger } = node;
   const handOverAll = async (): Promise<boolean> =>
     !(await Promise.all(groups().map((group) => handOver(group, scheduler, logger)))).includes(false);
   let hasSuccessors = await handOverAll();
@@ -79,11 +74,10 @@ async function handOver(group: RaftGroup, scheduler: Scheduler, logger: Logger):
 
 /** The best voter, if possible not the one that has just failed to take over. */
 function successor(report: GroupReport, failed: number | undefined): Answer<number> {
-  const among = (ids: readonly number[]): Answer<number> => {
-    const candidates = ids.map((id) => ({ id, address: "" }));
-    return nextLeader(report, { target: undefined, candidates, maxLag: undefined }, String);
-  };
   const { voters } = report.configuration;
-  const another = among(voters.filter((id) => id !== failed));
-  return "refusal" in another ? among(voters) : another;
+  const another = bestAmong(
+    voters.filter((id) => id !== failed),
+    report,
+  );
+  return "refusal" in another ? bestAmong(voters, report) : another;
 }

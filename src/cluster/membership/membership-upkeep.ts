@@ -11,8 +11,7 @@
 // never change one group at the same time.
 import { Periodic, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { departureRow } from "../nodes/departures";
-import { NOT_STARTED, isFurtherCore } from "../nodes/node-row";
+import { NOT_STARTED, departureRow, isFurtherCore } from "../nodes/node-row";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
 import type { Logger } from "../../observability/index";
@@ -21,7 +20,7 @@ import type { RaftGroup } from "../../raft/host/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Storage } from "../../storage/index";
 import type { Replica } from "../shards/shard-groups";
-import { nextLeader } from "./leader-choice";
+import { bestAmong } from "./leader-choice";
 import { changeMembers } from "./membership-change";
 import type { ChangeKind } from "./membership-change";
 import type { PlacedGroups } from "./placed-groups";
@@ -169,8 +168,7 @@ export class MembershipUpkeep extends Periodic {
   private handOver(raft: RaftGroup): void {
     const { directory, logger } = this.options;
     const staying = raft.configuration.voters.filter((id) => directory.nodes.get(id)?.isLeaving !== true);
-    const candidates = staying.map((id) => ({ id, address: "" }));
-    const next = nextLeader(raft.report(), { target: undefined, candidates, maxLag: undefined }, String);
+    const next = bestAmong(staying, raft.report());
     if ("refusal" in next || !raft.transferLeadership(next.value)) return;
     logger.info({ group: raft.id, to: next.value }, "this node leaves the cluster: it hands leadership over");
   }

@@ -2,7 +2,7 @@
 // the cluster. membership-upkeep.ts brings the other groups in line.
 import { BasaltError, machineOf } from "../../base/index";
 import type { Scheduler } from "../../base/index";
-import { NOT_STARTED, isFurtherCore } from "../nodes/node-row";
+import { NEW_MEMBER, NOT_STARTED, isFurtherCore } from "../nodes/node-row";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
 import type { Logger } from "../../observability/index";
@@ -131,15 +131,8 @@ export class Membership implements MemberDirectory {
   expect(node: number, address: string, isVoter: boolean): Promise<boolean> {
     const known = this.options.directory.nodes.get(node);
     if (known?.isRemoved === false) return this.write({ ...known, address });
-    return this.write({
-      node,
-      incarnation: NOT_STARTED,
-      address,
-      redisAddress: "",
-      isRemoved: false,
-      isLeaving: false,
-      becomesVoter: isVoter,
-    });
+    const row = { ...NEW_MEMBER, node, incarnation: NOT_STARTED, address, redisAddress: "" };
+    return this.write({ ...row, becomesVoter: isVoter });
   }
 
   async followed(node: number, isVoter: boolean): Promise<Refused | undefined> {

@@ -8,7 +8,7 @@
 // Outside a group, headers and elements name their logical database. Each group has its own physical ids.
 import { prefixEnd } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import type { PinnedView, ScanLimits } from "../../kv/index";
+import type { ScanLimits } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import {
   ORDERED_SPACES,
@@ -146,12 +146,4 @@ export async function* pagesOf(keys: KeySet, source: RowSource, limits: ScanLimi
 /** undefined if the row has no database, and -1 if its database was flushed. */
 export function logicalDatabaseOf(row: ByteString, databases: readonly number[]): number | undefined {
   return hasDatabase(row.charCodeAt(0)) ? databases.indexOf(getU32String(row, 1)) : undefined;
-}
-
-/** The rows of a view. */
-export function sourceOfView(view: PinnedView): RowSource {
-  return {
-    databases: view.databases,
-    scan: (lower, upper, limits) => new Promise((resolve) => view.scan(lower, upper, limits, resolve)),
-  };
 }

@@ -7,6 +7,7 @@
 // Every answer waits until all that it rests on is committed.
 import { IMPORT_MARK, notReady } from "../../kv/index";
 import type { Incoming, OwnershipRow } from "../../kv/index";
+import type { OfAttempt } from "../backups/backup-calls";
 import { isIntact, writeChunk } from "./chunk";
 import { PENDING } from "./move-messages";
 import type { AnswerOf, RequestOf } from "./move-messages";
@@ -130,17 +131,8 @@ export class MoveTarget {
   }
 
   /** The state of this very attempt. */
-  private incoming({
-    move,
-    attempt,
-  }: {
-    readonly move: number;
-    readonly attempt: number;
-  }): Incoming | undefined {
-    const { row } = this.scope.tenure.evaluator.ownership;
-    return row?.lastMove === move && row.move?.phase === "receiving" && row.move.attempt === attempt
-      ? row.move
-      : undefined;
+  private incoming(request: OfAttempt): Incoming | undefined {
+    return incomingOf(this.scope.tenure.evaluator.ownership.row, request);
   }
 
   private hash(name: string, request: RequestOf<"validate">, pinned: () => void): Promise<void> {
@@ -159,4 +151,14 @@ export class MoveTarget {
       this.validation!.digest = digest;
     });
   }
+}
+
+/** The state of this very attempt. */
+export function incomingOf(
+  row: OwnershipRow | undefined,
+  { move, attempt }: OfAttempt,
+): Incoming | undefined {
+  return row?.lastMove === move && row.move?.phase === "receiving" && row.move.attempt === attempt
+    ? row.move
+    : undefined;
 }

@@ -1,13 +1,10 @@
 // The moves of one node: it serves their requests for the groups that it leads, and brings its own to other leaders.
-import type { Clock, Scheduler } from "../../base/index";
-import type { GroupState } from "../../database/index";
 import type { CallHandler, PeerCalls, PeerService } from "../../dispatch/index";
 import type { Evaluator } from "../../kv/index";
-import type { Logger } from "../../observability/index";
 import { KeySet } from "../../routing/index";
-import type { RowStorage } from "../../storage/index";
-import type { BackupEnvelope } from "../backups/backup-calls";
+import type { BackupCalls } from "../backups/backup-calls";
 import type { RoutePlacement } from "../catalog/route-placement";
+import type { Surroundings } from "../surroundings";
 import { CALL_FORMAT, MOVED_FORMAT, decodeMessage, encodeMessage } from "./move-messages";
 import type { AnswerOf, Ask, CallName, Envelope, MovedKeys } from "./move-messages";
 import { MoveStatistics } from "./move-scope";
@@ -37,16 +34,12 @@ export interface MoveNetwork {
   broadcast(message: Buffer): void;
 }
 
-export interface NodeMovesOptions {
+export interface NodeMovesOptions
+  extends Omit<Surroundings, "storage">, Pick<MoveScope, "storage" | "state"> {
   readonly placement: Pick<RoutePlacement, "all" | "hasSharedRows" | "owners">;
   readonly network: MoveNetwork;
-  readonly state: GroupState;
   /** The number of requests of clients so far. */
   readonly requests: () => number;
-  readonly storage: RowStorage;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
   readonly chunkBytes?: number | undefined;
 }
 
@@ -57,7 +50,12 @@ const SLOW_CALLS: readonly CallName[] = ["findEmpty", "findMiddle", "sum"];
 const NOTHING = Buffer.alloc(0);
 
 export interface BackupServer {
-  answer(scope: MoveScope, envelope: BackupEnvelope, body: Buffer): Promise<unknown>;
+  answer(
+    scope: MoveScope,
+    name: keyof BackupCalls,
+    request: never,
+    body: Buffer,
+  ): Promise<unknown> | undefined;
 }
 
 interface LedGroup {
@@ -157,26 +155,13 @@ async function answerOf(
   body: Buffer,
   backups: BackupServer | undefined,
 ): Promise<unknown> {
-  switch (envelope.name) {
-    case "drive":
-      return source.drive(envelope.request);
-    case "end":
-      return source.end(envelope.request);
-    case "findEmpty":
-      return findEmpty(scope, envelope.request.keys);
-    case "findMiddle":
-      return { key: await findMiddle(scope, envelope.request.keys) };
-    case "begin":
-      return target.begin(envelope.request);
-    case "chunk":
-      return target.chunk(envelope.request, body);
-    case "validate":
-      return target.validate(envelope.request);
-    case "own":
-      return target.own(envelope.request);
-    case "discard":
-      return target.discard(envelope.request);
-    default:
-      return backups?.answer(scope, envelope, body);
-  }
+  const { name } = envelope;
+  // The name decides the type of the request.
+  const request = envelope.request as never;
+  if (name === "drive" || name === "end") return source[name](request);
+  if (name === "findEmpty") return findEmpty(scope, envelope.request.keys);
+  if (name === "findMiddle") return { key: await findMiddle(scope, envelope.request.keys) };
+  if (name === "begin" || name === "chunk" || name === "validate" || name === "own" || name === "discard")
+    return target[name](request, body);
+  return backups?.answer(scope, name, request, body);
 }

@@ -3,6 +3,7 @@
 import { answerOf } from "../../kv/index";
 import type { PinnedView, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
+import type { OfAttempt } from "../backups/backup-calls";
 import { isScattered, pagesIn, rangesOf } from "./key-rows";
 import type { RowRange } from "./key-rows";
 import { rowsOfView } from "./move-scope";
@@ -38,7 +39,7 @@ export class Wiper {
   }
 
   /** Whether rows may arrive. If not, this works towards it. */
-  isClean({ move, attempt }: { readonly move: number; readonly attempt: number }, keys: KeySet): boolean {
+  isClean({ move, attempt }: OfAttempt, keys: KeySet): boolean {
     const { cache } = this;
     const name = `${move} ${attempt}`;
     if (this.garbage !== undefined) return false;

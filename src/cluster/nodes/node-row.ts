@@ -2,6 +2,7 @@
 import { Layout, StoredFormat, machineOf } from "../../base/index";
 import type { ByteString, LaidOut } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
+import { GroupRow } from "../group-rows";
 
 /** The incarnation of a node that an administrator has added, and that has not started yet. */
 export const NOT_STARTED = 0;
@@ -31,6 +32,22 @@ const COPY = new StoredFormat(
   Layout.of({ key: Layout.text(Layout.u16), value: Layout.text(Layout.u16) }).list(),
   SUBJECT,
 );
+
+export const NEW_MEMBER = { isRemoved: false, isLeaving: false, becomesVoter: false } as const;
+
+// A group remembers which nodes have left it. Otherwise a leader with an old list of the nodes could let one in again:
+//
+//   1. Node 3 is being removed. The leader of group 2 notes the departure, and removes node 3 from the group.
+//   2. Another node becomes the leader of group 2. It has not heard yet that node 3 is leaving.
+//   3. Node 3 is no member of group 2, so the new leader would add it. The note prevents that.
+//
+// A node that returns has an empty directory, and so another incarnation. The note does not concern it.
+
+/** The incarnation with which the node last left the group. */
+export function departureRow(node: number): GroupRow<number> {
+  const key = metaKey(MetaField.departure) + NODE_ID.encode(node);
+  return new GroupRow(key, Layout.u64.format(1), "The stored departure of a node");
+}
 
 /** Whether the node is a core, but not the first, of one of these nodes. It then has no vote in group 1. */
 export function isFurtherCore(node: number, nodes: ReadonlyMap<number, NodeRow>): boolean {

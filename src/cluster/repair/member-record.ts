@@ -24,13 +24,8 @@ export interface MemberRecord {
 
 const FORMAT = 1;
 
-export function encodeMemberRecord({
-  node,
-  incarnation,
-  clusterId,
-  addresses,
-  damage,
-}: MemberRecord): string {
+export function encodeMemberRecord(record: MemberRecord): string {
+  const { node, incarnation, clusterId, addresses, damage } = record;
   const json = JSON.stringify({ format: FORMAT, node, incarnation, clusterId, addresses, damage });
   return `${json}\n${checksumOf(json)}\n`;
 }

@@ -27,12 +27,8 @@ export interface ReleaseRequest {
 }
 
 /** Asks one node after the other, once. Throws BasaltError NODE_REMOVED if an administrator has removed this node. */
-export async function askForRelease({
-  record,
-  processNumber,
-  introduce,
-  willAsk,
-}: ReleaseRequest): Promise<ReleaseAnswer> {
+export async function askForRelease(request: ReleaseRequest): Promise<ReleaseAnswer> {
+  const { record, processNumber, introduce, willAsk } = request;
   const { node, incarnation, clusterId, addresses, damage } = record;
   // Without `nodes`, an earlier release cannot take the request for that of a new node.
   const own = { node, incarnation, clusterId, isFounded: true, shards: 1, members: [], nodes: [] };

@@ -1,7 +1,7 @@
 // `basalt replicas`: shows which nodes have which shards, sets the replication factor, and moves a replica by hand.
 import { nodeOfReplica } from "../../base/index";
 import type { Site } from "../../kv/index";
-import type { Answer, PlacedShard, PlacementMessage } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, groupOf, isChanging, wantedNodesOf } from "../../routing/index";
 import { refused } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
@@ -11,6 +11,10 @@ export interface ReplicaAdministrationOptions extends ClusterScope {
   readonly control: ReplicaControl;
 }
 
+/** replication.proto explains the fields. */
+export type PlacementMessage = ReturnType<ReplicaAdministration["getPlacement"]>["value"];
+export type PlacedShard = PlacementMessage["shards"][number];
+
 export type Move = Readonly<Record<"shard" | "from" | "to", number>>;
 
 const MAX_FACTOR = 1000;
@@ -19,7 +23,7 @@ const UNKNOWN = refused("UNKNOWN", "The change may or may not have been stored. 
 export class ReplicaAdministration {
   constructor(private readonly options: ReplicaAdministrationOptions) {}
 
-  getPlacement(): Answer<PlacementMessage> {
+  getPlacement() {
     const { control, sites } = this.options;
     const { factor = 0, votingNodes } = control;
     return { value: { factor, votingNodes, shards: sites.map((site) => this.shardOf(site)) } };
@@ -64,21 +68,17 @@ export class ReplicaAdministration {
     }
   }
 
-  private shardOf({ group: shard, leader, evaluator }: Site): PlacedShard {
+  private shardOf({ group: shard, leader, evaluator }: Site) {
     const { catalog, addressOf, isConnected } = this.options;
     const set = groupOf(catalog.routes.catalog, shard)?.replicas;
     if (set === undefined) {
       const address = evaluator === undefined ? addressOf(leader) : "";
-      return {
-        shard,
-        leader,
-        address,
-        isEverywhere: true,
+      const lists: Record<"voters" | "learners" | "leaving", number[]> = {
         voters: [],
         learners: [],
         leaving: [],
-        isChanging: false,
       };
+      return { shard, leader, address, isEverywhere: true, ...lists, isChanging: false };
     }
     const { voters, learners } = wantedNodesOf(set);
     const leaving = set.leaving.map(nodeOfReplica);

@@ -15,7 +15,6 @@ import { EPOCH_ROW, firstFactorOf } from "./replica-rows";
 export interface ReplicationOptions extends ClusterScope {
   /** The balancer is emptying these nodes. */
   readonly drainingNodes: () => readonly number[];
-  readonly tell: (node: number, message: Buffer) => void;
 }
 
 export const CONFIRMATION = Layout.of({ group: Layout.u32, epoch: Layout.u32 }).format(0x14);

@@ -25,7 +25,7 @@ export interface ReporterOptions extends MeterOptions {
   readonly disk: ReportedDisk;
   readonly processor: Processor;
   /** Counts of Redis commands, which only grow until a client resets them. */
-  readonly calls: () => { readonly all: number; readonly multiKey: number };
+  readonly commandCounts: () => { readonly all: number; readonly multiKey: number };
   readonly troubles: () => readonly Trouble[];
   readonly reports: ClusterReports;
   readonly level: Pick<ClusterLevel, "current">;
@@ -107,8 +107,8 @@ export class Reporter extends Periodic {
   }
 
   private measure(): Reporter["totals"] {
-    const { clock, processor, calls } = this.options;
-    return (this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), ...calls() });
+    const { clock, processor, commandCounts } = this.options;
+    return (this.totals = { atMs: clock.monotonicMs(), busyMs: processor.busyMs(), ...commandCounts() });
   }
 
   private followLeadership(): void {

@@ -5,22 +5,13 @@
 //
 // A group without keys refuses to prepare any, and gets no new receipts. So an answer stays true, if the group itself is asked first.
 import { Layout } from "../../base/index";
-import type { LaidOut, Scheduler } from "../../base/index";
+import type { LaidOut } from "../../base/index";
 import { hasReceipts } from "../../dispatch/index";
-import type { CallHandler, Forwarder, PeerService } from "../../dispatch/index";
-import type { Site } from "../../kv/index";
-import type { Storage } from "../../storage/index";
+import type { CallHandler, PeerService } from "../../dispatch/index";
 import { takesPart } from "../../transactions/index";
+import type { ClusterScope } from "../cluster-scope";
 import { eventually } from "../membership/membership-change";
 import type { Replica } from "./shard-groups";
-
-export interface RemovalChecksOptions {
-  readonly sites: readonly Site[];
-  readonly replicas: readonly Replica[];
-  readonly forwarder: () => Pick<Forwarder, "calls">;
-  readonly storage: Pick<Storage, "scan">;
-  readonly scheduler: Scheduler;
-}
 
 /** In the order of their numbers in an answer. */
 const NEEDS = ["none", "transaction", "receipts"] as const;
@@ -42,7 +33,7 @@ export const REMOVAL_SERVICE: PeerService<Question, Need> = {
 };
 
 export class RemovalChecks {
-  constructor(private readonly options: RemovalChecksOptions) {}
+  constructor(private readonly options: ClusterScope) {}
 
   async needOf(emptied: number): Promise<Need> {
     const own = await this.ask(emptied, emptied);
@@ -55,7 +46,7 @@ export class RemovalChecks {
   private async ask(asked: number, emptied: number): Promise<Need> {
     const leader = this.options.sites.find(({ group }) => group === asked)?.leader ?? 0;
     const call = { service: REMOVAL_SERVICE, input: { asked, emptied }, timeoutMs: ANSWER_TIMEOUT_MS };
-    const reached = await this.options.forwarder().calls.ask(leader, call);
+    const reached = await this.options.calls.ask(leader, call);
     return typeof reached === "string" ? "noAnswer" : reached.output;
   }
 

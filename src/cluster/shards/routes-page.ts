@@ -1,18 +1,14 @@
 // The page /routes of the metrics port: which group owns which slots, as JSON.
-import { RouteState } from "../../routing/index";
+import { KeySet, RouteState, presentGroups } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 
 const STATES = new Map(Object.entries(RouteState).map(([name, state]) => [state, name]));
 
-export function routesPage({ version, groups, routes }: Catalog): object {
+export function routesPage(catalog: Catalog): object {
+  const { version, routes } = catalog;
   return {
     version,
-    groups: groups
-      .filter(({ isRemoved }) => !isRemoved)
-      .map(({ id }) => ({
-        id,
-        slots: routes.reduce((sum, { group, start, end }) => sum + (group === id ? end - start : 0), 0),
-      })),
+    groups: presentGroups(catalog).map((id) => ({ id, slots: KeySet.ofGroup(catalog, id).slotCount })),
     routes: routes.map(({ id, start, end, group, state }) => ({
       id,
       firstSlot: start,

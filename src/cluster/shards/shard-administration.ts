@@ -4,14 +4,14 @@ import type { Clock, Scheduler } from "../../base/index";
 import { isFinished } from "../jobs/job";
 import type { Job, NewGroups } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
-import type { Answer, ShardList, ShardMessage } from "../../peers/index";
+import type { Answer } from "../../peers/index";
 import { takesPart } from "../../transactions/index";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { Logger } from "../../observability/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { SlotOffers } from "../catalog/slot-offers";
 import type { PlacementUpkeep } from "../replicas/placement-upkeep";
-import { addGroup, addPlacedGroup, removeGroup, slotsOnRing } from "../../routing/index";
+import { addGroup, addPlacedGroup, presentGroups, removeGroup, slotsOnRing } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import type { Storage } from "../../storage/index";
 import type { Need, RemovalChecks } from "./removal-checks";
@@ -56,7 +56,7 @@ const NEED_TEXTS: Readonly<Record<Exclude<Need, "none">, string>> = {
 export class ShardAdministration {
   constructor(private readonly options: ShardAdministrationOptions) {}
 
-  list(): ShardList {
+  list(): { readonly catalogVersion: number; readonly shards: readonly ShardMessage[] } {
     const { catalog } = this.options.catalog.routes;
     return { catalogVersion: catalog.version, shards: shardsOf(catalog) };
   }
@@ -234,12 +234,16 @@ export class ShardAdministration {
   }
 }
 
-export function shardsOf({ groups, routes, ring }: Catalog): readonly ShardMessage[] {
-  const present = groups.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id);
+export type ShardMessage = ReturnType<typeof shardsOf>[number];
+export type ShardList = ReturnType<ShardAdministration["list"]>;
+
+/** `fairSlots` are those that the ring gives to the group. */
+export function shardsOf(catalog: Catalog) {
+  const present = presentGroups(catalog);
   const fair = new Map<number, number>();
-  for (const group of slotsOnRing(present, ring)) fair.set(group, (fair.get(group) ?? 0) + 1);
+  for (const group of slotsOnRing(present, catalog.ring)) fair.set(group, (fair.get(group) ?? 0) + 1);
   return present.map((groupId) => {
-    const own = routes.filter(({ group }) => group === groupId);
+    const own = catalog.routes.filter(({ group }) => group === groupId);
     const slots = own.reduce((sum, { start, end }) => sum + end - start, 0);
     return { groupId, slots, fairSlots: fair.get(groupId) ?? 0, routes: own.length };
   });

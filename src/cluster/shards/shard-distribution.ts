@@ -4,9 +4,8 @@ import { Periodic } from "../../base/index";
 import type { Scheduler } from "../../base/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Logger } from "../../observability/index";
-import { distribute } from "../../routing/index";
-import { chooseRing, ringOf } from "./ring-choice";
-import type { RingConfig } from "./ring-choice";
+import { chooseRing, firstDistribution } from "./shard-founding";
+import type { RingConfig } from "./shard-founding";
 
 const POLL_MS = 50;
 
@@ -34,11 +33,10 @@ export class ShardDistribution extends Periodic {
   protected async poll(): Promise<void> {
     const { catalog, shards, founders, ring, logger } = this.options;
     if (this.isDistributed) return (await chooseRing(ring, catalog, logger)) ? this.stop() : undefined;
-    const groups = Array.from({ length: shards }, (_, at) => ({ id: at + 1, founders, isRemoved: false }));
     const { version } = catalog.routes.catalog;
     // The copy may have caught up since the last poll. A second distribution would take slots with keys from groups that were added.
     await catalog.writer.change(version, (present) =>
-      present.groups.length > 1 ? "distributed" : distribute(present, groups, ringOf(ring, present)),
+      present.groups.length > 1 ? "distributed" : firstDistribution(present, shards, founders, ring),
     );
   }
 }

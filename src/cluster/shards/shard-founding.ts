@@ -4,12 +4,11 @@
 import { BasaltError } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
-import { FIRST_CATALOG, distribute } from "../../routing/index";
+import { FIRST_CATALOG, distribute, withRing } from "../../routing/index";
+import type { Catalog, CatalogChange, RingOptions } from "../../routing/index";
 import { existSharedRows } from "../catalog/shared-rows";
 import type { ShardCatalog } from "../catalog/shard-catalog";
-import { chooseRing, ringOf } from "./ring-choice";
-import type { RingConfig } from "./ring-choice";
-import { Space, notInMemory } from "../../storage/index";
+import { Space, notInMemory, spaceRange } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 
 /** Throws a BasaltError if the directory does not fit --shards. */
@@ -24,10 +23,7 @@ export async function foundShards(
 }
 
 async function distributeFirst(
-  config: Pick<ServerConfig, "shards" | "dataDir" | "nodeId"> & RingConfig,
-  { routes, writer }: ShardCatalog,
-  storage: Storage,
-  logger: Logger,
+  ...[config, { routes, writer }, storage, logger]: Parameters<typeof foundShards>
 ): Promise<void> {
   const { shards, dataDir, nodeId } = config;
   const present = routes.catalog.groups.filter(({ isRemoved }) => !isRemoved);
@@ -47,13 +43,8 @@ async function distributeFirst(
       `${dataDir} has data in ${present.length} shards. Start it without --shards, and add shards with \`basalt shards add --move\`, or choose an empty directory.`,
     );
   }
-  const groups = Array.from({ length: shards }, (_, at) => ({
-    id: at + 1,
-    founders: [nodeId],
-    isRemoved: false,
-  }));
   const outcome = await writer.change(version, (catalog) =>
-    distribute(catalog, groups, ringOf(config, catalog)),
+    firstDistribution(catalog, shards, [nodeId], config),
   );
   if (outcome !== "changed") {
     throw new BasaltError(
@@ -66,8 +57,48 @@ async function distributeFirst(
 /** Keys of Redis, or transactions of gRPC clients. Both lie in slots. Other rows of ordered keys stay in group 1. */
 function hasKeys(storage: Storage): boolean {
   return [Space.header, Space.clientTransaction].some((space) => {
-    const range = { lower: String.fromCharCode(space), upper: String.fromCharCode(space + 1) };
-    const page = storage.scan(1, { ...range, maxRows: 1, maxBytes: 1 }, "anywhere");
+    const page = storage.scan(1, { ...spaceRange(space), maxRows: 1, maxBytes: 1 }, "anywhere");
     return page !== notInMemory && page.keys.length > 0;
   });
+}
+
+export function firstDistribution(
+  catalog: Catalog,
+  shards: number,
+  founders: readonly number[],
+  ring: RingConfig,
+): CatalogChange {
+  const groups = Array.from({ length: shards }, (_, at) => ({ id: at + 1, founders, isRemoved: false }));
+  return distribute(catalog, groups, ringOf(ring, catalog));
+}
+
+// The ring of a new cluster comes from --hash-function and --virtual-nodes. The first change of the catalog fixes it.
+
+export interface RingConfig {
+  readonly hashFunction?: RingOptions["hash"] | undefined;
+  readonly virtualNodes?: number | undefined;
+}
+
+export function ringOf({ hashFunction, virtualNodes }: RingConfig, { ring }: Catalog): RingOptions {
+  return { hash: hashFunction ?? ring.hash, virtualNodes: virtualNodes ?? ring.virtualNodes };
+}
+
+/** For a cluster with one group, whose catalog has no other reason to change. Resolves with false if it has to be called again. */
+export async function chooseRing(
+  config: RingConfig,
+  { routes, writer }: ShardCatalog,
+  logger: Pick<Logger, "warn">,
+): Promise<boolean> {
+  const { catalog } = routes;
+  const wanted = ringOf(config, catalog);
+  if (wanted.hash === catalog.ring.hash && wanted.virtualNodes === catalog.ring.virtualNodes) return true;
+  if (catalog.version === FIRST_CATALOG.version)
+    return (
+      (await writer.change<never>(catalog.version, (present) => withRing(present, wanted))) === "changed"
+    );
+  logger.warn(
+    catalog.ring,
+    "--hash-function and --virtual-nodes are ignored, because the cluster has its ring already",
+  );
+  return true;
 }

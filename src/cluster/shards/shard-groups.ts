@@ -1,6 +1,6 @@
 // The Raft groups of this node, each with its evaluator. Groups 2 and up come and go while the node runs, as the catalog says.
 import { MAX_GENERATION, generationOfReplica, replicaIdOf } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
+import type { Clock } from "../../base/index";
 import { Evaluator, Sweeper, idlePause } from "../../kv/index";
 import type {
   EvaluatorLimits,
@@ -14,9 +14,9 @@ import type { NodeHost, RaftGroup } from "../../raft/host/index";
 import { isRetired, replicaOn } from "../../routing/index";
 import type { ShardGroup } from "../../routing/index";
 import { packStrings, unpackStrings } from "../../storage/index";
-import type { Storage } from "../../storage/index";
 import { HeldReplicas } from "../replicas/held-replicas";
 import type { HeldReplica } from "../replicas/held-replicas";
+import type { Surroundings } from "../surroundings";
 import type { TransactionGroups } from "./transaction-groups";
 
 /** The ends of transactions wait this long for the next write (perf-reports/replication.md). */
@@ -28,11 +28,8 @@ export interface Replica extends Site {
   readonly evaluator: Evaluator;
 }
 
-export interface ShardGroupsOptions {
+export interface ShardGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly host: NodeHost;
-  readonly storage: Storage;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
   readonly memory: NodeMemory;
   readonly statistics: EvaluatorStatistics;
   readonly sweeperStatistics: SweeperStatistics;

@@ -1,25 +1,22 @@
 // Lets this node's groups take part in transactions over several groups, and carries the messages of transactions.
-import type { Clock, Scheduler } from "../../base/index";
 import { Participant, TransactionRouter, rowOfKey } from "../../transactions/index";
 import type { Evaluator } from "../../kv/index";
-import type { TransactionKey, TransactionTransport } from "../../transactions/index";
+import type { TransactionAnswer, TransactionKey, TransactionTransport } from "../../transactions/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { RoutePlacement } from "../catalog/route-placement";
 import { FIRST_GROUP } from "../../routing/index";
-import type { Storage } from "../../storage/index";
-import { SlotGuard } from "./slot-guard";
+import type { Surroundings } from "../surroundings";
 
-export interface TransactionGroupsOptions {
+export interface TransactionGroupsOptions extends Omit<Surroundings, "logger"> {
   readonly node: number;
-  readonly storage: Storage;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
   /** Leads to the other nodes. */
   readonly network: TransactionTransport;
   /** Undefined while the node starts. */
   readonly placement: () =>
     Pick<RoutePlacement, "all" | "serves" | "areAllGroups" | "hasSharedRows"> | undefined;
 }
+
+const REFUSAL: TransactionAnswer = { kind: "refused", floor: { ms: 0, counter: 0 } };
 
 export class TransactionGroups {
   readonly router: TransactionRouter;
@@ -35,7 +32,6 @@ export class TransactionGroups {
   add(raft: RaftGroup, evaluator: Evaluator): void {
     const { storage, clock, scheduler, placement } = this.options;
     const owns = (key: TransactionKey): boolean => placement()?.serves(raft.id, rowOfKey(key)) === true;
-    const hasSharedRows = (): boolean => placement()?.hasSharedRows(raft.id) === true;
     const participant = new Participant(evaluator, {
       group: raft.id,
       storage,
@@ -48,7 +44,15 @@ export class TransactionGroups {
       isRemoved: (group) => this.removed.has(group),
     });
     this.participants.set(raft.id, participant);
-    this.router.add(raft.id, new SlotGuard(participant, evaluator, hasSharedRows));
+    this.router.add(raft.id, {
+      // A new group refuses to lock all keys until it has copied the libraries, scripts and tables (cluster/catalog/shared-rows.ts). The coordinator
+      // tries again. The participant itself refuses keys that its group does not own.
+      serve(request, done) {
+        const locksAll = evaluator.available && request.kind === "read" && request.locksAll;
+        if (locksAll && placement()?.hasSharedRows(raft.id) !== true) done(REFUSAL);
+        else participant.serve(request, done);
+      },
+    });
   }
 
   /** This node has no replica of the group any more. */

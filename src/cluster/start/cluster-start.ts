@@ -2,7 +2,6 @@
 //
 // The data directory decides. --cluster and --join only matter while it belongs to no cluster.
 import { BasaltError, HIGHEST_LEVEL, coreOf, machineOf } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import { noteFoundedLevel } from "../level/node-level";
 import { storeNodes, storedNodes } from "../nodes/node-directory";
@@ -13,6 +12,7 @@ import type { Storage } from "../../storage/index";
 import type { NodeLevel } from "../level/node-level";
 import { endpointOf } from "../addresses";
 import { noteFirstFactor } from "../replicas/replica-rows";
+import type { Surroundings } from "../surroundings";
 import type { AskToJoin } from "./joining";
 import { joinCluster } from "./joining";
 
@@ -34,12 +34,8 @@ export type ClusterStart =
     }
   | { readonly kind: "founding"; readonly addresses: Addresses; readonly stored: ClusterRecord | undefined };
 
-export interface StartSurroundings {
-  readonly storage: Storage;
+export interface StartSurroundings extends Surroundings {
   readonly level: NodeLevel;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
   /** Called only if the node joins a cluster. */
   readonly loadAskToJoin: () => Promise<AskToJoin>;
   /** Set if a repair has emptied the directory. The node then joins again, whatever its options say. */
@@ -126,13 +122,8 @@ async function joinThrough(
   const port = grpcPortOf(config, false);
   if (port === "off") throw closedPort();
   const ask = await surroundings.loadAskToJoin();
-  const joined = await joinCluster(addresses, {
-    ...surroundings,
-    config,
-    port,
-    ask,
-    isStopping: returning?.isStopping,
-  });
+  const isStopping = returning?.isStopping;
+  const joined = await joinCluster(addresses, { ...surroundings, config, port, ask, isStopping });
   storeNodes(storage, joined.nodes);
   syncRecord(storage, joined.record);
   return { kind: "member", record: joined.record, isAlone: false };

@@ -1,12 +1,9 @@
 // The first members of a cluster meet over the network. raft/host/identity/founding.ts has the rules.
 import { BasaltError, HIGHEST_LEVEL, errorText } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
-import type { ServerConfig } from "../../config/index";
 import type { Introduction as IntroductionMessage } from "../../peers/index";
-import type { Logger } from "../../observability/index";
 import { Founding } from "../../raft/host/index";
 import type { ClusterRecord, Introduction } from "../../raft/host/index";
-import type { Storage } from "../../storage/index";
+import type { ClusterScope } from "../cluster-scope";
 import { noteFoundedLevel } from "../level/node-level";
 import type { NodeLevel } from "../level/node-level";
 import { toldLevels } from "../level/peer-levels";
@@ -19,16 +16,10 @@ const MEET_AGAIN_MS = 100;
 /** How long the log keeps quiet about first members that are only slow to start. */
 const PATIENCE_MS = 2000;
 
-export interface FirstMeetingOptions {
-  readonly config: ServerConfig;
+export interface FirstMeetingOptions extends ClusterScope {
   /** The number of groups of this node. */
   readonly shards: number;
   readonly start: ClusterStart;
-  readonly storage: Storage;
-  readonly level: NodeLevel;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 /** Sends an introduction to an address, and returns the answer. Rejects with a BasaltError. */

@@ -1,28 +1,19 @@
 // A new node asks a running cluster to add it.
 import { BasaltError, coreOf } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
-import type { ServerConfig } from "../../config/index";
 import type { Introduction } from "../../peers/index";
+import type { Needs } from "../cluster-scope";
 import type { NodeRow } from "../nodes/node-row";
-import type { Logger } from "../../observability/index";
 import type { ClusterRecord } from "../../raft/host/index";
-import type { Storage } from "../../storage/index";
-import type { NodeLevel } from "../level/node-level";
 import { toldLevels } from "../level/peer-levels";
 import { addressOf } from "../addresses";
+import type { Surroundings } from "../surroundings";
 
 /** Asks the node at `address` to add this one to its cluster. Rejects with a BasaltError. */
 export type AskToJoin = (address: string, introduction: Introduction) => Promise<Introduction>;
 
-export interface JoiningOptions {
-  readonly config: ServerConfig;
+export interface JoiningOptions extends Surroundings, Needs<"config" | "level"> {
   /** The port on which this node will listen for others. */
   readonly port: number;
-  readonly storage: Storage;
-  readonly level: NodeLevel;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
   readonly ask: AskToJoin;
   /** Set if the node returns after a repair. It then asks until it is added, or this says true. */
   readonly isStopping?: (() => boolean) | undefined;

@@ -1,22 +1,17 @@
 // Watches the times of a node's groups, and resets a time that is far ahead. README.md in this folder has the rules.
 import { ERA_MS, LAST_ERA, Layout, Level, Periodic, eraOf } from "../../base/index";
-import type { Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
+import type { ClusterLevel, Eras } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
-import type { Logger } from "../../observability/index";
 import type { Answer } from "../../peers/index";
 import { MetaField, metaKey } from "../../storage/index";
-import type { Storage } from "../../storage/index";
 import { refused } from "../administration/refusals";
 import { GroupRow } from "../group-rows";
+import type { Surroundings } from "../surroundings";
 
-export interface GroupTimesOptions {
+export interface GroupTimesOptions extends Surroundings {
   /** All groups of this node. Group 1 comes first. */
   readonly groups: () => readonly { readonly group: number; readonly evaluator: Evaluator }[];
-  readonly storage: Pick<Storage, "get">;
   readonly level: ClusterLevel;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly logger: Pick<Logger, "info" | "error">;
 }
 
 const BEGINNINGS = Layout.varint.list().as<readonly number[]>(

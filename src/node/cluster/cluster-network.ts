@@ -8,18 +8,15 @@ import type {
   AdministeredNode,
   ClusterScope,
   ClusterStart,
-  Handovers,
   MemberLogs,
   Membership,
-  NodeMoves,
   NodeRow,
   PeerLevels,
   Release,
 } from "../../cluster/index";
 import type { TransactionRouter } from "../../transactions/index";
 import type { ClusterRecord, NodeHost } from "../../raft/host/index";
-import { FirstMeeting, NodeStarts, addressOf, messageOf, toldLevels } from "../../cluster/index";
-import type { ClusterSpace } from "./cluster-space";
+import { FirstMeeting, NEW_MEMBER, NodeStarts, addressOf, messageOf, toldLevels } from "../../cluster/index";
 import type { CreateLinks, Links, LinksOptions } from "./links";
 
 export interface ClusterNetworkOptions extends ClusterScope {
@@ -34,11 +31,9 @@ export interface ClusterNetworkOptions extends ClusterScope {
   /** The last entries of this node's logs, except that of group 1. */
   readonly otherLogs: LinksOptions["otherLogs"];
   readonly administered: AdministeredNode;
-  readonly space: ClusterSpace;
-  readonly replication: { receive(message: Buffer): boolean };
-  readonly moves: NodeMoves;
-  readonly handovers: Handovers;
   readonly peerLevels: PeerLevels;
+  /** Each returns false for a message of another kind. */
+  readonly listeners: readonly { receive(message: Buffer): boolean }[];
   readonly createLinks: CreateLinks;
   readonly transactions: TransactionRouter;
   /** A number that differs between successive processes of this node. */
@@ -46,8 +41,7 @@ export interface ClusterNetworkOptions extends ClusterScope {
   readonly receiver: Receiver;
 }
 
-const NEW_MEMBER = { isRemoved: false, isLeaving: false, becomesVoter: false } as const;
-
+const BY_NODE = { user: "(node)", via: "grpc" } as const;
 const EXCLUSIONS = ["NODE_REMOVED", "OLD_COPY", "NODE_TAKEN"];
 
 type Hello = Parameters<LinksOptions["greeted"]>[0];
@@ -98,11 +92,7 @@ export class ClusterNetwork {
       transactionRequested: (to, request, done) => options.transactions.serve(to, request, done),
       released: (client) => options.receiver.commands?.release(client),
       heard: (message) => {
-        if (options.space.receive(message) || options.peerLevels.receive(message)) return;
-        if (options.reports.receive(message) || options.moves.receive(message)) return;
-        if (options.handovers.receive(message)) return;
-        if (options.replication.receive(message)) return;
-        this.database?.receive(message);
+        if (!options.listeners.some((each) => each.receive(message))) this.database?.receive(message);
       },
     };
     this.links = options.createLinks(linksOptions, options.administered);
@@ -225,22 +215,13 @@ export class ClusterNetwork {
    * no longer connect to it. Returns a BasaltError NODE_REMOVED, OLD_COPY or NODE_TAKEN.
    */
   async whyExcluded(): Promise<BasaltError | undefined> {
-    const { config, directory, group, storage } = this.options;
+    const { config, directory, group, storage, shards, level } = this.options;
     const members = group.configuration.voters.filter((id) => id !== config.nodeId);
+    const { clusterId } = this;
+    const own = { node: config.nodeId, incarnation: storage.incarnation, clusterId, isFounded: true, shards };
+    const introduction = { ...messageOf({ ...own, members: new Map() }, level), start: this.starts.own };
     for (const member of members.flatMap((id) => directory.nodes.get(id) ?? [])) {
       try {
-        const { node, incarnation } = { node: config.nodeId, incarnation: storage.incarnation };
-        const introduction = {
-          node,
-          incarnation,
-          clusterId: this.clusterId,
-          isFounded: true,
-          members: [],
-          shards: this.options.shards,
-          nodes: [],
-          start: this.starts.own,
-          ...toldLevels(this.options.level),
-        };
         await this.links.introduce(this.currentAddress(member.node, member.address), "meet", introduction);
         return undefined;
       } catch (error) {
@@ -271,13 +252,7 @@ export class ClusterNetwork {
     if (other.repair === "release") return this.released(other);
     if (own === undefined) throw new BasaltError("MEMBERSHIP_REFUSED", "The node has not told its address.");
     const tooOld = peerLevels.whyNotJoining(own.node, other);
-    const event = {
-      user: "(node)",
-      via: "grpc",
-      action: "node.join",
-      resourceId: String(own.node),
-      detail: own.address,
-    } as const;
+    const event = { ...BY_NODE, action: "node.join", resourceId: String(own.node), detail: own.address };
     try {
       if (tooOld !== undefined) throw new BasaltError("MEMBERSHIP_REFUSED", tooOld);
       const becomesVoter = other.repair !== "return" || directory.nodes.get(own.node)?.becomesVoter !== false;
@@ -302,12 +277,7 @@ export class ClusterNetwork {
       throw new BasaltError("MEMBERSHIP_REFUSED", `Node ${node} belongs to another cluster.`);
     this.refuseSecondProcess(other);
     await this.options.release.release(node, incarnation);
-    void this.options.audit({
-      user: "(node)",
-      via: "grpc",
-      action: "node.release",
-      resourceId: String(node),
-    });
+    void this.options.audit({ ...BY_NODE, action: "node.release", resourceId: String(node) });
     return other;
   }
 
@@ -358,15 +328,8 @@ export class ClusterNetwork {
     if (refusal !== undefined) return refusal;
     this.starts.accept(caller);
     const { isLeaving, becomesVoter } = row ?? NEW_MEMBER;
-    directory.tell({
-      node: from,
-      incarnation,
-      address,
-      redisAddress,
-      isRemoved: false,
-      isLeaving,
-      becomesVoter,
-    });
+    const place = { node: from, incarnation, address, redisAddress };
+    directory.tell({ ...place, isRemoved: false, isLeaving, becomesVoter });
     return undefined;
   }
 }

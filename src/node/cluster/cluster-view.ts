@@ -1,12 +1,10 @@
 // The cluster as this node sees it, for the Redis commands that describe it (CLUSTER, SENTINEL, ROLE, WAIT, INFO).
 import type { ClusterScope } from "../../cluster/index";
 import type { ClusterMember, ClusterView, LedGroup } from "../../database/index";
-import type { RaftGroup } from "../../raft/host/index";
 import { endpointOf, redisEndpointOf } from "../../cluster/index";
 
 export interface ServerClusterViewOptions extends ClusterScope {
   readonly clusterId: () => string;
-  readonly groups: () => readonly RaftGroup[];
 }
 
 export class ServerClusterView implements ClusterView {

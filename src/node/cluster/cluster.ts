@@ -34,14 +34,15 @@ import {
   redisAddressOf,
   storeUser,
 } from "../../cluster/index";
-import type { ClusterBus, ClusterView, Database, DiskSpace } from "../../database/index";
-import type { PeerBatch, PeerTransport, RaftGroup } from "../../raft/host/index";
+import type { ClusterView, Database, DiskSpace } from "../../database/index";
+import type { RaftGroup } from "../../raft/host/index";
 import { Forwarder } from "../../dispatch/index";
 import type { LeaderWaits } from "../../dispatch/index";
 import type {
   AdministeredNode,
   BalancerTuning,
   ManagementOptions,
+  NodeMoves,
   RedisPorts,
   Refused,
   ReplicaControl,
@@ -61,26 +62,20 @@ import type { Links } from "./links";
 import { Standing } from "./standing";
 import { ServerClusterView } from "./cluster-view";
 
-type GivenScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
-type Given =
-  | GivenScope
-  | "memberLogs"
-  | "membership"
-  | "release"
-  | "administered"
-  | "space"
-  | "peerLevels"
-  | "handovers"
-  | "replication";
+/** A cluster builds these itself. */
+type OwnScope = "self" | "group" | "evaluator" | "directory" | "isConnected" | "addressOf" | "notLeading";
+type OwnCalls = "groups" | "isSettled" | "ask" | "tell" | "broadcast";
+type OwnParts = "memberLogs" | "membership" | "release" | "administered" | "peerLevels" | "listeners";
 
 export interface ClusterOptions
   extends
-    Omit<ClusterNetworkOptions, Given>,
-    Pick<ReporterOptions, "processor" | "calls" | "troubles">,
+    Omit<ClusterNetworkOptions, OwnScope | OwnCalls | OwnParts>,
+    Pick<ReporterOptions, "processor" | "commandCounts" | "troubles">,
     Pick<ManagementOptions, "traffic" | "spread">,
     Pick<StoreUserOptions, "access">,
     Pick<AdministeredNode, "times"> {
   readonly diskSpace: DiskSpace & ReportedDisk;
+  readonly moves: NodeMoves;
   readonly newLock: () => AllKeysLock;
   readonly isReadableRow: (key: ByteString, value: ByteString) => boolean;
   readonly balancerTuning?: BalancerTuning | undefined;
@@ -95,7 +90,7 @@ export interface ClusterOptions
 
 const WATCH_EVERY_MS = 500;
 
-export class Cluster implements PeerTransport, ClusterBus {
+export class Cluster {
   readonly view: ClusterView;
   readonly forwarder: Forwarder;
   readonly space: ClusterSpace;
@@ -139,12 +134,13 @@ export class Cluster implements PeerTransport, ClusterBus {
       addressOf: (node: number): string => membership.addressOf(node),
       notLeading: (): Refused => notLeading(group.report(), shared.addressOf),
       isSettled: (): boolean => shards.isSettled,
-      forwarder: (): Forwarder => this.forwarder,
+      groups: (): readonly RaftGroup[] => replicas.map(({ raft }) => raft),
+      tell: (node: number, message: Buffer): void => void this.links.tell(node, message),
+      broadcast: (message: Buffer): void => void this.links.broadcast(message),
     };
     const placed = (this.replication = new Replication({
       ...shared,
       drainingNodes: () => this.balancing.drainingNodes,
-      tell: (node, message) => void this.tell(node, message),
     }));
     this.replicaControl = placed.control;
     const upkeep = new MembershipUpkeep({ ...shared, placed });
@@ -152,7 +148,7 @@ export class Cluster implements PeerTransport, ClusterBus {
     const groupOf = (id: number): RaftGroup | undefined =>
       replicas.find((replica) => replica.group === id)?.raft;
     const { level } = options;
-    const tell = (message: Buffer): void => void this.network.links.broadcast(message);
+    const tell = shared.broadcast;
     const peerLevels = (this.peerLevels = new PeerLevels({ self, level, storage, tell }));
     level.isAlone = (): boolean => group.isAlone && membership.isSettled && membership.nodes.length === 1;
     level.isFounded = (): boolean => this.network.clusterId !== "";
@@ -167,7 +163,7 @@ export class Cluster implements PeerTransport, ClusterBus {
         const nodes = wanted === undefined ? membership.nodes : [...wanted.voters, ...wanted.learners];
         return nodes.some((node) => options.reports.nodes.get(node)?.isShort === true);
       },
-      groups: { add: (id, nodes) => shards.found(id, nodes), remove: (id) => shards.removeEmptied(id) },
+      shards: { add: (id, nodes) => shards.found(id, nodes), remove: (id) => shards.removeEmptied(id) },
     }));
     const removal = new RemovalChecks(shared);
     options.receiver.offer(REMOVAL_SERVICE, removal.serve);
@@ -182,11 +178,9 @@ export class Cluster implements PeerTransport, ClusterBus {
       ...shared,
       cluster: new CatalogCluster({ ...shared, first: group, jobs, replicaControl: placed.control }),
       mayLead: (node) => isConnected(node) && this.space.takesSnapshot(node) && !membership.isLeaving(node),
-      tell: (node, message) => void this.tell(node, message),
     }));
     options.moves.backups = this.backups = new Backups({
       ...shared,
-      node: self,
       jobs,
       renewRow,
       isShortOfSpace: () => this.space.isRefusedSomewhere,
@@ -201,20 +195,18 @@ export class Cluster implements PeerTransport, ClusterBus {
       upgrades: new Upgrade({ ...shared, peers: peerLevels, membership }),
       administration: new GroupAdministration({ group: groupOf, directory: membership, scheduler, logger }),
       replicas: new ReplicaDigests({ group: groupOf, storage, scheduler }),
-      listReplicas: () => listReplicas(self, replicas),
+      listReplicas: () => listReplicas(self, shared.groups()),
       shards,
       replication: new ReplicaAdministration({ ...shared, control: placed.control }),
       resharding: new JobAdministration(jobs, () => catalog.routes.catalog, bytesOf),
-      distribution: { catalog, level, whyNotLeading: () => shared.notLeading().refusal },
+      distribution: shared,
     };
     this.management = new Management({ ...shared, administered, jobs, balancing });
     options.receiver.offer(CONTROL_SERVICE, this.management.calls.serve);
-    const groups = (): readonly RaftGroup[] => replicas.map(({ raft }) => raft);
     const memberLogs = new MemberLogs(shared);
     const space = (this.space = new ClusterSpace({
       ...shared,
       disk: options.diskSpace,
-      groups,
       firstOwnsKeys: () => ownsKeys(catalog.routes.catalog, group.id),
       tell,
     }));
@@ -229,10 +221,8 @@ export class Cluster implements PeerTransport, ClusterBus {
       release: new Release(shared),
       memberLogs,
       administered,
-      space,
       peerLevels,
-      handovers: balancing.handovers,
-      replication: placed,
+      listeners: [space, peerLevels, options.reports, options.moves, balancing.handovers, placed],
     });
     this.network = network;
     this.standing = new Standing({ ...shared, network });
@@ -251,11 +241,10 @@ export class Cluster implements PeerTransport, ClusterBus {
     this.forwarder = new Forwarder({ process: processNumber, transport: network.transport(), leaderWaits });
     this.log = new ClusterLog({
       ...shared,
-      groups,
       isFounded: () => network.clusterId !== "",
       addressOf: (node) => directory.nodes.get(node)?.address,
     });
-    this.view = new ServerClusterView({ ...shared, groups, clusterId: () => network.clusterId });
+    this.view = new ServerClusterView({ ...shared, clusterId: () => network.clusterId });
   }
 
   private get first(): RaftGroup {
@@ -278,22 +267,6 @@ export class Cluster implements PeerTransport, ClusterBus {
   /** Age of the oldest entry behind `syncedIndex`, in seconds. */
   secondsBehind(syncedIndex: number): number {
     return this.logTimes.msBehind(syncedIndex, this.options.clock.monotonicMs()) / 1000;
-  }
-
-  send(batch: PeerBatch): void {
-    this.network.links.send(batch);
-  }
-
-  broadcast(message: Buffer): number {
-    return this.network.links.broadcast(message);
-  }
-
-  tell(node: number, message: Buffer): boolean {
-    return this.network.links.tell(node, message);
-  }
-
-  get connectedNodes(): readonly number[] {
-    return this.network.links.connectedNodes;
   }
 
   /** Opens the port for other nodes. `ports` are those for Redis clients. */

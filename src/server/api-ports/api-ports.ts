@@ -62,8 +62,8 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
         const { kvServer } = await import("../../adapters/grpc/index.js");
         const { catalog, first } = node.shards;
         // Nodes do not know one another's kv ports, so the refusal names the leader only by its id.
-        const whyNotLeading = () => notLeading(first.raft.report(), () => "").refusal;
-        const distribution = { catalog, level: node.options.disk.level, whyNotLeading };
+        const refusal = () => notLeading(first.raft.report(), () => "");
+        const distribution = { catalog, level: node.options.disk.level, notLeading: refusal };
         return kvServer({ keys: node.ordered.keys, distribution, clock, statistics, tracer });
       },
     },

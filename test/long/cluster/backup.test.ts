@@ -8,7 +8,7 @@ import { runAccessKeys } from "../../../src/cli/apis/access-keys";
 import { checkedManifest, chunksOf } from "../../../src/cli/backup/backup-files";
 import { restoreBackup } from "../../../src/cli/backup/restore-backup";
 import { RestoreClient } from "../../../src/cli/backup/restore-client";
-import type { NodeList } from "../../../src/peers/index";
+import type { NodeList } from "../../../src/cluster/balancer/balancer-administration";
 import { eventually } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";

@@ -1,5 +1,9 @@
 // The balancer with real processes: `basalt nodes` and `basalt balancer`, a joining node, a lost one, and a drained one.
-import type { BalancerStatus, HealthList, NodeList } from "../../../src/peers/index";
+import type {
+  BalancerStatus,
+  HealthList,
+  NodeList,
+} from "../../../src/cluster/balancer/balancer-administration";
 import { eventually } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";

@@ -1,6 +1,7 @@
 // One node with one shard grows to six nodes with six shards, loses a node for good, and shrinks to three. A bank and a BullMQ queue run all the time.
 import { randomBytes } from "node:crypto";
-import type { HealthList, JobMessage, NodeList } from "../../../src/peers/index";
+import type { HealthList, NodeList } from "../../../src/cluster/balancer/balancer-administration";
+import type { JobMessage } from "../../../src/cluster/jobs/job-administration";
 import { JobStream } from "../../applications/bullmq-stream";
 import { transferWithFaults, transfersGoOn } from "../../cluster/accounts/accounts-run";
 import { eventually } from "../../cluster/deadlines";

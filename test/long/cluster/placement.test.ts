@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { PlacementMessage } from "../../../src/peers/index";
+import type { PlacementMessage } from "../../../src/cluster/replicas/replica-administration";
 import { eventually } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
 import type { ProcessCluster } from "../../cluster/process-cluster";

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { Cluster } from "ioredis";
 import { createCluster } from "redis";
 import { SeededRandom, slotOfString } from "../../../src/base/index";
-import type { NodeList } from "../../../src/peers/index";
+import type { NodeList } from "../../../src/cluster/balancer/balancer-administration";
 import { eventually } from "../../cluster/deadlines";
 import { CountingClient, FORMS, Tally } from "../../cluster/load/counting-clients";
 import { withCluster } from "../../cluster/process-cluster";

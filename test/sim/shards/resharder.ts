@@ -2,7 +2,7 @@
 import { assert, slotOfString } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
 import type { Job, JobRequest, Jobs } from "../../../src/cluster/index";
-import { presentGroups } from "../../../src/cluster/jobs/job-plans";
+import { presentGroups } from "../../../src/routing/catalog";
 import { KeySet } from "../../../src/routing/index";
 import { accountKey, journalKey } from "../../cluster/bank/ledger";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";

@@ -5,17 +5,18 @@ import type { SeededRandom } from "../../../src/base/index";
 import type { Manifest, RowFile } from "../../../src/cli/backup/backup-files";
 import { restoreBackup } from "../../../src/cli/backup/restore-backup";
 import type { RestoreJob } from "../../../src/cli/backup/restore-backup";
+import type { BackupOperation, OperationMethods } from "../../../src/cluster/administration/operations";
 import { FRAME_HEAD } from "../../../src/cluster/backups/backup-rows";
 import { FRAME_HEAD_BYTES, SHARED_FILE } from "../../../src/cluster/index";
 import type { Chunk } from "../../../src/cluster/index";
-import type { Answer, BackupMethods } from "../../../src/peers/index";
+import type { Answer } from "../../../src/peers/index";
 import type { KeyBorders } from "../../../src/routing/index";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
 import { addressOfNode } from "../cluster/nodes/node-links";
 import type { ShardWorld } from "./shard-world";
 
-type Name = keyof BackupMethods;
-type Response<Of extends Name> = BackupMethods[Of]["response"];
+type Name = BackupOperation;
+type Response<Of extends Name> = OperationMethods[Of]["response"];
 
 interface Backup {
   readonly manifest: Manifest;

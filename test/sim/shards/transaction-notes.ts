@@ -18,7 +18,6 @@ import { SpanningCommand } from "../../../src/adapters/redis/forwarding/spanning
 import type { CommandSpec } from "../../../src/adapters/redis/index";
 import type { CommandContext } from "../../../src/adapters/redis/table/context";
 import { SEVERAL_GROUPS } from "../cluster/clients/cluster-history";
-import { SlotGuard } from "../../../src/cluster/shards/slot-guard";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import { isNested } from "../checks/evaluation-notes";
 import type { Operation, Order } from "../checks/history";
@@ -348,8 +347,7 @@ function shareNotes(first: Operation, follower: Operation, position: number): vo
 
 /** The part of a group in transactions, with the objects that it consists of. */
 export function participantOf({ transactions }: ClusterProcess, group: number) {
-  const guard = transactions.router["participants"].get(group);
-  const participant = guard instanceof SlotGuard ? guard["participant"] : guard;
+  const participant = transactions["participants"].get(group);
   assert(participant instanceof Participant, "groups take part by the code of production");
   return { participant, records: participant["records"], recovery: participant["recovery"] };
 }

@@ -1,6 +1,7 @@
 // `basalt raft` against real gRPC ports. Behind them are fake nodes.
+import { RaftState } from "../../../src/base/raft-state";
 import { runRaft } from "../../../src/cli/raft/raft";
-import type { GroupStatus } from "../../../src/cluster/administration/raft-administration";
+import type { StatusResponse } from "../../../src/cluster/administration/group-status";
 import type { Answer } from "../../../src/peers/index";
 import { FakeAdministration, FakeReplicas, startAdminNode } from "../adapters/grpc/admin-node";
 import { stopNodes } from "../peers/linked-node";
@@ -24,7 +25,15 @@ class FakeCluster {
     for (let id = 1; id <= size; id++) {
       const node = new FakeAdministration();
       node.status = () => ({ value: cluster.statusOf(id) });
-      node.members = () => ({ value: cluster.members });
+      node.members = () => ({
+        value: {
+          servers: cluster.members.map(({ id, address, isVoter }) => ({
+            id: String(id),
+            address,
+            suffrage: isVoter ? "voter" : "learner",
+          })),
+        },
+      });
       node.transfer = async (...given) => {
         node.asked.push(["transfer", ...given]);
         cluster.leader = 2;
@@ -50,20 +59,21 @@ class FakeCluster {
     }));
   }
 
-  private statusOf(id: number): GroupStatus {
+  private statusOf(id: number): StatusResponse {
     return {
-      role: id === this.leader ? "leader" : "follower",
-      leader: this.leader,
+      state: id === this.leader ? RaftState.leader : RaftState.follower,
+      leaderId: this.leader === 0 ? "" : String(this.leader),
+      fsmPending: 10 * (id - 1),
       leaderAddress: this.addressOf(this.leader),
       term: 7,
       commitIndex: 1200,
       appliedIndex: 1200 - 10 * (id - 1),
-      lastIndex: 1200,
-      compactedIndex: 0,
-      otherVoters: 2,
-      lastContactMs: 0,
+      lastLogIndex: 1200,
+      lastSnapshotIndex: 0,
+      numPeers: 2,
+      lastContactNanos: 0,
       configurationIndex: 3,
-      isChanging: false,
+      pendingConfChange: false,
     };
   }
 

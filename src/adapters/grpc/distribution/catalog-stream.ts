@@ -1,8 +1,17 @@
 // One watcher of the catalog. Only the version that was sent last is kept for it, so a slow client costs no memory: when it can take more,
 // it gets the changes since then, or the whole catalog if they are no longer known.
+import {
+  CATALOG_PROTOCOL,
+  MAX_BATCH_SIZE,
+  UNKNOWN_SPACE,
+  mutationsOf,
+  refused,
+  snapshotEvent,
+  spaceOf,
+} from "../../../cluster/index";
+import type { CatalogEvent, Distribution, KeySpace, WatchRequest } from "../../../cluster/index";
 import type { RouteEngine } from "../../../routing/index";
-import { MAX_BATCH_SIZE, mutationsOf, snapshotEvent } from "../../../peers/index";
-import type { CatalogEvent, KeySpace, WatchRequest } from "../../../peers/index";
+import type { Answer } from "../../../peers/index";
 
 export interface CatalogStreamOptions extends Pick<WatchRequest, "afterVersion" | "maxBatchSize"> {
   readonly routes: RouteEngine;
@@ -58,4 +67,22 @@ export class CatalogStream {
     }
     return version === previousVersion ? undefined : { delta: { previousVersion, version, mutations } };
   }
+}
+
+/** Begins to send events. `send` returns false if the client can take no more until the stream's `resume`. */
+export function watchCatalog(
+  { catalog: { routes } }: Distribution,
+  { protocolVersion, afterVersion, maxBatchSize, keySpace }: WatchRequest,
+  send: (event: CatalogEvent) => boolean,
+): Answer<CatalogStream> {
+  if (protocolVersion !== 0 && protocolVersion !== CATALOG_PROTOCOL) {
+    return refused("INVALID_ARGUMENT", `The protocol version must be ${CATALOG_PROTOCOL}.`);
+  }
+  const space = spaceOf(keySpace);
+  if (space === undefined) return UNKNOWN_SPACE;
+  const { version } = routes.catalog;
+  if (afterVersion > version) {
+    return refused("OUT_OF_RANGE", `The catalog of this node has version ${version}. Try again soon.`);
+  }
+  return { value: new CatalogStream({ routes, space, afterVersion, maxBatchSize, send }) };
 }

@@ -3,16 +3,22 @@
 import { denialOfKey } from "../../../access/index";
 import type { User } from "../../../access/index";
 import { assert } from "../../../base/index";
-import type { Distribution } from "../../../cluster/index";
-import { DISTRIBUTION, KeySpace } from "../../../peers/index";
-import type { WatchRequest } from "../../../peers/index";
+import {
+  DISTRIBUTION,
+  KeySpace,
+  OPERATIONS,
+  getCatalogCapabilities,
+  getRoute,
+  listRoutes,
+  splitRange,
+} from "../../../cluster/index";
+import type { Distribution, SplitRequest, WatchRequest } from "../../../cluster/index";
 import type { ServiceMethod, ServiceSchema } from "../../../proto/index";
 import type { Method } from "../server/method";
 import { schemaMethod, unaryMethod } from "../server/schema-methods";
-import { auditOfSplit, distributionHandlers, watchCatalog } from "./distribution-calls";
+import { watchCatalog } from "./catalog-stream";
 
 export function distributionMethods(schema: ServiceSchema, node: Distribution): readonly Method[] {
-  const handlers = distributionHandlers(node, KeySpace.ordered);
   const named = (name: string): ServiceMethod => {
     const method = schema.methodsOf(DISTRIBUTION).find((each) => each.name === name);
     assert(method !== undefined, "the service has the method");
@@ -20,22 +26,31 @@ export function distributionMethods(schema: ServiceSchema, node: Distribution): 
   };
   const administrators = (user: User) => denialOfKey(user, "config|set");
   return [
-    unaryMethod(named("getRoute"), handlers.getRoute),
-    unaryMethod(named("listRoutes"), handlers.listRoutes),
-    unaryMethod(named("getCatalogCapabilities"), handlers.getCatalogCapabilities),
-    unaryMethod(named("splitRange"), handlers.splitRange, administrators, auditOfSplit),
+    unaryMethod(named("getRoute"), (request: Parameters<typeof getRoute>[1]) =>
+      getRoute(node, ordered(request)),
+    ),
+    unaryMethod(named("listRoutes"), (request: WatchRequest) => listRoutes(node, ordered(request))),
+    unaryMethod(named("getCatalogCapabilities"), () => getCatalogCapabilities(node)),
+    unaryMethod(
+      named("splitRange"),
+      (request: SplitRequest) => splitRange(node, request),
+      administrators,
+      OPERATIONS.splitRange.audit,
+    ),
     watchMethod(named("watchCatalog"), node),
   ];
 }
 
 function watchMethod(method: ServiceMethod, node: Distribution): Method {
   return schemaMethod<WatchRequest>(method, (call, request) => {
-    const answer = watchCatalog(node, request, KeySpace.ordered, (event) =>
-      call.send(method.response.encode(event)),
-    );
+    const answer = watchCatalog(node, ordered(request), (event) => call.send(method.response.encode(event)));
     if ("refusal" in answer) return call.fail(answer.refusal.status, answer.refusal.reason);
     const watcher = answer.value;
     call.whenDrained(() => watcher.resume());
     call.owns({ cancel: () => watcher.end() });
   });
+}
+
+function ordered<Request extends { readonly keySpace: number }>(request: Request): Request {
+  return { ...request, keySpace: request.keySpace || KeySpace.ordered };
 }

@@ -2,8 +2,7 @@
 import { Type } from "@sinclair/typebox";
 import type { Static } from "@sinclair/typebox";
 import { TRAFFIC_SECONDS } from "../../../cluster/index";
-import type { ClusterState } from "../../../cluster/index";
-import type { BalancerStatus } from "../../../peers/index";
+import type { BalancerStatus, ClusterState } from "../../../cluster/index";
 import { exactly, notFound } from "../server/index";
 import { catalogOf, endpointOfNode, healthOf, nodesOf } from "./cluster-views";
 import { recentEvents } from "./events";

@@ -1,16 +1,14 @@
 // A gRPC port with the services of administration. The node behind them is a fake that records what it is asked. This file is
 // shared by the tests of this folder and holds no test.
 import { HIGHEST_LEVEL, fixedLevel } from "../../../../src/base/index";
-import type {
-  AdministeredNode,
-  Distribution,
-} from "../../../../src/cluster/administration/administered-node";
-import type {
-  GroupAdministration,
-  GroupStatus,
-} from "../../../../src/cluster/administration/raft-administration";
-import type { ReplicaDigests } from "../../../../src/cluster/administration/replica-digests";
-import type { Answer, NodeLinksOptions, NodeReplicas, ReplicaDigest } from "../../../../src/peers/index";
+import { RaftState } from "../../../../src/base/raft-state";
+import type { AdministeredNode } from "../../../../src/cluster/administration/administered-node";
+import type { NodeReplicas, StatusResponse } from "../../../../src/cluster/administration/group-status";
+import type { GroupAdministration } from "../../../../src/cluster/administration/raft-administration";
+import { refused } from "../../../../src/cluster/administration/refusals";
+import type { ReplicaDigest, ReplicaDigests } from "../../../../src/cluster/administration/replica-digests";
+import type { Distribution } from "../../../../src/cluster/catalog/distribution";
+import type { Answer, NodeLinksOptions } from "../../../../src/peers/index";
 import { adminServices } from "../../../../src/adapters/grpc/index";
 import { ShardCatalog } from "../../../../src/cluster/index";
 import { GROUP, KvNode } from "../../kv/kv-node";
@@ -20,19 +18,20 @@ import type { LinkedNode } from "../../peers/linked-node";
 export type RaftAdministration = Pick<GroupAdministration, keyof GroupAdministration>;
 type Replicas = Pick<ReplicaDigests, "mark" | "digest">;
 
-export const STATUS: GroupStatus = {
-  role: "follower",
-  leader: 2,
+export const STATUS: StatusResponse = {
+  state: RaftState.follower,
+  leaderId: "2",
   leaderAddress: "host2:7379",
   term: 2 ** 40,
   commitIndex: 20,
   appliedIndex: 17,
-  lastIndex: 21,
-  compactedIndex: 5,
-  otherVoters: 2,
-  lastContactMs: 1.5,
+  lastLogIndex: 21,
+  lastSnapshotIndex: 5,
+  fsmPending: 3,
+  numPeers: 2,
+  lastContactNanos: 1_500_000,
   configurationIndex: 9,
-  isChanging: true,
+  pendingConfChange: true,
 };
 
 const UNPLACED = {
@@ -63,17 +62,19 @@ export class FakeAdministration implements RaftAdministration {
   readonly asked: unknown[][] = [];
   change: () => Answer<number> = () => ({ value: 12 });
 
-  status(group: number): Answer<GroupStatus> {
+  status(group: number): Answer<StatusResponse> {
     this.asked.push(["status", group]);
     return { value: STATUS };
   }
 
   members(): ReturnType<RaftAdministration["members"]> {
     return {
-      value: [
-        { id: 1, address: "host1:7379", isVoter: true },
-        { id: 4, address: "host4:7379", isVoter: false },
-      ],
+      value: {
+        servers: [
+          { id: "1", address: "host1:7379", suffrage: "voter" },
+          { id: "4", address: "host4:7379", suffrage: "learner" },
+        ],
+      },
     };
   }
 
@@ -117,7 +118,7 @@ export function distributionOf(
   return {
     catalog,
     level,
-    whyNotLeading: () => ({ status: "FAILED_PRECONDITION", reason: "Node 2 leads the group." }),
+    notLeading: () => refused("FAILED_PRECONDITION", "Node 2 leads the group."),
   };
 }
 

@@ -1,4 +1,5 @@
 // Administration of real Raft groups over in-memory storage. Their clocks advance by hand.
+import { RaftState } from "../../../../src/base/raft-state";
 import { GroupAdministration } from "../../../../src/cluster/administration/raft-administration";
 import type { Transfer } from "../../../../src/cluster/membership/leader-choice";
 import type { Answer } from "../../../../src/peers/index";
@@ -87,10 +88,12 @@ test("a new voter is answered when it votes, and was a learner before", async ()
   cluster.pass(500);
   expect(four.group.configuration).toMatchObject({ voters: [1, 4], learners: [] });
   expect(cluster.administration(1).members(GROUP)).toEqual({
-    value: [
-      { id: 1, address: "host1:7379", isVoter: true },
-      { id: 4, address: "host4:7379", isVoter: true },
-    ],
+    value: {
+      servers: [
+        { id: "1", address: "host1:7379", suffrage: "voter" },
+        { id: "4", address: "host4:7379", suffrage: "voter" },
+      ],
+    },
   });
 });
 
@@ -181,7 +184,7 @@ test("a change that expects other members changes nothing", async () => {
   const node = cluster.administration(1);
   const first = await cluster.outcomeOf(node.remove(GROUP, { id: 3, previousIndex: 0 }));
   const index = "value" in first ? first.value : 0;
-  expect(node.status(GROUP)).toMatchObject({ value: { configurationIndex: index, otherVoters: 1 } });
+  expect(node.status(GROUP)).toMatchObject({ value: { configurationIndex: index, numPeers: 1 } });
   expect(cluster.removed).toEqual([3]);
 
   expect(await cluster.outcomeOf(node.remove(GROUP, { id: 2, previousIndex: index - 1 }))).toEqual(
@@ -234,10 +237,12 @@ test("the leader is not removed, and other nodes name the leader", async () => {
   );
   expect(cluster.administration(1).status(GROUP)).toMatchObject({
     value: {
-      role: "follower",
-      leader: 2,
+      state: RaftState.follower,
+      leaderId: "2",
+      fsmPending: 0,
+      pendingConfChange: false,
       leaderAddress: "host2:7379",
-      lastContactMs: expect.any(Number) as unknown,
+      lastContactNanos: expect.any(Number) as unknown,
     },
   });
 });

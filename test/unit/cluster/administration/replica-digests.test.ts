@@ -1,6 +1,7 @@
 // Digests of replicas in a real Raft group over in-memory storage.
 import { ReplicaDigests } from "../../../../src/cluster/administration/replica-digests";
-import type { Answer, ReplicaDigest } from "../../../../src/peers/index";
+import type { ReplicaDigest } from "../../../../src/cluster/administration/replica-digests";
+import type { Answer } from "../../../../src/peers/index";
 import type { Storage } from "../../../../src/storage/index";
 import { HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 

@@ -1,6 +1,6 @@
 // How the members of all groups follow the nodes of the cluster. The Raft groups are fakes that carry out each change at once.
 import type { NodeRow } from "../../../../src/cluster/index";
-import { departureRow } from "../../../../src/cluster/nodes/departures";
+import { departureRow } from "../../../../src/cluster/nodes/node-row";
 import { createLogger } from "../../../../src/observability/index";
 import { ConfChangeType } from "../../../../src/raft/core/index";
 import type { ConfChange } from "../../../../src/raft/core/index";

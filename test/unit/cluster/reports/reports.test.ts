@@ -74,7 +74,7 @@ function leader(level: number) {
     disk: { isShort: false, freeBytes: 30, totalBytes: 100 },
     storage: { measureGroup: (_, done) => done(5000) },
     processor: { busyMs: () => time.monotonicMs() / 4, spareCores: () => 2 },
-    calls: () => ({ all: time.monotonicMs(), multiKey: time.monotonicMs() / 10 }),
+    commandCounts: () => ({ all: time.monotonicMs(), multiKey: time.monotonicMs() / 10 }),
     isConnected: () => true,
     reports: new ClusterReports(time),
     level: { current: level },

@@ -1,7 +1,7 @@
-// The messages of distribution.proto as types. The schema explains the fields.
 import { bytesOf, getU16, putU16 } from "../../base/index";
 import type { Catalog, CatalogChange, OrderedRoute, Route, Timestamp } from "../../routing/index";
 
+// The messages of distribution.proto. The schema explains the fields.
 export const DISTRIBUTION = "Distribution";
 export const DISTRIBUTION_SCHEMA = "distribution.proto";
 export const CATALOG_PROTOCOL = 1;
@@ -10,19 +10,7 @@ export const MAX_BATCH_SIZE = 4096;
 export const KeySpace = { slots: 1, ordered: 2 } as const;
 export type KeySpace = (typeof KeySpace)[keyof typeof KeySpace];
 
-/** A 64-bit timestamp is too large for a number, so it is sent as decimal digits. Received ones are rounded. */
-type SentTimestamp = string | number;
-
-export interface RouteMessage {
-  readonly routeId: number;
-  readonly start: Uint8Array;
-  readonly end: Uint8Array;
-  readonly raftGroupId: number;
-  readonly state: number;
-  readonly parentRouteId: number;
-  readonly splitAtHlc: SentTimestamp;
-  readonly keySpace: number;
-}
+export type RouteMessage = ReturnType<typeof routeMessage>;
 
 export interface RoutesMessage {
   readonly catalogVersion: number;
@@ -36,45 +24,9 @@ export interface WatchRequest {
   readonly keySpace: number;
 }
 
-interface CatalogDelta {
-  readonly previousVersion: number;
-  readonly version: number;
-  readonly mutations: readonly object[];
-}
-
 export type CatalogEvent =
   | { readonly snapshot: { readonly version: number; readonly routes: readonly RouteMessage[] } }
-  | { readonly delta: CatalogDelta };
-
-export type DistributionMethods = {
-  readonly getRoute: {
-    request: { readonly key: Uint8Array; readonly keySpace: number };
-    response: Pick<RouteMessage, "start" | "end" | "raftGroupId">;
-  };
-  readonly getTimestamp: { request: object; response: { readonly timestamp: SentTimestamp } };
-  readonly listRoutes: { request: { readonly keySpace: number }; response: RoutesMessage };
-  readonly splitRange: {
-    request: {
-      readonly expectedCatalogVersion: number;
-      readonly routeId: number;
-      readonly splitKey: Uint8Array;
-    };
-    response: {
-      readonly catalogVersion: number;
-      readonly left: RouteMessage;
-      readonly right: RouteMessage;
-    };
-  };
-  readonly getCatalogCapabilities: {
-    request: object;
-    response: {
-      readonly supportedProtocolVersions: readonly number[];
-      readonly currentVersion: number;
-      readonly oldestDeltaVersion: number;
-      readonly maxBatchSize: number;
-    };
-  };
-};
+  | { readonly delta: { previousVersion: number; version: number; mutations: readonly object[] } };
 
 const Operation = { upsert: 1, delete: 2 } as const;
 
@@ -89,19 +41,12 @@ export function slotOfRouteKey(key: Uint8Array): number {
   return key.length === 2 ? getU16(key, 0) : -1;
 }
 
+/** A 64-bit timestamp is too large for a number, so it is sent as decimal digits. Received ones are rounded. */
 export function timestampMessage({ ms, counter }: Timestamp): string {
   return ((BigInt(ms) << 16n) | BigInt(counter)).toString();
 }
 
-export function routeMessage({
-  id,
-  start,
-  end,
-  group,
-  state,
-  parent,
-  splitAt,
-}: Route | OrderedRoute): RouteMessage {
+export function routeMessage({ id, start, end, group, state, parent, splitAt }: Route | OrderedRoute) {
   const bytesOfBound = (bound: number | string): Uint8Array =>
     typeof bound === "number" ? slotKey(bound) : bytesOf(bound);
   return {
