@@ -1,10 +1,13 @@
 // The commands that Debian's redis-server 7.0.15 does not know, or describes differently. test/long/current-servers.test.ts compares them
 // with current servers.
+import { documentation } from "../../src/adapters/redis/documentation/index";
 import { ALL_COMMANDS, CommandTable } from "../../src/adapters/redis/index";
+
+const DOCUMENTED = documentation();
 
 /** Full names, such as "client|setinfo". */
 export const ADDED_COMMANDS: readonly string[] = new CommandTable(ALL_COMMANDS).everyCommand
-  .filter(({ name, spec }) => parseFloat(spec.since) > 7 || name.startsWith("sentinel"))
+  .filter(({ name }) => parseFloat(DOCUMENTED.get(name)!.since) > 7 || name.startsWith("sentinel"))
   .map(({ name }) => name);
 
 /** These have further options. */

@@ -11,8 +11,8 @@ import {
   metaKey,
   userKeyOfHeader,
 } from "../../storage/index";
-import { isValidHeader } from "./commands/collections/valid-header";
 import { decodeLibrary } from "./scripting/function-libraries";
+import { isValidHeader } from "./commands/types/value-types";
 
 const LIBRARIES_VERSION = metaKey(MetaField.library);
 

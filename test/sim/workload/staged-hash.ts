@@ -56,7 +56,6 @@ export const STAGED_HASH: CommandSpec = {
   keys: [1, 1, 1],
   keyAccess: ["OW", "insert"],
   categories: ["write", "slow"],
-  since: "0.0.0",
   group: "hash",
   function: { kind: "evaluated", run: stageHash },
 };

@@ -1,6 +1,7 @@
 // The counters of a server, and how CONFIG RESETSTAT clears them.
 import type { Command } from "../table/command";
-import type { ServerContext, ServerStatistics } from "../table/context";
+import type { ServerContext } from "../table/context";
+import type { ServerStatistics } from "../table/data-context";
 import type { TrafficRates } from "./traffic-rates";
 
 export function newStatistics(): ServerStatistics {

@@ -1,5 +1,5 @@
 // How many commands and bytes pass per second, over the last 1.6 s.
-import type { ServerStatistics } from "../table/context";
+import type { ServerStatistics } from "../table/data-context";
 import { RateMeter } from "./rate-meter";
 
 export class TrafficRates {

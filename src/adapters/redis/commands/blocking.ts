@@ -3,7 +3,7 @@
 import type { Arguments } from "../../../resp/index";
 import type { KeyWait } from "../blocking/key-wait";
 import { ERR_TIMEOUT_NEGATIVE, ERR_TIMEOUT_NOT_FLOAT, ERR_TIMEOUT_TOO_LONG } from "../errors";
-import type { CommandContext } from "../table/context";
+import type { DataContext } from "../table/data-context";
 
 /** Redis adds the present time to a timeout, and the sum must fit into 63 bits. */
 const LONGEST_TIMEOUT_MS = 2 ** 63 - 2 ** 41;
@@ -21,7 +21,7 @@ export function timeoutOf(args: Arguments, index: number): number | string {
  * Whether a blocking command leaves out the key in argument `at`. It does so only after a wait, for all keys but the one that
  * has ended the wait. Example: BLPOP a b waits, and then a transaction pushes to b and to a. The client gets the element of b.
  */
-export function isPassedOver({ args, connection }: CommandContext, at: number): boolean {
+export function isPassedOver({ args, connection }: DataContext, at: number): boolean {
   return connection.readyKey !== undefined && connection.readyKey !== args.string(at);
 }
 
@@ -29,7 +29,7 @@ export function isPassedOver({ args, connection }: CommandContext, at: number): 
  * The command has found nothing, and waits. Returns false within a transaction: the command then replies at once that there is
  * nothing.
  */
-export function awaitData({ connection }: CommandContext, wait: KeyWait): boolean {
+export function awaitData({ connection }: DataContext, wait: KeyWait): boolean {
   if (connection.transaction.isRunning) return false;
   connection.awaited = wait;
   return true;

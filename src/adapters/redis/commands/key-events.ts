@@ -1,7 +1,7 @@
 // How commands report their effects on keys to the clients that subscribed to keyspace events.
 import type { ByteString } from "../../../base/index";
 import { KeyspaceEvent } from "../../../database/index";
-import type { CommandContext } from "../table/context";
+import type { DataContext } from "../table/data-context";
 
 /** The bits of the setting `keyspaceEvents`. */
 export { KeyspaceEvent as NotificationClass };
@@ -11,7 +11,7 @@ export { KeyspaceEvent as NotificationClass };
  * comparison while this class of events is off.
  */
 export function notify(
-  context: CommandContext,
+  context: DataContext,
   eventClass: number,
   event: string,
   key: ByteString,
@@ -23,6 +23,6 @@ export function notify(
 }
 
 /** Whether any event is published. Ask first if a key would be converted to text only for `notify`. */
-export function tellsEvents({ server }: CommandContext): boolean {
+export function tellsEvents({ server }: DataContext): boolean {
   return server.settings.keyspaceEvents !== 0;
 }

@@ -5,19 +5,19 @@ import type { NotReady, Steps } from "../../../kv/index";
 import type { ReplyWriter } from "../../../resp/index";
 import type { ValueHeader } from "../../../storage/index";
 import { ERR_WRONG_TYPE } from "../errors";
+import type { DataContext } from "../table/data-context";
 import { NotificationClass, notify } from "./key-events";
 import { ITEMS_A_STEP } from "./many-arguments";
-import type { CommandContext } from "../table/context";
-import type { StoredValue } from "./collections/collection-type";
+import type { StoredValue } from "./types/stored-value";
 
 /** Counts a read of the key in argument `keyAt` as a hit or a miss, and publishes the event of a miss. */
-export function countLookup(context: CommandContext, found: boolean, keyAt = 1): void {
+export function countLookup(context: DataContext, found: boolean, keyAt = 1): void {
   countQuietLookup(context, found);
   if (!found && tellsMisses(context)) notifyMiss(context, context.args.string(keyAt));
 }
 
 /** Counts a hit or a miss for which Redis publishes no event. */
-export function countQuietLookup({ server }: CommandContext, found: boolean): void {
+export function countQuietLookup({ server }: DataContext, found: boolean): void {
   if (found) server.statistics.keyspaceHitsTotal++;
   else server.statistics.keyspaceMissesTotal++;
 }
@@ -27,7 +27,7 @@ export function countQuietLookup({ server }: CommandContext, found: boolean): vo
  * ones together, and keeps the events of expired keys in order.
  */
 export function areHeadersReady(
-  { args, reader }: CommandContext,
+  { args, reader }: DataContext,
   database: number,
   from: number,
   to: number,
@@ -39,7 +39,7 @@ export function areHeadersReady(
 
 /** Loads the first of those headers: as many as a loop reads until `isPauseDue`. */
 export function loadHeaders(
-  context: CommandContext,
+  context: DataContext,
   database: number,
   from: number,
   to: number,
@@ -50,22 +50,22 @@ export function loadHeaders(
 }
 
 /** The pause of that loop, before it goes on at `from`. Headers that were loaded earlier might have left the memory again. */
-export function* pauseForHeaders(context: CommandContext, database: number, from: number, to: number): Steps {
+export function* pauseForHeaders(context: DataContext, database: number, from: number, to: number): Steps {
   yield "pause";
   yield* loadHeaders(context, database, from, to);
 }
 
 /** Whether clients have subscribed to events of missing keys. */
-export function tellsMisses({ server }: CommandContext): boolean {
+export function tellsMisses({ server }: DataContext): boolean {
   return (server.settings.keyspaceEvents & NotificationClass.keyMiss) !== 0;
 }
 
-export function notifyMiss(context: CommandContext, key: ByteString): void {
+export function notifyMiss(context: DataContext, key: ByteString): void {
   notify(context, NotificationClass.keyMiss, "keymiss", key);
 }
 
 /** Whether the key holds a value of another type. If so, replies with the error. */
-export function isWrongType(context: CommandContext, header: ValueHeader | null, type: number): boolean {
+export function isWrongType(context: DataContext, header: ValueHeader | null, type: number): boolean {
   if (header === null || header.type === type) return false;
   context.reply.error(ERR_WRONG_TYPE);
   return true;
@@ -76,7 +76,7 @@ export function isWrongType(context: CommandContext, header: ValueHeader | null,
  * value has another type, with the error. Then the result is undefined, and the command ends.
  */
 export function lookUpCollection(
-  context: CommandContext,
+  context: DataContext,
   type: number,
   absent: (reply: ReplyWriter) => void,
 ): StoredValue | undefined | NotReady {

@@ -4,7 +4,7 @@ import { assert } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { loaded, notReady } from "../../../kv/index";
 import type { NotReady, Steps } from "../../../kv/index";
-import type { CommandContext } from "../table/context";
+import type { DataContext } from "../table/data-context";
 import type { Pace } from "./pace";
 
 /** Up to this many arguments are handled in one turn. Reading in parts is slower (perf-reports/rows.md). */
@@ -46,7 +46,7 @@ export function atOnceIfFew(items: number, steps: Steps): void | Steps {
 
 /** Visits the positions of the arguments from `first` on, in a command that reads no rows. Then calls `finish`. */
 export function eachArgument(
-  { args }: CommandContext,
+  { args }: DataContext,
   first: number,
   visit: (at: number) => void,
   finish?: () => void,
@@ -66,7 +66,7 @@ type Part = (from: number, to: number) => void | NotReady;
 
 /** Handles the arguments from `first` on, then calls `finish`. */
 export function eachPart(
-  context: CommandContext,
+  context: DataContext,
   first: number,
   part: Part,
   finish?: () => void,
@@ -78,7 +78,7 @@ export function eachPart(
 }
 
 function* overSeveralTurns(
-  { args, reply }: CommandContext,
+  { args, reply }: DataContext,
   first: number,
   part: Part,
   finish?: () => void,

@@ -2,14 +2,14 @@
 import { assert } from "../../../base/index";
 import { OwnedView, PinnedReader, answerOf } from "../../../kv/index";
 import type { PinnedView, Reader, Steps } from "../../../kv/index";
-import type { CommandContext } from "../table/context";
+import type { DataContext } from "../table/data-context";
 
 /**
  * Runs a read in a pinned view. That is faster than reading through the session, and does not fill the hot rows. The long
  * write holds the group, so nothing can change meanwhile. Only a transaction reads through the session, because its
  * earlier commands may have written.
  */
-export function* readPinned(context: CommandContext, run: (reader: Reader) => Steps): Steps {
+export function* readPinned(context: DataContext, run: (reader: Reader) => Steps): Steps {
   const { connection, session } = context;
   if (connection.transaction.isRunning) return yield* run(session);
   const view = yield* answerOf<PinnedView | undefined>((done) => connection.evaluator.views.pin(done));

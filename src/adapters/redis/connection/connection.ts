@@ -145,6 +145,13 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     return this.reply.protocol;
   }
 
+  sendsDirectly(parts: readonly Buffer[]): boolean {
+    // Within EXEC or a script, the reply is not the client's yet. The replies to a pipeline leave together.
+    const isAlone = this.lastCommand === "get" && this.parser.pendingBytes === 0;
+    const isTrue = this.session.observedSequence <= this.evaluator.releasedSequence;
+    return isAlone && isTrue && this.replies.sendBorrowed(parts);
+  }
+
   get mustAuthenticate(): boolean {
     return !this.authenticated && !this.server.access.users.areOptional;
   }

@@ -1,4 +1,4 @@
-// The types behind COMMAND DOCS. Versions, groups and arguments are those of Redis's commands. Summaries and
+// The types behind COMMAND DOCS. Versions and arguments are those of Redis's commands. Summaries and
 // complexities are written for Basalt; a complexity describes Basalt's implementation where it differs from Redis's.
 
 export type ArgumentType =
@@ -18,7 +18,6 @@ export interface DocumentedArgument {
 }
 
 export interface DocumentedCommand {
-  readonly group: string;
   readonly since: string;
   readonly complexity: string;
   readonly summary: string;
@@ -35,8 +34,3 @@ export type DocumentationRow = readonly [
   notation: string,
   deprecatedSince?: string,
 ];
-
-export interface DocumentationGroup {
-  readonly group: string;
-  readonly rows: readonly DocumentationRow[];
-}

@@ -2,8 +2,8 @@
 // not in the command table.
 import { answerOf } from "../../../kv/index";
 import type { Steps } from "../../../kv/index";
-import { Command } from "../table/command";
 import type { CommandContext } from "../table/context";
+import { local, unlisted } from "../table/rows";
 import { READPOINT, encodedNumbers, pointsHere } from "./read-points";
 import type { ReadPoint } from "./read-points";
 
@@ -20,17 +20,4 @@ function* readPoint({ args, connection, reply, server }: CommandContext): Steps 
   }
 }
 
-export const READPOINT_COMMAND = new Command<CommandContext>(
-  {
-    name: READPOINT.toLowerCase(),
-    arity: -3,
-    flags: ["skip_monitor"],
-    keys: [0, 0, 0],
-    categories: [],
-    since: "",
-    group: "",
-    function: { kind: "local", run: readPoint },
-  },
-  undefined,
-  true,
-);
+export const READPOINT_COMMAND = unlisted(local(READPOINT.toLowerCase(), -3, ["skip_monitor"], readPoint));

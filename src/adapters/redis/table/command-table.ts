@@ -34,11 +34,12 @@ export class CommandTable<Context> {
   private readonly names = new Map<ByteString, Command<Context>>();
   /** All commands, in the order of `ALL_COMMANDS`. */
   readonly all: readonly Command<Context>[];
-  private readonly every: readonly Command<Context>[];
+  /** All commands and subcommands, each with its own statistics. */
+  readonly everyCommand: readonly Command<Context>[];
 
   constructor(specs: readonly CommandSpec<Context>[]) {
     this.all = specs.map((spec) => new Command(spec));
-    this.every = this.all.flatMap((command) => [command, ...command.subcommands]);
+    this.everyCommand = this.all.flatMap((command) => [command, ...command.subcommands]);
     for (const command of this.all) {
       const { name } = command.spec;
       assert(!this.names.has(name), "a command stands in the table once");
@@ -76,11 +77,6 @@ export class CommandTable<Context> {
     return command;
   }
 
-  /** All commands and subcommands, each with its own statistics. */
-  get everyCommand(): readonly Command<Context>[] {
-    return this.every;
-  }
-
   /** By full name, "config|get" for a subcommand. */
   byFullName(lowerCase: ByteString): Command<Context> | undefined {
     const [container = "", subcommand, ...rest] = lowerCase.split("|");
@@ -88,9 +84,5 @@ export class CommandTable<Context> {
     if (subcommand === undefined) return command;
     if (rest.length > 0) return undefined;
     return command?.subcommands.find(({ spec }) => spec.name === subcommand);
-  }
-
-  byName(lowerCase: ByteString): Command<Context> | undefined {
-    return this.names.get(lowerCase);
   }
 }

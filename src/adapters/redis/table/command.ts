@@ -1,6 +1,8 @@
 // One row of the command table: a command as data (name, arity, flags, keys, ACL categories) and the function that runs
 // it. The table drives arity checks, routing, the choice of the session's view, the replies of COMMAND, and metrics.
 //
+// rows.ts builds the rows.
+//
 // A command has one form. `run` is usually a generator (src/kv/steps.ts): it yields "load" when rows are not in memory,
 // and "pause" after about a millisecond of work. CommandExecution decides whether it takes one turn or a thousand, not
 // the command:
@@ -23,8 +25,7 @@ export const useSteps: unique symbol = Symbol("use steps");
 export type UseSteps = typeof useSteps;
 
 /** Reads or writes data through the evaluator. A node that does not lead forwards the command. */
-export interface EvaluatedFunction<Context> {
-  readonly kind: "evaluated";
+export interface Evaluation<Context> {
   /**
    * A command that touches only a few rows may be a plain function. It returns `notReady` if they are not in memory.
    */
@@ -44,11 +45,17 @@ export interface EvaluatedFunction<Context> {
   readonly runOverGroups?: (context: Context, views: readonly GroupView[]) => Steps;
 }
 
+export interface EvaluatedFunction<Context> extends Evaluation<Context> {
+  readonly kind: "evaluated";
+}
+
 /** Concerns this node or this client, and needs no leader. Its steps may wait, but never yield "load". */
 export interface LocalFunction<Context> {
   readonly kind: "local";
-  readonly run: (context: Context) => void | Steps;
+  readonly run: LocalRun<Context>;
 }
+
+export type LocalRun<Context> = (context: Context) => void | Steps;
 
 export type CommandFunction<Context> = EvaluatedFunction<Context> | LocalFunction<Context>;
 
@@ -130,7 +137,6 @@ export interface CommandSpec<Context = never> {
   readonly tips?: readonly string[];
   /** ACL categories without the at sign, including those that follow from flags. */
   readonly categories: readonly string[];
-  readonly since: string;
   readonly group: string;
   readonly function: CommandFunction<Context>;
   /** The container's own function answers if a request names none of them. */

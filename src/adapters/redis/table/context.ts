@@ -1,44 +1,40 @@
 // The parts of the server and of a client that command functions may use. Commands import these interfaces instead of
 // the classes `RedisServer` and `Connection`, which avoids import cycles.
+import type * as generic from "./command";
 import type {
   AccessControl,
   Broadcasts,
   DiskSpace,
-  LiveSettings,
   ParameterRegistry,
   SharedSettings,
 } from "../../../database/index";
-import type { Cores } from "../cluster/cores";
 import type { Allocator } from "../../../addon/index";
-import type { KeyWait } from "../blocking/key-wait";
-import type { ByteString, Clock, ClusterLevel, Scheduler, SeededRandom, Span } from "../../../base/index";
+import type { ByteString, Clock, Scheduler, SeededRandom, Span } from "../../../base/index";
 import type {
-  DataLimit,
   Announcement,
   AwaitedBatch,
+  DataLimit,
   Evaluator,
   LongReadClient,
   Placement,
-  Reader,
-  Session,
   Site,
 } from "../../../kv/index";
 import type { LeaderWaits } from "../../../dispatch/index";
 import type { Coordinator } from "../../../transactions/index";
-import type { Arguments, CommandParser, ReplyWriter } from "../../../resp/index";
+import type { Arguments, CommandParser } from "../../../resp/index";
 import type { Storage } from "../../../storage/index";
+import type { User } from "../../../access/index";
+import type { Cores } from "../cluster/cores";
 import type { Checkpoints } from "../accounting/checkpoints";
 import type { CommandAccounting } from "../accounting/command-accounting";
 import type { CommandRuns } from "../accounting/command-runs";
 import type { RateMeter } from "../accounting/rate-meter";
-import type { User } from "../../../access/index";
 import type { ClientPause } from "../clients/client-pause";
 import type { Monitors } from "../clients/monitors";
 import type { MasterNames } from "../cluster/master-names";
 import type { Failover } from "../cluster/failover";
 import type { SlotMap } from "../cluster/slot-map";
 import type { Topology } from "../cluster/topology";
-import type { RandomPools } from "../commands/collections/random-pools";
 import type { KeySampler } from "../commands/keyspace/key-sampler";
 import type { GroupReads } from "../keyspace/group-reads";
 import type { ReplyStream } from "../connection/replies/reply-stream";
@@ -53,35 +49,25 @@ import type { ScriptEngine } from "../scripting/script-engine";
 import type { TrackedClient } from "../tracking/tracked-client";
 import type { RemoteChanges } from "../tracking/remote-changes";
 import type { Tracking } from "../tracking/tracking";
-import type * as generic from "./command";
 import type { CommandTable } from "./command-table";
+import type { DataClient, DataContext, DataServer } from "./data-context";
 
 export { useSteps } from "./command";
 export type { KeySpecification, UseSteps } from "./command";
 export type Command = generic.Command<CommandContext>;
 export type CommandSpec = generic.CommandSpec<CommandContext>;
-export type CommandFunction = generic.CommandFunction<CommandContext>;
 export type EvaluatedFunction = generic.EvaluatedFunction<CommandContext>;
 export type LocalFunction = generic.LocalFunction<CommandContext>;
 
-/**
- * The argument of every command function. The connection object itself is passed, and its fields change with the next
- * command. So do not keep it after the command.
- */
-export interface CommandContext {
+/** The argument of commands that need more than data-context.ts offers. */
+export interface CommandContext extends DataContext {
   readonly server: ServerContext;
   readonly connection: ClientContext;
-  /** The words of the command; word 0 is its name. */
-  readonly args: Arguments;
-  readonly reply: ReplyWriter;
-  /** Reads and writes data. Only for evaluated commands. */
-  readonly session: Session;
-  /** Only reads data. The same as `session`, except in a long read. */
-  readonly reader: Reader;
 }
 
 /** The server, as commands see it. */
-export interface ServerContext {
+export interface ServerContext extends DataServer {
+  readonly notifications: Notifications;
   /** The evaluator of group 1. Commands on keys use that of their own group: `connection.site`. */
   readonly evaluator: Evaluator;
   readonly placement: Placement;
@@ -92,8 +78,6 @@ export interface ServerContext {
   /** Absent if there is no other node. */
   readonly remoteChanges: RemoteChanges | undefined;
   readonly storage: Storage;
-  /** Which rows and messages all nodes of the cluster can handle. */
-  readonly level: ClusterLevel;
   /** The cluster, as Redis clients see it. */
   readonly topology: Topology;
   /** Absent if the server has only one. */
@@ -102,9 +86,10 @@ export interface ServerContext {
   readonly slotMap: SlotMap;
   readonly leaderWaits: LeaderWaits;
   readonly failover: Failover;
-  /** Sends commands to other nodes. Undefined if there are none. */
+
   /** Commands run again if their leader is lost before they take effect. */
   readonly repeatsCommands: boolean;
+  /** Sends commands to other nodes. Undefined if there are none. */
   readonly forwarder: Pick<CommandForwarder, "ask" | "targetOf"> | undefined;
   /** The names of the master in SENTINEL commands. */
   readonly masterNames: MasterNames;
@@ -118,14 +103,11 @@ export interface ServerContext {
   /** The subscribers of the other nodes. There are none in cluster mode. */
   readonly remoteSubscriptions: RemoteSubscriptions;
   readonly publisher: Publisher<ClientContext>;
-  readonly notifications: Notifications;
   readonly monitors: Monitors;
   readonly tracking: Tracking;
   readonly pause: ClientPause;
   /** Users, their rights, and what they were denied. */
   readonly access: AccessControl;
-  /** Limits and switches that CONFIG SET changes. Read them at the moment of use. */
-  readonly settings: LiveSettings;
   readonly parameters: ParameterRegistry;
   readonly sharedSettings: SharedSettings;
   readonly accounting: CommandAccounting;
@@ -134,14 +116,10 @@ export interface ServerContext {
   readonly dataLimit: DataLimit;
   readonly diskSpace: DiskSpace;
   readonly keySampler: KeySampler;
-  /** The memory of all results that commands are sorting. */
-  resultBytes: number;
-  readonly randomPools: RandomPools;
   /** Seeds the random choices of commands. Commands use `random` of their client. */
   readonly random: SeededRandom;
   /** The texts of COMMAND DOCS. */
   readonly documentation: ReadonlyMap<string, DocumentedCommand>;
-  readonly statistics: ServerStatistics;
   /** Per second, over the last 1.6 s. */
   readonly rates: { readonly commands: RateMeter; readonly input: RateMeter; readonly output: RateMeter };
   /** The highest memory use that was measured. */
@@ -175,21 +153,8 @@ export interface ShutdownRequest {
   readonly force: boolean;
 }
 
-/** Counters since the start, or since CONFIG RESETSTAT. */
-export interface ServerStatistics {
-  commandsTotal: number;
-  connectionsTotal: number;
-  rejectedConnectionsTotal: number;
-  netInputBytesTotal: number;
-  netOutputBytesTotal: number;
-  readsTotal: number;
-  writesTotal: number;
-  keyspaceHitsTotal: number;
-  keyspaceMissesTotal: number;
-}
-
 /** A client, as commands see it: their own, or another one that CLIENT LIST shows or CLIENT KILL ends. */
-export interface ClientContext extends CommandContext, LongReadClient {
+export interface ClientContext extends CommandContext, DataClient, LongReadClient {
   readonly id: number;
   /** Present while a command is traced. */
   readonly trace: { readonly span: Span } | undefined;
@@ -211,12 +176,8 @@ export interface ClientContext extends CommandContext, LongReadClient {
   readonly timedTogether: CommandRuns;
   /** When the present command began to run, on the monotonic clock. */
   commandStartedMs: number;
-  /** The source of the present command's random choices. They are the same each time that the command has to restart. */
-  readonly random: SeededRandom;
   /** The queue of MULTI and the keys of WATCH. */
   readonly transaction: TransactionState<CommandContext>;
-  /** The logical database that SELECT chose. */
-  database: number;
   name: ByteString;
   libraryName: ByteString;
   libraryVersion: ByteString;
@@ -254,17 +215,9 @@ export interface ClientContext extends CommandContext, LongReadClient {
   dumpFileParts: ReadonlySet<string> | undefined;
   /** Set while a command waits for an event. Ends the wait: with an error, or with the reply of a timeout. */
   unblock: ((withError: boolean) => void) | undefined;
-  /** Set by a blocking command that has found nothing. The command will run again when one of the keys has data. */
-  awaited: KeyWait | undefined;
-  /** The key that has ended the present command's wait. The command takes its data from there (commands/blocking.ts). */
-  readyKey: ByteString | undefined;
-  /** The present command has waited for data. Without a `readyKey`, any of its keys may have changed. */
-  hasWaited: boolean;
   runsAgain: boolean;
   /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */
   reachesFar: boolean;
-  /** The reply of the present command will exceed its limit. A long write is taken back at its next pause. */
-  outgrowsReply: boolean;
   /** Set during a long read. Called when the client leaves, so that a long count of rows ends early. */
   callOff: (() => void) | undefined;
   /** A command waits for an event, or for the end of CLIENT PAUSE. */

@@ -215,7 +215,6 @@ export function heldCommand(name: string): HeldCommand {
       flags: ["readonly"],
       keys: [0, 0, 0],
       categories: ["slow"],
-      since: "1.0.0",
       group: "generic",
       function: {
         kind: "local",

@@ -1,11 +1,13 @@
 // ACL: the rows of its subcommands, and those that concern no user.
 import { randomBytes } from "node:crypto";
 import type { Steps } from "../../../../kv/index";
-import { onAllCores } from "../server/all-cores";
 import { CATEGORIES } from "../../../../access/index";
 import { ERR_GENPASS_BITS, ERR_NOT_INTEGER, unknownCategory, wrongSubcommandWords } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { containerOf, helpOf } from "../introspection/containers";
+import type { CommandContext } from "../../table/context";
+import { Flags, NO_KEYS, evaluated, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { onAllCores } from "../server/all-cores";
+import { container } from "../introspection/containers";
 import { deluser, dryrun, getuser, list, load, names, save, setuser, whoami } from "./users";
 
 /** CAT [category]: lists the categories, or the commands of one category. */
@@ -79,50 +81,17 @@ function log(context: CommandContext): void | Steps {
   });
 }
 
-const FOR_EVERYBODY = {
-  keys: [0, 0, 0],
-  flags: ["noscript", "loading", "stale"],
-  categories: ["slow"],
-  since: "6.0.0",
-  group: "server",
-} as const;
-const ADMINISTRATIVE = {
-  ...FOR_EVERYBODY,
-  flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-} as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "cat", arity: -2, ...FOR_EVERYBODY, function: { kind: "local", run: cat } },
-  { name: "deluser", arity: -3, ...ADMINISTRATIVE, function: { kind: "evaluated", run: deluser } },
-  {
-    name: "dryrun",
-    arity: -4,
-    ...ADMINISTRATIVE,
-    since: "7.0.0",
-    function: { kind: "local", run: dryrun },
-  },
-  { name: "genpass", arity: -2, ...FOR_EVERYBODY, function: { kind: "local", run: genpass } },
-  { name: "getuser", arity: 3, ...ADMINISTRATIVE, function: { kind: "local", run: getuser } },
-  { name: "list", arity: 2, ...ADMINISTRATIVE, function: { kind: "local", run: list } },
-  { name: "load", arity: 2, ...ADMINISTRATIVE, function: { kind: "evaluated", run: load } },
-  { name: "log", arity: -2, ...ADMINISTRATIVE, function: { kind: "local", run: log } },
-  { name: "save", arity: 2, ...ADMINISTRATIVE, function: { kind: "local", run: save } },
-  { name: "setuser", arity: -3, ...ADMINISTRATIVE, function: { kind: "evaluated", run: setuser } },
-  { name: "users", arity: 2, ...ADMINISTRATIVE, function: { kind: "local", run: names } },
-  { name: "whoami", arity: 2, ...FOR_EVERYBODY, function: { kind: "local", run: whoami } },
-];
-
-export const ACL_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "acl",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "6.0.0",
-    group: "server",
-    function: containerOf("acl"),
-    subcommands: [...SUBCOMMANDS, helpOf("acl", SUBCOMMANDS, ["slow"], { since: "6.0.0" })],
-  },
-];
+export const ACL: Row<CommandContext> = container("acl", [
+  local("cat", -2, Flags.connection, cat),
+  evaluated("deluser", -3, Flags.administration, NO_KEYS, deluser),
+  local("dryrun", -4, Flags.administration, dryrun),
+  local("genpass", -2, Flags.connection, genpass),
+  local("getuser", 3, Flags.administration, getuser),
+  local("list", 2, Flags.administration, list),
+  evaluated("load", 2, Flags.administration, NO_KEYS, load),
+  local("log", -2, Flags.administration, log),
+  local("save", 2, Flags.administration, save),
+  evaluated("setuser", -3, Flags.administration, NO_KEYS, setuser),
+  local("users", 2, Flags.administration, names),
+  local("whoami", 2, Flags.connection, whoami),
+]);

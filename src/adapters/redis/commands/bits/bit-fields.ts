@@ -6,9 +6,6 @@ import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import { fitted, readField, writeField } from "./bit-field";
-import type { FieldType, FieldValue, Overflow } from "./bit-field";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import {
   ERR_BITFIELD_OVERFLOW,
   ERR_BITFIELD_RO,
@@ -17,10 +14,13 @@ import {
   ERR_NOT_INTEGER,
   ERR_SYNTAX,
 } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup, isWrongType } from "../lookup";
 import { StringPatch } from "../strings/string-patch";
 import { CHUNK_BYTES } from "../strings/string-values";
+import { fitted, readField, writeField } from "./bit-field";
+import type { FieldType, FieldValue, Overflow } from "./bit-field";
 
 /** Chunks that are read and changed together. */
 const CHUNKS_A_STEP = 16;
@@ -39,7 +39,7 @@ interface Operation {
 // ── Arguments ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** The operations in order, or the error to reply with. */
-function* operationsOf({ args, server }: CommandContext): Steps<Operation[] | string> {
+function* operationsOf({ args, server }: DataContext): Steps<Operation[] | string> {
   const maxBits = server.settings.maxBulkBytes * 8;
   const operations: Operation[] = [];
   let overflow: Overflow = "wrap";
@@ -106,7 +106,7 @@ function multipliedOffset(text: ByteString, bits: number): number | undefined {
 
 // ── Commands ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function* run(context: CommandContext, isReadOnly: boolean): Steps {
+export function* bitfield(context: DataContext, isReadOnly: boolean): Steps {
   const { args, connection, reader, reply, session } = context;
   const operations = checked(yield* operationsOf(context), isReadOnly);
   if (typeof operations === "string") return reply.error(operations);
@@ -190,7 +190,7 @@ function bytesOf(operations: readonly Operation[]): number {
  * string becomes longer.
  */
 function execute(
-  { reply }: CommandContext,
+  { reply }: DataContext,
   patch: StringPatch,
   operation: Operation,
   isLonger: boolean,
@@ -210,29 +210,3 @@ function execute(
   reply.integer(kind === "set" ? old : value);
   return isLonger || BigInt(value) !== BigInt(old);
 }
-
-export const BIT_FIELD_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "bitfield",
-    arity: -2,
-    flags: ["write", "denyoom"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "access", "update", "variable_flags"],
-    keyNotes: "This command allows both access and modification of the key",
-    categories: ["write", "bitmap", "slow"],
-    since: "3.2.0",
-    group: "bitmap",
-    function: { kind: "evaluated", run: (context) => run(context, false) },
-  },
-  {
-    name: "bitfield_ro",
-    arity: -2,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "bitmap", "fast"],
-    since: "6.0.0",
-    group: "bitmap",
-    function: { kind: "evaluated", run: (context) => run(context, true) },
-  },
-];

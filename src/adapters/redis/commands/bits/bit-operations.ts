@@ -7,8 +7,8 @@ import { loaded } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_BITOP_NOT, ERR_SYNTAX, ERR_WRONG_TYPE } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countQuietLookup, loadHeaders, notifyMiss, pauseForHeaders, tellsMisses } from "../lookup";
 import { isPauseDue } from "../many-arguments";
@@ -26,7 +26,7 @@ interface Source {
   readonly header: ValueHeader | null;
 }
 
-function* bitop(context: CommandContext): Steps {
+export function* bitop(context: DataContext): Steps {
   const { args, reply, session } = context;
   const operation = OPERATIONS.find((word) => args.isWord(1, word));
   if (operation === undefined) return reply.error(ERR_SYNTAX);
@@ -53,7 +53,7 @@ function* bitop(context: CommandContext): Steps {
 }
 
 /** Reads the headers of the sources, up to the first that is not a string. Publishes events of missing keys. */
-function* readSources(context: CommandContext, database: number): Steps<readonly Source[]> {
+function* readSources(context: DataContext, database: number): Steps<readonly Source[]> {
   const { args, session } = context;
   yield* loadHeaders(context, database, 3, args.count);
   const sources: Source[] = [];
@@ -191,20 +191,3 @@ class Words {
     return true;
   }
 }
-
-export const BIT_OPERATION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "bitop",
-    arity: -4,
-    flags: ["write", "denyoom"],
-    keys: [2, -1, 1],
-    keySpecifications: [
-      { keys: [2, 2, 1], access: ["OW", "update"] },
-      { keys: [3, -1, 1], access: ["RO", "access"] },
-    ],
-    categories: ["write", "bitmap", "slow"],
-    since: "2.6.0",
-    group: "bitmap",
-    function: { kind: "evaluated", run: bitop },
-  },
-];

@@ -5,19 +5,19 @@ import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueEncoding, ValueType, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import { BitScanner, BitSearch } from "./bit-scanner";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_BIT_ARGUMENT, ERR_BIT_OFFSET, ERR_BIT_VALUE, ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { integerWithin, isAbove } from "../integer-arguments";
 import { countLookup, isWrongType } from "../lookup";
 import { eachChunk } from "../strings/string-chunks";
 import { CHUNK_BYTES, elementsOf, writeString } from "../strings/string-values";
+import { BitScanner, BitSearch } from "./bit-scanner";
 
 // ── Single bits ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** Parses the number of a bit. Returns undefined if it is invalid or beyond the longest string (proto-max-bulk-len). */
-function bitOffset({ args, server }: CommandContext, index: number): number | undefined {
+function bitOffset({ args, server }: DataContext, index: number): number | undefined {
   const offset = args.safeInteger(index);
   const bits = server.settings.maxBulkBytes * 8;
   return offset !== undefined && offset >= 0 && offset < bits ? offset : undefined;
@@ -39,7 +39,7 @@ function byteAt(
   return chunk === null || within >= chunk.length ? 0 : chunk.charCodeAt(within);
 }
 
-function setbit(context: CommandContext): void | NotReady {
+export function setbit(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
   const offset = bitOffset(context, 2);
   if (offset === undefined) return reply.error(ERR_BIT_OFFSET);
@@ -63,7 +63,7 @@ function setbit(context: CommandContext): void | NotReady {
   reply.integer(old);
 }
 
-function getbit(context: CommandContext): void | NotReady {
+export function getbit(context: DataContext): void | NotReady {
   const { args, reader, reply } = context;
   const offset = bitOffset(context, 2);
   if (offset === undefined) return reply.error(ERR_BIT_OFFSET);
@@ -138,7 +138,7 @@ function notFound(args: Arguments, bit: number, length: number, range: BitRange)
   return bit === 0 && args.count < 5 && range.from < range.to ? length * 8 : -1;
 }
 
-function* bitcount(context: CommandContext): Steps {
+export function* bitcount(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
@@ -164,7 +164,7 @@ function* bitcount(context: CommandContext): Steps {
   reply.integer(count);
 }
 
-function* bitpos(context: CommandContext): Steps {
+export function* bitpos(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const bit = integerWithin(args, 2);
   if (bit === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -194,48 +194,3 @@ function* bitpos(context: CommandContext): Steps {
   if (found < 0) found = search.end();
   reply.integer(found < 0 ? notFound(args, bit, header.length, range) : found);
 }
-
-const BITMAP = { keys: [1, 1, 1], group: "bitmap" } as const;
-
-export const BITMAP_COMMANDS: readonly CommandSpec[] = [
-  {
-    ...BITMAP,
-    name: "setbit",
-    arity: 4,
-    flags: ["write", "denyoom"],
-    keyAccess: ["RW", "access", "update"],
-    categories: ["write", "bitmap", "slow"],
-    since: "2.2.0",
-    function: { kind: "evaluated", run: setbit },
-  },
-  {
-    ...BITMAP,
-    name: "getbit",
-    arity: 3,
-    flags: ["readonly", "fast"],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "bitmap", "fast"],
-    since: "2.2.0",
-    function: { kind: "evaluated", run: getbit },
-  },
-  {
-    ...BITMAP,
-    name: "bitcount",
-    arity: -2,
-    flags: ["readonly"],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "bitmap", "slow"],
-    since: "2.6.0",
-    function: { kind: "evaluated", run: bitcount },
-  },
-  {
-    ...BITMAP,
-    name: "bitpos",
-    arity: -3,
-    flags: ["readonly"],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "bitmap", "slow"],
-    since: "2.8.7",
-    function: { kind: "evaluated", run: bitpos },
-  },
-];

@@ -4,8 +4,7 @@ import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ipOf } from "../../access/command-audit";
 import { noteFailedLogin } from "../../clients/denials";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { isMaster } from "../cluster/replication";
+import type { CommandContext } from "../../table/context";
 import {
   ERR_CLIENT_NAME,
   ERR_HELLO_NO_AUTHENTICATION,
@@ -17,6 +16,7 @@ import {
   helloSyntaxError,
 } from "../../errors";
 import { REDIS_VERSION } from "../../redis-version";
+import { isMaster } from "../cluster/replication";
 import { isPrintable } from "./connection-commands";
 
 /** Longer names and passwords are refused without looking at them. */
@@ -56,7 +56,7 @@ function slowed(context: CommandContext, userAt: number, again: () => Steps | vo
 }
 
 /** AUTH password | user password. */
-function auth(context: CommandContext): Steps | void {
+export function auth(context: CommandContext): Steps | void {
   const { args, reply, server } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   const hasUser = args.count === 3;
@@ -68,7 +68,7 @@ function auth(context: CommandContext): Steps | void {
 }
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]]. */
-function hello(context: CommandContext): Steps | void {
+export function hello(context: CommandContext): Steps | void {
   const { args, reply, connection, server } = context;
   let protocol: 2 | 3 = reply.protocol;
   if (args.count > 1) {
@@ -118,7 +118,7 @@ function hello(context: CommandContext): Steps | void {
 }
 
 /** RESET: puts the connection into the state of a new one. */
-function reset({ reply, connection, server }: CommandContext): void {
+export function reset({ reply, connection, server }: CommandContext): void {
   connection.transaction.discard();
   server.subscriptions.removeAll(connection);
   connection.isSubscribed = false;
@@ -136,45 +136,7 @@ function reset({ reply, connection, server }: CommandContext): void {
   reply.simple("RESET");
 }
 
-function quit({ reply, connection }: CommandContext): void {
+export function quit({ reply, connection }: CommandContext): void {
   reply.ok();
   connection.closeAfterReply();
 }
-
-const CONNECTION = {
-  keys: [0, 0, 0],
-  categories: ["fast", "connection"],
-  group: "connection",
-  flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-} as const;
-
-export const AUTHENTICATION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "auth",
-    arity: -2,
-    ...CONNECTION,
-    since: "1.0.0",
-    function: { kind: "local", run: auth },
-  },
-  {
-    name: "hello",
-    arity: -1,
-    ...CONNECTION,
-    since: "6.0.0",
-    function: { kind: "local", run: hello },
-  },
-  {
-    name: "reset",
-    arity: 1,
-    ...CONNECTION,
-    since: "6.2.0",
-    function: { kind: "local", run: reset },
-  },
-  {
-    name: "quit",
-    arity: -1,
-    ...CONNECTION,
-    since: "1.0.0",
-    function: { kind: "local", run: quit },
-  },
-];

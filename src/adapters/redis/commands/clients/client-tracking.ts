@@ -1,16 +1,16 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: for clients that cache what they have read.
-import { onAllCores } from "../server/all-cores";
 import type { Steps } from "../../../../kv/index";
 import { ERR_CACHING_NO, ERR_CACHING_WITHOUT_TRACKING, ERR_CACHING_YES, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import type { RemoteChanges } from "../../tracking/remote-changes";
 import type { TrackedClient } from "../../tracking/tracked-client";
 import { trackingOptionsOf } from "../../tracking/tracking-options";
+import { onAllCores } from "../server/all-cores";
 
 /**
  * TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix [PREFIX prefix …]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].
  */
-function tracking(context: CommandContext): Steps | void {
+export function tracking(context: CommandContext): Steps | void {
   const { args, connection, server } = context;
   const { remoteChanges } = server;
   if (remoteChanges?.areOpen === false && args.isWord(2, "ON") && !connection.transaction.isRunning)
@@ -40,7 +40,7 @@ function applyOptions({ args, connection, reply, server }: CommandContext, hasRe
 }
 
 /** CACHING YES|NO: whether the next command counts. */
-function caching({ args, connection, reply }: CommandContext): void {
+export function caching({ args, connection, reply }: CommandContext): void {
   const { tracking: client, transaction } = connection;
   if (client === undefined) return reply.error(ERR_CACHING_WITHOUT_TRACKING);
   if (args.isWord(2, "YES")) {
@@ -57,7 +57,7 @@ function redirectionOf(client: TrackedClient | undefined): number {
   return client === undefined ? -1 : client.mode.redirect;
 }
 
-function getredir({ connection, reply }: CommandContext): void {
+export function getredir({ connection, reply }: CommandContext): void {
   reply.integer(redirectionOf(connection.tracking));
 }
 
@@ -75,7 +75,7 @@ function flagsOf(client: TrackedClient | undefined): readonly string[] {
   ];
 }
 
-function trackinginfo({ connection, reply }: CommandContext): void {
+export function trackinginfo({ connection, reply }: CommandContext): void {
   const { tracking: client } = connection;
   const flags = flagsOf(client);
   const prefixes = [...(client?.prefixes ?? [])].sort();
@@ -89,35 +89,3 @@ function trackinginfo({ connection, reply }: CommandContext): void {
   reply.array(prefixes.length);
   for (const prefix of prefixes) reply.bulk(prefix);
 }
-
-const OF_CLIENT = {
-  flags: ["noscript", "loading", "stale"],
-  keys: [0, 0, 0],
-  categories: ["slow", "connection"],
-  group: "connection",
-} as const;
-
-export const TRACKING_SUBCOMMANDS: readonly CommandSpec[] = [
-  {
-    name: "tracking",
-    arity: -3,
-    since: "6.0.0",
-    ...OF_CLIENT,
-    function: { kind: "local", run: tracking },
-  },
-  { name: "caching", arity: 3, since: "6.0.0", ...OF_CLIENT, function: { kind: "local", run: caching } },
-  {
-    name: "getredir",
-    arity: 2,
-    since: "6.0.0",
-    ...OF_CLIENT,
-    function: { kind: "local", run: getredir },
-  },
-  {
-    name: "trackinginfo",
-    arity: 2,
-    since: "6.2.0",
-    ...OF_CLIENT,
-    function: { kind: "local", run: trackinginfo },
-  },
-];

@@ -1,12 +1,10 @@
 // The subcommands of CLIENT: a connection's own settings, the list of clients, and ways to end or pause them.
 import type { Steps } from "../../../../kv/index";
+import { clientTypeNamed, lineOf } from "../../clients/client-listing";
 import type { ClientType } from "../../clients/client-listing";
-import { onAllCores, sumOf } from "../server/all-cores";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { isMeant, parseFilter } from "../../clients/client-filter";
 import type { ClientFilter } from "../../clients/client-filter";
-import { clientTypeNamed, lineOf } from "../../clients/client-listing";
-import { TRACKING_SUBCOMMANDS } from "./client-tracking";
 import {
   ERR_CLIENT_ID,
   ERR_CLIENT_NAME,
@@ -22,8 +20,12 @@ import {
   unrecognizedOption,
   wrongSubcommandWords,
 } from "../../errors";
+import { Flags, Tips, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { onAllCores, sumOf } from "../server/all-cores";
+import { container } from "../introspection/containers";
+import { caching, getredir, tracking, trackinginfo } from "./client-tracking";
 import { isPrintable } from "./connection-commands";
-import { containerOf, helpOf } from "../introspection/containers";
 
 function id({ reply, connection }: CommandContext): void {
   reply.integer(connection.id);
@@ -162,94 +164,22 @@ function unblock(context: CommandContext): void | Steps {
   );
 }
 
-const OF_CLIENT = {
-  flags: ["noscript", "loading", "stale"],
-  keys: [0, 0, 0],
-  categories: ["slow", "connection"],
-  group: "connection",
-} as const;
-const OF_ADMINISTRATION = {
-  ...OF_CLIENT,
-  flags: ["admin", "noscript", "loading", "stale"],
-  categories: ["admin", "slow", "dangerous", "connection"],
-} as const;
-const NONDETERMINISTIC = { tips: ["nondeterministic_output"] };
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "id", arity: 2, since: "5.0.0", ...OF_CLIENT, function: { kind: "local", run: id } },
-  { name: "setname", arity: 3, since: "2.6.9", ...OF_CLIENT, function: { kind: "local", run: setname } },
-  { name: "getname", arity: 2, since: "2.6.9", ...OF_CLIENT, function: { kind: "local", run: getname } },
-  { name: "setinfo", arity: 4, since: "7.2.0", ...OF_CLIENT, function: { kind: "local", run: setinfo } },
-  {
-    name: "info",
-    arity: 2,
-    since: "6.2.0",
-    ...OF_CLIENT,
-    ...NONDETERMINISTIC,
-    function: { kind: "local", run: info },
-  },
-  {
-    name: "list",
-    arity: -2,
-    since: "2.4.0",
-    ...OF_ADMINISTRATION,
-    ...NONDETERMINISTIC,
-    function: { kind: "local", run: list },
-  },
-  {
-    name: "kill",
-    arity: -3,
-    since: "2.4.0",
-    ...OF_ADMINISTRATION,
-    function: { kind: "local", run: kill },
-  },
-  {
-    name: "pause",
-    arity: -3,
-    since: "2.9.50",
-    ...OF_ADMINISTRATION,
-    function: { kind: "local", run: pause },
-  },
-  {
-    name: "unpause",
-    arity: 2,
-    since: "6.2.0",
-    ...OF_ADMINISTRATION,
-    function: { kind: "local", run: unpause },
-  },
-  { name: "reply", arity: 3, since: "3.2.0", ...OF_CLIENT, function: { kind: "local", run: replyMode } },
-  {
-    name: "no-evict",
-    arity: 3,
-    since: "7.0.0",
-    ...OF_ADMINISTRATION,
-    function: { kind: "local", run: noEvict },
-  },
-  { name: "no-touch", arity: 3, since: "7.2.0", ...OF_CLIENT, function: { kind: "local", run: noTouch } },
-  {
-    name: "unblock",
-    arity: -3,
-    since: "5.0.0",
-    ...OF_ADMINISTRATION,
-    function: { kind: "local", run: unblock },
-  },
-  ...TRACKING_SUBCOMMANDS,
-];
-const ALL_SUBCOMMANDS = [
-  ...SUBCOMMANDS,
-  helpOf("client", SUBCOMMANDS, ["slow", "connection"], { group: "connection" }),
-];
-
-export const CLIENT_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "client",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "2.4.0",
-    group: "connection",
-    function: containerOf("client"),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const CLIENT: Row<CommandContext> = container("client", [
+  local("id", 2, Flags.connection, id),
+  local("setname", 3, Flags.connection, setname),
+  local("getname", 2, Flags.connection, getname),
+  local("setinfo", 4, Flags.connection, setinfo),
+  local("info", 2, Flags.connection, info, Tips.varying),
+  local("list", -2, Flags.administration, list, Tips.varying),
+  local("kill", -3, Flags.administration, kill),
+  local("pause", -3, Flags.administration, pause),
+  local("unpause", 2, Flags.administration, unpause),
+  local("reply", 3, Flags.connection, replyMode),
+  local("no-evict", 3, Flags.administration, noEvict),
+  local("no-touch", 3, Flags.connection, noTouch),
+  local("unblock", -3, Flags.administration, unblock),
+  local("tracking", -3, Flags.connection, tracking),
+  local("caching", 3, Flags.connection, caching),
+  local("getredir", 2, Flags.connection, getredir),
+  local("trackinginfo", 2, Flags.connection, trackinginfo),
+]);

@@ -1,6 +1,6 @@
 // PING, ECHO and SELECT. They concern only their own connection and touch no data.
 import type { ByteString } from "../../../../base/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_DATABASE, ERR_SELECT_IN_CLUSTER } from "../../errors";
 import { int32Of, isDatabase } from "../database-index";
@@ -12,7 +12,7 @@ export function isPrintable(text: ByteString): boolean {
   return PRINTABLE.test(text);
 }
 
-function ping({ args, connection, reply }: CommandContext): void {
+export function ping({ args, connection, reply }: CommandContext): void {
   if (args.count > 2) return reply.error(wrongArity("ping"));
   if (connection.isSubscribed && connection.protocol === 2) {
     // A subscribed client with RESP2 expects nothing but messages, so the reply has the form of one.
@@ -24,11 +24,11 @@ function ping({ args, connection, reply }: CommandContext): void {
   else reply.simple("PONG");
 }
 
-function echo({ args, reply }: CommandContext): void {
+export function echo({ args, reply }: CommandContext): void {
   reply.bulkFrom(args.buffer, args.start(1), args.end(1));
 }
 
-function select({ args, reply, connection, server }: CommandContext): void {
+export function select({ args, reply, connection, server }: CommandContext): void {
   const database = int32Of(args, 1);
   if (typeof database === "string") return reply.error(database);
   if (server.settings.clusterMode && database !== 0) return reply.error(ERR_SELECT_IN_CLUSTER);
@@ -36,35 +36,3 @@ function select({ args, reply, connection, server }: CommandContext): void {
   connection.database = database;
   reply.ok();
 }
-
-const CONNECTION = {
-  keys: [0, 0, 0],
-  categories: ["fast", "connection"],
-  since: "1.0.0",
-  group: "connection",
-} as const;
-
-export const CONNECTION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "ping",
-    arity: -1,
-    flags: ["fast"],
-    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-    ...CONNECTION,
-    function: { kind: "local", run: ping },
-  },
-  {
-    name: "echo",
-    arity: 2,
-    flags: ["loading", "stale", "fast"],
-    ...CONNECTION,
-    function: { kind: "local", run: echo },
-  },
-  {
-    name: "select",
-    arity: 2,
-    flags: ["loading", "stale", "fast"],
-    ...CONNECTION,
-    function: { kind: "local", run: select },
-  },
-];

@@ -10,7 +10,7 @@ import type { SubscriptionKind } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
-import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
+import type { CommandContext, ServerContext } from "../../table/context";
 import {
   ERR_CHANNEL_TOO_COSTLY,
   ERR_CHANNEL_TOO_LONG,
@@ -19,7 +19,9 @@ import {
 } from "../../errors";
 import { LONG_NAME_BYTES, MAX_LONG_NAMES } from "../../long-name-limit";
 import { MAX_SEARCHED_BYTES } from "../../pubsub/pattern-index";
-import { containerOf, helpOf } from "../introspection/containers";
+import { local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container } from "../introspection/containers";
 import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps } from "../many-arguments";
 import { Pace } from "../pace";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
@@ -70,7 +72,7 @@ function answer(
   reply.integer(count);
 }
 
-function subscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
+export function subscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
   return (context) => {
     if (hasTooLongName(context)) return context.reply.error(ERR_CHANNEL_TOO_LONG);
     if (addsTooManyLongNames(context, kind)) return context.reply.error(ERR_LONG_NAMES);
@@ -99,7 +101,7 @@ function subscribe(context: CommandContext, kind: SubscriptionKind, at: number):
   answer(context, kind, "subscribe", name);
 }
 
-function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
+export function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
   return (context) => {
     const { args, connection, reply, server } = context;
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
@@ -126,7 +128,7 @@ function* unsubscribe(context: CommandContext, kind: SubscriptionKind, names: re
   connection.awaitsAllNodes ||= !server.settings.clusterMode;
 }
 
-function publishing(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
+export function publishing(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
   const publish = ({ args, connection, reply, server }: CommandContext): void => {
     if (args.length(1) > MAX_KEY_BYTES) return reply.error(ERR_CHANNEL_TOO_LONG);
     const { publisher } = server;
@@ -191,6 +193,10 @@ function* replyMatching(
   yield* eachTextInSteps(found, pace, (name) => reply.bulk(name));
 }
 
+function numpat({ reply, server }: CommandContext): void {
+  reply.integer(allNames(server, "pattern").size);
+}
+
 function counts(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
   return (context) => {
     const { args, reply, server } = context;
@@ -205,122 +211,12 @@ function counts(kind: "channel" | "shard"): (context: CommandContext) => void | 
   };
 }
 
-const PUBLISHES = {
-  arity: 3,
-  flags: ["pubsub", "loading", "stale", "fast"],
-  categories: ["pubsub", "fast"],
-  group: "pubsub",
-} as const;
-const SUBSCRIBES = {
-  flags: ["pubsub", "noscript", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  group: "pubsub",
-} as const;
-const NO_KEYS = { keys: [0, 0, 0] } as const;
-const SHARD_CHANNEL = { keys: [1, 1, 1], keyAccess: ["not_key"] } as const;
-const SHARD_CHANNELS = { keys: [1, -1, 1], keyAccess: ["not_key"] } as const;
-const OF_PUBSUB = {
-  flags: ["pubsub", "loading", "stale"],
-  categories: ["pubsub", "slow"],
-  group: "pubsub",
-  ...NO_KEYS,
-} as const;
+const INSPECTS = ["pubsub", "loading", "stale"] as const;
 
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  ["channels", -2, "2.8.0", channels("channel")] as const,
-  ["numsub", -2, "2.8.0", counts("channel")] as const,
-  [
-    "numpat",
-    2,
-    "2.8.0",
-    ({ reply, server }: CommandContext) => reply.integer(allNames(server, "pattern").size),
-  ] as const,
-  ["shardchannels", -2, "7.0.0", channels("shard")] as const,
-  ["shardnumsub", -2, "7.0.0", counts("shard")] as const,
-].map(([name, arity, since, run]) => ({
-  name,
-  arity,
-  since,
-  ...OF_PUBSUB,
-  function: { kind: "local", run },
-}));
-const ALL_SUBCOMMANDS = [
-  ...SUBCOMMANDS,
-  helpOf("pubsub", SUBCOMMANDS, ["slow"], { since: "6.2.0", group: "pubsub" }),
-];
-
-export const PUBSUB_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "publish",
-    ...PUBLISHES,
-    ...NO_KEYS,
-    since: "2.0.0",
-    function: { kind: "local", run: publishing("channel") },
-  },
-  {
-    name: "spublish",
-    ...PUBLISHES,
-    ...SHARD_CHANNEL,
-    since: "7.0.0",
-    function: { kind: "local", run: publishing("shard") },
-  },
-  {
-    name: "subscribe",
-    arity: -2,
-    ...SUBSCRIBES,
-    ...NO_KEYS,
-    since: "2.0.0",
-    function: { kind: "local", run: subscribing("channel") },
-  },
-  {
-    name: "psubscribe",
-    arity: -2,
-    ...SUBSCRIBES,
-    ...NO_KEYS,
-    since: "2.0.0",
-    function: { kind: "local", run: subscribing("pattern") },
-  },
-  {
-    name: "ssubscribe",
-    arity: -2,
-    ...SUBSCRIBES,
-    ...SHARD_CHANNELS,
-    since: "7.0.0",
-    function: { kind: "local", run: subscribing("shard") },
-  },
-  {
-    name: "unsubscribe",
-    arity: -1,
-    ...SUBSCRIBES,
-    ...NO_KEYS,
-    since: "2.0.0",
-    function: { kind: "local", run: unsubscribing("channel") },
-  },
-  {
-    name: "punsubscribe",
-    arity: -1,
-    ...SUBSCRIBES,
-    ...NO_KEYS,
-    since: "2.0.0",
-    function: { kind: "local", run: unsubscribing("pattern") },
-  },
-  {
-    name: "sunsubscribe",
-    arity: -1,
-    ...SUBSCRIBES,
-    ...SHARD_CHANNELS,
-    since: "7.0.0",
-    function: { kind: "local", run: unsubscribing("shard") },
-  },
-  {
-    name: "pubsub",
-    arity: -2,
-    flags: [],
-    ...NO_KEYS,
-    categories: ["slow"],
-    since: "2.8.0",
-    group: "pubsub",
-    function: containerOf("pubsub"),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const PUBSUB: Row<CommandContext> = container("pubsub", [
+  local("channels", -2, INSPECTS, channels("channel")),
+  local("numsub", -2, INSPECTS, counts("channel")),
+  local("numpat", 2, INSPECTS, numpat),
+  local("shardchannels", -2, INSPECTS, channels("shard")),
+  local("shardnumsub", -2, INSPECTS, counts("shard")),
+]);

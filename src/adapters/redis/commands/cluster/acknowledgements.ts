@@ -12,13 +12,13 @@ import { earlierCommandsEnded } from "../../connection/earlier-commands";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import {
   ERR_NOT_INTEGER,
+  ERR_NOT_POSITIVE,
   ERR_TIMEOUT_NEGATIVE,
   ERR_TIMEOUT_NOT_INTEGER,
   ERR_UNBLOCKED,
   ERR_WAITAOF_LOCAL,
-  ERR_NOT_POSITIVE,
 } from "../../errors";
-import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
+import type { CommandContext, ServerContext } from "../../table/context";
 
 /** How often the members' progress is looked at. */
 const LOOK_MS = 5;
@@ -145,7 +145,7 @@ class OtherCounts {
 }
 
 /** WAIT numreplicas timeout */
-function* wait(context: CommandContext): Steps {
+export function* wait(context: CommandContext): Steps {
   const { args, reply } = context;
   if (isAskedInVain(context)) return reply.error(ERR_NOT_PROPOSED);
   const wanted = args.bigInteger(1);
@@ -159,7 +159,7 @@ function* wait(context: CommandContext): Steps {
 }
 
 /** WAITAOF numlocal numreplicas timeout: this node's own log always has the writes. */
-function* waitaof(context: CommandContext): Steps {
+export function* waitaof(context: CommandContext): Steps {
   const { args, reply } = context;
   const local = args.bigInteger(1);
   const wanted = args.bigInteger(2);
@@ -175,28 +175,3 @@ function* waitaof(context: CommandContext): Steps {
   reply.integer(1);
   reply.integer(count);
 }
-
-const WAITS = {
-  flags: ["noscript"],
-  keys: [0, 0, 0],
-  categories: ["slow", "connection"],
-  tips: ["request_policy:all_shards", "response_policy:agg_min"],
-  group: "generic",
-} as const;
-
-export const ACKNOWLEDGEMENT_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "wait",
-    arity: 3,
-    ...WAITS,
-    since: "3.0.0",
-    function: { kind: "local", run: wait },
-  },
-  {
-    name: "waitaof",
-    arity: 4,
-    ...WAITS,
-    since: "7.2.0",
-    function: { kind: "local", run: waitaof },
-  },
-];

@@ -9,17 +9,11 @@ import { eachPage } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import { slotPrefix } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
-import {
-  ERR_NOT_A_MASTER,
-  ERR_NOT_INTEGER,
-  ERR_SLOT,
-  ERR_SLOT_OR_COUNT,
-  unknownNode,
-  unknownSubcommand,
-  unsupportedCommand,
-} from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { helpOf } from "../introspection/containers";
+import { ERR_NOT_A_MASTER, ERR_NOT_INTEGER, ERR_SLOT, ERR_SLOT_OR_COUNT, unknownNode } from "../../errors";
+import type { CommandContext } from "../../table/context";
+import { Flags, Tips, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container, unknownTo } from "../introspection/containers";
 import { HEADER_PAGE, keysOf } from "../keyspace/header-page";
 import { readSlots } from "../read-steps";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
@@ -45,13 +39,6 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   replicate: BY_RAFT,
   reset: BY_RAFT,
 };
-
-function container({ args, reply }: CommandContext): void {
-  const word = args.string(1);
-  const reason = UNSUPPORTED[word.toLowerCase()];
-  if (reason === undefined) reply.error(unknownSubcommand("cluster", word));
-  else reply.error(unsupportedCommand(`CLUSTER ${word.toUpperCase()}`, reason));
-}
 
 function info({ reply, server }: CommandContext): void {
   const { members, term } = server.topology.view;
@@ -166,103 +153,26 @@ function* getkeysinslot(context: CommandContext): Steps {
   for (const key of found) reply.bulk(key);
 }
 
-const OF_CLUSTER = {
-  flags: ["stale"],
-  keys: [0, 0, 0],
-  categories: ["slow"],
-  since: "3.0.0",
-  group: "cluster",
-} as const;
-const OF_ADMINISTRATORS = {
-  ...OF_CLUSTER,
-  flags: ["admin", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-} as const;
-const UNSTEADY = { tips: ["nondeterministic_output"] } as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "info", arity: 2, ...OF_CLUSTER, ...UNSTEADY, function: { kind: "local", run: info } },
-  { name: "nodes", arity: 2, ...OF_CLUSTER, ...UNSTEADY, function: { kind: "local", run: nodes } },
-  { name: "slots", arity: 2, ...OF_CLUSTER, ...UNSTEADY, function: { kind: "local", run: slots } },
-  {
-    name: "shards",
-    arity: 2,
-    ...OF_CLUSTER,
-    ...UNSTEADY,
-    since: "7.0.0",
-    function: { kind: "local", run: shards },
-  },
-  {
-    name: "links",
-    arity: 2,
-    ...OF_CLUSTER,
-    ...UNSTEADY,
-    since: "7.0.0",
-    function: { kind: "local", run: links },
-  },
-  { name: "myid", arity: 2, ...OF_CLUSTER, function: { kind: "local", run: myid } },
-  {
-    name: "myshardid",
-    arity: 2,
-    ...OF_CLUSTER,
-    ...UNSTEADY,
-    since: "7.2.0",
-    function: { kind: "local", run: myshardid },
-  },
-  { name: "keyslot", arity: 3, ...OF_CLUSTER, function: { kind: "local", run: keyslot } },
-  { name: "countkeysinslot", arity: 3, ...OF_CLUSTER, function: { kind: "local", run: countkeysinslot } },
-  {
-    name: "getkeysinslot",
-    arity: 4,
-    ...OF_CLUSTER,
-    ...UNSTEADY,
-    function: { kind: "local", run: getkeysinslot },
-  },
-  {
-    name: "slot-stats",
-    arity: -4,
-    ...OF_CLUSTER,
-    flags: ["loading", "stale"],
-    tips: ["nondeterministic_output", "request_policy:all_shards"],
-    since: "8.2.0",
-    function: { kind: "local", run: slotStatistics },
-  },
-  {
-    name: "replicas",
-    arity: 3,
-    ...OF_ADMINISTRATORS,
-    ...UNSTEADY,
-    since: "5.0.0",
-    function: { kind: "local", run: replicas },
-  },
-  { name: "slaves", arity: 3, ...OF_ADMINISTRATORS, ...UNSTEADY, function: { kind: "local", run: replicas } },
-  {
-    name: "count-failure-reports",
-    arity: 3,
-    ...OF_ADMINISTRATORS,
-    ...UNSTEADY,
-    function: { kind: "local", run: countFailureReports },
-  },
-  {
-    name: "saveconfig",
-    arity: 2,
-    ...OF_ADMINISTRATORS,
-    flags: ["admin", "stale", "no_async_loading"],
-    function: { kind: "local", run: saveconfig },
-  },
-];
-const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("cluster", SUBCOMMANDS, ["slow"], { group: "cluster" })];
-
-export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "cluster",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "3.0.0",
-    group: "cluster",
-    function: { kind: "local", run: container },
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const CLUSTER: Row<CommandContext> = container(
+  "cluster",
+  [
+    local("info", 2, ["stale"], info, Tips.varying),
+    local("nodes", 2, ["stale"], nodes, Tips.varying),
+    local("slots", 2, ["stale"], slots, Tips.varying),
+    local("shards", 2, ["stale"], shards, Tips.varying),
+    local("links", 2, ["stale"], links, Tips.varying),
+    local("myid", 2, ["stale"], myid),
+    local("myshardid", 2, ["stale"], myshardid, Tips.varying),
+    local("keyslot", 3, ["stale"], keyslot),
+    local("countkeysinslot", 3, ["stale"], countkeysinslot),
+    local("getkeysinslot", 4, ["stale"], getkeysinslot, Tips.varying),
+    local("slot-stats", -4, Flags.anyTime, slotStatistics, {
+      tips: ["nondeterministic_output", "request_policy:all_shards"],
+    }),
+    local("replicas", 3, ["admin", "stale"], replicas, Tips.varying),
+    local("slaves", 3, ["admin", "stale"], replicas, Tips.varying),
+    local("count-failure-reports", 3, ["admin", "stale"], countFailureReports, Tips.varying),
+    local("saveconfig", 2, ["admin", "stale", "no_async_loading"], saveconfig),
+  ],
+  local("cluster", -2, [], unknownTo("cluster", UNSUPPORTED)),
+);

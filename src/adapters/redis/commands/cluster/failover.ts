@@ -1,4 +1,5 @@
 // FAILOVER: a leader hands its role to another node, for all groups that it leads. `cluster/failover.ts` does the work after the reply.
+import type { Arguments } from "../../../../resp/index";
 import {
   ERR_FAILOVER_FORCE,
   ERR_FAILOVER_IN_CLUSTER_MODE,
@@ -12,8 +13,7 @@ import {
   ERR_NO_FAILOVER,
   ERR_SYNTAX,
 } from "../../errors";
-import type { Arguments } from "../../../../resp/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 
 interface Options {
   host?: string;
@@ -23,7 +23,7 @@ interface Options {
 }
 
 /** FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds] */
-function failover({ args, connection, reply, server }: CommandContext): void {
+export function failover({ args, connection, reply, server }: CommandContext): void {
   const { settings, topology } = server;
   if (settings.clusterMode) return reply.error(ERR_FAILOVER_IN_CLUSTER_MODE);
   if (args.count === 2 && args.isWord(1, "ABORT")) {
@@ -71,16 +71,3 @@ function optionsOf(args: Arguments): Options | string {
   }
   return options;
 }
-
-export const FAILOVER_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "failover",
-    arity: -1,
-    flags: ["admin", "noscript", "stale"],
-    keys: [0, 0, 0],
-    categories: ["admin", "slow", "dangerous"],
-    since: "6.2.0",
-    group: "server",
-    function: { kind: "local", run: failover },
-  },
-];

@@ -2,7 +2,7 @@
 import { coreOf, sharesMachine } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
-import type { CommandContext, CommandSpec, ServerContext } from "../../table/context";
+import type { CommandContext, ServerContext } from "../../table/context";
 
 /** Whether the node calls itself a master. Every node accepts writes, so it may always do so. */
 export function isMaster({ evaluator, settings, topology }: ServerContext): boolean {
@@ -18,7 +18,7 @@ function replicasOf({ evaluator, topology }: ServerContext): readonly ClusterMem
 }
 
 /** ROLE: how Sentinel clients make sure that they have found the master. */
-function role({ connection, reply, server }: CommandContext): void {
+export function role({ connection, reply, server }: CommandContext): void {
   const { topology } = server;
   const { master, view } = topology;
   if (isMaster(server)) {
@@ -47,7 +47,7 @@ function role({ connection, reply, server }: CommandContext): void {
 }
 
 /** REPLICAOF and SLAVEOF. Tools send NO ONE to be sure that a server is a master. The leader can confirm that. */
-function replicaof({ args, reply, server }: CommandContext): void {
+export function replicaof({ args, reply, server }: CommandContext): void {
   const command = args.string(0).toUpperCase();
   const isNoOne = args.isWord(1, "NO") && args.isWord(2, "ONE");
   if (!isNoOne) {
@@ -102,25 +102,3 @@ function masterLines({ topology }: ServerContext): readonly string[] {
 export function clusterLines({ settings }: ServerContext): readonly string[] {
   return [`cluster_enabled:${settings.clusterMode ? 1 : 0}`];
 }
-
-const OF_SERVER = { keys: [0, 0, 0], group: "server" } as const;
-const FOLLOWS = {
-  ...OF_SERVER,
-  arity: 3,
-  flags: ["admin", "noscript", "stale", "no_async_loading"],
-  categories: ["admin", "slow", "dangerous"],
-} as const;
-
-export const REPLICATION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "role",
-    arity: 1,
-    flags: ["noscript", "loading", "stale", "fast"],
-    ...OF_SERVER,
-    categories: ["admin", "fast", "dangerous"],
-    since: "2.8.12",
-    function: { kind: "local", run: role },
-  },
-  { name: "replicaof", ...FOLLOWS, since: "5.0.0", function: { kind: "local", run: replicaof } },
-  { name: "slaveof", ...FOLLOWS, since: "1.0.0", function: { kind: "local", run: replicaof } },
-];

@@ -3,25 +3,21 @@
 import type { ByteString } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ERR_NO_SUCH_MASTER, noQuorum, unknownSubcommand, unsupportedCommand } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { helpOf } from "../introspection/containers";
+import { ERR_NO_SUCH_MASTER, noQuorum } from "../../errors";
+import type { CommandContext } from "../../table/context";
+import { local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container, unknownTo } from "../introspection/containers";
 
 type Fields = readonly (readonly [name: string, value: string | number])[];
 
 const BY_RAFT = "Raft elects the leader. Use `basalt raft` to choose it or to change the members";
 
 /** Subcommands of Redis Sentinel that have nothing to act on. */
-const UNSUPPORTED: ReadonlySet<string> = new Set([
+const UNSUPPORTED = [
   ...["config", "debug", "failover", "flushconfig", "info-cache", "is-master-down-by-addr", "monitor"],
   ...["pending-scripts", "remove", "reset", "set", "simulate-failure"],
-]);
-
-function container({ args, reply }: CommandContext): void {
-  const word = args.string(1);
-  if (!UNSUPPORTED.has(word.toLowerCase())) reply.error(unknownSubcommand("sentinel", word));
-  else reply.error(unsupportedCommand(`SENTINEL ${word.toUpperCase()}`, BY_RAFT));
-}
+];
 
 function writeFields(reply: ReplyWriter, fields: Fields): void {
   reply.map(fields.length);
@@ -153,40 +149,22 @@ function myid({ reply, server }: CommandContext): void {
   reply.bulk(server.topology.idOf(server.topology.view.self));
 }
 
-const OF_SENTINEL = {
-  flags: ["admin"],
-  keys: [0, 0, 0],
-  categories: ["admin", "slow", "dangerous"],
-  since: "2.8.4",
-  group: "sentinel",
-} as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  {
-    name: "get-master-addr-by-name",
-    arity: 3,
-    ...OF_SENTINEL,
-    function: { kind: "local", run: getMasterAddress },
-  },
-  { name: "masters", arity: 2, ...OF_SENTINEL, function: { kind: "local", run: masters } },
-  { name: "master", arity: 3, ...OF_SENTINEL, function: { kind: "local", run: master } },
-  { name: "replicas", arity: 3, ...OF_SENTINEL, since: "5.0.0", function: { kind: "local", run: replicas } },
-  { name: "slaves", arity: 3, ...OF_SENTINEL, since: "2.8.0", function: { kind: "local", run: replicas } },
-  { name: "sentinels", arity: 3, ...OF_SENTINEL, function: { kind: "local", run: sentinels } },
-  { name: "ckquorum", arity: 3, ...OF_SENTINEL, function: { kind: "local", run: ckquorum } },
-  { name: "myid", arity: 2, ...OF_SENTINEL, since: "6.2.0", function: { kind: "local", run: myid } },
-];
-const ALL_SUBCOMMANDS = [
-  ...SUBCOMMANDS,
-  helpOf("sentinel", SUBCOMMANDS, ["slow"], { since: "6.2.0", group: "sentinel" }),
-];
-
-export const SENTINEL_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "sentinel",
-    arity: -2,
-    ...OF_SENTINEL,
-    function: { kind: "local", run: container },
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const SENTINEL: Row<CommandContext> = container(
+  "sentinel",
+  [
+    local("get-master-addr-by-name", 3, ["admin"], getMasterAddress),
+    local("masters", 2, ["admin"], masters),
+    local("master", 3, ["admin"], master),
+    local("replicas", 3, ["admin"], replicas),
+    local("slaves", 3, ["admin"], replicas),
+    local("sentinels", 3, ["admin"], sentinels),
+    local("ckquorum", 3, ["admin"], ckquorum),
+    local("myid", 2, ["admin"], myid),
+  ],
+  local(
+    "sentinel",
+    -2,
+    ["admin"],
+    unknownTo("sentinel", Object.fromEntries(UNSUPPORTED.map((word) => [word, BY_RAFT]))),
+  ),
+);

@@ -3,7 +3,7 @@
 // become visible together.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
 import { presentNames, removePresent } from "./named-elements";
@@ -15,7 +15,7 @@ const ELEMENTS_A_CHUNK = 1000;
  * `width` arguments. Then calls `done` with the sum of the results.
  */
 export function writeInChunks(
-  { args }: CommandContext,
+  { args }: DataContext,
   width: number,
   write: (from: number, to: number) => number | NotReady,
   done: (sum: number) => void,
@@ -44,7 +44,7 @@ function* manyChunks(
 
 /** HDEL and SREM: removes the elements that the arguments name, and the key with the last of them. */
 export function removeNamed(
-  context: CommandContext,
+  context: DataContext,
   type: number,
   eventClass: number,
   event: string,

@@ -17,14 +17,14 @@ import {
   u32String,
 } from "../../../../storage/index";
 import { ERR_CURSOR } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { FOUND_MAX_BYTES, FoundItems } from "../keyspace/found-items";
 import { cursorOf } from "../keyspace/scan-cursor";
 import { scanOptionsOf } from "../keyspace/scan-options";
 import type { ScanOptions } from "../keyspace/scan-options";
 import { countLookup, isWrongType } from "../lookup";
 import { elementsOf } from "../strings/string-values";
-import type { CollectionType } from "./collection-type";
+import type { TypeDefinition } from "../types/type-definition";
 import { ELEMENTS_A_TURN, eachNamedElement } from "./named-elements";
 
 /** One more than the highest hash. */
@@ -58,13 +58,17 @@ function rowAt(prefix: ByteString, hash: number): ByteString {
   return hash >= HASHES_END ? prefixEnd(prefix)! : prefix + u32String(hash);
 }
 
-function replyCursor({ reply }: CommandContext, next: number): void {
+function replyCursor({ reply }: DataContext, next: number): void {
   reply.array(2);
   reply.bulk(next >= HASHES_END ? "0" : String(next));
 }
 
-/** HSCAN or SSCAN. `ofType` describes the type whose number is `type`. */
-export function* scanElements(context: CommandContext, type: number, ofType: CollectionType): Steps {
+/** HSCAN or SSCAN.  */
+export function* scanElements(
+  context: DataContext,
+  type: number,
+  encodingName: TypeDefinition["encodingName"],
+): Steps {
   const { args, connection, reader, reply, server } = context;
   const cursor = cursorOf(args.string(2), HASHES_END);
   if (cursor === undefined) return reply.error(ERR_CURSOR);
@@ -87,7 +91,7 @@ export function* scanElements(context: CommandContext, type: number, ofType: Col
     value.header.encoding === ValueEncoding.packed ||
     (header.length <= ELEMENTS_A_TURN &&
       !value.isFiltered &&
-      (yield* loaded(() => ofType.encodingName(reader, value, server.settings))) !== "hashtable");
+      (yield* loaded(() => encodingName(reader, value, server.settings))) !== "hashtable");
   let next = HASHES_END;
   if (isWhole) yield* eachNamedElement(reader, value, (name, content) => filter.add([name], [content]));
   else next = yield* findElements(value, cursor, options.count, filter);

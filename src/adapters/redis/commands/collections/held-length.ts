@@ -4,7 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import type { HeldValue, NotReady, RowWriter, Session } from "../../../../kv/index";
 import { changedHeader } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { StoredValue } from "./collection-type";
+import type { StoredValue } from "../types/stored-value";
 
 class HeldLength implements HeldValue {
   constructor(

@@ -2,11 +2,11 @@
 import { Level } from "../../../../base/index";
 import { MAX_NAME_BYTES, isLongName } from "../../../../storage/index";
 import { ERR_FIELD_TOO_LONG } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { belowLevel } from "../level";
 
 /** The error for a field or member of this length; undefined if it may be stored. */
-export function nameRefusal({ server }: CommandContext, bytes: number): string | undefined {
+export function nameRefusal({ server }: DataContext, bytes: number): string | undefined {
   if (!isLongName(bytes)) return undefined;
   if (bytes > MAX_NAME_BYTES) return ERR_FIELD_TOO_LONG;
   if (server.level.use(Level.longMembers)) return undefined;
@@ -14,7 +14,7 @@ export function nameRefusal({ server }: CommandContext, bytes: number): string |
 }
 
 /** Checks every `step`th argument from `first` on. Returns true after replying that one of them cannot be stored. */
-export function refusesNames(context: CommandContext, first: number, step: number): boolean {
+export function refusesNames(context: DataContext, first: number, step: number): boolean {
   const { args, reply } = context;
   let longest = 0;
   for (let i = first; i < args.count; i += step) longest = Math.max(longest, args.length(i));

@@ -26,7 +26,7 @@ import {
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
-import type { StoredValue } from "./collection-type";
+import type { StoredValue } from "../types/stored-value";
 import { putLength } from "./held-length";
 import { contentIn, packedWith, packedWithout, unpackElements } from "./packed-elements";
 

@@ -2,7 +2,8 @@
 // members alone for a set. Elements keep the order in which they were added.
 import type { ByteString } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { PackedCursor, ValueType, packString } from "../../../../storage/index";
+import { PackedCursor, ValueEncoding, ValueType, packString } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
 
 /** The elements by name. The content of a set's member is empty. */
 export type Elements = Map<ByteString, ByteString>;
@@ -113,4 +114,19 @@ export function packedWithout(type: number, packed: ByteString, names: ReadonlyS
     left--;
   }
   return kept + packed.slice(keptTo);
+}
+
+/** Whether packed strings from outside are as many as their header says. */
+export function isWhole(packed: ByteString, count: number): boolean {
+  let found = 0;
+  for (const cursor = new PackedCursor(packed); cursor.next();) found++;
+  return found === count;
+}
+
+/** Checks the header of a hash, a set or a sorted set, except for the root of a tree. An element has `width` packed strings. */
+export function isValidCollection({ encoding, length, rest }: ValueHeader, width = 1): boolean {
+  if (length === 0) return false;
+  return encoding === ValueEncoding.packed
+    ? isWhole(rest, width * length)
+    : encoding === ValueEncoding.elements;
 }

@@ -18,7 +18,7 @@ import { eachPage, loaded } from "../../../../kv/index";
 import type { Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
 import { ValueEncoding, getU32String, hasLongName, nameInRow, u32String } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
-import type { StoredValue } from "./collection-type";
+import type { StoredValue } from "../types/stored-value";
 import { ELEMENTS_A_TURN, contentOf, eachNamedElement } from "./named-elements";
 import { unpackElements } from "./packed-elements";
 

@@ -15,7 +15,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Session, Steps } from "../../../../kv/index";
 import { isLongName } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
-import type { StoredValue } from "./collection-type";
+import type { StoredValue } from "../types/stored-value";
 import { contentOf } from "./named-elements";
 import { ElementLottery } from "./random-elements";
 

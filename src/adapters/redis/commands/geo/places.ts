@@ -3,7 +3,7 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ERR_SYNTAX, ERR_UNIT } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { eachPart } from "../many-arguments";
 import { addGiven } from "../sorted-sets/additions";
 import type { Option } from "../sorted-sets/additions";
@@ -20,7 +20,7 @@ const DISTANCE_DIGITS = 4;
 const POSITION_DIGITS = 17;
 
 /** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member …] */
-function geoadd(context: CommandContext): void | NotReady | Steps {
+export function geoadd(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const options = new Set<Option>();
   let at = 2;
@@ -39,7 +39,7 @@ function geoadd(context: CommandContext): void | NotReady | Steps {
 
 /** The positions of the members in the arguments [from, to); null for a member that does not exist. */
 function positionsOf(
-  context: CommandContext,
+  context: DataContext,
   set: SortedSetView | null,
   from: number,
   to: number,
@@ -55,7 +55,7 @@ function positionsOf(
 }
 
 /** GEODIST key member1 member2 [M | KM | FT | MI] */
-function geodist(context: CommandContext): void | NotReady {
+export function geodist(context: DataContext): void | NotReady {
   const { args, reply } = context;
   if (args.count > 5) return reply.error(ERR_SYNTAX);
   const metersPerUnit = args.count === 5 ? unitAt(args, 4) : 1;
@@ -73,7 +73,7 @@ export function replyDistance(reply: ReplyWriter, distance: number): void {
   reply.bulk(distance.toFixed(DISTANCE_DIGITS));
 }
 
-function geopos(context: CommandContext): void | NotReady | Steps {
+export function geopos(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
   return replyToEach(context, (position) =>
     position === null ? reply.nullArray() : replyPosition(reply, position),
@@ -82,7 +82,7 @@ function geopos(context: CommandContext): void | NotReady | Steps {
 
 /** Replies with an array that has an element for each member in the arguments. */
 function replyToEach(
-  context: CommandContext,
+  context: DataContext,
   write: (position: Position | null) => void,
 ): void | NotReady | Steps {
   const { args, reply } = context;
@@ -112,7 +112,7 @@ const GEOHASH_LENGTH = 11;
 const DIGIT_VALUES = 32;
 
 /** GEOHASH key [member …]: strings that other software understands. Their grid covers the poles, too. */
-function geohash(context: CommandContext): void | NotReady | Steps {
+export function geohash(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
   return replyToEach(context, (position) =>
     position === null ? reply.null() : reply.bulk(geohashOf(position)),
@@ -128,27 +128,3 @@ function geohashOf(position: Position): string {
   }
   return `${text}0`;
 }
-
-const READS = {
-  flags: ["readonly"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "geo", "slow"],
-  since: "3.2.0",
-  group: "geo",
-} as const;
-
-export const GEO_PLACES: readonly CommandSpec[] = [
-  {
-    name: "geoadd",
-    ...READS,
-    arity: -5,
-    flags: ["write", "denyoom"],
-    keyAccess: ["RW", "update"],
-    categories: ["write", "geo", "slow"],
-    function: { kind: "evaluated", run: geoadd },
-  },
-  { name: "geodist", ...READS, arity: -4, function: { kind: "evaluated", run: geodist } },
-  { name: "geohash", ...READS, arity: -2, function: { kind: "evaluated", run: geohash } },
-  { name: "geopos", ...READS, arity: -2, function: { kind: "evaluated", run: geopos } },
-];

@@ -3,12 +3,11 @@
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import type { Arguments, ReplyWriter } from "../../../../resp/index";
-import { positionsAt } from "../../table/command-keys";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { ReplyWriter } from "../../../../resp/index";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { withResultSize } from "../sorted-sets/result-size";
 import type { ResultSize } from "../sorted-sets/result-size";
-import { sorted, eachSorted } from "../sorted-sets/result-order";
+import { eachSorted, sorted } from "../sorted-sets/result-order";
 import { memberOf, scoreOf, storedScore } from "../sorted-sets/scores";
 import { storeSortedSet } from "../sorted-sets/sorted-set-builder";
 import { ELEMENTS_A_TURN, readSortedSet } from "../sorted-sets/sorted-set-view";
@@ -28,23 +27,20 @@ interface FoundPlace {
   readonly distanceM: number;
 }
 
-function search(form: SearchForm, event: string): CommandFunction {
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const { args, reply, server } = context;
-      const set = yield* loaded(() => readSortedSet(context, form.keyAt));
-      if (set === undefined) return;
-      const options = yield* loaded(() => searchOf(args, form, set));
-      if (typeof options === "string") return reply.error(options);
-      yield* withResultSize(server, function* (size) {
-        const found = set === null ? [] : yield* placesInside(set, options.area!, options, size);
-        if (found === undefined) return reply.error(size.error);
-        const places = (yield* inOrder(found, options.order)).slice(0, options.count);
-        if (options.targetAt === undefined) yield* replyPlaces(reply, places, options);
-        else yield* storePlaces(context, args.string(options.targetAt), event, places, options);
-      });
-    },
+export function search(form: SearchForm, event = "georadiusstore"): DataFunction {
+  return function* (context) {
+    const { args, reply, server } = context;
+    const set = yield* loaded(() => readSortedSet(context, form.keyAt));
+    if (set === undefined) return;
+    const options = yield* loaded(() => searchOf(args, form, set));
+    if (typeof options === "string") return reply.error(options);
+    yield* withResultSize(server, function* (size) {
+      const found = set === null ? [] : yield* placesInside(set, options.area!, options, size);
+      if (found === undefined) return reply.error(size.error);
+      const places = (yield* inOrder(found, options.order)).slice(0, options.count);
+      if (options.targetAt === undefined) yield* replyPlaces(reply, places, options);
+      else yield* storePlaces(context, args.string(options.targetAt), event, places, options);
+    });
   };
 }
 
@@ -109,7 +105,7 @@ function* replyPlaces(reply: ReplyWriter, places: readonly FoundPlace[], options
 
 /** Stores the places, or their distances instead of their scores. */
 function* storePlaces(
-  context: CommandContext,
+  context: DataContext,
   target: ByteString,
   event: string,
   places: readonly FoundPlace[],
@@ -123,64 +119,3 @@ function* storePlaces(
     eachSorted(members, storedScore, (element) => builder.add(element)),
   );
 }
-
-const READS = {
-  flags: ["readonly"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "geo", "slow"],
-  group: "geo",
-} as const;
-
-/** The older searches that may store. Their target is behind an option, at the position `optionsAt` or later. */
-function storing(optionsAt: number) {
-  const keySpecifications = [
-    { keys: [1, 1, 1], access: ["RO", "access"] },
-    { keys: { keyword: "STORE", from: optionsAt }, access: ["OW", "update"] },
-    { keys: { keyword: "STOREDIST", from: optionsAt }, access: ["OW", "update"] },
-  ] as const;
-  return {
-    arity: -optionsAt,
-    flags: ["write", "denyoom", "movablekeys"],
-    keys: [1, 1, 1],
-    findKeys: (args: Arguments, nameAt: number) =>
-      keySpecifications.flatMap(({ keys }) => positionsAt(keys, args, nameAt)),
-    keySpecifications,
-    categories: ["write", "geo", "slow"],
-    since: "3.2.0",
-    group: "geo",
-  } as const;
-}
-
-const AROUND_POSITION = { keyAt: 1, center: "position" } as const;
-const AROUND_MEMBER = { keyAt: 1, center: "member" } as const;
-
-export const GEO_SEARCHES: readonly CommandSpec[] = [
-  { name: "geosearch", arity: -7, ...READS, since: "6.2.0", function: search({ keyAt: 1 }, "") },
-  {
-    name: "geosearchstore",
-    arity: -8,
-    flags: ["write", "denyoom"],
-    keys: [1, 2, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["OW", "update"] },
-      { keys: [2, 2, 1], access: ["RO", "access"] },
-    ],
-    categories: ["write", "geo", "slow"],
-    since: "6.2.0",
-    group: "geo",
-    function: search({ keyAt: 2, targetAt: 1 }, "geosearchstore"),
-  },
-  {
-    name: "georadius",
-    ...storing(6),
-    function: search({ ...AROUND_POSITION, mayStore: true }, "georadiusstore"),
-  },
-  { name: "georadius_ro", arity: -6, ...READS, since: "3.2.10", function: search(AROUND_POSITION, "") },
-  {
-    name: "georadiusbymember",
-    ...storing(5),
-    function: search({ ...AROUND_MEMBER, mayStore: true }, "georadiusstore"),
-  },
-  { name: "georadiusbymember_ro", arity: -5, ...READS, since: "3.2.10", function: search(AROUND_MEMBER, "") },
-];

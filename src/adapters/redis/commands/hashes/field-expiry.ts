@@ -3,10 +3,10 @@ import { Level } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { expiriesOf, loaded } from "../../../../kv/index";
 import type { FieldEditor, Steps } from "../../../../kv/index";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { permitted } from "../keys/expiry";
 import { belowLevel } from "../level";
-import { TIME_UNITS, expireOptions, fieldTime, onlyFields } from "./field-arguments";
+import { expireOptions, fieldTime, onlyFields } from "./field-arguments";
 import type { FieldList, TimeUnit } from "./field-arguments";
 import {
   eachPartOfFields,
@@ -20,14 +20,14 @@ import {
 const Answer = { noField: -2, noTime: -1, notPermitted: 0, changed: 1, deleted: 2 } as const;
 
 /** The error if the cluster cannot store the times of fields yet. Call it only if one will be stored (level.ts). */
-export function fieldTimeRefusal({ server }: CommandContext): string | undefined {
+export function fieldTimeRefusal({ server }: DataContext): string | undefined {
   return server.level.use(Level.fieldExpiry)
     ? undefined
     : belowLevel(Level.fieldExpiry, "A field that expires");
 }
 
 /** Returns true after replying that this time cannot be stored. One that has passed is not stored. */
-export function refusesFieldTime(context: CommandContext, expiryMs: number): boolean {
+export function refusesFieldTime(context: DataContext, expiryMs: number): boolean {
   const error = expiryMs > context.session.nowMs ? fieldTimeRefusal(context) : undefined;
   if (error !== undefined) context.reply.error(error);
   return error !== undefined;
@@ -35,7 +35,7 @@ export function refusesFieldTime(context: CommandContext, expiryMs: number): boo
 
 /** Replies with the answer of `edit` for each field, and publishes the events. */
 function* answerEach(
-  context: CommandContext,
+  context: DataContext,
   fields: FieldList,
   event: string,
   edit: (editor: FieldEditor, name: ByteString) => number,
@@ -51,8 +51,8 @@ function* answerEach(
   if (answers.has(Answer.deleted)) tellRemoval(context, exists);
 }
 
-function setsTime(unit: TimeUnit): CommandFunction {
-  function* run(context: CommandContext): Steps {
+export function setsTime(unit: TimeUnit): DataFunction {
+  return function* (context) {
     const { args, reply, session } = context;
     const header = yield* headerOfHash(context);
     if (header === undefined) return;
@@ -68,11 +68,10 @@ function setsTime(unit: TimeUnit): CommandFunction {
       editor.set(name, { value: field.value, expiryMs });
       return expiryMs > session.nowMs ? Answer.changed : Answer.deleted;
     });
-  }
-  return { kind: "evaluated", run };
+  };
 }
 
-function* hpersist(context: CommandContext): Steps {
+export function* hpersist(context: DataContext): Steps {
   if ((yield* headerOfHash(context)) === undefined) return;
   const fields = onlyFields(context.args);
   if (typeof fields === "string") return context.reply.error(fields);
@@ -86,8 +85,8 @@ function* hpersist(context: CommandContext): Steps {
 }
 
 /** Seconds are rounded up, so a field that exists never has 0 seconds left. */
-function readsTime({ unitMs, isRelative }: TimeUnit): CommandFunction {
-  function* run(context: CommandContext): Steps {
+export function readsTime({ unitMs, isRelative }: TimeUnit): DataFunction {
+  return function* (context) {
     const { args, reader, reply } = context;
     let isAbsent = false;
     const hash = yield* loaded(() => lookUpHash(context, () => (isAbsent = true)));
@@ -105,40 +104,5 @@ function readsTime({ unitMs, isRelative }: TimeUnit): CommandFunction {
         else reply.integer(ms === 0 ? Answer.noTime : Math.ceil((ms - baseMs) / unitMs));
       },
     );
-  }
-  return { kind: "evaluated", run };
+  };
 }
-
-const SETS_TIME = {
-  arity: -6,
-  flags: ["write", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RW", "update"],
-  categories: ["write", "hash", "fast"],
-  since: "7.4.0",
-  group: "hash",
-} as const;
-
-const READS_TIME = {
-  arity: -5,
-  flags: ["readonly", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "hash", "fast"],
-  since: "7.4.0",
-  group: "hash",
-} as const;
-
-const READS_TIME_LEFT = { ...READS_TIME, tips: ["nondeterministic_output"] } as const;
-
-export const FIELD_EXPIRY_COMMANDS: readonly CommandSpec[] = [
-  { name: "hexpire", ...SETS_TIME, function: setsTime(TIME_UNITS.EX) },
-  { name: "hpexpire", ...SETS_TIME, function: setsTime(TIME_UNITS.PX) },
-  { name: "hexpireat", ...SETS_TIME, function: setsTime(TIME_UNITS.EXAT) },
-  { name: "hpexpireat", ...SETS_TIME, function: setsTime(TIME_UNITS.PXAT) },
-  { name: "hpersist", ...SETS_TIME, arity: -5, function: { kind: "evaluated", run: hpersist } },
-  { name: "httl", ...READS_TIME_LEFT, function: readsTime(TIME_UNITS.EX) },
-  { name: "hpttl", ...READS_TIME_LEFT, function: readsTime(TIME_UNITS.PX) },
-  { name: "hexpiretime", ...READS_TIME, function: readsTime(TIME_UNITS.EXAT) },
-  { name: "hpexpiretime", ...READS_TIME, function: readsTime(TIME_UNITS.PXAT) },
-];

@@ -6,7 +6,7 @@ import type { LiveHash, NotReady, Session, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { contentOf, putElements } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup, isWrongType } from "../lookup";
@@ -25,7 +25,7 @@ interface HashPlace {
 type Absent = (reply: ReplyWriter) => void;
 
 /** Like `lookUpCollection`. Read the fields through the reader of the result. */
-export function lookUpHash(context: CommandContext, absent: Absent): LiveHash | undefined | NotReady {
+export function lookUpHash(context: DataContext, absent: Absent): LiveHash | undefined | NotReady {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
@@ -39,7 +39,7 @@ export function lookUpHash(context: CommandContext, absent: Absent): LiveHash | 
 }
 
 /** The same for a command that needs the number of fields. */
-export function* countedHash(context: CommandContext, absent: Absent): Steps<LiveHash | undefined> {
+export function* countedHash(context: DataContext, absent: Absent): Steps<LiveHash | undefined> {
   const hash = yield* loaded(() => lookUpHash(context, absent));
   return hash === undefined ? undefined : yield* counted(hash);
 }
@@ -90,7 +90,7 @@ export function changeValue(
 }
 
 /** The header of the key in argument 1, for a command that writes. Undefined after the reply that it has another type. */
-export function* headerOfHash(context: CommandContext): Steps<ValueHeader | null | undefined> {
+export function* headerOfHash(context: DataContext): Steps<ValueHeader | null | undefined> {
   const { args, connection, session } = context;
   const header = yield* loaded(() => session.header(session.database(connection.database), args.string(1)));
   return isWrongType(context, header, ValueType.hash) ? undefined : header;
@@ -101,7 +101,7 @@ export function* headerOfHash(context: CommandContext): Steps<ValueHeader | null
  * fields. `use` gets each result once.
  */
 export function* eachPartOfFields<T>(
-  { args }: CommandContext,
+  { args }: DataContext,
   { first, count, width }: FieldList,
   read: (names: readonly ByteString[], at: number) => readonly T[] | NotReady,
   use: (result: T) => void,
@@ -121,7 +121,7 @@ export function* eachPartOfFields<T>(
  * change nothing but the editor. `use` gets each result once. Returns whether the key exists afterwards.
  */
 export function* editFields<T>(
-  context: CommandContext,
+  context: DataContext,
   fields: FieldList,
   edit: (editor: FieldEditor, name: ByteString, at: number) => T,
   use: (result: T) => void,
@@ -146,12 +146,12 @@ export function* editFields<T>(
 }
 
 /** Publishes an event about the hash in argument 1. */
-export function tellChange(context: CommandContext, event: string): void {
+export function tellChange(context: DataContext, event: string): void {
   notify(context, NotificationClass.hash, event, context.args.string(1));
 }
 
 /** Publishes that a command has removed fields, and perhaps the key with the last of them. */
-export function tellRemoval(context: CommandContext, keyExists: boolean): void {
+export function tellRemoval(context: DataContext, keyExists: boolean): void {
   tellChange(context, "hdel");
   if (!keyExists) notify(context, NotificationClass.generic, "del", context.args.string(1));
 }

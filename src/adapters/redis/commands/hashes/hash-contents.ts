@@ -1,12 +1,15 @@
-// HGETALL, HKEYS and HVALS, which return a whole hash.
+// HGETALL, HKEYS, HVALS and HSCAN, which return a whole hash.
 import type { ByteString } from "../../../../base/index";
 import { counted, notReady } from "../../../../kv/index";
-import type { LiveHash, NotReady, Steps } from "../../../../kv/index";
+import type { LiveHash, NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ValueEncoding } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { ELEMENTS_A_TURN, eachNamedElement } from "../collections/named-elements";
+import { ValueEncoding, ValueType, hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
+import type { LiveSettings } from "../../../../database/index";
+import type { DataContext, DataFunction } from "../../table/data-context";
+import { ELEMENTS_A_TURN, eachNamedElement, smallElements } from "../collections/named-elements";
 import { replyWithPacked } from "../collections/packed-elements";
+import { scanElements } from "../collections/element-scan";
+import type { StoredValue } from "../types/stored-value";
 import { lookUpHash } from "./hash-access";
 
 interface WholeHashReply {
@@ -17,7 +20,7 @@ interface WholeHashReply {
   readonly step: number;
 }
 
-function wholeHash(form: WholeHashReply): (context: CommandContext) => void | NotReady | Steps {
+function wholeHash(form: WholeHashReply): DataFunction {
   return (context): void | NotReady | Steps => {
     const { reply } = context;
     const hash = lookUpHash(context, (to) => form.head(to, 0));
@@ -30,14 +33,14 @@ function wholeHash(form: WholeHashReply): (context: CommandContext) => void | No
   };
 }
 
-function* largeHash({ reply }: CommandContext, found: LiveHash, form: WholeHashReply): Steps {
+function* largeHash({ reply }: DataContext, found: LiveHash, form: WholeHashReply): Steps {
   if (found.header.length > ELEMENTS_A_TURN) yield "long";
   const hash = yield* counted(found);
   form.head(reply, hash.header.length);
   yield* eachNamedElement(hash.reader, hash, (field, value) => form.element(reply, field, value));
 }
 
-const hgetall = wholeHash({
+export const hgetall = wholeHash({
   head: (reply, length) => reply.map(length),
   element: (reply, field, value) => {
     reply.bulk(field);
@@ -46,54 +49,34 @@ const hgetall = wholeHash({
   first: 0,
   step: 1,
 });
-const hkeys = wholeHash({
+export const hkeys = wholeHash({
   head: (reply, length) => reply.array(length),
   element: (reply, field) => reply.bulk(field),
   first: 0,
   step: 2,
 });
-const hvals = wholeHash({
+export const hvals = wholeHash({
   head: (reply, length) => reply.array(length),
   element: (reply, _field, value) => reply.bulk(value),
   first: 1,
   step: 2,
 });
 
-export const HASH_CONTENT_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "hgetall",
-    arity: 2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "hash", "slow"],
-    tips: ["nondeterministic_output_order"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hgetall },
-  },
-  {
-    name: "hkeys",
-    arity: 2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "hash", "slow"],
-    tips: ["nondeterministic_output_order"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hkeys },
-  },
-  {
-    name: "hvals",
-    arity: 2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "hash", "slow"],
-    tips: ["nondeterministic_output_order"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hvals },
-  },
-];
+/** collections/element-scan.ts explains its pages. */
+export function hscan(context: DataContext): Steps {
+  return scanElements(context, ValueType.hash, hashEncoding);
+}
+
+/** The encoding that Redis would use. */
+export function hashEncoding(reader: Reader, value: StoredValue, settings: LiveSettings): string | NotReady {
+  const { hashMaxListpackEntries, hashMaxListpackValue } = settings;
+  const elements = smallElements(
+    reader,
+    { ...value, header: withoutFieldTimes(value.header) },
+    hashMaxListpackEntries,
+    hashMaxListpackValue,
+  );
+  if (elements === notReady) return notReady;
+  if (elements === undefined) return "hashtable";
+  return hasFieldTimes(value.header) ? "listpackex" : "listpack";
+}

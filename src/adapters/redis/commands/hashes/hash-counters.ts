@@ -12,7 +12,7 @@ import {
   ERR_NOT_FLOAT,
   ERR_NOT_INTEGER,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
@@ -25,7 +25,7 @@ import { changeValue } from "./hash-access";
  * it has replied with an error. Otherwise this returns the new value.
  */
 function changeField(
-  context: CommandContext,
+  context: DataContext,
   event: string,
   change: (old: ByteString | null) => ByteString | undefined,
 ): ByteString | undefined | NotReady {
@@ -42,7 +42,7 @@ function changeField(
   return value;
 }
 
-function hincrby(context: CommandContext): void | NotReady {
+export function hincrby(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const amount = args.safeInteger(3) ?? args.bigInteger(3);
   if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -58,7 +58,7 @@ function hincrby(context: CommandContext): void | NotReady {
   if (sum !== undefined) reply.integer(sum);
 }
 
-function hincrbyfloat(context: CommandContext): void | NotReady {
+export function hincrbyfloat(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const amount = longDoubleOf(args.string(3));
   if (amount === undefined) return reply.error(ERR_NOT_FLOAT);
@@ -73,28 +73,3 @@ function hincrbyfloat(context: CommandContext): void | NotReady {
   if (outcome === notReady) return notReady;
   if (outcome !== undefined) reply.bulk(outcome);
 }
-
-export const HASH_COUNTER_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "hincrby",
-    arity: 4,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "access", "update"],
-    categories: ["write", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hincrby },
-  },
-  {
-    name: "hincrbyfloat",
-    arity: 4,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "access", "update"],
-    categories: ["write", "hash", "fast"],
-    since: "2.6.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hincrbyfloat },
-  },
-];

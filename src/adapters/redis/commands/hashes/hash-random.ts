@@ -3,7 +3,7 @@ import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { contentOf } from "../collections/named-elements";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
 import { randomCountOf } from "../collections/random-count";
@@ -15,7 +15,7 @@ const MAX_PAIRS = 2n ** 62n - 1n;
 /** A reply with more fields takes several turns. */
 const FIELDS_A_TURN = 1000;
 
-function* hrandfield(context: CommandContext): Steps {
+export function* hrandfield(context: DataContext): Steps {
   const { args, connection, reply } = context;
   if (args.count === 2) {
     const hash = yield* countedHash(context, (to) => to.null());
@@ -36,7 +36,7 @@ function* hrandfield(context: CommandContext): Steps {
   const { length } = hash.header;
   const fields = count < 0 ? -count : Math.min(count, length);
   if (fields > FIELDS_A_TURN) yield "long";
-  const isFlat = connection.protocol === 2;
+  const isFlat = reply.protocol === 2;
   reply.array(withValues && isFlat ? 2 * fields : fields);
   const write = (field: ByteString, value: ByteString): void => {
     if (withValues && !isFlat) reply.array(2);
@@ -53,18 +53,3 @@ function* hrandfield(context: CommandContext): Steps {
     if (pace.isSpentByItem(field.length + (value?.length ?? 0))) yield "pause";
   }
 }
-
-export const HASH_RANDOM_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "hrandfield",
-    arity: -2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "hash", "slow"],
-    tips: ["nondeterministic_output"],
-    since: "6.2.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hrandfield },
-  },
-];

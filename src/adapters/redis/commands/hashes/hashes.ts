@@ -6,7 +6,7 @@ import { ELEMENT_MAX_BYTES, counted, loaded, notReady } from "../../../../kv/ind
 import type { FieldEditor, LiveHash, NotReady, Steps } from "../../../../kv/index";
 import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import { ERR_TOO_LARGE, wrongArity } from "../../dispatch-errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
@@ -19,7 +19,7 @@ import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./h
 
 /** Puts the pairs of field and value in the arguments. Then calls `done` with the number of new fields. */
 function putFields(
-  context: CommandContext,
+  context: DataContext,
   command: string,
   done: (added: number) => void,
 ): void | NotReady | Steps {
@@ -52,15 +52,15 @@ function putFields(
   });
 }
 
-function hset(context: CommandContext): void | NotReady | Steps {
+export function hset(context: DataContext): void | NotReady | Steps {
   return putFields(context, "hset", (added) => context.reply.integer(added));
 }
 
-function hmset(context: CommandContext): void | NotReady | Steps {
+export function hmset(context: DataContext): void | NotReady | Steps {
   return putFields(context, "hmset", () => context.reply.ok());
 }
 
-function hsetnx(context: CommandContext): void | NotReady {
+export function hsetnx(context: DataContext): void | NotReady {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const key = args.string(1);
@@ -76,7 +76,7 @@ function hsetnx(context: CommandContext): void | NotReady {
   reply.integer(1);
 }
 
-function hget(context: CommandContext): void | NotReady {
+export function hget(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const hash = lookUpHash(context, (to) => to.null());
   if (hash === notReady) return notReady;
@@ -87,7 +87,7 @@ function hget(context: CommandContext): void | NotReady {
   else reply.bulk(value);
 }
 
-function hmget(context: CommandContext): void | NotReady | Steps {
+export function hmget(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const hash = lookUpHash(context, (to) => {
     to.array(args.count - 2);
@@ -106,7 +106,7 @@ function hmget(context: CommandContext): void | NotReady | Steps {
 /** The first part is short, because the values may be long. */
 const FIRST_PART_FIELDS = 8;
 
-function* valuesInParts(context: CommandContext, hash: LiveHash): Steps {
+function* valuesInParts(context: DataContext, hash: LiveHash): Steps {
   const { args, reply } = context;
   yield "long";
   reply.array(args.count - 2);
@@ -123,19 +123,19 @@ function* valuesInParts(context: CommandContext, hash: LiveHash): Steps {
 type Values = readonly (ByteString | null)[];
 
 /** The values of the fields in the arguments [from, to). If they are large, only the first ones. */
-function someValues({ args }: CommandContext, hash: LiveHash, from: number, to: number): Values | NotReady {
+function someValues({ args }: DataContext, hash: LiveHash, from: number, to: number): Values | NotReady {
   const fields = Array.from({ length: to - from }, (_, i) => args.string(from + i));
   return contentsOf(hash.reader, hash, fields, STEP_BYTES);
 }
 
-function replyValues({ reply }: CommandContext, values: Values): void {
+function replyValues({ reply }: DataContext, values: Values): void {
   for (const value of values) {
     if (value === null) reply.null();
     else reply.bulk(value);
   }
 }
 
-function hexists(context: CommandContext): void | NotReady {
+export function hexists(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const hash = lookUpHash(context, (to) => to.integer(0));
   if (hash === notReady) return notReady;
@@ -145,7 +145,7 @@ function hexists(context: CommandContext): void | NotReady {
   reply.integer(value === null ? 0 : 1);
 }
 
-function hstrlen(context: CommandContext): void | NotReady {
+export function hstrlen(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const hash = lookUpHash(context, (to) => to.integer(0));
   if (hash === notReady) return notReady;
@@ -155,7 +155,7 @@ function hstrlen(context: CommandContext): void | NotReady {
   reply.integer(value === null ? 0 : value.length);
 }
 
-function hlen(context: CommandContext): void | NotReady | Steps {
+export function hlen(context: DataContext): void | NotReady | Steps {
   const hash = lookUpHash(context, (to) => to.integer(0));
   if (hash === notReady) return notReady;
   if (hash === undefined) return;
@@ -163,11 +163,11 @@ function hlen(context: CommandContext): void | NotReady | Steps {
   context.reply.integer(hash.header.length);
 }
 
-function* replyWithCount({ reply }: CommandContext, hash: LiveHash): Steps {
+function* replyWithCount({ reply }: DataContext, hash: LiveHash): Steps {
   reply.integer((yield* counted(hash)).header.length);
 }
 
-function hdel(context: CommandContext): void | NotReady | Steps {
+export function hdel(context: DataContext): void | NotReady | Steps {
   const { args, connection, session } = context;
   const header = session.header(session.database(connection.database), args.string(1));
   if (header === notReady) return notReady;
@@ -176,7 +176,7 @@ function hdel(context: CommandContext): void | NotReady | Steps {
 }
 
 /** HDEL for a hash whose fields have times. */
-function* deleteFields(context: CommandContext): Steps {
+function* deleteFields(context: DataContext): Steps {
   const fields = { first: 2, count: context.args.count - 2, width: 1 };
   let removed = 0;
   const remove = (editor: FieldEditor, name: ByteString): boolean => {
@@ -188,105 +188,3 @@ function* deleteFields(context: CommandContext): Steps {
   if (removed > 0) tellRemoval(context, exists);
   context.reply.integer(removed);
 }
-
-export const HASH_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "hset",
-    arity: -4,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "update"],
-    categories: ["write", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", mayChangeHeld: () => true, run: hset },
-  },
-  {
-    name: "hmset",
-    arity: -4,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "update"],
-    categories: ["write", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hmset },
-  },
-  {
-    name: "hsetnx",
-    arity: 4,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "insert"],
-    categories: ["write", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hsetnx },
-  },
-  {
-    name: "hget",
-    arity: 3,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hget },
-  },
-  {
-    name: "hmget",
-    arity: -3,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hmget },
-  },
-  {
-    name: "hexists",
-    arity: 3,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO"],
-    categories: ["read", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hexists },
-  },
-  {
-    name: "hstrlen",
-    arity: 3,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO"],
-    categories: ["read", "hash", "fast"],
-    since: "3.2.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hstrlen },
-  },
-  {
-    name: "hlen",
-    arity: 2,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO"],
-    categories: ["read", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hlen },
-  },
-  {
-    name: "hdel",
-    arity: -3,
-    flags: ["write", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "delete"],
-    categories: ["write", "hash", "fast"],
-    since: "2.0.0",
-    group: "hash",
-    function: { kind: "evaluated", run: hdel },
-  },
-];

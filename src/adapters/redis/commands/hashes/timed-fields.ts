@@ -3,7 +3,7 @@ import type { ByteString } from "../../../../base/index";
 import { ELEMENT_MAX_BYTES } from "../../../../kv/index";
 import type { FieldEditor, Steps } from "../../../../kv/index";
 import { ERR_TOO_LARGE } from "../../dispatch-errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { nameRefusal } from "../collections/long-names";
 import { onlyFields, timedOptions } from "./field-arguments";
 import type { FieldList } from "./field-arguments";
@@ -14,7 +14,7 @@ import { editFields, headerOfHash, tellChange, tellRemoval } from "./hash-access
 const LONG_AGO_MS = 1;
 
 /** Replies with the values of the fields, and gives these a new time. 0 removes their times, and undefined keeps them. */
-function* getAndExpire(context: CommandContext, fields: FieldList, expiryMs: number | undefined): Steps {
+function* getAndExpire(context: DataContext, fields: FieldList, expiryMs: number | undefined): Steps {
   const { reply, session } = context;
   let hasChanged = false;
   const edit = (editor: FieldEditor, name: ByteString): ByteString | undefined => {
@@ -35,7 +35,7 @@ function* getAndExpire(context: CommandContext, fields: FieldList, expiryMs: num
   else tellRemoval(context, exists);
 }
 
-function* hgetex(context: CommandContext): Steps {
+export function* hgetex(context: DataContext): Steps {
   const { args, reply, session } = context;
   const header = yield* headerOfHash(context);
   if (header === undefined) return;
@@ -45,7 +45,7 @@ function* hgetex(context: CommandContext): Steps {
   yield* getAndExpire(context, options.fields, options.expiryMs);
 }
 
-function* hgetdel(context: CommandContext): Steps {
+export function* hgetdel(context: DataContext): Steps {
   if ((yield* headerOfHash(context)) === undefined) return;
   const fields = onlyFields(context.args);
   if (typeof fields === "string") return context.reply.error(fields);
@@ -53,7 +53,7 @@ function* hgetdel(context: CommandContext): Steps {
 }
 
 /** The error for a field or a value that is too long; undefined if all may be stored. */
-function sizeRefusal(context: CommandContext, { first, count }: FieldList): string | undefined {
+function sizeRefusal(context: DataContext, { first, count }: FieldList): string | undefined {
   const { args } = context;
   let longest = 0;
   for (let at = first; at < first + 2 * count; at += 2) {
@@ -63,14 +63,14 @@ function sizeRefusal(context: CommandContext, { first, count }: FieldList): stri
   return nameRefusal(context, longest);
 }
 
-function* areAll(context: CommandContext, fields: FieldList, present: boolean): Steps<boolean> {
+function* areAll(context: DataContext, fields: FieldList, present: boolean): Steps<boolean> {
   let all = true;
   const exists = (editor: FieldEditor, name: ByteString): boolean => editor.get(name) !== undefined;
   yield* editFields(context, fields, exists, (each) => (all &&= each === present));
   return all;
 }
 
-function* hsetex(context: CommandContext): Steps {
+export function* hsetex(context: DataContext): Steps {
   const { args, reply, session } = context;
   const options = timedOptions(args, "hsetex", session.nowMs);
   if (typeof options === "string") return reply.error(options);
@@ -91,36 +91,3 @@ function* hsetex(context: CommandContext): Steps {
   else if (expiryMs !== undefined && expiryMs !== 0) tellRemoval(context, exists);
   reply.integer(1);
 }
-
-const CHANGES_FIELDS = {
-  arity: -5,
-  flags: ["write", "fast"],
-  keys: [1, 1, 1],
-  categories: ["write", "hash", "fast"],
-  since: "8.0.0",
-  group: "hash",
-} as const;
-
-export const TIMED_FIELD_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "hgetex",
-    ...CHANGES_FIELDS,
-    keyAccess: ["RW", "access", "update"],
-    keyNotes: "RW and UPDATE because it changes the TTL",
-    function: { kind: "evaluated", run: hgetex },
-  },
-  {
-    name: "hgetdel",
-    ...CHANGES_FIELDS,
-    keyAccess: ["RW", "access", "delete"],
-    function: { kind: "evaluated", run: hgetdel },
-  },
-  {
-    name: "hsetex",
-    ...CHANGES_FIELDS,
-    arity: -6,
-    flags: ["write", "denyoom", "fast"],
-    keyAccess: ["RW", "update"],
-    function: { kind: "evaluated", run: hsetex },
-  },
-];

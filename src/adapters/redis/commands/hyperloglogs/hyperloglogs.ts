@@ -5,7 +5,6 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Session, Steps } from "../../../../kv/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import {
   ERR_CORRUPT_SKETCH,
   ERR_NOT_SKETCH,
@@ -14,14 +13,16 @@ import {
   ERR_WRONG_TYPE,
   unknownPfdebug,
 } from "../../errors";
+import type { DataCommand, DataContext } from "../../table/data-context";
+import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange, local } from "../../table/rows";
+import { NotificationClass, notify } from "../key-events";
+import { areHeadersReady, countLookup, countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
+import { CHUNK_BYTES, elementsOf, putString } from "../strings/string-values";
 import { REGISTERS, REGISTER_BITS, placeOf } from "./element-hash";
 import { estimateOf } from "./estimate";
 import { selfTest } from "./self-test";
 import { Sketch, histogramOf, isSketch } from "./sketch";
 import { Raised, runTexts } from "./sparse-encoding";
-import { NotificationClass, notify } from "../key-events";
-import { areHeadersReady, countLookup, countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
-import { CHUNK_BYTES, elementsOf, putString } from "../strings/string-values";
 
 /** Elements and sketches that are processed between two pauses. */
 const ELEMENTS_AT_ONCE = 1000;
@@ -105,7 +106,7 @@ function putSketch(
 
 // ── PFADD ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function* pfadd(context: CommandContext): Steps {
+function* pfadd(context: DataContext): Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(1);
@@ -133,7 +134,7 @@ function* pfadd(context: CommandContext): Steps {
 
 // ── PFCOUNT ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function* pfcount(context: CommandContext): Steps {
+function* pfcount(context: DataContext): Steps {
   if (context.args.count === 2) return yield* countOne(context);
   const union = yield* unionOf(context);
   if (typeof union === "string") return context.reply.error(union);
@@ -144,7 +145,7 @@ function* pfcount(context: CommandContext): Steps {
  * Stores the estimate in the sketch, as Redis does. So this reading command may have to write. Long and stale reads store
  * nothing.
  */
-function* countOne(context: CommandContext): Steps {
+function* countOne(context: DataContext): Steps {
   const { args, connection, reader, reply, session } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
@@ -172,7 +173,7 @@ function* countOne(context: CommandContext): Steps {
  * with.
  */
 function* unionOf(
-  context: CommandContext,
+  context: DataContext,
 ): Steps<{ readonly registers: Uint8Array; readonly hasDense: boolean } | string> {
   const { args, reader } = context;
   const database = reader.database(context.connection.database);
@@ -196,7 +197,7 @@ function* unionOf(
 
 /** Reads the sketches at the arguments [from, to), up to the first error. Publishes events of missing keys. */
 function* loadedSketches(
-  context: CommandContext,
+  context: DataContext,
   database: number,
   from: number,
   to: number,
@@ -216,7 +217,7 @@ function* loadedSketches(
 
 // ── PFMERGE ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function* pfmerge(context: CommandContext): Steps {
+function* pfmerge(context: DataContext): Steps {
   const { args, reply, session } = context;
   const union = yield* unionOf(context);
   if (typeof union === "string") return reply.error(union);
@@ -240,7 +241,7 @@ function* pfmerge(context: CommandContext): Steps {
 
 // ── PFDEBUG and PFSELFTEST ──────────────────────────────────────────────────────────────────────────────────────────
 
-function pfdebug(context: CommandContext): void | NotReady {
+function pfdebug(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(2);
@@ -268,7 +269,7 @@ function pfdebug(context: CommandContext): void | NotReady {
   reply.error(unknownPfdebug(args.string(1)));
 }
 
-function* pfselftest({ reply }: CommandContext): Steps {
+function* pfselftest({ reply }: DataContext): Steps {
   const test = selfTest();
   for (;;) {
     const step = test.next();
@@ -280,63 +281,12 @@ function* pfselftest({ reply }: CommandContext): Steps {
   }
 }
 
-export const HYPERLOGLOG_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "pfadd",
-    arity: -2,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "insert"],
-    categories: ["write", "hyperloglog", "fast"],
-    since: "2.8.9",
-    group: "hyperloglog",
-    function: { kind: "evaluated", run: pfadd },
-  },
-  {
-    name: "pfcount",
-    arity: -2,
-    flags: ["readonly"],
-    keys: [1, -1, 1],
-    keyAccess: ["RW", "access"],
+export const HYPERLOGLOG_COMMANDS: readonly DataCommand[] = inGroup("hyperloglog", [
+  evaluated("pfadd", -2, Flags.fastAdd, key(Access.insert), pfadd),
+  evaluated("pfcount", -2, Flags.read, keyRange(["RW", "access"]), pfcount, {
     keyNotes: "RW because it may change the internal representation of the key, and propagate to replicas",
-    categories: ["read", "hyperloglog", "slow"],
-    since: "2.8.9",
-    group: "hyperloglog",
-    function: { kind: "evaluated", run: pfcount },
-  },
-  {
-    name: "pfmerge",
-    arity: -2,
-    flags: ["write", "denyoom"],
-    keys: [1, -1, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["RW", "access", "insert"] },
-      { keys: [2, -1, 1], access: ["RO", "access"] },
-    ],
-    categories: ["write", "hyperloglog", "slow"],
-    since: "2.8.9",
-    group: "hyperloglog",
-    function: { kind: "evaluated", run: pfmerge },
-  },
-  {
-    name: "pfdebug",
-    arity: 3,
-    flags: ["write", "denyoom", "admin"],
-    keys: [2, 2, 1],
-    keyAccess: ["RW", "access"],
-    categories: ["write", "hyperloglog", "admin", "slow", "dangerous"],
-    since: "2.8.9",
-    group: "hyperloglog",
-    function: { kind: "evaluated", run: pfdebug },
-  },
-  {
-    name: "pfselftest",
-    arity: 1,
-    flags: ["admin"],
-    keys: [0, 0, 0],
-    categories: ["hyperloglog", "admin", "slow", "dangerous"],
-    since: "2.8.9",
-    group: "hyperloglog",
-    function: { kind: "local", run: pfselftest },
-  },
-];
+  }),
+  evaluated("pfmerge", -2, Flags.add, keyAnd(["RW", "access", "insert"], keyRange(Access.read, 2)), pfmerge),
+  evaluated("pfdebug", 3, ["write", "denyoom", "admin"], key(["RW", "access"], 2), pfdebug),
+  local("pfselftest", 1, ["admin"], pfselftest),
+]);

@@ -35,11 +35,9 @@ function writeCommand(reply: ReplyWriter, documentation: Documentation, command:
     reply.bulk(key);
     reply.bulk(value);
   };
-  // All containers have the same HELP.
-  const isHelp = documented === undefined && spec.name === "help";
-  text("summary", documented?.summary ?? (isHelp ? "Lists the subcommands." : ""));
-  text("since", documented?.since ?? spec.since);
-  text("group", documented?.group ?? spec.group);
+  text("summary", documented?.summary ?? "");
+  text("since", documented?.since ?? "");
+  text("group", spec.group);
   text("complexity", documented?.complexity ?? "O(1)");
   if (documented?.deprecatedSince !== undefined) {
     reply.bulk("doc_flags");

@@ -1,42 +1,37 @@
 // Containers are commands with subcommands, such as CLIENT or CONFIG. The command table finds the subcommand, so a
 // container's own function only answers if there is none. HELP is made from the container's rows.
-import type { CommandContext, CommandFunction, CommandSpec, LocalFunction } from "../../table/context";
-import { unknownSubcommand } from "../../errors";
+import type { DataContext } from "../../table/data-context";
+import { Flags, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { unknownSubcommand, unsupportedCommand } from "../../errors";
+import type { LocalRun } from "../../table/command";
 
-/** The function of a container; `bare` runs where no subcommand is given, if that is allowed. */
-export function containerOf(name: string, bare?: LocalFunction["run"]): CommandFunction {
-  return {
-    kind: "local",
-    run: (context) => {
-      const { args, reply } = context;
-      if (args.count === 1 && bare !== undefined) return bare(context);
-      reply.error(unknownSubcommand(name, args.string(1)));
-    },
-  };
-}
-
-/** The row for HELP in a container. `others` are its other subcommands. */
-export function helpOf(
+/** `own` is the row of the container itself. */
+export function container<Context extends DataContext>(
   name: string,
-  others: readonly CommandSpec[],
-  categories: readonly string[],
-  row: { readonly since?: string; readonly group?: string } = {},
-): CommandSpec {
-  return {
-    name: "help",
-    arity: 2,
-    flags: ["loading", "stale"],
-    keys: [0, 0, 0],
-    categories,
-    since: row.since ?? "5.0.0",
-    group: row.group ?? "server",
-    function: { kind: "local", run: (context) => replyWithHelp(context, name, others) },
+  subcommands: readonly Row<Context>[],
+  own: Row<Context> = local(name, -2, [], unknownTo(name), { categories: [] }),
+): Row<Context> {
+  const help: LocalRun<DataContext> = ({ reply }) => {
+    const words = [...subcommands.map((row) => row.name.toUpperCase()), "HELP"];
+    reply.array(words.length + 1);
+    reply.simple(`${name.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`);
+    for (const word of words) reply.simple(word);
   };
+  const { categories = [] } = own;
+  const extras = categories.length > 0 ? { categories } : undefined;
+  return { ...own, subcommands: [...subcommands, local("help", 2, Flags.anyTime, help, extras)] };
 }
 
-function replyWithHelp({ reply }: CommandContext, name: string, others: readonly CommandSpec[]): void {
-  const words = [...others.map((spec) => spec.name.toUpperCase()), "HELP"];
-  reply.array(words.length + 1);
-  reply.simple(`${name.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`);
-  for (const word of words) reply.simple(word);
+/** The function of a container. `reasons` explains the subcommands of Redis that Basalt leaves out. */
+export function unknownTo(
+  name: string,
+  reasons: Readonly<Record<string, string>> = {},
+): LocalRun<DataContext> {
+  return ({ args, reply }) => {
+    const word = args.string(1);
+    const reason = Object.hasOwn(reasons, word.toLowerCase()) ? reasons[word.toLowerCase()] : undefined;
+    if (reason === undefined) reply.error(unknownSubcommand(name, word));
+    else reply.error(unsupportedCommand(`${name} ${word}`.toUpperCase(), reason));
+  };
 }

@@ -4,11 +4,13 @@ import type { ByteString } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import type { CommandContext, CommandSpec, KeySpecification } from "../../table/context";
 import { ERR_SYNTAX } from "../../errors";
+import { Flags, Tips, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
 import { patternOf } from "../patterns";
 import { eachArgument } from "../many-arguments";
 import { docs } from "./command-docs";
 import { getkeys, getkeysandflags } from "./command-keys";
-import { containerOf, helpOf } from "./containers";
+import { container, unknownTo } from "./containers";
 
 /** Writes simple strings, as a set in RESP3. */
 function words(reply: ReplyWriter, texts: readonly string[], prefix = ""): void {
@@ -98,6 +100,10 @@ function everything({ reply, server }: CommandContext): void {
   for (const { spec } of all) describe(reply, spec, spec.name);
 }
 
+function bare(context: CommandContext): void | Steps {
+  return context.args.count === 1 ? everything(context) : unknownTo("command")(context);
+}
+
 function count({ reply, server }: CommandContext): void {
   reply.integer(server.table.all.length);
 }
@@ -141,65 +147,18 @@ function list({ args, reply, server }: CommandContext): void {
   for (const name of names) reply.bulk(name);
 }
 
-const OF_COMMAND = {
-  flags: ["loading", "stale"],
-  keys: [0, 0, 0],
-  categories: ["slow", "connection"],
-  group: "server",
-} as const;
-const UNORDERED = { tips: ["nondeterministic_output_order"] } as const;
+const OF_CONNECTIONS = { categories: ["connection"] };
+const UNORDERED = { ...OF_CONNECTIONS, ...Tips.unordered };
 
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "count", arity: 2, since: "2.8.13", ...OF_COMMAND, function: { kind: "local", run: count } },
-  {
-    name: "getkeys",
-    arity: -4,
-    since: "2.8.13",
-    ...OF_COMMAND,
-    function: { kind: "local", run: getkeys },
-  },
-  {
-    name: "getkeysandflags",
-    arity: -4,
-    since: "7.0.0",
-    ...OF_COMMAND,
-    function: { kind: "local", run: getkeysandflags },
-  },
-  {
-    name: "info",
-    arity: -2,
-    since: "2.8.13",
-    ...OF_COMMAND,
-    ...UNORDERED,
-    function: { kind: "local", run: info },
-  },
-  {
-    name: "list",
-    arity: -2,
-    since: "7.0.0",
-    ...OF_COMMAND,
-    ...UNORDERED,
-    function: { kind: "local", run: list },
-  },
-  {
-    name: "docs",
-    arity: -2,
-    since: "7.0.0",
-    ...OF_COMMAND,
-    ...UNORDERED,
-    function: { kind: "local", run: docs },
-  },
-];
-const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("command", SUBCOMMANDS, ["slow", "connection"])];
-
-export const INTROSPECTION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "command",
-    arity: -1,
-    ...OF_COMMAND,
-    ...UNORDERED,
-    since: "2.8.13",
-    function: containerOf("command", everything),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const COMMAND: Row<CommandContext> = container(
+  "command",
+  [
+    local("count", 2, Flags.anyTime, count, OF_CONNECTIONS),
+    local("getkeys", -4, Flags.anyTime, getkeys, OF_CONNECTIONS),
+    local("getkeysandflags", -4, Flags.anyTime, getkeysandflags, OF_CONNECTIONS),
+    local("info", -2, Flags.anyTime, info, UNORDERED),
+    local("list", -2, Flags.anyTime, list, UNORDERED),
+    local("docs", -2, Flags.anyTime, docs, UNORDERED),
+  ],
+  local("command", -1, Flags.anyTime, bare, UNORDERED),
+);

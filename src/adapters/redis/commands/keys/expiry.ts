@@ -4,11 +4,11 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
 import { keyExpiryOf, withKeyExpiry } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { expiryTime } from "./expiry-time";
 import { countLookup } from "../lookup";
+import { expiryTime } from "./expiry-time";
 
 export interface Conditions {
   onlyWithout: boolean;
@@ -18,7 +18,7 @@ export interface Conditions {
 }
 
 /** The options after the time, or the error to reply with. */
-function conditionsOf(context: CommandContext): Conditions | string {
+function conditionsOf(context: DataContext): Conditions | string {
   const { args } = context;
   const conditions = { onlyWithout: false, onlyWith: false, onlyLater: false, onlyEarlier: false };
   for (let i = 3; i < args.count; i++) {
@@ -44,7 +44,7 @@ export function permitted(conditions: Conditions, presentMs: number, newMs: numb
 }
 
 function expireIn(
-  context: CommandContext,
+  context: DataContext,
   command: ByteString,
   unitMs: number,
   baseMs: number,
@@ -74,24 +74,24 @@ function expireIn(
   reply.integer(1);
 }
 
-function expire(context: CommandContext): void | NotReady {
+export function expire(context: DataContext): void | NotReady {
   return expireIn(context, "expire", 1000, context.session.nowMs);
 }
 
-function pexpire(context: CommandContext): void | NotReady {
+export function pexpire(context: DataContext): void | NotReady {
   return expireIn(context, "pexpire", 1, context.session.nowMs);
 }
 
-function expireat(context: CommandContext): void | NotReady {
+export function expireat(context: DataContext): void | NotReady {
   return expireIn(context, "expireat", 1000, 0);
 }
 
-function pexpireat(context: CommandContext): void | NotReady {
+export function pexpireat(context: DataContext): void | NotReady {
   return expireIn(context, "pexpireat", 1, 0);
 }
 
 /** Replies with the expiry of a key in units of `unitMs`, rounded and counted from `baseMs`. */
-function expiry(context: CommandContext, unitMs: number, baseMs: number): void | NotReady {
+function expiry(context: DataContext, unitMs: number, baseMs: number): void | NotReady {
   const { args, reader, reply } = context;
   const header = reader.header(reader.database(context.connection.database), args.string(1));
   if (header === notReady) return notReady;
@@ -103,23 +103,23 @@ function expiry(context: CommandContext, unitMs: number, baseMs: number): void |
   reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / unitMs));
 }
 
-function ttl(context: CommandContext): void | NotReady {
+export function ttl(context: DataContext): void | NotReady {
   return expiry(context, 1000, context.reader.nowMs);
 }
 
-function pttl(context: CommandContext): void | NotReady {
+export function pttl(context: DataContext): void | NotReady {
   return expiry(context, 1, context.reader.nowMs);
 }
 
-function expiretime(context: CommandContext): void | NotReady {
+export function expiretime(context: DataContext): void | NotReady {
   return expiry(context, 1000, 0);
 }
 
-function pexpiretime(context: CommandContext): void | NotReady {
+export function pexpiretime(context: DataContext): void | NotReady {
   return expiry(context, 1, 0);
 }
 
-function persist(context: CommandContext): void | NotReady {
+export function persist(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(1);
@@ -130,41 +130,3 @@ function persist(context: CommandContext): void | NotReady {
   notify(context, NotificationClass.generic, "persist", key);
   reply.integer(1);
 }
-
-const SETS_EXPIRY = {
-  arity: -3,
-  flags: ["write", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RW", "update"],
-  categories: ["keyspace", "write", "fast"],
-  group: "generic",
-} as const;
-
-const READS_EXPIRY = {
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["keyspace", "read", "fast"],
-  group: "generic",
-} as const;
-
-const WHAT_PASSES = { ...READS_EXPIRY, tips: ["nondeterministic_output"] } as const;
-
-export const EXPIRY_COMMANDS: readonly CommandSpec[] = [
-  { name: "expire", since: "1.0.0", ...SETS_EXPIRY, function: { kind: "evaluated", run: expire } },
-  { name: "pexpire", since: "2.6.0", ...SETS_EXPIRY, function: { kind: "evaluated", run: pexpire } },
-  { name: "expireat", since: "1.2.0", ...SETS_EXPIRY, function: { kind: "evaluated", run: expireat } },
-  { name: "pexpireat", since: "2.6.0", ...SETS_EXPIRY, function: { kind: "evaluated", run: pexpireat } },
-  {
-    name: "persist",
-    since: "2.2.0",
-    ...SETS_EXPIRY,
-    arity: 2,
-    function: { kind: "evaluated", run: persist },
-  },
-  { name: "ttl", since: "1.0.0", ...WHAT_PASSES, function: { kind: "evaluated", run: ttl } },
-  { name: "pttl", since: "2.6.0", ...WHAT_PASSES, function: { kind: "evaluated", run: pttl } },
-  { name: "expiretime", since: "7.0.0", ...READS_EXPIRY, function: { kind: "evaluated", run: expiretime } },
-  { name: "pexpiretime", since: "7.0.0", ...READS_EXPIRY, function: { kind: "evaluated", run: pexpiretime } },
-];

@@ -1,9 +1,8 @@
 // RENAME, RENAMENX, COPY and MOVE give a value another key or database, with its time to live. value-copy.ts copies the
 // elements. An old value at the target is replaced in O(1), or forbids the transfer.
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
+import type { NotReady } from "../../../../kv/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
 import {
   ERR_COPY_IN_CLUSTER,
   ERR_DATABASE,
@@ -12,6 +11,7 @@ import {
   ERR_SAME_OBJECT,
   ERR_SYNTAX,
 } from "../../errors";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { int32Of, isDatabase } from "../database-index";
 import { countLookup } from "../lookup";
@@ -25,18 +25,18 @@ interface Transfer {
   /** The old value at the target. */
   readonly replaced: ValueHeader | null;
   /** Updates the statistics, publishes the events and writes the reply. */
-  readonly answer: (context: CommandContext) => void;
+  readonly answer: (context: DataContext) => void;
   /** True for COPY. */
   readonly keepsSource: boolean;
 }
 
 /** The plan has written the reply. Nothing has to be transferred. */
 const answered: unique symbol = Symbol("answered");
-type Plan = (context: CommandContext) => Transfer | NotReady | typeof answered;
+type Plan = (context: DataContext) => Transfer | NotReady | typeof answered;
 
 /** The headers of both keys. Both are requested before the command waits, so that they load together. */
 function headersOf(
-  { session }: CommandContext,
+  { session }: DataContext,
   from: KeyPlace,
   to: KeyPlace,
 ): { source: ValueHeader | null; target: ValueHeader | null } | NotReady {
@@ -45,7 +45,7 @@ function headersOf(
   return source === notReady || target === notReady ? notReady : { source, target };
 }
 
-function renamePlan(replaces: boolean): Plan {
+export function renamePlan(replaces: boolean): Plan {
   return (context) => {
     const { args, reply, session } = context;
     const database = session.database(context.connection.database);
@@ -70,7 +70,7 @@ function renamePlan(replaces: boolean): Plan {
 }
 
 /** COPY source destination [DB database] [REPLACE] */
-const copyPlan: Plan = (context) => {
+export const copyPlan: Plan = (context) => {
   const { args, reply, server, session, connection } = context;
   let logical = connection.database;
   let replaces = false;
@@ -110,7 +110,7 @@ const copyPlan: Plan = (context) => {
   return { from, source, to, replaced: target, answer, keepsSource: true };
 };
 
-const movePlan: Plan = (context) => {
+export const movePlan: Plan = (context) => {
   const { args, reply, server, session, connection } = context;
   const logical = int32Of(args, 2);
   const refuse = (error: string): typeof answered => {
@@ -140,7 +140,7 @@ const movePlan: Plan = (context) => {
 };
 
 /** Puts the header of the copy, deletes the old values, and replies. */
-function publish(context: CommandContext, transfer: Transfer, copy: ValueHeader): void {
+function publish(context: DataContext, transfer: Transfer, copy: ValueHeader): void {
   const { session } = context;
   const { from, source, to, replaced, answer, keepsSource } = transfer;
   // Remove the old value first, so that the copy counts as a new key.
@@ -150,72 +150,13 @@ function publish(context: CommandContext, transfer: Transfer, copy: ValueHeader)
   answer(context);
 }
 
-function transferOf(plan: Plan): CommandFunction {
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const transfer = yield* loaded(() => plan(context));
-      if (transfer === answered) return;
-      const { from, source, to } = transfer;
-      const copy = yield* copyElements(context, from, source, to);
-      yield* loaded(() => context.session.beforePut(to.database, to.key));
-      publish(context, transfer, copy);
-    },
+export function transferOf(plan: Plan): DataFunction {
+  return function* (context) {
+    const transfer = yield* loaded(() => plan(context));
+    if (transfer === answered) return;
+    const { from, source, to } = transfer;
+    const copy = yield* copyElements(context, from, source, to);
+    yield* loaded(() => context.session.beforePut(to.database, to.key));
+    publish(context, transfer, copy);
   };
 }
-
-export const KEY_TRANSFER_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "rename",
-    arity: 3,
-    flags: ["write"],
-    keys: [1, 2, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["RW", "access", "delete"] },
-      { keys: [2, 2, 1], access: ["OW", "update"] },
-    ],
-    categories: ["keyspace", "write", "slow"],
-    since: "1.0.0",
-    group: "generic",
-    function: transferOf(renamePlan(true)),
-  },
-  {
-    name: "renamenx",
-    arity: 3,
-    flags: ["write", "fast"],
-    keys: [1, 2, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["RW", "access", "delete"] },
-      { keys: [2, 2, 1], access: ["OW", "insert"] },
-    ],
-    categories: ["keyspace", "write", "fast"],
-    since: "1.0.0",
-    group: "generic",
-    function: transferOf(renamePlan(false)),
-  },
-  {
-    name: "copy",
-    arity: -3,
-    flags: ["write", "denyoom"],
-    keys: [1, 2, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["RO", "access"] },
-      { keys: [2, 2, 1], access: ["OW", "update"] },
-    ],
-    categories: ["keyspace", "write", "slow"],
-    since: "6.2.0",
-    group: "generic",
-    function: transferOf(copyPlan),
-  },
-  {
-    name: "move",
-    arity: 3,
-    flags: ["write", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "access", "update"],
-    categories: ["keyspace", "write", "fast"],
-    since: "1.0.0",
-    group: "generic",
-    function: transferOf(movePlan),
-  },
-];

@@ -2,27 +2,13 @@
 // reclaims the elements.
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import { ValueType } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { areHeadersReady, countLookup, notifyMiss, tellsMisses } from "../lookup";
 import { eachPart } from "../many-arguments";
+import { typeName } from "../types/value-types";
 
-const TYPE_NAMES: Readonly<Record<number, string>> = {
-  [ValueType.string]: "string",
-  [ValueType.hash]: "hash",
-  [ValueType.list]: "list",
-  [ValueType.set]: "set",
-  [ValueType.sortedSet]: "zset",
-  [ValueType.stream]: "stream",
-};
-
-/** The name of a type in replies. */
-export function typeName(type: number): string {
-  return TYPE_NAMES[type] ?? "unknown";
-}
-
-function del(context: CommandContext): void | NotReady | Steps {
+export function del(context: DataContext): void | NotReady | Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   let deleted = 0;
@@ -42,7 +28,7 @@ function del(context: CommandContext): void | NotReady | Steps {
 }
 
 /** EXISTS and TOUCH. Basalt does not record when a key was last used, so TOUCH only counts keys. */
-function exists(context: CommandContext): void | NotReady | Steps {
+export function exists(context: DataContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
   const database = reader.database(context.connection.database);
   let found = 0;
@@ -65,74 +51,10 @@ function exists(context: CommandContext): void | NotReady | Steps {
   });
 }
 
-function type(context: CommandContext): void | NotReady {
+export function type(context: DataContext): void | NotReady {
   const { args, reader, reply } = context;
   const header = reader.header(reader.database(context.connection.database), args.string(1));
   if (header === notReady) return notReady;
   countLookup(context, header !== null);
   reply.simple(header === null ? "none" : typeName(header.type));
 }
-
-const MULTI_SHARD_SUM = ["request_policy:multi_shard", "response_policy:agg_sum"];
-
-export const KEY_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "del",
-    arity: -2,
-    flags: ["write"],
-    keys: [1, -1, 1],
-    keyAccess: ["RM", "delete"],
-    categories: ["keyspace", "write", "slow"],
-    tips: MULTI_SHARD_SUM,
-    since: "1.0.0",
-    group: "generic",
-    function: { kind: "evaluated", run: del },
-  },
-  {
-    name: "unlink",
-    arity: -2,
-    flags: ["write", "fast"],
-    keys: [1, -1, 1],
-    keyAccess: ["RM", "delete"],
-    categories: ["keyspace", "write", "fast"],
-    tips: MULTI_SHARD_SUM,
-    since: "4.0.0",
-    group: "generic",
-    function: { kind: "evaluated", run: del },
-  },
-  {
-    name: "exists",
-    arity: -2,
-    flags: ["readonly", "fast"],
-    keys: [1, -1, 1],
-    keyAccess: ["RO"],
-    categories: ["keyspace", "read", "fast"],
-    tips: MULTI_SHARD_SUM,
-    since: "1.0.0",
-    group: "generic",
-    function: { kind: "evaluated", run: exists },
-  },
-  {
-    name: "touch",
-    arity: -2,
-    flags: ["readonly", "fast"],
-    keys: [1, -1, 1],
-    keyAccess: ["RO"],
-    categories: ["keyspace", "read", "fast"],
-    tips: MULTI_SHARD_SUM,
-    since: "3.2.1",
-    group: "generic",
-    function: { kind: "evaluated", run: exists },
-  },
-  {
-    name: "type",
-    arity: 2,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO"],
-    categories: ["keyspace", "read", "fast"],
-    since: "1.0.0",
-    group: "generic",
-    function: { kind: "evaluated", run: type },
-  },
-];

@@ -8,7 +8,6 @@ import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import {
   HEADER_KEY_PREFIX_BYTES,
-  ValueEncoding,
   companionOf,
   fieldTimesOf,
   hasElementRows,
@@ -16,10 +15,10 @@ import {
   valueHeaderLength,
 } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import type { RowKind, StoredValue } from "../collections/collection-type";
-import { collectionTypeOf } from "../collections/collection-types";
-import { CHUNK_BYTES, elementsOf } from "../strings/string-values";
+import type { DataContext } from "../../table/data-context";
+import { elementsOf } from "../strings/string-values";
+import type { RowKind } from "../types/stored-value";
+import { definitionOf } from "../types/value-types";
 
 const DEFAULT_SAMPLES = 5;
 const PAGE = { maxRows: 1000, maxBytes: 1024 * 1024 } as const;
@@ -35,16 +34,6 @@ function samplesOf(args: Arguments): number | string {
     samples = wanted === 0 ? Infinity : Number(wanted);
   }
   return samples;
-}
-
-/** The rows of a value besides its header. Chunks of a string count even if they were never written. */
-function rowKindsOf(reader: Reader, value: StoredValue): readonly RowKind[] {
-  const { header } = value;
-  if (!hasElementRows(header)) return [];
-  if (header.encoding === ValueEncoding.chunked) {
-    return [{ prefix: "", count: Math.ceil(header.length / CHUNK_BYTES) }];
-  }
-  return collectionTypeOf(header.type).rowKinds(reader, value);
 }
 
 /** The bytes of all rows of a kind. If there are more than `samples`, they are estimated. `elements` begins all keys. */
@@ -68,7 +57,7 @@ function* bytesOfRows(
   return sawAll || seen === 0 ? bytes : Math.round((bytes / seen) * count);
 }
 
-function* usage(context: CommandContext): Steps {
+export function* usage(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const samples = samplesOf(args);
   if (typeof samples === "string") return reply.error(samples);
@@ -78,7 +67,9 @@ function* usage(context: CommandContext): Steps {
   if (header === null) return reply.null();
   const { expiryMs, length, rest } = header;
   let total = HEADER_KEY_PREFIX_BYTES + key.length + valueHeaderLength(expiryMs, length) + rest.length;
-  const kinds = rowKindsOf(reader, { database, key, header });
+  const kinds = hasElementRows(header)
+    ? definitionOf(header).rowKinds(reader, { database, key, header })
+    : [];
   if (kinds.some(({ count }) => Math.min(count, samples) > PAGE.maxRows)) yield "long";
   const elements = elementsOf(database, key, header);
   for (const kind of kinds) total += yield* bytesOfRows(reader, elements, kind, samples);
@@ -88,15 +79,3 @@ function* usage(context: CommandContext): Steps {
   }
   reply.integer(total);
 }
-
-export const MEMORY_USAGE: CommandSpec = {
-  name: "usage",
-  arity: -3,
-  flags: ["readonly"],
-  keys: [2, 2, 1],
-  keyAccess: ["RO"],
-  categories: ["read", "slow"],
-  since: "4.0.0",
-  group: "server",
-  function: { kind: "evaluated", run: usage },
-};

@@ -10,7 +10,7 @@ import { loaded } from "../../../../kv/index";
 import type { Page, Reader, Steps } from "../../../../kv/index";
 import { ValueEncoding, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { STEP_BYTES } from "../pace";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
@@ -26,7 +26,7 @@ const PAGE = { maxRows: ROWS_A_TURN, maxBytes: STEP_BYTES } as const;
 
 /** Puts copies of a value's elements, and returns the header that will name them. */
 export function* copyElements(
-  context: CommandContext,
+  context: DataContext,
   from: KeyPlace,
   source: ValueHeader,
   to: KeyPlace,
@@ -47,12 +47,7 @@ export function* copyElements(
   return copy;
 }
 
-function* copyRows(
-  { session }: CommandContext,
-  reader: Reader,
-  prefix: ByteString,
-  target: ByteString,
-): Steps {
+function* copyRows({ session }: DataContext, reader: Reader, prefix: ByteString, target: ByteString): Steps {
   const upper = prefixEnd(prefix)!;
   let lower: ByteString | undefined = prefix;
   while (lower !== undefined) {

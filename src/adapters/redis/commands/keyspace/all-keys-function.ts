@@ -1,14 +1,14 @@
 // The function of a command over all keys: SCAN, KEYS, DBSIZE, RANDOMKEY.
 import type { Steps } from "../../../../kv/index";
 import type { GroupView } from "../../keyspace/group-view";
-import type { CommandContext, EvaluatedFunction } from "../../table/context";
+import type { CommandContext } from "../../table/context";
+import type { Evaluation } from "../../table/command";
 
 /** `run` receives a view of each group, and joins what it finds there. In a transaction over several groups, one view has all keys. */
 export function overAllKeys(
   run: (context: CommandContext, views: readonly GroupView[]) => Steps,
-): EvaluatedFunction {
+): Evaluation<CommandContext> {
   return {
-    kind: "evaluated",
     *run(context) {
       yield "long";
       const { connection, reader, server } = context;

@@ -4,7 +4,7 @@ import type { ByteString, Glob } from "../../../../base/index";
 import { isLive } from "../../../../kv/index";
 import type { Page, Reader } from "../../../../kv/index";
 import { VALUE_HEADER_MAX_BYTES, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
-import { typeName } from "../keys/keys";
+import { typeName } from "../types/value-types";
 
 export const HEADER_PAGE = {
   maxRows: 1000,

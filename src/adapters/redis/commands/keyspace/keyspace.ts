@@ -13,10 +13,9 @@ import {
   ERR_SYNTAX,
 } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { int32Of, isDatabase } from "../database-index";
 import { patternOf } from "../patterns";
-import { overAllKeys } from "./all-keys-function";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "./found-items";
 import { HEADER_PAGE, keysOf } from "./header-page";
 
@@ -24,7 +23,7 @@ import { HEADER_PAGE, keysOf } from "./header-page";
  * The reply begins with the number of keys. They stay in memory until all are counted. If they take too much memory,
  * they are dropped, counted, and read a second time straight into the reply.
  */
-function* keys({ args, connection, reply }: CommandContext, views: readonly GroupView[]): Steps {
+export function* keys({ args, connection, reply }: DataContext, views: readonly GroupView[]): Steps {
   const glob = patternOf(args, 1);
   if (typeof glob === "string") return reply.error(glob);
   const eachMatch = function* (take: (keys: readonly ByteString[]) => void): Steps {
@@ -46,7 +45,7 @@ function* keys({ args, connection, reply }: CommandContext, views: readonly Grou
   yield* eachMatch((page) => reply.raw(bulksOf(page)));
 }
 
-function* dbsize({ connection, reply }: CommandContext, views: readonly GroupView[]): Steps {
+export function* dbsize({ connection, reply }: DataContext, views: readonly GroupView[]): Steps {
   let count = 0;
   for (const { reader } of views) {
     count += yield* reader.countKeys(connection.database, "live");
@@ -57,21 +56,21 @@ function* dbsize({ connection, reply }: CommandContext, views: readonly GroupVie
 }
 
 /** ASYNC and SYNC make no difference here. */
-function mayFlush({ args, reply }: CommandContext): boolean {
+function mayFlush({ args, reply }: DataContext): boolean {
   if (args.count === 1 || (args.count === 2 && (args.isWord(1, "ASYNC") || args.isWord(1, "SYNC"))))
     return true;
   reply.error(ERR_SYNTAX);
   return false;
 }
 
-function flushdb(context: CommandContext): void | NotReady {
+export function flushdb(context: DataContext): void | NotReady {
   if (!mayFlush(context)) return;
   if (context.session.beforeDatabaseChange() === notReady) return notReady;
   if (context.session.flushDatabases([context.connection.database])) context.reply.ok();
   else context.reply.error(ERR_NO_DATABASE_IDS);
 }
 
-function flushall(context: CommandContext): void | NotReady {
+export function flushall(context: DataContext): void | NotReady {
   if (!mayFlush(context)) return;
   if (context.session.beforeDatabaseChange() === notReady) return notReady;
   const all = Array.from({ length: LOGICAL_DATABASES }, (_, database) => database);
@@ -79,7 +78,7 @@ function flushall(context: CommandContext): void | NotReady {
   else context.reply.error(ERR_NO_DATABASE_IDS);
 }
 
-function swapdb({ args, reply, server, session }: CommandContext): void | NotReady {
+export function swapdb({ args, reply, server, session }: DataContext): void | NotReady {
   if (server.settings.clusterMode) return reply.error(ERR_SWAPDB_IN_CLUSTER);
   const first = int32Of(args, 1);
   if (typeof first === "string") return reply.error(ERR_FIRST_DATABASE);
@@ -90,62 +89,3 @@ function swapdb({ args, reply, server, session }: CommandContext): void | NotRea
   if (first !== second) session.swapDatabases(first, second);
   reply.ok();
 }
-
-const ALL_SHARDS_SUCCEED = ["request_policy:all_shards", "response_policy:all_succeeded"];
-
-export const KEYSPACE_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "keys",
-    arity: 2,
-    flags: ["readonly"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "read", "slow", "dangerous"],
-    tips: ["request_policy:all_shards", "nondeterministic_output_order"],
-    since: "1.0.0",
-    group: "generic",
-    function: overAllKeys(keys),
-  },
-  {
-    name: "dbsize",
-    arity: 1,
-    flags: ["readonly", "fast"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "read", "fast"],
-    tips: ["request_policy:all_shards", "response_policy:agg_sum"],
-    since: "1.0.0",
-    group: "server",
-    function: overAllKeys(dbsize),
-  },
-  {
-    name: "flushdb",
-    arity: -1,
-    flags: ["write"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "write", "slow", "dangerous"],
-    tips: ALL_SHARDS_SUCCEED,
-    since: "1.0.0",
-    group: "server",
-    function: { kind: "evaluated", run: flushdb },
-  },
-  {
-    name: "flushall",
-    arity: -1,
-    flags: ["write"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "write", "slow", "dangerous"],
-    tips: ALL_SHARDS_SUCCEED,
-    since: "1.0.0",
-    group: "server",
-    function: { kind: "evaluated", run: flushall },
-  },
-  {
-    name: "swapdb",
-    arity: 3,
-    flags: ["write", "fast"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "write", "fast", "dangerous"],
-    since: "4.0.0",
-    group: "server",
-    function: { kind: "evaluated", run: swapdb },
-  },
-];

@@ -6,8 +6,7 @@ import type { Page, Steps } from "../../../../kv/index";
 import { Space, databaseRange, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
 import type { SlotSample } from "../../../../storage/index";
 import type { GroupView } from "../../keyspace/group-view";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { overAllKeys } from "./all-keys-function";
+import type { CommandContext } from "../../table/context";
 import { partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { HEADER_PAGE } from "./header-page";
@@ -172,22 +171,11 @@ class Draw {
   }
 }
 
-function* randomkey({ connection, reply, server }: CommandContext, views: readonly GroupView[]): Steps {
+export function* randomkey(
+  { connection, reply, server }: CommandContext,
+  views: readonly GroupView[],
+): Steps {
   const key = yield* new Draw(partsOf(views, connection.database), views, server.keySampler).run();
   if (key === undefined) reply.null();
   else reply.bulk(userKeyOfHeader(key));
 }
-
-export const RANDOM_KEY_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "randomkey",
-    arity: 1,
-    flags: ["readonly"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "read", "slow"],
-    tips: ["request_policy:all_shards", "nondeterministic_output"],
-    since: "1.0.0",
-    group: "generic",
-    function: overAllKeys(randomkey),
-  },
-];

@@ -12,8 +12,7 @@ import { eachPage } from "../../../../kv/index";
 import type { Page, Steps } from "../../../../kv/index";
 import { ERR_CURSOR } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { overAllKeys } from "./all-keys-function";
+import type { DataContext } from "../../table/data-context";
 import { partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { FOUND_MAX_BYTES, FoundItems } from "./found-items";
@@ -21,7 +20,7 @@ import { HEADER_PAGE, keysOf } from "./header-page";
 import { CURSOR_END, cursorBehind, cursorOf, keyAtCursor } from "./scan-cursor";
 import { scanOptionsOf } from "./scan-options";
 
-function* scan({ args, connection, reply }: CommandContext, views: readonly GroupView[]): Steps {
+export function* scan({ args, connection, reply }: DataContext, views: readonly GroupView[]): Steps {
   const cursor = cursorOf(args.string(1), CURSOR_END);
   if (cursor === undefined) return reply.error(ERR_CURSOR);
   const options = scanOptionsOf(args, 2, "TYPE");
@@ -73,17 +72,3 @@ function pageBefore({ keys, values }: Page, end: number): Page {
   const length = behind < 0 ? keys.length : behind;
   return { keys: keys.slice(0, length), values: values.slice(0, length), next: undefined };
 }
-
-export const SCAN_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "scan",
-    arity: -2,
-    flags: ["readonly"],
-    keys: [0, 0, 0],
-    categories: ["keyspace", "read", "slow"],
-    tips: ["nondeterministic_output", "request_policy:special"],
-    since: "2.8.0",
-    group: "generic",
-    function: overAllKeys(scan),
-  },
-];

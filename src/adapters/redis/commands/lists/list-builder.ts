@@ -12,7 +12,7 @@ import {
   packString,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { NotificationClass, notify } from "../key-events";
 import { elementsOf } from "../strings/string-values";
@@ -64,7 +64,7 @@ export class ListBuilder {
  * yield "stage". If there are none, the key is deleted.
  */
 export function* storeList(
-  context: CommandContext,
+  context: DataContext,
   key: ByteString,
   event: string,
   addAll: (builder: ListBuilder) => Steps,

@@ -1,8 +1,8 @@
 // Commands that change a list anywhere: LSET, LINSERT, LREM and LTRIM.
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import { ERR_INDEX, ERR_NO_SUCH_KEY, ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import { ERR_INDEX, ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, ERR_SYNTAX } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
 import { LookupPace } from "../pace";
@@ -11,7 +11,7 @@ import { indexesOf, rangeWithin } from "./list-search";
 import { ELEMENTS_A_TURN } from "./list-view";
 
 /** LSET key index element */
-function lset(context: CommandContext): void | NotReady {
+export function lset(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const list = openList(context);
   if (list === notReady) return notReady;
@@ -28,7 +28,7 @@ function lset(context: CommandContext): void | NotReady {
 }
 
 /** LINSERT key BEFORE | AFTER pivot element */
-function* linsert(context: CommandContext): Steps {
+export function* linsert(context: DataContext): Steps {
   const { args, reply } = context;
   const isAfter = args.isWord(2, "AFTER");
   if (!isAfter && !args.isWord(2, "BEFORE")) return reply.error(ERR_SYNTAX);
@@ -45,7 +45,7 @@ function* linsert(context: CommandContext): Steps {
 }
 
 /** LREM key count element: a negative count removes from the back, and 0 removes all. */
-function* lrem(context: CommandContext): Steps {
+export function* lrem(context: DataContext): Steps {
   const { args, reply } = context;
   const count = args.bigInteger(2);
   if (count === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -62,7 +62,7 @@ function* lrem(context: CommandContext): Steps {
 }
 
 /** LTRIM key start stop */
-function* ltrim(context: CommandContext): Steps {
+export function* ltrim(context: DataContext): Steps {
   const { args, reply } = context;
   const first = integerWithin(args, 2);
   const last = integerWithin(args, 3);
@@ -77,44 +77,3 @@ function* ltrim(context: CommandContext): Steps {
   }
   reply.ok();
 }
-
-const CHANGES = { keys: [1, 1, 1], categories: ["write", "list", "slow"], group: "list" } as const;
-
-export const LIST_CHANGE_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "lset",
-    arity: 4,
-    ...CHANGES,
-    flags: ["write", "denyoom"],
-    keyAccess: ["RW", "update"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: lset },
-  },
-  {
-    name: "linsert",
-    arity: 5,
-    ...CHANGES,
-    flags: ["write", "denyoom"],
-    keyAccess: ["RW", "insert"],
-    since: "2.2.0",
-    function: { kind: "evaluated", run: linsert },
-  },
-  {
-    name: "lrem",
-    arity: 4,
-    ...CHANGES,
-    flags: ["write"],
-    keyAccess: ["RW", "delete"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: lrem },
-  },
-  {
-    name: "ltrim",
-    arity: 4,
-    ...CHANGES,
-    flags: ["write"],
-    keyAccess: ["RW", "delete"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: ltrim },
-  },
-];

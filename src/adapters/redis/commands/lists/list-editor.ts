@@ -4,7 +4,7 @@ import { notReady } from "../../../../kv/index";
 import type { HeldValue, NotReady, RowWriter, Session, Steps } from "../../../../kv/index";
 import { ValueType, changedHeader } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { LEAF_MAX_BYTES, TreeEditor } from "../collections/counted-tree/tree-editor";
 import { NotificationClass, notify } from "../key-events";
@@ -77,7 +77,7 @@ export class ListEditor extends SequenceEditor implements HeldValue {
 }
 
 /** Opens the list in argument `keyAt`. Returns undefined after replying that the key holds another type. */
-export function openList(context: CommandContext, keyAt = 1): ListEditor | undefined | NotReady {
+export function openList(context: DataContext, keyAt = 1): ListEditor | undefined | NotReady {
   const { args, connection, session } = context;
   const database = session.database(connection.database);
   const key = args.string(keyAt);
@@ -90,7 +90,7 @@ export function openList(context: CommandContext, keyAt = 1): ListEditor | undef
 }
 
 /** Saves a list from which elements were removed, and publishes the events. */
-export function saveShortened(context: CommandContext, list: ListEditor, event: string): void {
+export function saveShortened(context: DataContext, list: ListEditor, event: string): void {
   list.save();
   notify(context, NotificationClass.list, event, list.key);
   if (list.length === 0) notify(context, NotificationClass.generic, "del", list.key);

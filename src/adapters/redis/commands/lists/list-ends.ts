@@ -5,7 +5,10 @@
 // So a queue writes one short row for most of its commands. When an end has grown too long, its elements move to the tree
 // together. When it is empty, some come back. src/storage/README.md, "Lists", has the format.
 import type { ByteString } from "../../../../base/index";
-import { PackedCursor, packString } from "../../../../storage/index";
+import { PackedCursor, ValueEncoding, packString } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import { isWhole } from "../collections/packed-elements";
+import { decodeRoot } from "../collections/counted-tree/tree-nodes";
 
 /** Packed elements that follow one another. */
 export interface Run {
@@ -67,4 +70,12 @@ export function withReplaced({ packed, count }: Run, from: number, to: number, b
     packed: packed.slice(0, start) + by.packed + packed.slice(cursor.end),
     count: count - (to - from) + by.count,
   };
+}
+
+/** Checks the part of a header from outside that has the elements of a list or a stream. Throws BasaltError CORRUPT_ROW. */
+export function isValidSequence({ encoding, length }: ValueHeader, rest: ByteString): boolean {
+  if (encoding !== ValueEncoding.elements) return encoding === ValueEncoding.packed && isWhole(rest, length);
+  const { front, back, root } = decodeLongList(rest);
+  decodeRoot(root);
+  return isWhole(front.packed, front.count) && isWhole(back.packed, back.count);
 }

@@ -3,7 +3,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { isPassedOver } from "../blocking";
 import { NotificationClass, notify } from "../key-events";
 import { isPauseDue } from "../many-arguments";
@@ -18,7 +18,7 @@ export type NothingFound = typeof nothingFound;
 
 /** Moves an element from the list in argument 1 to the one in argument 2, which may be the same list. */
 export function moveElement(
-  context: CommandContext,
+  context: DataContext,
   from: ListEnd,
   to: ListEnd,
 ): void | NotReady | NothingFound {
@@ -40,7 +40,7 @@ export function moveElement(
 }
 
 /** LMOVE source destination LEFT | RIGHT LEFT | RIGHT */
-function lmove(context: CommandContext): void | NotReady {
+export function lmove(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const from = listEndOf(args, 3);
   const to = listEndOf(args, 4);
@@ -50,7 +50,7 @@ function lmove(context: CommandContext): void | NotReady {
 }
 
 /** RPOPLPUSH source destination */
-function rpoplpush(context: CommandContext): void | NotReady {
+export function rpoplpush(context: DataContext): void | NotReady {
   const outcome = moveElement(context, "right", "left");
   return outcome === nothingFound ? context.reply.null() : outcome;
 }
@@ -82,7 +82,7 @@ export function multiPopOf(args: Arguments, at: number): MultiPop | string {
 }
 
 /** Takes elements from the first list that exists, and replies with its key and the elements. */
-export function* popSeveral(context: CommandContext, pop: MultiPop): Steps<void | NothingFound> {
+export function* popSeveral(context: DataContext, pop: MultiPop): Steps<void | NothingFound> {
   const { reply } = context;
   for (let at = pop.firstKey; at < pop.keysEnd; at++) {
     if (isPassedOver(context, at)) continue;
@@ -98,53 +98,9 @@ export function* popSeveral(context: CommandContext, pop: MultiPop): Steps<void 
 }
 
 /** LMPOP numkeys key [key …] LEFT | RIGHT [COUNT count] */
-function* lmpop(context: CommandContext): Steps {
+export function* lmpop(context: DataContext): Steps {
   const { args, reply } = context;
   const pop = multiPopOf(args, 1);
   if (typeof pop === "string") return reply.error(pop);
   if ((yield* popSeveral(context, pop)) === nothingFound) reply.nullArray();
 }
-
-export const MOVES = {
-  keys: [1, 2, 1],
-  keySpecifications: [
-    { keys: [1, 1, 1], access: ["RW", "access", "delete"] },
-    { keys: [2, 2, 1], access: ["RW", "insert"] },
-  ],
-  group: "list",
-} as const;
-
-const SLOW = { categories: ["write", "list", "slow"] } as const;
-
-export const LIST_MOVE_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "lmove",
-    arity: 5,
-    ...MOVES,
-    ...SLOW,
-    flags: ["write", "denyoom"],
-    since: "6.2.0",
-    function: { kind: "evaluated", run: lmove },
-  },
-  {
-    name: "rpoplpush",
-    arity: 3,
-    ...MOVES,
-    ...SLOW,
-    flags: ["write", "denyoom"],
-    since: "1.2.0",
-    function: { kind: "evaluated", run: rpoplpush },
-  },
-  {
-    name: "lmpop",
-    arity: -4,
-    ...SLOW,
-    flags: ["write", "movablekeys"],
-    keys: [0, 0, 0],
-    keyCountAt: 1,
-    keyAccess: ["RW", "access", "delete"],
-    since: "7.0.0",
-    group: "list",
-    function: { kind: "evaluated", run: lmpop },
-  },
-];

@@ -11,7 +11,7 @@ import {
   ERR_RANK_ZERO,
   ERR_SYNTAX,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { countLookup, isWrongType } from "../lookup";
 import { STEP_BYTES } from "../pace";
@@ -24,7 +24,7 @@ const FIRST_PART_ELEMENTS = 16;
 const PART_ELEMENTS = 128;
 
 /** The list in argument 1; null if there is none. Returns undefined after replying that the key holds another type. */
-function viewedList(context: CommandContext): ListView | null | undefined | NotReady {
+function viewedList(context: DataContext): ListView | null | undefined | NotReady {
   const { args, connection, reader } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
@@ -36,7 +36,7 @@ function viewedList(context: CommandContext): ListView | null | undefined | NotR
 }
 
 /** LRANGE key start stop */
-function lrange(context: CommandContext): void | NotReady | Steps {
+export function lrange(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const first = integerWithin(args, 2);
   const last = integerWithin(args, 3);
@@ -56,20 +56,20 @@ function lrange(context: CommandContext): void | NotReady | Steps {
   }
 }
 
-function* longRange(context: CommandContext, list: ListView, from: number, to: number): Steps {
+function* longRange(context: DataContext, list: ListView, from: number, to: number): Steps {
   yield "long";
   context.reply.array(to - from);
   yield* restOfRange(context, list, from, to);
 }
 
-function restOfRange({ reply }: CommandContext, list: ListView, from: number, to: number): Steps {
+function restOfRange({ reply }: DataContext, list: ListView, from: number, to: number): Steps {
   return list.eachPage(from, to, false, (elements) => {
     for (const element of elements) reply.bulk(element);
   });
 }
 
 /** LINDEX key index */
-function lindex(context: CommandContext): void | NotReady {
+export function lindex(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const list = viewedList(context);
   if (list === notReady) return notReady;
@@ -122,7 +122,7 @@ function positionOptionsOf(args: Arguments): PositionOptions | string {
 }
 
 /** LPOS key element [RANK rank] [COUNT matches] [MAXLEN elements] */
-function* lpos(context: CommandContext): Steps {
+export function* lpos(context: DataContext): Steps {
   const { args, reply } = context;
   const options = positionOptionsOf(args);
   if (typeof options === "string") return reply.error(options);
@@ -143,17 +143,3 @@ function* lpos(context: CommandContext): Steps {
     reply.null();
   }
 }
-
-const READS = {
-  flags: ["readonly"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "list", "slow"],
-  group: "list",
-} as const;
-
-export const LIST_RANGE_COMMANDS: readonly CommandSpec[] = [
-  { name: "lrange", arity: 4, ...READS, since: "1.0.0", function: { kind: "evaluated", run: lrange } },
-  { name: "lindex", arity: 3, ...READS, since: "1.0.0", function: { kind: "evaluated", run: lindex } },
-  { name: "lpos", arity: -3, ...READS, since: "6.0.6", function: { kind: "evaluated", run: lpos } },
-];

@@ -1,12 +1,21 @@
-// The facts about lists that commands for all types (RENAME, COPY, OBJECT …) need.
-import type { ByteString } from "../../../../base/index";
+// The definition of lists, for the commands that work on all types.
 import { bytesOf } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { bigIntegerOf } from "../../../../resp/index";
-import { treeRows } from "../collections/collection-type";
-import type { CollectionType } from "../collections/collection-type";
+import { RdbType, elementPages, kindOf } from "../../../../rdb/index";
+import type { RdbInput } from "../../../../rdb/index";
+import { ValueType } from "../../../../storage/index";
+import { ERR_BAD_DATA } from "../../errors";
 import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
+import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
+import { treeRows } from "../types/stored-value";
 import { viewOf } from "./list-view";
+import { LIST_COMMANDS } from "./table";
+import { LIST_DOCUMENTATION } from "./documentation";
+import { isValidSequence } from "./list-ends";
+import { ListBuilder } from "./list-builder";
 
 /** The limits that the values -1 to -5 of list-max-listpack-size stand for. */
 const BYTE_LIMITS = [4, 8, 16, 32, 64].map((kibibytes) => kibibytes * 1024);
@@ -38,16 +47,34 @@ function listpackBytes(element: ByteString): number {
   return bytes + backwards;
 }
 
-export const LIST_TYPE: CollectionType = {
-  isOrdered: true,
+export const LIST_TYPE: TypeDefinition = {
+  name: "list",
+  commands: LIST_COMMANDS,
+  documentation: LIST_DOCUMENTATION,
+  rdbType: () => RdbType.list,
+  canRestore: (rdbType) => kindOf(rdbType) === "list",
+  restore: restoredList,
+  isValidHeader: (header) => header.length > 0 && isValidSequence(header, header.rest),
 
   rowKinds: (reader, value) => [treeRows("", viewOf(reader, value).nodeCount)],
 
-  *eachElement(reader, value, visit) {
-    const list = viewOf(reader, value);
-    yield* list.eachPage(0, list.length, false, (elements) => {
-      for (const element of elements) visit("", element);
+  digest: (reader, value, digest) =>
+    viewOf(reader, value).eachPage(0, value.header.length, false, (elements) => {
+      for (const element of elements) digest.addInOrder("", element);
+    }),
+  serialize(value, output, flush) {
+    output.length(value.header.length);
+    return viewOf(value.reader, value).eachPage(0, value.header.length, false, (elements) => {
+      for (const element of elements) {
+        output.string(element);
+        flush();
+      }
     });
+  },
+  eachElement(reader, value, { from, to, isReversed }, visit) {
+    const { length } = value.header;
+    const [first, end] = isReversed ? [length - to, length - from] : [from, to];
+    return viewOf(reader, value).eachPage(first, end, isReversed, visit);
   },
 
   encodingName(reader, value, { listMaxListpackSize }) {
@@ -64,3 +91,19 @@ export const LIST_TYPE: CollectionType = {
     return "listpack";
   },
 };
+
+function* restoredList(
+  { session, prefix }: RestoreTarget,
+  input: RdbInput,
+  rdbType: number,
+): Steps<RestoredValue | string> {
+  const builder = new ListBuilder(session, prefix);
+  let pagesRead = 0;
+  for (const { strings } of elementPages(input, rdbType)) {
+    // Pages may be empty.
+    if (pagesRead++ > 0) yield "stage";
+    for (const element of strings) builder.add(element);
+  }
+  const { length } = builder;
+  return length === 0 ? ERR_BAD_DATA : { type: ValueType.list, length, ...builder.finish() };
+}

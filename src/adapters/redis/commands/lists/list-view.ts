@@ -7,12 +7,12 @@ import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueEncoding } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { StoredValue } from "../collections/collection-type";
 import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
 import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
 import { comparePart, decodeRoot } from "../collections/counted-tree/tree-nodes";
 import { replyWithPart } from "../collections/packed-part";
 import { elementsOf } from "../strings/string-values";
+import type { StoredValue } from "../types/stored-value";
 import { EMPTY_RUN, decodeLongList, elementsBetween } from "./list-ends";
 import type { Run } from "./list-ends";
 

@@ -4,7 +4,7 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_NOT_POSITIVE } from "../../errors";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup, isWrongType } from "../lookup";
 import { openList, saveShortened } from "./list-editor";
@@ -14,9 +14,8 @@ import type { ListEnd } from "./list-end";
 import { ELEMENTS_A_TURN } from "./list-view";
 
 /** LPUSH key element [element …], or LPUSHX, which adds nothing to a key that does not exist. */
-function push(end: ListEnd, needsList: boolean): CommandFunction {
+export function push(end: ListEnd, needsList: boolean): DataEvaluation {
   return {
-    kind: "evaluated",
     mayChangeHeld: ({ count }) => count === 3,
     run(context): void | NotReady | Steps {
       const { args, reply } = context;
@@ -31,7 +30,7 @@ function push(end: ListEnd, needsList: boolean): CommandFunction {
   };
 }
 
-function* pushMany(context: CommandContext, list: ListEditor, end: ListEnd): Steps {
+function* pushMany(context: DataContext, list: ListEditor, end: ListEnd): Steps {
   const { args } = context;
   for (let i = 2; i < args.count; i++) {
     yield* loaded(() => list.push(end, args.string(i)));
@@ -40,16 +39,15 @@ function* pushMany(context: CommandContext, list: ListEditor, end: ListEnd): Ste
   pushed(context, list, end);
 }
 
-function pushed(context: CommandContext, list: ListEditor, end: ListEnd): void {
+function pushed(context: DataContext, list: ListEditor, end: ListEnd): void {
   list.save();
   notify(context, NotificationClass.list, PUSH_EVENT[end], list.key);
   context.reply.integer(list.length);
 }
 
 /** LPOP key [count] */
-function pop(end: ListEnd): CommandFunction {
+export function pop(end: ListEnd): DataEvaluation {
   return {
-    kind: "evaluated",
     mayChangeHeld: ({ count }) => count === 2,
     run(context): void | NotReady | Steps {
       const { args, reply } = context;
@@ -71,7 +69,7 @@ function pop(end: ListEnd): CommandFunction {
 }
 
 /** Removes up to `count` elements from an end, and replies with them. */
-export function* popMany(context: CommandContext, list: ListEditor, end: ListEnd, count: number): Steps {
+export function* popMany(context: DataContext, list: ListEditor, end: ListEnd, count: number): Steps {
   const { reply } = context;
   const taken = Math.min(count, list.length);
   if (taken > ELEMENTS_A_TURN) yield "long";
@@ -85,45 +83,10 @@ export function* popMany(context: CommandContext, list: ListEditor, end: ListEnd
   saveShortened(context, list, POP_EVENT[end]);
 }
 
-function llen(context: CommandContext): void | NotReady {
+export function llen(context: DataContext): void | NotReady {
   const { args, connection, reader, reply } = context;
   const header = reader.header(reader.database(connection.database), args.string(1));
   if (header === notReady) return notReady;
   countLookup(context, header !== null);
   if (!isWrongType(context, header, ValueType.list)) reply.integer(header === null ? 0 : header.length);
 }
-
-const FAST = { keys: [1, 1, 1], group: "list" } as const;
-const ADDS = {
-  ...FAST,
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
-  keyAccess: ["RW", "insert"],
-  categories: ["write", "list", "fast"],
-} as const;
-const TAKES = {
-  ...FAST,
-  arity: -2,
-  flags: ["write", "fast"],
-  keyAccess: ["RW", "access", "delete"],
-  categories: ["write", "list", "fast"],
-} as const;
-
-export const LIST_COMMANDS: readonly CommandSpec[] = [
-  { name: "lpush", ...ADDS, since: "1.0.0", function: push("left", false) },
-  { name: "rpush", ...ADDS, since: "1.0.0", function: push("right", false) },
-  { name: "lpushx", ...ADDS, since: "2.2.0", function: push("left", true) },
-  { name: "rpushx", ...ADDS, since: "2.2.0", function: push("right", true) },
-  { name: "lpop", ...TAKES, since: "1.0.0", function: pop("left") },
-  { name: "rpop", ...TAKES, since: "1.0.0", function: pop("right") },
-  {
-    name: "llen",
-    ...FAST,
-    arity: 2,
-    flags: ["readonly", "fast"],
-    keyAccess: ["RO"],
-    categories: ["read", "list", "fast"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: llen },
-  },
-];

@@ -15,7 +15,7 @@ import type { Script } from "../../scripting/script-engine";
 import { announce, runScript } from "../../scripting/script-run";
 import type { ScriptRun } from "../../scripting/script-run";
 import { storedScript } from "../../scripting/stored-scripts";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { loadLibrary } from "./libraries";
 
 /** The first word behind the number of keys. */
@@ -37,7 +37,7 @@ function tellMonitors(context: CommandContext): void {
   announce(context, (awaited) => server.monitors.tell(line, awaited));
 }
 
-function evaluating(isReadOnly: boolean, byDigest: boolean): (context: CommandContext) => Steps {
+export function evaluating(isReadOnly: boolean, byDigest: boolean): (context: CommandContext) => Steps {
   return function* (context) {
     const { args, reply, server } = context;
     if (!server.monitors.isEmpty) tellMonitors(context);
@@ -105,7 +105,7 @@ function refusalOf(
   return server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
 }
 
-function calling(isReadOnly: boolean): (context: CommandContext) => Steps {
+export function calling(isReadOnly: boolean): (context: CommandContext) => Steps {
   return function* (context) {
     const { args, reader, reply, server } = context;
     if (!server.monitors.isEmpty) tellMonitors(context);
@@ -134,39 +134,3 @@ function calling(isReadOnly: boolean): (context: CommandContext) => Steps {
     });
   };
 }
-
-const NOTES = "We cannot tell how the keys will be used so we assume the worst, ";
-
-function row(
-  name: string,
-  since: string,
-  isReadOnly: boolean,
-  run: (context: CommandContext) => Steps,
-): CommandSpec {
-  const hasNotes = !name.startsWith("evalsha");
-  return {
-    name,
-    arity: -3,
-    flags: [
-      ...(isReadOnly ? (["readonly"] as const) : []),
-      ...(["noscript", "stale", "skip_monitor", "no_mandatory_keys", "movablekeys"] as const),
-    ],
-    keys: [0, 0, 0],
-    keyCountAt: 2,
-    keyAccess: isReadOnly ? ["RO", "access"] : ["RW", "access", "update"],
-    ...(hasNotes ? { keyNotes: `${NOTES}${isReadOnly ? "RO and ACCESS" : "RW and UPDATE"}` } : {}),
-    categories: ["slow", "scripting"],
-    since,
-    group: "scripting",
-    function: { kind: "evaluated", run },
-  };
-}
-
-export const SCRIPT_EVALUATION_COMMANDS: readonly CommandSpec[] = [
-  row("eval", "2.6.0", false, evaluating(false, false)),
-  row("evalsha", "2.6.0", false, evaluating(false, true)),
-  row("eval_ro", "7.0.0", true, evaluating(true, false)),
-  row("evalsha_ro", "7.0.0", true, evaluating(true, true)),
-  row("fcall", "7.0.0", false, calling(false)),
-  row("fcall_ro", "7.0.0", true, calling(true)),
-];

@@ -1,18 +1,19 @@
 // FUNCTION: libraries of functions that FCALL runs.
 import type { Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import { ERR_FUNCTION_FLUSH, ERR_FUNCTION_KILLED, ERR_NO_LIBRARY } from "../../errors";
 import type { Glob } from "../../../../base/index";
-import { patternOf } from "../patterns";
+import { ERR_FUNCTION_FLUSH, ERR_FUNCTION_KILLED, ERR_NO_LIBRARY } from "../../errors";
 import { deleteLibraries, functionsOf, putLibrary } from "../../scripting/function-libraries";
 import type { Library } from "../../scripting/function-libraries";
 import { runScript } from "../../scripting/script-run";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { containerOf, helpOf } from "../introspection/containers";
+import type { CommandContext } from "../../table/context";
+import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { patternOf } from "../patterns";
+import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { dumpFunctions, functionExists, restoreFunctions } from "./function-transfer";
 import { libraryNameOf, newLibrary, takenName } from "./libraries";
-import { OF_SCRIPTS } from "./script";
 import { killing } from "./script-kill";
 
 /** LOAD [REPLACE] code. */
@@ -133,92 +134,13 @@ function* stats({ reader, reply, server }: CommandContext): Steps {
   reply.integer(functionsOf(libraries.values()).size);
 }
 
-const TO_ALL_SHARDS = { tips: ["request_policy:all_shards", "response_policy:all_succeeded"] } as const;
-const WRITING = { ...OF_SCRIPTS, categories: ["write", "slow", "scripting"], since: "7.0.0" } as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  {
-    name: "dump",
-    arity: 2,
-    ...OF_SCRIPTS,
-    flags: ["noscript"],
-    since: "7.0.0",
-    function: { kind: "evaluated", run: dumpFunctions },
-  },
-  {
-    name: "restore",
-    arity: -3,
-    ...WRITING,
-    ...TO_ALL_SHARDS,
-    flags: ["write", "denyoom", "noscript"],
-    function: { kind: "evaluated", run: restoreFunctions },
-  },
-  {
-    name: "delete",
-    arity: 3,
-    ...WRITING,
-    ...TO_ALL_SHARDS,
-    flags: ["write", "noscript"],
-    function: { kind: "evaluated", run: remove },
-  },
-  {
-    name: "list",
-    arity: -2,
-    ...OF_SCRIPTS,
-    flags: ["noscript"],
-    tips: ["nondeterministic_output_order"],
-    since: "7.0.0",
-    function: { kind: "evaluated", run: list },
-  },
-  {
-    name: "load",
-    arity: -3,
-    ...WRITING,
-    ...TO_ALL_SHARDS,
-    flags: ["write", "denyoom", "noscript"],
-    function: { kind: "evaluated", run: load },
-  },
-  {
-    name: "flush",
-    arity: -2,
-    ...WRITING,
-    ...TO_ALL_SHARDS,
-    flags: ["write", "noscript"],
-    function: { kind: "evaluated", run: flush },
-  },
-  {
-    name: "kill",
-    arity: 2,
-    ...OF_SCRIPTS,
-    flags: ["noscript", "allow_busy"],
-    tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
-    since: "7.0.0",
-    function: { kind: "local", run: killing("function", ERR_FUNCTION_KILLED) },
-  },
-  {
-    name: "stats",
-    arity: 2,
-    ...OF_SCRIPTS,
-    flags: ["noscript", "allow_busy"],
-    tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-    since: "7.0.0",
-    function: { kind: "evaluated", run: stats },
-  },
-];
-
-export const FUNCTION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "function",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "7.0.0",
-    group: "scripting",
-    function: containerOf("function"),
-    subcommands: [
-      ...SUBCOMMANDS,
-      helpOf("function", SUBCOMMANDS, ["slow", "scripting"], { since: "7.0.0", group: "scripting" }),
-    ],
-  },
-];
+export const FUNCTION: Row<CommandContext> = container("function", [
+  evaluated("dump", 2, ["noscript"], NO_KEYS, dumpFunctions),
+  evaluated("restore", -3, ["write", "denyoom", "noscript"], NO_KEYS, restoreFunctions, Tips.allShards),
+  evaluated("delete", 3, ["write", "noscript"], NO_KEYS, remove, Tips.allShards),
+  evaluated("list", -2, ["noscript"], NO_KEYS, list, Tips.unordered),
+  evaluated("load", -3, ["write", "denyoom", "noscript"], NO_KEYS, load, Tips.allShards),
+  evaluated("flush", -2, ["write", "noscript"], NO_KEYS, flush, Tips.allShards),
+  local("kill", 2, ["noscript", "allow_busy"], killing("function", ERR_FUNCTION_KILLED), Tips.anyShard),
+  evaluated("stats", 2, ["noscript", "allow_busy"], NO_KEYS, stats, Tips.eachShard),
+]);

@@ -2,8 +2,10 @@
 import type { Steps } from "../../../../kv/index";
 import { ERR_SCRIPT_DEBUG, ERR_SCRIPT_FLUSH, ERR_SCRIPT_KILLED } from "../../errors";
 import { deleteStoredScripts, storeScript, storedScript } from "../../scripting/stored-scripts";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { containerOf, helpOf } from "../introspection/containers";
+import type { CommandContext } from "../../table/context";
+import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { killing } from "./script-kill";
@@ -61,72 +63,12 @@ function debug({ args, reply }: CommandContext): void {
   reply.error(isKnown ? "ERR SCRIPT DEBUG YES and SYNC are not supported" : ERR_SCRIPT_DEBUG);
 }
 
-export const OF_SCRIPTS = {
-  keys: [0, 0, 0],
-  categories: ["slow", "scripting"],
-  group: "scripting",
-} as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  {
-    name: "load",
-    arity: 3,
-    ...OF_SCRIPTS,
-    flags: ["noscript", "stale"],
-    tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-    since: "2.6.0",
-    function: { kind: "evaluated", run: load },
-  },
-  {
-    name: "exists",
-    arity: -3,
-    ...OF_SCRIPTS,
-    flags: ["noscript"],
+export const SCRIPT: Row<CommandContext> = container("script", [
+  evaluated("load", 3, ["noscript", "stale"], NO_KEYS, load, Tips.allNodes),
+  evaluated("exists", -3, ["noscript"], NO_KEYS, exists, {
     tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
-    since: "2.6.0",
-    function: { kind: "evaluated", run: exists },
-  },
-  {
-    name: "flush",
-    arity: -2,
-    ...OF_SCRIPTS,
-    flags: ["noscript"],
-    tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-    since: "2.6.0",
-    function: { kind: "evaluated", run: flush },
-  },
-  {
-    name: "kill",
-    arity: 2,
-    ...OF_SCRIPTS,
-    flags: ["noscript", "allow_busy"],
-    tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
-    since: "2.6.0",
-    function: { kind: "local", run: killing("script", ERR_SCRIPT_KILLED) },
-  },
-  {
-    name: "debug",
-    arity: 3,
-    ...OF_SCRIPTS,
-    flags: ["noscript"],
-    since: "3.2.0",
-    function: { kind: "local", run: debug },
-  },
-];
-
-export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "script",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "2.6.0",
-    group: "scripting",
-    function: containerOf("script"),
-    subcommands: [
-      ...SUBCOMMANDS,
-      helpOf("script", SUBCOMMANDS, ["slow", "scripting"], { group: "scripting" }),
-    ],
-  },
-];
+  }),
+  evaluated("flush", -2, ["noscript"], NO_KEYS, flush, Tips.allNodes),
+  local("kill", 2, ["noscript", "allow_busy"], killing("script", ERR_SCRIPT_KILLED), Tips.anyShard),
+  local("debug", 3, ["noscript"], debug),
+]);

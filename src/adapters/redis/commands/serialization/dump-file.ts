@@ -1,7 +1,7 @@
 // Writes all data as a dump file of Redis, from one view of each group.
 import type { ByteString } from "../../../../base/index";
-import { LOGICAL_DATABASES, isLive, loaded } from "../../../../kv/index";
-import type { Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
+import { LOGICAL_DATABASES, counted, liveHashOf, loaded } from "../../../../kv/index";
+import type { LiveHash, Reader, Steps } from "../../../../kv/index";
 import {
   Crc64,
   RdbOutput,
@@ -11,17 +11,11 @@ import {
   sectionHead,
   writeLibrary,
 } from "../../../../rdb/index";
-import {
-  Space,
-  databaseRange,
-  decodeValueHeader,
-  hasElementRows,
-  keyExpiryOf,
-  userKeyOfHeader,
-} from "../../../../storage/index";
-import { rdbTypeOf, valueToWrite, writeValue } from "./value-writer";
+import { hasElementRows, keyExpiryOf } from "../../../../storage/index";
+import { ROW_PAGE, eachLiveValue } from "../pages";
+import { definitionOf } from "../types/value-types";
+import type { StoredValue } from "../types/stored-value";
 
-const HEADER_PAGE: ScanLimits = { maxRows: 1000, maxBytes: 256 * 1024 };
 const PART_BYTES = 64 * 1024;
 
 export interface DumpFileOptions {
@@ -57,7 +51,7 @@ export function* writeDumpFile(
     if (keys === 0) continue;
     const lasting = yield* countAll(readers, logical, "lasting");
     sectionHead(output, logical, keys, Math.max(0, keys - lasting));
-    for (const reader of readers) yield* writeKeys(reader, reader.database(logical), output, flush);
+    for (const reader of readers) yield* writeKeys(reader, logical, output, flush);
   }
   pass();
   write(fileEnd(sum));
@@ -69,22 +63,19 @@ function* countAll(readers: readonly Reader[], logical: number, which: "live" | 
   return count;
 }
 
-function* writeKeys(reader: Reader, database: number, output: RdbOutput, flush: () => void): Steps {
-  const { lower, upper } = databaseRange(Space.header, database);
-  for (let next: ByteString | undefined = lower; next !== undefined;) {
-    const from: ByteString = next;
-    const page: Page = yield* loaded(() => reader.scan(from, upper, HEADER_PAGE));
-    for (let at = 0; at < page.keys.length; at++) {
-      const header = decodeValueHeader(page.values[at]!);
-      if (!isLive(reader, header)) continue;
-      const key = userKeyOfHeader(page.keys[at]!);
-      const value = yield* valueToWrite(reader, { database, key, header });
-      keyHead(output, rdbTypeOf(value), key, keyExpiryOf(header));
-      yield* writeValue(value, output, flush);
-      flush();
-      if (hasElementRows(header)) yield "pause";
-    }
-    next = page.next;
-    yield "pause";
-  }
+function writeKeys(reader: Reader, logical: number, output: RdbOutput, flush: () => void): Steps {
+  return eachLiveValue(reader, logical, ROW_PAGE.maxRows, function* (stored) {
+    const { key, header } = stored;
+    const type = definitionOf(header);
+    const value = yield* valueToWrite(reader, stored);
+    keyHead(output, type.rdbType(value.stored), key, keyExpiryOf(header));
+    yield* type.serialize(value, output, flush);
+    flush();
+    if (hasElementRows(header)) yield "pause";
+  });
+}
+
+/** A value of any type, without the fields that have expired. */
+export function* valueToWrite(reader: Reader, value: StoredValue): Steps<LiveHash> {
+  return yield* counted(yield* loaded(() => liveHashOf(reader, value)));
 }

@@ -14,16 +14,17 @@ import {
   payloadEnd,
 } from "../../../../rdb/index";
 import { hasElementRows, hasFieldTimes } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { FOUND_MAX_BYTES } from "../keyspace/found-items";
 import { countLookup } from "../lookup";
-import { rdbTypeOf, valueToWrite, writeValue } from "./value-writer";
+import { definitionOf } from "../types/value-types";
+import { valueToWrite } from "./dump-file";
 
 /** The output is passed on when it has this size. */
 const PART_BYTES = 64 * 1024;
 
-function* dump(context: CommandContext): Steps {
+export function* dump(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
@@ -57,24 +58,10 @@ function* dump(context: CommandContext): Steps {
 /** Serializes a value and visits the result in parts. */
 function* eachPart(value: LiveHash, compresses: boolean, visit: (part: Buffer) => void): Steps {
   const output = new RdbOutput(compresses);
-  output.byte(rdbTypeOf(value));
-  yield* writeValue(value, output, () => {
+  const type = definitionOf(value.header);
+  output.byte(type.rdbType(value.stored));
+  yield* type.serialize(value, output, () => {
     if (output.size >= PART_BYTES) visit(output.take());
   });
   visit(output.take());
 }
-
-export const DUMP_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "dump",
-    arity: 2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["keyspace", "read", "slow"],
-    tips: ["nondeterministic_output"],
-    since: "2.6.0",
-    group: "generic",
-    function: { kind: "evaluated", run: dump },
-  },
-];

@@ -18,16 +18,16 @@ import {
   ERR_TTL_NEGATIVE,
   resultTooLarge,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { nameRefusal } from "../collections/long-names";
 import { fieldTimeRefusal } from "../hashes/field-expiry";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { expiryTime } from "../keys/expiry-time";
 import { STEP_BYTES } from "../pace";
 import { elementsOf } from "../strings/string-values";
+import type { RestoreTarget, RestoredValue } from "../types/type-definition";
+import { ALL_TYPES } from "../types/value-types";
 import { isIntact } from "./intact-payload";
-import type { RestoreTarget, RestoredValue } from "./restore-target";
-import { restoredValue } from "./restored-value";
 
 const MAX_FREQUENCY = 255n;
 /** A header whose elements are abandoned before it was put. */
@@ -70,7 +70,7 @@ function optionsOf(args: Arguments): Options | string {
 }
 
 /** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
-function* restore(context: CommandContext): Steps {
+export function* restore(context: DataContext): Steps {
   const { args, connection, reply, server } = context;
   const options = optionsOf(args);
   if (typeof options === "string") return reply.error(options);
@@ -125,22 +125,12 @@ function* restored(target: RestoreTarget, args: Arguments): Steps<RestoredValue 
   const start = args.start(3);
   const input = new RdbInput(args.buffer, start + 1, args.end(3) - PAYLOAD_END_BYTES);
   try {
-    return yield* restoredValue(target, payloadType(args.buffer, start, args.end(3)), input);
+    const rdbType = payloadType(args.buffer, start, args.end(3));
+    const type = ALL_TYPES.find((each) => each.canRestore(rdbType));
+    return type === undefined ? ERR_BAD_DATA : yield* type.restore(target, input, rdbType);
   } catch (error) {
     if (!(error instanceof BasaltError) || !error.code.startsWith("RDB_")) throw error;
     if (error.code === "RDB_TOO_LONG") return ERR_TOO_LARGE;
     return error.code === "RDB_TOO_LARGE" ? resultTooLarge(target.maxResultBytes) : ERR_BAD_DATA;
   }
 }
-
-const RESTORE: Omit<CommandSpec, "name" | "since"> = {
-  arity: -4,
-  flags: ["write", "denyoom"],
-  keys: [1, 1, 1],
-  keyAccess: ["OW", "update"],
-  categories: ["keyspace", "write", "slow", "dangerous"],
-  group: "generic",
-  function: { kind: "evaluated", run: restore },
-};
-
-export const RESTORE_COMMANDS: readonly CommandSpec[] = [{ name: "restore", since: "2.6.0", ...RESTORE }];

@@ -8,7 +8,7 @@ import type { Steps } from "../../../../kv/index";
 import { Space } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { belowLevel } from "../level";
 import { readAllGroups, readOneMoment } from "../read-steps";
 import { writeDumpFile } from "./dump-file";
@@ -35,7 +35,7 @@ const OPTIONS = new Set([
 ]);
 
 /** REPLCONF option value … */
-function* replconf(context: CommandContext): Steps {
+export function* replconf(context: CommandContext): Steps {
   const { args, connection, reply, server } = context;
   if (args.count % 2 === 0) return reply.error(ERR_SYNTAX);
   for (let at = 1; at < args.count; at += 2) {
@@ -73,7 +73,7 @@ function* tellOfOrderedKeys(context: CommandContext): Steps {
   else context.reply.integer(pages.some(({ keys }) => keys.length > 0) ? 1 : 0);
 }
 
-function* sync(context: CommandContext): Steps {
+export function* sync(context: CommandContext): Steps {
   const { connection, reply, server } = context;
   const parts = connection.dumpFileParts;
   if (!connection.wantsDumpFile) return reply.error(ERR_NO_REPLICAS);
@@ -106,24 +106,3 @@ function* sync(context: CommandContext): Steps {
   else if (connection.replies.takeBack()) reply.error(ERR_NOT_PROPOSED);
   connection.closeAfterReply();
 }
-
-const OF_REPLICAS = { keys: [0, 0, 0], categories: ["admin", "slow", "dangerous"], group: "server" } as const;
-
-export const SYNC_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "sync",
-    arity: 1,
-    flags: ["admin", "noscript", "no_async_loading", "no_multi"],
-    ...OF_REPLICAS,
-    since: "1.0.0",
-    function: { kind: "local", run: sync },
-  },
-  {
-    name: "replconf",
-    arity: -1,
-    flags: ["admin", "noscript", "loading", "stale", "allow_busy"],
-    ...OF_REPLICAS,
-    since: "3.0.0",
-    function: { kind: "local", run: replconf },
-  },
-];

@@ -8,7 +8,8 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { versionBytes } from "../../../../storage/index";
 import { ERR_SYNTAX, refusedParameter, unknownParameter } from "../../errors";
-import type { CommandContext, EvaluatedFunction } from "../../table/context";
+import type { CommandContext } from "../../table/context";
+import type { Evaluation } from "../../table/command";
 import { beforeUnkeyedChange } from "../unkeyed-rows";
 
 type Pair = readonly [name: ByteString, value: ByteString];
@@ -97,4 +98,4 @@ function setOnHomeNode({ connection, server }: CommandContext, pairs: readonly P
   if (machine === machineOf(server.nodeId)) server.parameters.set(pairs);
 }
 
-export const CONFIG_SET: EvaluatedFunction = { kind: "evaluated", run: store, withoutLeader };
+export const CONFIG_SET: Evaluation<CommandContext> = { run: store, withoutLeader };

@@ -1,14 +1,15 @@
 // CONFIG: reads and sets parameters, writes changes to the configuration file, and resets the
 // counters.
-import { onAllCores } from "./all-cores";
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { ERR_NO_FILE, failedRewrite } from "../../errors";
-import { ADMINISTRATION, CONTAINER, TO_ALL_NODES } from "./administration";
-import { CONFIG_SET } from "./config-set";
-import { containerOf, helpOf } from "../introspection/containers";
+import { Flags, NO_KEYS, Tips, evaluated, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container } from "../introspection/containers";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
+import { onAllCores } from "./all-cores";
+import { CONFIG_SET } from "./config-set";
 
 const GLOB_CHARS = /[*?[]/;
 
@@ -52,39 +53,9 @@ function* rewrite({ reply, server }: CommandContext): Steps {
   else reply.error(failedRewrite(problem));
 }
 
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "get", arity: -3, since: "2.0.0", ...ADMINISTRATION, function: { kind: "local", run: get } },
-  {
-    name: "set",
-    arity: -4,
-    since: "2.0.0",
-    ...ADMINISTRATION,
-    ...TO_ALL_NODES,
-    function: CONFIG_SET,
-  },
-  {
-    name: "resetstat",
-    arity: 2,
-    since: "2.0.0",
-    ...ADMINISTRATION,
-    function: { kind: "local", run: resetstat },
-  },
-  {
-    name: "rewrite",
-    arity: 2,
-    since: "2.8.0",
-    ...ADMINISTRATION,
-    function: { kind: "local", run: rewrite },
-  },
-];
-const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("config", SUBCOMMANDS, ["slow"])];
-
-export const CONFIG_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "config",
-    ...CONTAINER,
-    since: "2.0.0",
-    function: containerOf("config"),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const CONFIG: Row<CommandContext> = container("config", [
+  local("get", -3, Flags.administration, get),
+  evaluated("set", -4, Flags.administration, NO_KEYS, CONFIG_SET, Tips.allNodes),
+  local("resetstat", 2, Flags.administration, resetstat),
+  local("rewrite", 2, Flags.administration, rewrite),
+]);

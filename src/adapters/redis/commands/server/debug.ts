@@ -8,11 +8,10 @@ import { hasElementRows } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { ERR_NOT_FLOAT, ERR_NO_SUCH_KEY, wrongSubcommandWords } from "../../errors";
 import { ERR_ALL_GROUPS, ERR_NOT_PROPOSED } from "../../dispatch-errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { encodingNameOf } from "../keys/value-encoding";
+import type { CommandContext } from "../../table/context";
 import { combinedDigest, digestOfAll, digestOfKey } from "../keyspace/data-digest";
 import { readCurrent, readSlots } from "../read-steps";
-import { ADMINISTRATION } from "./administration";
+import { definitionOf } from "../types/value-types";
 
 const MAX_SLEEP_MS = 2 ** 31 - 1;
 
@@ -32,7 +31,7 @@ const HELP = [
   "    Print this help.",
 ];
 
-function* debug(context: CommandContext): Steps {
+export function* debug(context: CommandContext): Steps {
   const { args, reply, server } = context;
   const is = (word: string, count: number): boolean => args.count === count && args.isWord(1, word);
   if (is("DIGEST", 2)) return yield* digest(context);
@@ -51,7 +50,7 @@ function* debug(context: CommandContext): Steps {
 }
 
 /** The keys of DEBUG OBJECT and DEBUG DIGEST-VALUE. */
-function findKeys(args: Arguments, nameAt: number): readonly number[] {
+export function debugKeys(args: Arguments, nameAt: number): readonly number[] {
   const first = nameAt + 2;
   if (args.count <= first) return [];
   if (args.isWord(nameAt + 1, "OBJECT")) return args.count === first + 1 ? [first] : [];
@@ -73,11 +72,11 @@ function* digest(context: CommandContext): Steps {
 
 function* digestValues(context: CommandContext): Steps {
   const { args, connection, reply } = context;
-  const slots = findKeys(args, 0).map((at) => slotOfString(args.string(at)));
+  const slots = debugKeys(args, 0).map((at) => slotOfString(args.string(at)));
   const digests = yield* readSlots(context, slots, function* (reader): Steps<string[]> {
     const database = reader.database(connection.database);
     const texts: string[] = [];
-    for (const at of findKeys(args, 0)) texts.push(yield* digestOfKey(reader, database, args.string(at)));
+    for (const at of debugKeys(args, 0)) texts.push(yield* digestOfKey(reader, database, args.string(at)));
     return texts;
   });
   if (digests === undefined) return reply.error(ERR_NOT_PROPOSED);
@@ -95,7 +94,10 @@ function* object(context: CommandContext): Steps {
     const header = yield* loaded(() => reader.header(database, key));
     if (header === null) return null;
     const value = { database, key, header };
-    return description(header, yield* loaded(() => encodingNameOf(reader, value, server.settings)));
+    return description(
+      header,
+      yield* loaded(() => definitionOf(header).encodingName(reader, value, server.settings)),
+    );
   });
   if (text === undefined) reply.error(ERR_NOT_PROPOSED);
   else if (text === null) reply.error(ERR_NO_SUCH_KEY);
@@ -120,14 +122,3 @@ function* sleep({ args, reply, server }: CommandContext): Steps {
   yield (resume) => void server.scheduler.after(sleepMs, resume);
   reply.ok();
 }
-
-export const DEBUG_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "debug",
-    arity: -2,
-    ...ADMINISTRATION,
-    since: "1.0.0",
-    findKeys,
-    function: { kind: "local", run: debug },
-  },
-];

@@ -2,10 +2,11 @@
 import type { Steps } from "../../../../kv/index";
 import type { LatencyHistogram } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import type { Command, CommandContext, CommandSpec } from "../../table/context";
+import type { Command, CommandContext } from "../../table/context";
 import { noSamples } from "../../errors";
-import { ADMINISTRATION, CONTAINER, TO_ALL_NODES } from "./administration";
-import { containerOf, helpOf } from "../introspection/containers";
+import { Flags, Tips, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container } from "../introspection/containers";
 import { eachArgument } from "../many-arguments";
 import { latencyDoctor, latencyGraph } from "./latency-report";
 
@@ -101,40 +102,11 @@ export function cumulativeBuckets(histogram: LatencyHistogram): [edge: number, c
   return buckets;
 }
 
-const OF_ALL = {
-  ...ADMINISTRATION,
-  tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
-  since: "2.8.13",
-} as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "history", arity: 3, ...OF_ALL, function: { kind: "local", run: history } },
-  { name: "latest", arity: 2, ...OF_ALL, function: { kind: "local", run: latest } },
-  {
-    name: "reset",
-    arity: -2,
-    ...OF_ALL,
-    ...TO_ALL_NODES,
-    function: { kind: "local", run: reset },
-  },
-  { name: "graph", arity: 3, ...OF_ALL, function: { kind: "local", run: graph } },
-  { name: "doctor", arity: 2, ...OF_ALL, function: { kind: "local", run: doctor } },
-  {
-    name: "histogram",
-    arity: -2,
-    ...OF_ALL,
-    since: "7.0.0",
-    function: { kind: "local", run: histogram },
-  },
-];
-const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("latency", SUBCOMMANDS, ["slow"], { since: "2.8.13" })];
-
-export const LATENCY_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "latency",
-    ...CONTAINER,
-    since: "2.8.13",
-    function: containerOf("latency"),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const LATENCY: Row<CommandContext> = container("latency", [
+  local("history", 3, Flags.administration, history, Tips.eachNode),
+  local("latest", 2, Flags.administration, latest, Tips.eachNode),
+  local("reset", -2, Flags.administration, reset, Tips.allNodes),
+  local("graph", 3, Flags.administration, graph, Tips.eachNode),
+  local("doctor", 2, Flags.administration, doctor, Tips.eachNode),
+  local("histogram", -2, Flags.administration, histogram, Tips.eachNode),
+]);

@@ -3,11 +3,12 @@ import { getHeapSpaceStatistics } from "node:v8";
 import type { Steps } from "../../../../kv/index";
 import { memoryFigures } from "../../accounting/memory-figures";
 import type { MemoryFigures } from "../../accounting/memory-figures";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import { CONTAINER } from "./administration";
-import { containerOf, helpOf } from "../introspection/containers";
+import type { CommandContext } from "../../table/context";
+import { Access, Flags, Tips, evaluated, key, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container } from "../introspection/containers";
+import { usage } from "../keys/memory-usage";
 import { human } from "./info-state";
-import { MEMORY_USAGE } from "../keys/memory-usage";
 import { countAllKeys, refreshLibraries } from "./server-commands";
 
 /** MEMORY STATS: uses Redis's names for figures that mean the same, and adds Basalt's own. */
@@ -119,36 +120,10 @@ function* purge({ reply, server }: CommandContext): Steps {
   reply.ok();
 }
 
-const OF_MEMORY = {
-  flags: [],
-  keys: [0, 0, 0],
-  categories: ["slow"],
-  since: "4.0.0",
-  group: "server",
-  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-} as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "stats", arity: 2, ...OF_MEMORY, function: { kind: "local", run: stats } },
-  { name: "doctor", arity: 2, ...OF_MEMORY, function: { kind: "local", run: doctor } },
-  { name: "malloc-stats", arity: 2, ...OF_MEMORY, function: { kind: "local", run: mallocStats } },
-  {
-    name: "purge",
-    arity: 2,
-    ...OF_MEMORY,
-    tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-    function: { kind: "local", run: purge },
-  },
-  MEMORY_USAGE,
-];
-const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("memory", SUBCOMMANDS, ["slow"], { since: "4.0.0" })];
-
-export const MEMORY_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "memory",
-    ...CONTAINER,
-    since: "4.0.0",
-    function: containerOf("memory"),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+export const MEMORY: Row<CommandContext> = container("memory", [
+  local("stats", 2, [], stats, Tips.eachShard),
+  local("doctor", 2, [], doctor, Tips.eachShard),
+  local("malloc-stats", 2, [], mallocStats, Tips.eachShard),
+  local("purge", 2, [], purge, Tips.allShards),
+  evaluated("usage", -3, Flags.read, key(Access.inspect, 2), usage),
+]);

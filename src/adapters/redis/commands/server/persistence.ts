@@ -4,7 +4,7 @@
 // moment (see src/adapters/redis/accounting/checkpoints.ts).
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import {
   ERR_NO_SHUTDOWN,
   ERR_SAVE_CORES,
@@ -13,10 +13,9 @@ import {
   ERR_SHUTDOWN,
   ERR_SYNTAX,
 } from "../../errors";
-import { ADMINISTRATION } from "./administration";
 
 /** SAVE: replies when the checkpoint is complete. Other connections are served meanwhile. */
-function* save(context: CommandContext): Steps {
+export function* save(context: CommandContext): Steps {
   const { reply, server } = context;
   if (server.cores !== undefined) return reply.error(ERR_SAVE_CORES);
   if (mustCatchUp(context) && !(yield* catchUp(context))) return reply.error(ERR_SAVE_LAGS);
@@ -27,7 +26,7 @@ function* save(context: CommandContext): Steps {
 }
 
 /** BGSAVE [SCHEDULE]. */
-function bgsave(context: CommandContext): void | Steps {
+export function bgsave(context: CommandContext): void | Steps {
   const { args, reply } = context;
   if (args.count > 2 || (args.count === 2 && !args.isWord(1, "SCHEDULE"))) return reply.error(ERR_SYNTAX);
   if (context.server.cores !== undefined) return reply.error(ERR_SAVE_CORES);
@@ -67,12 +66,12 @@ function catchUp({ connection, server }: CommandContext): Steps<boolean> {
   );
 }
 
-function lastsave({ reply, server }: CommandContext): void {
+export function lastsave({ reply, server }: CommandContext): void {
   reply.integer(server.checkpoints.lastSavedAtSeconds);
 }
 
 /** BGREWRITEAOF: flushes the applied data, so that the log, Basalt's append-only file, can be truncated. */
-function bgrewriteaof({ reply, server }: CommandContext): void {
+export function bgrewriteaof({ reply, server }: CommandContext): void {
   server.storage.flush();
   reply.simple("Background append only file rewriting started");
 }
@@ -83,7 +82,7 @@ function bgrewriteaof({ reply, server }: CommandContext): void {
  * SAVE makes a checkpoint first. Until it is complete, ABORT can stop the shutdown. If the checkpoint fails, the server
  * keeps running unless FORCE was given. NOW changes nothing, because there are no replicas to wait for.
  */
-function* shutdown(context: CommandContext): Steps {
+export function* shutdown(context: CommandContext): Steps {
   const { args, reply, connection, server } = context;
   const given = new Set<string>();
   for (let i = 1; i < args.count; i++) {
@@ -119,39 +118,3 @@ function* shutdown(context: CommandContext): Steps {
 }
 
 const SHUTDOWN_WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"];
-
-const SAVING = {
-  ...ADMINISTRATION,
-  flags: ["admin", "noscript", "no_async_loading"],
-  since: "1.0.0",
-} as const;
-
-export const PERSISTENCE_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "save",
-    arity: 1,
-    ...SAVING,
-    flags: ["admin", "noscript", "no_async_loading", "no_multi"],
-    function: { kind: "local", run: save },
-  },
-  { name: "bgsave", arity: -1, ...SAVING, function: { kind: "local", run: bgsave } },
-  {
-    name: "lastsave",
-    arity: 1,
-    ...ADMINISTRATION,
-    flags: ["loading", "stale", "fast"],
-    categories: ["admin", "fast", "dangerous"],
-    tips: ["nondeterministic_output"],
-    since: "1.0.0",
-    function: { kind: "local", run: lastsave },
-  },
-  { name: "bgrewriteaof", arity: 1, ...SAVING, function: { kind: "local", run: bgrewriteaof } },
-  {
-    name: "shutdown",
-    arity: -1,
-    ...ADMINISTRATION,
-    flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
-    since: "1.0.0",
-    function: { kind: "local", run: shutdown },
-  },
-];

@@ -1,7 +1,7 @@
 // INFO, TIME and LOLWUT.
 import { LOGICAL_DATABASES } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { ERR_NOT_INTEGER } from "../../errors";
 import { readAllGroups, readSteps } from "../read-steps";
 import { onAllCores } from "./all-cores";
@@ -10,7 +10,7 @@ import { sectionsOf } from "./info-report";
 import type { KeyspaceFigures } from "./info-report";
 import { drawing } from "./lolwut";
 
-function* info(context: CommandContext): Steps {
+export function* info(context: CommandContext): Steps {
   const { args, reply } = context;
   const words = Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1).toLowerCase());
   const sections = sectionsOf(words);
@@ -55,7 +55,7 @@ function* countKeyspace(reader: Reader): Steps<readonly KeyspaceFigures[]> {
 }
 
 /** TIME: seconds and microseconds, from a clock that counts milliseconds. */
-function time({ reply, server }: CommandContext): void {
+export function time({ reply, server }: CommandContext): void {
   const nowMs = server.clock.wallMs();
   reply.array(2);
   reply.bulk(String(Math.floor(nowMs / 1000)));
@@ -63,7 +63,7 @@ function time({ reply, server }: CommandContext): void {
 }
 
 /** LOLWUT [VERSION version] [columns [rows]]: all versions draw the same. Without VERSION, other words are ignored. */
-function lolwut({ args, reply, server }: CommandContext): void {
+export function lolwut({ args, reply, server }: CommandContext): void {
   const isVersioned = args.count >= 3 && args.isWord(1, "VERSION");
   const numbers: (number | undefined)[] = [];
   for (let i = isVersioned ? 2 : 1; i < args.count; i++) {
@@ -74,38 +74,3 @@ function lolwut({ args, reply, server }: CommandContext): void {
   const [columns, rows] = isVersioned ? numbers.slice(1) : numbers;
   reply.verbatim("txt", drawing(server.version, columns, rows));
 }
-
-const SERVER = { keys: [0, 0, 0], group: "server" } as const;
-const UNSTEADY = { tips: ["nondeterministic_output"] } as const;
-
-export const SERVER_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "info",
-    arity: -1,
-    flags: ["loading", "stale"],
-    ...SERVER,
-    categories: ["slow", "dangerous"],
-    tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-    since: "1.0.0",
-    function: { kind: "local", run: info },
-  },
-  {
-    name: "time",
-    arity: 1,
-    flags: ["loading", "stale", "fast"],
-    ...SERVER,
-    ...UNSTEADY,
-    categories: ["fast"],
-    since: "2.6.0",
-    function: { kind: "local", run: time },
-  },
-  {
-    name: "lolwut",
-    arity: -1,
-    flags: ["readonly", "fast"],
-    ...SERVER,
-    categories: ["read", "fast"],
-    since: "5.0.0",
-    function: { kind: "local", run: lolwut },
-  },
-];

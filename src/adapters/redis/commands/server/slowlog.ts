@@ -1,10 +1,11 @@
 // SLOWLOG: shows slow commands, newest first. They are kept by src/adapters/redis/accounting/slow-log.ts.
 import type { Steps } from "../../../../kv/index";
-import { onAllCores, sumOf } from "./all-cores";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandContext } from "../../table/context";
 import { ERR_SLOWLOG_COUNT, wrongSubcommandWords } from "../../errors";
-import { ADMINISTRATION, CONTAINER, TO_ALL_NODES } from "./administration";
-import { containerOf, helpOf } from "../introspection/containers";
+import { Tips, local } from "../../table/rows";
+import type { Row } from "../../table/rows";
+import { container } from "../introspection/containers";
+import { onAllCores, sumOf } from "./all-cores";
 
 const DEFAULT_COUNT = 10;
 
@@ -46,39 +47,12 @@ function reset(context: CommandContext): void | Steps {
   return onAllCores(context, "clearSlowLog", undefined, () => context.reply.ok());
 }
 
-const OF_SLOWLOG = { ...ADMINISTRATION, flags: ["admin", "loading", "stale"], since: "2.2.12" } as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  {
-    name: "get",
-    arity: -2,
-    ...OF_SLOWLOG,
+export const SLOWLOG: Row<CommandContext> = container("slowlog", [
+  local("get", -2, ["admin", "loading", "stale"], get, {
     tips: ["request_policy:all_nodes", "nondeterministic_output"],
-    function: { kind: "local", run: get },
-  },
-  {
-    name: "len",
-    arity: 2,
-    ...OF_SLOWLOG,
+  }),
+  local("len", 2, ["admin", "loading", "stale"], len, {
     tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
-    function: { kind: "local", run: len },
-  },
-  {
-    name: "reset",
-    arity: 2,
-    ...OF_SLOWLOG,
-    ...TO_ALL_NODES,
-    function: { kind: "local", run: reset },
-  },
-];
-const ALL_SUBCOMMANDS = [...SUBCOMMANDS, helpOf("slowlog", SUBCOMMANDS, ["slow"], { since: "6.2.0" })];
-
-export const SLOWLOG_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "slowlog",
-    ...CONTAINER,
-    since: "2.2.12",
-    function: containerOf("slowlog"),
-    subcommands: ALL_SUBCOMMANDS,
-  },
-];
+  }),
+  local("reset", 2, ["admin", "loading", "stale"], reset, Tips.allNodes),
+]);

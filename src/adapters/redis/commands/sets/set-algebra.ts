@@ -11,10 +11,10 @@ import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import { hasElementRows } from "../../../../storage/index";
-import type { StoredValue } from "../collections/collection-type";
 import { contentsOf, eachPageOfNames } from "../collections/named-elements";
 import { unpackElements } from "../collections/packed-elements";
 import { eachInSteps, isPauseDue } from "../many-arguments";
+import type { StoredValue } from "../types/stored-value";
 
 /** `visit` receives different members with each call. It returns false to end early. */
 export type SetOperation = (

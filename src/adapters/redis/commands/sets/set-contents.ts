@@ -1,16 +1,19 @@
 // SMEMBERS and SSCAN, which return all members of a set. collections/element-scan.ts explains the pages of SSCAN.
 import { notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
+import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
+import { bytesOf } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
+import { bigIntegerOf } from "../../../../resp/index";
+import type { LiveSettings } from "../../../../database/index";
+import type { DataContext } from "../../table/data-context";
 import { scanElements } from "../collections/element-scan";
-import { ELEMENTS_A_TURN, eachNamedElement } from "../collections/named-elements";
+import { ELEMENTS_A_TURN, eachNamedElement, smallElements } from "../collections/named-elements";
 import { replyWithPacked } from "../collections/packed-elements";
 import { lookUpCollection } from "../lookup";
-import { SET_TYPE } from "./set-type";
+import type { StoredValue } from "../types/stored-value";
 
-function smembers(context: CommandContext): void | NotReady | Steps {
+export function smembers(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
   const set = lookUpCollection(context, ValueType.set, (to) => to.set(0));
   if (set === notReady) return notReady;
@@ -21,40 +24,31 @@ function smembers(context: CommandContext): void | NotReady | Steps {
   replyWithPacked(reply, rest, 0, 1);
 }
 
-function* largeSet({ reader, reply }: CommandContext, set: StoredValue): Steps {
+function* largeSet({ reader, reply }: DataContext, set: StoredValue): Steps {
   const { length } = set.header;
   if (length > ELEMENTS_A_TURN) yield "long";
   reply.set(length);
   yield* eachNamedElement(reader, set, (member) => reply.bulk(member));
 }
 
-function sscan(context: CommandContext): Steps {
-  return scanElements(context, ValueType.set, SET_TYPE);
+export function sscan(context: DataContext): Steps {
+  return scanElements(context, ValueType.set, setEncoding);
 }
 
-export const SET_CONTENT_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "smembers",
-    arity: 2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "set", "slow"],
-    tips: ["nondeterministic_output_order"],
-    since: "1.0.0",
-    group: "set",
-    function: { kind: "evaluated", run: smembers },
-  },
-  {
-    name: "sscan",
-    arity: -3,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "set", "slow"],
-    tips: ["nondeterministic_output"],
-    since: "2.8.0",
-    group: "set",
-    function: { kind: "evaluated", run: sscan },
-  },
-];
+/** The length of the longest 64-bit integer. */
+const INTEGER_MAX_BYTES = 20;
+
+function isInteger(member: ByteString): boolean {
+  return bigIntegerOf(bytesOf(member), 0, member.length) !== undefined;
+}
+
+/** The encoding that Redis would use. */
+export function setEncoding(reader: Reader, value: StoredValue, settings: LiveSettings): string | NotReady {
+  const { setMaxIntsetEntries, setMaxListpackEntries, setMaxListpackValue } = settings;
+  const short = smallElements(reader, value, setMaxIntsetEntries, INTEGER_MAX_BYTES);
+  if (short === notReady) return notReady;
+  if (short?.every(([member]) => isInteger(member)) === true) return "intset";
+  const small = smallElements(reader, value, setMaxListpackEntries, setMaxListpackValue);
+  if (small === notReady) return notReady;
+  return small === undefined ? "hashtable" : "listpack";
+}

@@ -4,8 +4,7 @@ import type { Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType, isLongName } from "../../../../storage/index";
 import { ERR_KEY_COUNT, ERR_KEY_COUNT_TOO_HIGH, ERR_LIMIT_NEGATIVE, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NamedBuilder } from "../collections/named-builder";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
@@ -14,13 +13,14 @@ import { countLookup, isWrongType, loadHeaders, pauseForHeaders } from "../looku
 import { isPauseDue } from "../many-arguments";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
-import { difference, intersection, union } from "./set-algebra";
+import type { StoredValue } from "../types/stored-value";
+import { intersection } from "./set-algebra";
 import type { SetOperation } from "./set-algebra";
 
 type Sets = readonly (StoredValue | undefined)[];
 
 /** The sets in arguments [from, to). A missing key is undefined. If a key has another type, replies with the error. */
-function* setsIn(context: CommandContext, from: number, to: number): Steps<Sets | undefined> {
+function* setsIn(context: DataContext, from: number, to: number): Steps<Sets | undefined> {
   const { args, connection, reader } = context;
   const database = reader.database(connection.database);
   yield* loadHeaders(context, database, from, to);
@@ -44,7 +44,7 @@ function haveManyMembers(sets: Sets): boolean {
  * The reply begins with the number of members, so they stay in memory until all are found. If they take too much memory,
  * they are dropped, counted, and found a second time.
  */
-function showing(operation: SetOperation): (context: CommandContext) => Steps {
+export function showing(operation: SetOperation): DataFunction {
   return function* (context) {
     const { args, reader, reply } = context;
     const sets = yield* setsIn(context, 1, args.count);
@@ -63,7 +63,7 @@ function showing(operation: SetOperation): (context: CommandContext) => Steps {
   };
 }
 
-function storing(operation: SetOperation, event: string): (context: CommandContext) => Steps {
+export function storing(operation: SetOperation, event: string): DataFunction {
   return function* (context) {
     const { args, connection, reply } = context;
     const sets = yield* setsIn(context, 2, args.count);
@@ -118,7 +118,7 @@ function cardinalityRequestOf(args: Arguments): CardinalityRequest | string {
   return { keys: Number(keys), limit: limit === 0 ? Infinity : limit };
 }
 
-function* sintercard(context: CommandContext): Steps {
+export function* sintercard(context: DataContext): Steps {
   const { args, reader, reply } = context;
   const request = cardinalityRequestOf(args);
   if (typeof request === "string") return reply.error(request);
@@ -132,56 +132,3 @@ function* sintercard(context: CommandContext): Steps {
   });
   reply.integer(Math.min(count, limit));
 }
-
-function showingSpec(name: string, operation: SetOperation): CommandSpec {
-  return {
-    name,
-    arity: -2,
-    flags: ["readonly"],
-    keys: [1, -1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "set", "slow"],
-    tips: ["nondeterministic_output_order"],
-    since: "1.0.0",
-    group: "set",
-    function: { kind: "evaluated", run: showing(operation) },
-  };
-}
-
-function storingSpec(name: string, operation: SetOperation, targetAccess: string): CommandSpec {
-  return {
-    name,
-    arity: -3,
-    flags: ["write", "denyoom"],
-    keys: [1, -1, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: [targetAccess, "update"] },
-      { keys: [2, -1, 1], access: ["RO", "access"] },
-    ],
-    categories: ["write", "set", "slow"],
-    since: "1.0.0",
-    group: "set",
-    function: { kind: "evaluated", run: storing(operation, name) },
-  };
-}
-
-export const SET_OPERATION_COMMANDS: readonly CommandSpec[] = [
-  showingSpec("sinter", intersection),
-  showingSpec("sunion", union),
-  showingSpec("sdiff", difference),
-  storingSpec("sinterstore", intersection, "RW"),
-  storingSpec("sunionstore", union, "OW"),
-  storingSpec("sdiffstore", difference, "OW"),
-  {
-    name: "sintercard",
-    arity: -3,
-    flags: ["readonly", "movablekeys"],
-    keys: [0, 0, 0],
-    keyCountAt: 1,
-    keyAccess: ["RO", "access"],
-    categories: ["read", "set", "slow"],
-    since: "7.0.0",
-    group: "set",
-    function: { kind: "evaluated", run: sintercard },
-  },
-];

@@ -5,9 +5,9 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
 import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
-import { useSteps } from "../../table/context";
-import type { CommandContext, CommandSpec, UseSteps } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
+import { useSteps } from "../../table/command";
+import type { UseSteps } from "../../table/command";
+import type { DataContext } from "../../table/data-context";
 import { headerToChange } from "../collections/held-length";
 import { ELEMENTS_A_TURN, removePresent } from "../collections/named-elements";
 import { randomCountOf } from "../collections/random-count";
@@ -15,11 +15,12 @@ import { ElementLottery, eachOfRandomElements } from "../collections/random-elem
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, lookUpCollection } from "../lookup";
 import { Pace } from "../pace";
+import type { StoredValue } from "../types/stored-value";
 
 /** SPOP takes up to this many members from a prepared pool. */
 const MEMBERS_FROM_POOL = 100;
 
-function* srandmember(context: CommandContext): Steps {
+export function* srandmember(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   if (args.count === 2) {
@@ -49,7 +50,7 @@ function* srandmember(context: CommandContext): Steps {
 }
 
 /** The set that SPOP takes from. If there is none, replies by `absent`. */
-function* poppedSet(context: CommandContext, absent: () => void): Steps<StoredValue | undefined> {
+function* poppedSet(context: DataContext, absent: () => void): Steps<StoredValue | undefined> {
   const { args, connection } = context;
   const database = context.session.database(connection.database);
   const key = args.string(1);
@@ -61,7 +62,7 @@ function* poppedSet(context: CommandContext, absent: () => void): Steps<StoredVa
 }
 
 /** Chooses members that SPOP will remove. */
-function* chosenMembers(context: CommandContext, set: StoredValue, count: number): Steps<ByteString[]> {
+function* chosenMembers(context: DataContext, set: StoredValue, count: number): Steps<ByteString[]> {
   const { connection, server, session } = context;
   const { random } = connection;
   if (set.header.encoding === ValueEncoding.elements && count <= MEMBERS_FROM_POOL) {
@@ -75,7 +76,7 @@ function* chosenMembers(context: CommandContext, set: StoredValue, count: number
 }
 
 /** The usual case: one member of a large set whose pool is prepared. */
-function spopShort(context: CommandContext): void | NotReady | UseSteps {
+export function spopShort(context: DataContext): void | NotReady | UseSteps {
   const { args, connection, reply, server, session } = context;
   if (args.count !== 2) return useSteps;
   const database = session.database(connection.database);
@@ -91,7 +92,7 @@ function spopShort(context: CommandContext): void | NotReady | UseSteps {
   take(context, set, members);
 }
 
-function* spop(context: CommandContext): Steps {
+export function* spop(context: DataContext): Steps {
   const { args, reply } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   if (args.count === 2) {
@@ -115,37 +116,10 @@ function* spop(context: CommandContext): Steps {
 }
 
 /** Removes the members that the reply shows. */
-function take(context: CommandContext, set: StoredValue, members: readonly ByteString[]): void {
+function take(context: DataContext, set: StoredValue, members: readonly ByteString[]): void {
   const { key, header } = set;
   const isEmpty = members.length === header.length;
   removePresent(context.session, set, new Set(members));
   notify(context, NotificationClass.set, "spop", key);
   if (isEmpty) notify(context, NotificationClass.generic, "del", key);
 }
-
-export const SET_RANDOM_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "spop",
-    arity: -2,
-    flags: ["write", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "access", "delete"],
-    categories: ["write", "set", "fast"],
-    tips: ["nondeterministic_output"],
-    since: "1.0.0",
-    group: "set",
-    function: { kind: "evaluated", mayChangeHeld: ({ count }) => count === 2, short: spopShort, run: spop },
-  },
-  {
-    name: "srandmember",
-    arity: -2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "set", "slow"],
-    tips: ["nondeterministic_output"],
-    since: "1.0.0",
-    group: "set",
-    function: { kind: "evaluated", run: srandmember },
-  },
-];

@@ -1,30 +1,40 @@
-// The facts about sets that commands for all types (RENAME, COPY, OBJECT …) need.
-import { bytesOf } from "../../../../base/index";
-import type { ByteString } from "../../../../base/index";
-import { notReady } from "../../../../kv/index";
-import { bigIntegerOf } from "../../../../resp/index";
-import type { CollectionType } from "../collections/collection-type";
-import { eachNamedElement, smallElements } from "../collections/named-elements";
+// The definition of sets, for the commands that work on all types.
+import { RdbType, kindOf } from "../../../../rdb/index";
+import { ValueType } from "../../../../storage/index";
+import type { TypeDefinition } from "../types/type-definition";
+import { restoredNames } from "../collections/restored-names";
+import { isValidCollection } from "../collections/packed-elements";
+import { eachNamedElement, eachPageOfNames } from "../collections/named-elements";
+import { SET_COMMANDS } from "./table";
+import { SET_DOCUMENTATION } from "./documentation";
+import { setEncoding } from "./set-contents";
 
-/** The length of the longest 64-bit integer. */
-const INTEGER_MAX_BYTES = 20;
-
-function isInteger(member: ByteString): boolean {
-  return bigIntegerOf(bytesOf(member), 0, member.length) !== undefined;
-}
-
-export const SET_TYPE: CollectionType = {
-  isOrdered: false,
-
+export const SET_TYPE: TypeDefinition = {
+  name: "set",
+  commands: SET_COMMANDS,
+  documentation: SET_DOCUMENTATION,
+  rdbType: () => RdbType.set,
+  canRestore: (rdbType) => kindOf(rdbType) === "set",
+  restore: (target, input, rdbType) => restoredNames(target, ValueType.set, input, rdbType),
+  isValidHeader: isValidCollection,
   rowKinds: (_, { header }) => [{ prefix: "", count: header.length }],
-  eachElement: eachNamedElement,
-
-  encodingName(reader, value, { setMaxIntsetEntries, setMaxListpackEntries, setMaxListpackValue }) {
-    const short = smallElements(reader, value, setMaxIntsetEntries, INTEGER_MAX_BYTES);
-    if (short === notReady) return notReady;
-    if (short?.every(([member]) => isInteger(member)) === true) return "intset";
-    const small = smallElements(reader, value, setMaxListpackEntries, setMaxListpackValue);
-    if (small === notReady) return notReady;
-    return small === undefined ? "hashtable" : "listpack";
+  encodingName: setEncoding,
+  digest: (reader, value, digest) =>
+    eachNamedElement(reader, value, (member) => digest.addUnordered(member, "")),
+  serialize(value, output, flush) {
+    output.length(value.header.length);
+    return eachNamedElement(value.reader, value, (member) => {
+      output.string(member);
+      flush();
+    });
+  },
+  /** The order of a set has no meaning, so it is never reversed. */
+  eachElement(reader, value, { from, to }, visit) {
+    let at = 0;
+    return eachPageOfNames(reader, value, function* (names) {
+      const goesOn = visit(names.slice(Math.max(0, from - at), Math.max(0, to - at)));
+      at += names.length;
+      return goesOn !== false && at < to;
+    });
   },
 };

@@ -6,7 +6,7 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
@@ -16,7 +16,7 @@ import { isWrongType, lookUpCollection } from "../lookup";
 import { eachPart } from "../many-arguments";
 
 /** The members in arguments [from, to). */
-function membersIn({ args }: CommandContext, from: number, to = args.count): ByteString[] {
+function membersIn({ args }: DataContext, from: number, to = args.count): ByteString[] {
   const members: ByteString[] = [];
   for (let i = from; i < to; i++) members.push(args.string(i));
   return members;
@@ -24,7 +24,7 @@ function membersIn({ args }: CommandContext, from: number, to = args.count): Byt
 
 /** Adds members to a set, and returns the number of new ones. `header` is null for a new set. */
 function addMembers(
-  { connection, server, session }: CommandContext,
+  { connection, server, session }: DataContext,
   { database, key, header }: { database: number; key: ByteString; header: ValueHeader | null },
   members: readonly ByteString[],
 ): number | NotReady {
@@ -39,7 +39,7 @@ function addMembers(
   return added;
 }
 
-function sadd(context: CommandContext): void | NotReady | Steps {
+export function sadd(context: DataContext): void | NotReady | Steps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const key = args.string(1);
@@ -57,12 +57,12 @@ function sadd(context: CommandContext): void | NotReady | Steps {
   });
 }
 
-function srem(context: CommandContext): void | NotReady | Steps {
+export function srem(context: DataContext): void | NotReady | Steps {
   return removeNamed(context, ValueType.set, NotificationClass.set, "srem");
 }
 
 /** SMOVE source destination member */
-function smove(context: CommandContext): void | NotReady {
+export function smove(context: DataContext): void | NotReady {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const [from, to, member] = [args.string(1), args.string(2), args.string(3)];
@@ -86,7 +86,7 @@ function smove(context: CommandContext): void | NotReady {
   reply.integer(1);
 }
 
-function sismember(context: CommandContext): void | NotReady {
+export function sismember(context: DataContext): void | NotReady {
   const { args, reader, reply } = context;
   const set = lookUpCollection(context, ValueType.set, (to) => to.integer(0));
   if (set === notReady) return notReady;
@@ -96,7 +96,7 @@ function sismember(context: CommandContext): void | NotReady {
   reply.integer(content === null ? 0 : 1);
 }
 
-function smismember(context: CommandContext): void | NotReady | Steps {
+export function smismember(context: DataContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
   const set = lookUpCollection(context, ValueType.set, (to) => {
     to.array(args.count - 2);
@@ -112,78 +112,8 @@ function smismember(context: CommandContext): void | NotReady | Steps {
   });
 }
 
-function scard(context: CommandContext): void | NotReady {
+export function scard(context: DataContext): void | NotReady {
   const set = lookUpCollection(context, ValueType.set, (to) => to.integer(0));
   if (set === notReady) return notReady;
   if (set !== undefined) context.reply.integer(set.header.length);
 }
-
-/** The part of the table rows that all commands on single sets share. */
-const OF_SETS = { keys: [1, 1, 1], group: "set" } as const;
-
-export const SET_COMMANDS: readonly CommandSpec[] = [
-  {
-    ...OF_SETS,
-    name: "sadd",
-    arity: -3,
-    flags: ["write", "denyoom", "fast"],
-    keyAccess: ["RW", "insert"],
-    categories: ["write", "set", "fast"],
-    since: "1.0.0",
-    function: { kind: "evaluated", mayChangeHeld: () => true, run: sadd },
-  },
-  {
-    ...OF_SETS,
-    name: "srem",
-    arity: -3,
-    flags: ["write", "fast"],
-    keyAccess: ["RW", "delete"],
-    categories: ["write", "set", "fast"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: srem },
-  },
-  {
-    name: "smove",
-    arity: 4,
-    flags: ["write", "fast"],
-    keys: [1, 2, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["RW", "access", "delete"] },
-      { keys: [2, 2, 1], access: ["RW", "insert"] },
-    ],
-    categories: ["write", "set", "fast"],
-    since: "1.0.0",
-    group: "set",
-    function: { kind: "evaluated", run: smove },
-  },
-  {
-    ...OF_SETS,
-    name: "sismember",
-    arity: 3,
-    flags: ["readonly", "fast"],
-    keyAccess: ["RO"],
-    categories: ["read", "set", "fast"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: sismember },
-  },
-  {
-    ...OF_SETS,
-    name: "smismember",
-    arity: -3,
-    flags: ["readonly", "fast"],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "set", "fast"],
-    since: "6.2.0",
-    function: { kind: "evaluated", run: smismember },
-  },
-  {
-    ...OF_SETS,
-    name: "scard",
-    arity: 2,
-    flags: ["readonly", "fast"],
-    keyAccess: ["RO"],
-    categories: ["read", "set", "fast"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: scard },
-  },
-];

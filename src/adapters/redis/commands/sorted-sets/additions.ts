@@ -11,7 +11,7 @@ import {
   ERR_ZADD_INCR,
   ERR_ZADD_NX_XX,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
 import { LookupPace } from "../pace";
@@ -40,8 +40,8 @@ interface Additions extends Given {
 /** The score of the member in this argument, or the error to reply with. */
 type ScoreReader = (memberAt: number, args: Arguments) => number | string;
 
-const ZADD: ReadonlySet<Option> = new Set();
-const ZINCRBY: ReadonlySet<Option> = new Set(["INCR"]);
+export const ZADD: ReadonlySet<Option> = new Set();
+export const ZINCRBY: ReadonlySet<Option> = new Set(["INCR"]);
 
 /** The arguments behind the key, or the error to reply with. Like Redis, ZINCRBY takes the options of ZADD. */
 function givenOf(args: Arguments, implied: ReadonlySet<Option>): Given | string {
@@ -83,7 +83,7 @@ class Adding {
   private last: number | undefined;
 
   constructor(
-    private readonly context: CommandContext,
+    private readonly context: DataContext,
     private readonly set: SortedSetEditor,
     private readonly additions: Additions,
   ) {}
@@ -133,15 +133,18 @@ class Adding {
   }
 }
 
-function adding(implied: ReadonlySet<Option>): (context: CommandContext) => void | NotReady | Steps {
-  return (context) => {
-    const given = givenOf(context.args, implied);
-    return typeof given === "string" ? context.reply.error(given) : addGiven(context, given, scoreBefore);
+export function adding(implied: ReadonlySet<Option>): DataEvaluation {
+  return {
+    mayChangeHeld: ({ count }) => count === 4,
+    run(context) {
+      const given = givenOf(context.args, implied);
+      return typeof given === "string" ? context.reply.error(given) : addGiven(context, given, scoreBefore);
+    },
   };
 }
 
 /** Adds members to the sorted set in argument 1, and replies. All scores are read first, because a wrong one must change nothing. */
-export function addGiven(context: CommandContext, given: Given, read: ScoreReader): void | NotReady | Steps {
+export function addGiven(context: DataContext, given: Given, read: ScoreReader): void | NotReady | Steps {
   const { args, reply } = context;
   const { options, membersAt, memberStep } = given;
   if (args.count - membersAt > ELEMENTS_A_TURN * memberStep) return addMany(context, given, read);
@@ -158,14 +161,14 @@ export function addGiven(context: CommandContext, given: Given, read: ScoreReade
 }
 
 /** Returns undefined after replying with an error. */
-function addingOf(context: CommandContext, additions: Additions): Adding | undefined | NotReady {
+function addingOf(context: DataContext, additions: Additions): Adding | undefined | NotReady {
   const set = openSortedSet(context);
   if (set === notReady) return notReady;
   if (set === undefined || refusesNames(context, additions.membersAt, additions.memberStep)) return;
   return new Adding(context, set, additions);
 }
 
-function* addMany(context: CommandContext, given: Given, read: ScoreReader): Steps {
+function* addMany(context: DataContext, given: Given, read: ScoreReader): Steps {
   const { args, reply } = context;
   yield "long";
   const scores: number[] = [];
@@ -184,7 +187,7 @@ function* addMany(context: CommandContext, given: Given, read: ScoreReader): Ste
   run.reply();
 }
 
-function zrem(context: CommandContext): void | NotReady | Steps {
+export function zrem(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const set = openSortedSet(context);
   if (set === notReady) return notReady;
@@ -201,7 +204,7 @@ function zrem(context: CommandContext): void | NotReady | Steps {
   removed(context, set, length);
 }
 
-function* removeMany(context: CommandContext, set: SortedSetEditor): Steps {
+function* removeMany(context: DataContext, set: SortedSetEditor): Steps {
   const { args } = context;
   yield "long";
   const { length } = set;
@@ -219,41 +222,8 @@ function removeOne(set: SortedSetEditor, member: ByteString): void | NotReady {
   if (score !== null) return set.remove(member, score);
 }
 
-function removed(context: CommandContext, set: SortedSetEditor, lengthBefore: number): void {
+function removed(context: DataContext, set: SortedSetEditor, lengthBefore: number): void {
   const count = lengthBefore - set.length;
   if (count > 0) saveShortened(context, set, "zrem");
   context.reply.integer(count);
 }
-
-function addsOne({ count }: Arguments): boolean {
-  return count === 4;
-}
-
-const ADDS = {
-  arity: -4,
-  flags: ["write", "denyoom", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RW", "update"],
-  categories: ["write", "sortedset", "fast"],
-  since: "1.2.0",
-  group: "sorted-set",
-} as const;
-
-export const SORTED_SET_ADDITIONS: readonly CommandSpec[] = [
-  { name: "zadd", ...ADDS, function: { kind: "evaluated", mayChangeHeld: addsOne, run: adding(ZADD) } },
-  {
-    name: "zincrby",
-    ...ADDS,
-    arity: 4,
-    keyAccess: ["RW", "access", "update"],
-    function: { kind: "evaluated", mayChangeHeld: addsOne, run: adding(ZINCRBY) },
-  },
-  {
-    name: "zrem",
-    ...ADDS,
-    arity: -3,
-    flags: ["write", "fast"],
-    keyAccess: ["RW", "delete"],
-    function: { kind: "evaluated", run: zrem },
-  },
-];

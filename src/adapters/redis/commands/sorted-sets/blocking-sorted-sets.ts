@@ -2,7 +2,7 @@
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { awaitData, isPassedOver, timeoutOf } from "../blocking";
 import { isPauseDue } from "../many-arguments";
 import { multiPopOf, nothingFound, popOne, popSeveral } from "./pops";
@@ -10,34 +10,31 @@ import type { SetEnd } from "./pops";
 import { openSortedSet } from "./sorted-set-editor";
 
 /** BZPOPMIN key [key …] timeout, and BZPOPMAX */
-function popFirst(end: SetEnd): CommandFunction {
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const { args, reply } = context;
-      const keysEnd = args.count - 1;
-      const timeoutMs = timeoutOf(args, keysEnd);
-      if (typeof timeoutMs === "string") return reply.error(timeoutMs);
-      for (let at = 1; at < keysEnd; at++) {
-        if (isPassedOver(context, at)) continue;
-        if (isPauseDue(at)) yield "pause";
-        const set = yield* loaded(() => openSortedSet(context, at));
-        if (set === undefined) return;
-        if (!set.exists) continue;
-        return yield* loaded(() =>
-          popOne(context, set, end, () => {
-            reply.array(3);
-            reply.bulk(set.key);
-          }),
-        );
-      }
-      awaitSortedSets(context, 1, keysEnd, timeoutMs);
-    },
+export function popFirst(end: SetEnd): DataFunction {
+  return function* (context) {
+    const { args, reply } = context;
+    const keysEnd = args.count - 1;
+    const timeoutMs = timeoutOf(args, keysEnd);
+    if (typeof timeoutMs === "string") return reply.error(timeoutMs);
+    for (let at = 1; at < keysEnd; at++) {
+      if (isPassedOver(context, at)) continue;
+      if (isPauseDue(at)) yield "pause";
+      const set = yield* loaded(() => openSortedSet(context, at));
+      if (set === undefined) return;
+      if (!set.exists) continue;
+      return yield* loaded(() =>
+        popOne(context, set, end, () => {
+          reply.array(3);
+          reply.bulk(set.key);
+        }),
+      );
+    }
+    awaitSortedSets(context, 1, keysEnd, timeoutMs);
   };
 }
 
 /** BZMPOP timeout numkeys key [key …] MIN | MAX [COUNT count] */
-function* bzmpop(context: CommandContext): Steps {
+export function* bzmpop(context: DataContext): Steps {
   const { args, reply } = context;
   const pop = multiPopOf(args, 2);
   if (typeof pop === "string") return reply.error(pop);
@@ -48,33 +45,7 @@ function* bzmpop(context: CommandContext): Steps {
   }
 }
 
-function awaitSortedSets(context: CommandContext, from: number, to: number, timeoutMs: number): void {
+function awaitSortedSets(context: DataContext, from: number, to: number, timeoutMs: number): void {
   const keys = Array.from({ length: to - from }, (_, i) => context.args.string(from + i));
   if (!awaitData(context, { type: ValueType.sortedSet, keys, timeoutMs })) context.reply.nullArray();
 }
-
-const POPS = {
-  arity: -3,
-  flags: ["write", "noscript", "blocking", "fast"],
-  keys: [1, -2, 1],
-  keyAccess: ["RW", "access", "delete"],
-  categories: ["write", "sortedset", "fast", "blocking"],
-  since: "5.0.0",
-  group: "sorted-set",
-} as const;
-
-export const BLOCKING_SORTED_SET_COMMANDS: readonly CommandSpec[] = [
-  { name: "bzpopmin", ...POPS, function: popFirst("min") },
-  { name: "bzpopmax", ...POPS, function: popFirst("max") },
-  {
-    name: "bzmpop",
-    ...POPS,
-    arity: -5,
-    flags: ["write", "blocking", "movablekeys"],
-    keys: [0, 0, 0],
-    keyCountAt: 2,
-    categories: ["write", "sortedset", "slow", "blocking"],
-    since: "7.0.0",
-    function: { kind: "evaluated", run: bzmpop },
-  },
-];

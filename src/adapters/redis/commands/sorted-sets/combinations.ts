@@ -15,7 +15,7 @@ import {
   ERR_WRONG_TYPE,
   noInputKeys,
 } from "../../errors";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { countLookup, loadHeaders, pauseForHeaders } from "../lookup";
 import { isPauseDue } from "../many-arguments";
 import { NO_MEMBERS, sourceOf } from "./member-source";
@@ -61,7 +61,7 @@ interface Options {
 }
 
 /** Reads the headers of the keys in [from, to). Returns undefined after replying that one holds another type. */
-function* inputsOf(context: CommandContext, from: number, to: number): Steps<Input[] | undefined> {
+function* inputsOf(context: DataContext, from: number, to: number): Steps<Input[] | undefined> {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   yield* loadHeaders(context, database, from, to);
@@ -227,7 +227,7 @@ function byLength(inputs: readonly Input[]): Input[] {
 }
 
 function* replyWithCount(
-  { reply }: CommandContext,
+  { reply }: DataContext,
   inputs: readonly Input[],
   { limit, aggregate }: Options,
 ): Steps {
@@ -241,7 +241,7 @@ function* replyWithCount(
   reply.integer(count);
 }
 
-function replyWith({ reply }: CommandContext, result: readonly ScoredMember[], withScores: boolean): Steps {
+function replyWith({ reply }: DataContext, result: readonly ScoredMember[], withScores: boolean): Steps {
   replyCount(reply, result.length, withScores);
   return eachSorted(result, scoreBytes, (element) => replyElements(reply, [element], withScores));
 }
@@ -256,65 +256,29 @@ function workOf(operation: Operation, inputs: readonly Input[]): number {
   );
 }
 
-function combination(name: string, operation: Operation, outcome: Outcome): CommandFunction {
+export function combination(operation: Operation, outcome: Outcome): DataFunction {
+  const name = `z${operation}${{ reply: "", store: "store", count: "card" }[outcome]}`;
   const countAt = outcome === "store" ? 2 : 1;
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const { args, reply } = context;
-      const keys = args.bigInteger(countAt);
-      if (keys === undefined) return reply.error(ERR_NOT_INTEGER);
-      if (keys < 1n) return reply.error(noInputKeys(name));
-      if (keys >= args.count - countAt) return reply.error(ERR_SYNTAX);
-      const optionsAt = countAt + 1 + Number(keys);
-      const inputs = yield* inputsOf(context, countAt + 1, optionsAt);
-      if (inputs === undefined) return;
-      const options = yield* optionsOf(args, optionsAt, inputs, operation, outcome);
-      if (typeof options === "string") return reply.error(options);
-      if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";
-      if (outcome === "count") return yield* replyWithCount(context, inputs, options);
-      yield* withResultSize(context.server, function* (size) {
-        const result = yield* resultOf(operation, inputs, options, size);
-        if (result === undefined) return reply.error(size.error);
-        if (outcome === "reply") return yield* replyWith(context, result, options.withScores);
-        yield* storeSortedSet(context, args.string(1), name, (builder) =>
-          eachSorted(result, storedScore, (element) => builder.add(element)),
-        );
-      });
-    },
+  return function* (context) {
+    const { args, reply } = context;
+    const keys = args.bigInteger(countAt);
+    if (keys === undefined) return reply.error(ERR_NOT_INTEGER);
+    if (keys < 1n) return reply.error(noInputKeys(name));
+    if (keys >= args.count - countAt) return reply.error(ERR_SYNTAX);
+    const optionsAt = countAt + 1 + Number(keys);
+    const inputs = yield* inputsOf(context, countAt + 1, optionsAt);
+    if (inputs === undefined) return;
+    const options = yield* optionsOf(args, optionsAt, inputs, operation, outcome);
+    if (typeof options === "string") return reply.error(options);
+    if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";
+    if (outcome === "count") return yield* replyWithCount(context, inputs, options);
+    yield* withResultSize(context.server, function* (size) {
+      const result = yield* resultOf(operation, inputs, options, size);
+      if (result === undefined) return reply.error(size.error);
+      if (outcome === "reply") return yield* replyWith(context, result, options.withScores);
+      yield* storeSortedSet(context, args.string(1), name, (builder) =>
+        eachSorted(result, storedScore, (element) => builder.add(element)),
+      );
+    });
   };
 }
-
-const READS = {
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
-  keys: [0, 0, 0],
-  keyCountAt: 1,
-  keyAccess: ["RO", "access"],
-  categories: ["read", "sortedset", "slow"],
-  since: "6.2.0",
-  group: "sorted-set",
-} as const;
-const STORES = {
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
-  keys: [1, 1, 1],
-  keyCountAt: 2,
-  keySpecifications: [
-    { keys: [1, 1, 1], access: ["OW", "update"] },
-    { keys: 2, access: ["RO", "access"] },
-  ],
-  categories: ["write", "sortedset", "slow"],
-  since: "2.0.0",
-  group: "sorted-set",
-} as const;
-
-export const SORTED_SET_COMBINATIONS: readonly CommandSpec[] = [
-  { name: "zunion", ...READS, function: combination("zunion", "union", "reply") },
-  { name: "zinter", ...READS, function: combination("zinter", "inter", "reply") },
-  { name: "zdiff", ...READS, function: combination("zdiff", "diff", "reply") },
-  { name: "zintercard", ...READS, since: "7.0.0", function: combination("zintercard", "inter", "count") },
-  { name: "zunionstore", ...STORES, function: combination("zunionstore", "union", "store") },
-  { name: "zinterstore", ...STORES, function: combination("zinterstore", "inter", "store") },
-  { name: "zdiffstore", ...STORES, since: "6.2.0", function: combination("zdiffstore", "diff", "store") },
-];

@@ -3,20 +3,20 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { eachPart } from "../many-arguments";
 import { rangeOf } from "./element-ranges";
 import type { RangeKind } from "./element-ranges";
 import { scoreOf } from "./scores";
 import { readSortedSet } from "./sorted-set-view";
 
-function zcard(context: CommandContext): void | NotReady {
+export function zcard(context: DataContext): void | NotReady {
   const set = readSortedSet(context);
   if (set === notReady) return notReady;
   if (set !== undefined) context.reply.integer(set === null ? 0 : set.length);
 }
 
-function zscore(context: CommandContext): void | NotReady {
+export function zscore(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const set = readSortedSet(context);
   if (set === notReady) return notReady;
@@ -27,7 +27,7 @@ function zscore(context: CommandContext): void | NotReady {
   else reply.double(scoreOf(score));
 }
 
-function zmscore(context: CommandContext): void | NotReady | Steps {
+export function zmscore(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const set = readSortedSet(context);
   if (set === notReady) return notReady;
@@ -46,71 +46,39 @@ function zmscore(context: CommandContext): void | NotReady | Steps {
 }
 
 /** ZRANK key member [WITHSCORE], or ZREVRANK, which counts from the highest score. */
-function rank(name: string, isReversed: boolean): CommandFunction {
-  return {
-    kind: "evaluated",
-    run(context): void | NotReady {
-      const { args, reply } = context;
-      const withScore = args.count > 3;
-      if (args.count > 4) return reply.error(wrongArity(name));
-      if (withScore && !args.isWord(3, "WITHSCORE")) return reply.error(ERR_SYNTAX);
-      const set = readSortedSet(context);
-      if (set === notReady) return notReady;
-      if (set === undefined) return;
-      const member = args.string(2);
-      const score = set === null ? null : set.scoreOf(member);
-      if (score === notReady) return notReady;
-      if (set === null || score === null) return withScore ? reply.nullArray() : reply.null();
-      const before = set.countBefore(score + member);
-      if (before === notReady) return notReady;
-      if (withScore) reply.array(2);
-      reply.integer(isReversed ? set.length - 1 - before : before);
-      if (withScore) reply.double(scoreOf(score));
-    },
+export function rank(name: string, isReversed: boolean): DataFunction {
+  return (context): void | NotReady => {
+    const { args, reply } = context;
+    const withScore = args.count > 3;
+    if (args.count > 4) return reply.error(wrongArity(name));
+    if (withScore && !args.isWord(3, "WITHSCORE")) return reply.error(ERR_SYNTAX);
+    const set = readSortedSet(context);
+    if (set === notReady) return notReady;
+    if (set === undefined) return;
+    const member = args.string(2);
+    const score = set === null ? null : set.scoreOf(member);
+    if (score === notReady) return notReady;
+    if (set === null || score === null) return withScore ? reply.nullArray() : reply.null();
+    const before = set.countBefore(score + member);
+    if (before === notReady) return notReady;
+    if (withScore) reply.array(2);
+    reply.integer(isReversed ? set.length - 1 - before : before);
+    if (withScore) reply.double(scoreOf(score));
   };
 }
 
 /** ZCOUNT key min max, and ZLEXCOUNT. */
-function count(kind: RangeKind): CommandFunction {
-  return {
-    kind: "evaluated",
-    run(context): void | NotReady {
-      const { args, reply } = context;
-      const range = rangeOf(kind, args, 2, 3);
-      if (typeof range === "string") return reply.error(range);
-      const set = readSortedSet(context);
-      if (set === notReady) return notReady;
-      if (set === undefined) return;
-      if (set === null) return reply.integer(0);
-      const ranks = range(set);
-      if (ranks === notReady) return notReady;
-      reply.integer(Math.max(0, ranks.to - ranks.from));
-    },
+export function count(kind: RangeKind): DataFunction {
+  return (context): void | NotReady => {
+    const { args, reply } = context;
+    const range = rangeOf(kind, args, 2, 3);
+    if (typeof range === "string") return reply.error(range);
+    const set = readSortedSet(context);
+    if (set === notReady) return notReady;
+    if (set === undefined) return;
+    if (set === null) return reply.integer(0);
+    const ranks = range(set);
+    if (ranks === notReady) return notReady;
+    reply.integer(Math.max(0, ranks.to - ranks.from));
   };
 }
-
-const READS = {
-  arity: 3,
-  flags: ["readonly", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "sortedset", "fast"],
-  group: "sorted-set",
-} as const;
-
-export const SORTED_SET_LOOKUPS: readonly CommandSpec[] = [
-  {
-    name: "zcard",
-    ...READS,
-    arity: 2,
-    keyAccess: ["RO"],
-    since: "1.2.0",
-    function: { kind: "evaluated", run: zcard },
-  },
-  { name: "zscore", ...READS, since: "1.2.0", function: { kind: "evaluated", run: zscore } },
-  { name: "zmscore", ...READS, arity: -3, since: "6.2.0", function: { kind: "evaluated", run: zmscore } },
-  { name: "zrank", ...READS, arity: -3, since: "2.0.0", function: rank("zrank", false) },
-  { name: "zrevrank", ...READS, arity: -3, since: "2.0.0", function: rank("zrevrank", true) },
-  { name: "zcount", ...READS, arity: 4, since: "2.0.0", function: count("score") },
-  { name: "zlexcount", ...READS, arity: 4, since: "2.8.9", function: count("member") },
-];

@@ -3,10 +3,10 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import { PackedCursor, ValueEncoding, ValueType, nameSubKey } from "../../../../storage/index";
-import type { StoredValue } from "../collections/collection-type";
 import { eachSlice } from "../collections/counted-tree/counted-tree";
 import { eachPageOfNames } from "../collections/named-elements";
 import { elementsOf } from "../strings/string-values";
+import type { StoredValue } from "../types/stored-value";
 import { memberOf, scoreOf } from "./scores";
 import { viewOf } from "./sorted-set-view";
 

@@ -4,7 +4,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments, ReplyWriter } from "../../../../resp/index";
 import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { isPassedOver } from "../blocking";
 import { isPauseDue } from "../many-arguments";
 import { memberOf, scoreOf } from "./scores";
@@ -29,7 +29,7 @@ function replyPairs(reply: ReplyWriter, elements: readonly ByteString[], isNeste
 
 /** Removes one element, and replies with its member and its score. `before` writes the parts of the reply before them. */
 export function popOne(
-  context: CommandContext,
+  context: DataContext,
   set: SortedSetEditor,
   end: SetEnd,
   before: () => void,
@@ -43,7 +43,7 @@ export function popOne(
 
 /** Removes up to `count` elements, and replies with them as pairs. */
 export function* popMany(
-  context: CommandContext,
+  context: DataContext,
   set: SortedSetEditor,
   end: SetEnd,
   count: number,
@@ -63,9 +63,8 @@ export function* popMany(
 }
 
 /** ZPOPMIN key [count], and ZPOPMAX */
-function pop(end: SetEnd): CommandFunction {
+export function pop(end: SetEnd): DataEvaluation {
   return {
-    kind: "evaluated",
     mayChangeHeld: ({ count }) => count === 2,
     run(context): void | NotReady | Steps {
       const { args, reply } = context;
@@ -109,7 +108,7 @@ export function multiPopOf(args: Arguments, at: number): MultiPop | string {
 }
 
 /** Takes elements from the first sorted set that exists, and replies with its key and the elements. */
-export function* popSeveral(context: CommandContext, pop: MultiPop): Steps<void | NothingFound> {
+export function* popSeveral(context: DataContext, pop: MultiPop): Steps<void | NothingFound> {
   const { reply } = context;
   for (let at = pop.firstKey; at < pop.keysEnd; at++) {
     if (isPassedOver(context, at)) continue;
@@ -125,35 +124,9 @@ export function* popSeveral(context: CommandContext, pop: MultiPop): Steps<void 
   return nothingFound;
 }
 
-function* zmpop(context: CommandContext): Steps {
+export function* zmpop(context: DataContext): Steps {
   const { args, reply } = context;
   const pop = multiPopOf(args, 1);
   if (typeof pop === "string") return reply.error(pop);
   if ((yield* popSeveral(context, pop)) === nothingFound) reply.nullArray();
 }
-
-const POPS = {
-  arity: -2,
-  flags: ["write", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RW", "access", "delete"],
-  categories: ["write", "sortedset", "fast"],
-  since: "5.0.0",
-  group: "sorted-set",
-} as const;
-
-export const SORTED_SET_POPS: readonly CommandSpec[] = [
-  { name: "zpopmin", ...POPS, function: pop("min") },
-  { name: "zpopmax", ...POPS, function: pop("max") },
-  {
-    name: "zmpop",
-    ...POPS,
-    arity: -4,
-    flags: ["write", "movablekeys"],
-    keys: [0, 0, 0],
-    keyCountAt: 1,
-    categories: ["write", "sortedset", "slow"],
-    since: "7.0.0",
-    function: { kind: "evaluated", run: zmpop },
-  },
-];

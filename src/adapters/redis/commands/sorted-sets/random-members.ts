@@ -7,7 +7,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { Pace } from "../pace";
 import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
 import { replyCount, replyElements } from "./ranges";
@@ -24,7 +24,7 @@ const DRAWS_MAX = 2 ** 30;
 const DRAWN_RANKS_MAX = 10_000;
 
 /** ZRANDMEMBER key [count [WITHSCORES]]. A negative count allows repetition. */
-function* zrandmember(context: CommandContext): Steps {
+export function* zrandmember(context: DataContext): Steps {
   const { args, connection, reply } = context;
   const { random } = connection;
   const hasCount = args.count > 2;
@@ -122,18 +122,3 @@ function* sampled(set: SortedSetView, count: number, random: SeededRandom, visit
     return wanted > 0;
   });
 }
-
-export const SORTED_SET_RANDOM: readonly CommandSpec[] = [
-  {
-    name: "zrandmember",
-    arity: -2,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "sortedset", "slow"],
-    tips: ["nondeterministic_output"],
-    since: "6.2.0",
-    group: "sorted-set",
-    function: { kind: "evaluated", run: zrandmember },
-  },
-];

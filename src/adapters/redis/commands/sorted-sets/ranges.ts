@@ -5,7 +5,7 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments, ReplyWriter } from "../../../../resp/index";
 import { ERR_BYLEX_SCORES, ERR_NOT_INTEGER, ERR_RANK_LIMIT, ERR_SYNTAX } from "../../errors";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { replyWithPart } from "../collections/packed-part";
 import { integerWithin } from "../integer-arguments";
 import { FIRST_PAGE_ELEMENTS } from "../collections/counted-tree/counted-tree";
@@ -19,8 +19,8 @@ import type { SortedSetView } from "./sorted-set-view";
 
 /** The options that follow from the name of a command. ZRANGE and ZRANGESTORE take them as arguments. */
 interface Form {
-  readonly kind?: RangeKind;
-  readonly isReversed?: boolean;
+  readonly kind?: RangeKind | undefined;
+  readonly isReversed?: boolean | undefined;
 }
 
 interface Selection {
@@ -119,35 +119,33 @@ function replyMembers(reply: ReplyWriter, set: SortedSetView, { from, to }: Rank
   for (const part of parts) replyWithPart(reply, part, SCORE_BYTES);
 }
 
-function range(form: Form): CommandFunction {
-  return {
-    kind: "evaluated",
-    run(context): void | NotReady | Steps {
-      const { args, reply } = context;
-      const selection = selectionOf(args, 1, form, true);
-      if (typeof selection === "string") return reply.error(selection);
-      const set = readSortedSet(context);
-      if (set === notReady) return notReady;
-      if (set === undefined) return;
-      if (set === null) return reply.array(0);
-      const ranks = selectedRanks(set, selection);
-      if (ranks === notReady) return notReady;
-      const { from, to } = ranks;
-      const { isReversed, withScores } = selection;
-      const isShort = to - from <= ELEMENTS_A_TURN && set.isLight(from, to, FIRST_PAGE_ELEMENTS);
-      if (isShort === notReady) return notReady;
-      if (!isShort) return replyInPages(context, set, ranks, selection);
-      if (!isReversed && !withScores) return replyMembers(reply, set, ranks);
-      const elements = set.slice(from, to);
-      if (elements === notReady) return notReady;
-      replyCount(reply, to - from, withScores);
-      replyElements(reply, isReversed ? elements.reverse() : elements, withScores);
-    },
+export function range(kind?: RangeKind, isReversed?: boolean): DataFunction {
+  const form = { kind, isReversed };
+  return (context): void | NotReady | Steps => {
+    const { args, reply } = context;
+    const selection = selectionOf(args, 1, form, true);
+    if (typeof selection === "string") return reply.error(selection);
+    const set = readSortedSet(context);
+    if (set === notReady) return notReady;
+    if (set === undefined) return;
+    if (set === null) return reply.array(0);
+    const ranks = selectedRanks(set, selection);
+    if (ranks === notReady) return notReady;
+    const { from, to } = ranks;
+    const { isReversed, withScores } = selection;
+    const isShort = to - from <= ELEMENTS_A_TURN && set.isLight(from, to, FIRST_PAGE_ELEMENTS);
+    if (isShort === notReady) return notReady;
+    if (!isShort) return replyInPages(context, set, ranks, selection);
+    if (!isReversed && !withScores) return replyMembers(reply, set, ranks);
+    const elements = set.slice(from, to);
+    if (elements === notReady) return notReady;
+    replyCount(reply, to - from, withScores);
+    replyElements(reply, isReversed ? elements.reverse() : elements, withScores);
   };
 }
 
 function* replyInPages(
-  { reply }: CommandContext,
+  { reply }: DataContext,
   set: SortedSetView,
   { from, to }: Ranks,
   { isReversed, withScores }: Selection,
@@ -158,7 +156,7 @@ function* replyInPages(
 }
 
 /** ZRANGESTORE destination source min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
-function* zrangestore(context: CommandContext): Steps {
+export function* zrangestore(context: DataContext): Steps {
   const { args, reply } = context;
   const selection = selectionOf(args, 2, {}, false);
   if (typeof selection === "string") return reply.error(selection);
@@ -175,89 +173,19 @@ function* zrangestore(context: CommandContext): Steps {
 }
 
 /** ZREMRANGEBYRANK, ZREMRANGEBYSCORE and ZREMRANGEBYLEX */
-function removeRange(kind: RangeKind, event: string): CommandFunction {
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const { args, reply } = context;
-      const elementRange = rangeOf(kind, args, 2, 3);
-      if (typeof elementRange === "string") return reply.error(elementRange);
-      const set = yield* loaded(() => openSortedSet(context));
-      if (set === undefined) return;
-      const { from, to } = set.exists ? yield* loaded(() => elementRange(set)) : { from: 0, to: 0 };
-      if (from >= to) return reply.integer(0);
-      if (Math.min(to - from, set.length - to + from) > ELEMENTS_A_TURN) yield "long";
-      yield* set.removeRange(from, to);
-      saveShortened(context, set, event);
-      reply.integer(to - from);
-    },
+export function removeRange(kind: RangeKind): DataFunction {
+  const event = `zremrangeby${kind === "member" ? "lex" : kind}`;
+  return function* (context) {
+    const { args, reply } = context;
+    const elementRange = rangeOf(kind, args, 2, 3);
+    if (typeof elementRange === "string") return reply.error(elementRange);
+    const set = yield* loaded(() => openSortedSet(context));
+    if (set === undefined) return;
+    const { from, to } = set.exists ? yield* loaded(() => elementRange(set)) : { from: 0, to: 0 };
+    if (from >= to) return reply.integer(0);
+    if (Math.min(to - from, set.length - to + from) > ELEMENTS_A_TURN) yield "long";
+    yield* set.removeRange(from, to);
+    saveShortened(context, set, event);
+    reply.integer(to - from);
   };
 }
-
-const READS = {
-  arity: -4,
-  flags: ["readonly"],
-  keys: [1, 1, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "sortedset", "slow"],
-  group: "sorted-set",
-} as const;
-const REMOVES = {
-  arity: 4,
-  flags: ["write"],
-  keys: [1, 1, 1],
-  keyAccess: ["RW", "delete"],
-  categories: ["write", "sortedset", "slow"],
-  group: "sorted-set",
-} as const;
-
-export const SORTED_SET_RANGES: readonly CommandSpec[] = [
-  { name: "zrange", ...READS, since: "1.2.0", function: range({}) },
-  { name: "zrevrange", ...READS, since: "1.2.0", function: range({ kind: "rank", isReversed: true }) },
-  {
-    name: "zrangebyscore",
-    ...READS,
-    since: "1.0.5",
-    function: range({ kind: "score", isReversed: false }),
-  },
-  {
-    name: "zrevrangebyscore",
-    ...READS,
-    since: "2.2.0",
-    function: range({ kind: "score", isReversed: true }),
-  },
-  { name: "zrangebylex", ...READS, since: "2.8.9", function: range({ kind: "member", isReversed: false }) },
-  {
-    name: "zrevrangebylex",
-    ...READS,
-    since: "2.8.9",
-    function: range({ kind: "member", isReversed: true }),
-  },
-  {
-    name: "zrangestore",
-    arity: -5,
-    flags: ["write", "denyoom"],
-    keys: [1, 2, 1],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["OW", "update"] },
-      { keys: [2, 2, 1], access: ["RO", "access"] },
-    ],
-    categories: ["write", "sortedset", "slow"],
-    since: "6.2.0",
-    group: "sorted-set",
-    function: { kind: "evaluated", run: zrangestore },
-  },
-  {
-    name: "zremrangebyrank",
-    ...REMOVES,
-    since: "2.0.0",
-    function: removeRange("rank", "zremrangebyrank"),
-  },
-  {
-    name: "zremrangebyscore",
-    ...REMOVES,
-    since: "1.2.0",
-    function: removeRange("score", "zremrangebyscore"),
-  },
-  { name: "zremrangebylex", ...REMOVES, since: "2.8.9", function: removeRange("member", "zremrangebylex") },
-];

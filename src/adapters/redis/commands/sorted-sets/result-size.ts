@@ -2,7 +2,7 @@
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_RESULTS_TOO_LARGE, resultTooLarge } from "../../errors";
-import type { ServerContext } from "../../table/context";
+import type { DataServer } from "../../table/data-context";
 
 /** The memory that an element takes beside its member. */
 const ELEMENT_BYTES = 100;
@@ -16,7 +16,7 @@ export class ResultSize {
 
   constructor(
     private readonly maxBytes: number,
-    private readonly server: Pick<ServerContext, "resultBytes"> = { resultBytes: 0 },
+    private readonly server: Pick<DataServer, "resultBytes"> = { resultBytes: 0 },
   ) {}
 
   /** Returns false if the result is too large. */
@@ -35,7 +35,7 @@ export class ResultSize {
 }
 
 /** Runs steps whose result counts against the limit of the whole server, until they end. */
-export function* withResultSize(server: ServerContext, run: (size: ResultSize) => Steps): Steps {
+export function* withResultSize(server: DataServer, run: (size: ResultSize) => Steps): Steps {
   const size = new ResultSize(server.settings.maxResultBytes, server);
   try {
     yield* run(size);

@@ -15,7 +15,7 @@ import {
   packString,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { NotificationClass, notify } from "../key-events";
 import { elementsOf } from "../strings/string-values";
@@ -79,7 +79,7 @@ export function* staged(steps: Steps): Steps {
  * there are none, the key is deleted.
  */
 export function* storeSortedSet(
-  context: CommandContext,
+  context: DataContext,
   key: ByteString,
   event: string,
   addAll: (builder: SortedSetBuilder) => Steps,

@@ -18,8 +18,8 @@ import {
   packString,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
-import { comparePart, encodeRoot, EMPTY_TREE } from "../collections/counted-tree/tree-nodes";
+import type { DataContext } from "../../table/data-context";
+import { EMPTY_TREE, comparePart, encodeRoot } from "../collections/counted-tree/tree-nodes";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
@@ -245,7 +245,7 @@ function offsetOf(packed: ByteString, rank: number): number {
 }
 
 /** Opens the sorted set in argument `keyAt`. Returns undefined after replying that the key holds another type. */
-export function openSortedSet(context: CommandContext, keyAt = 1): SortedSetEditor | undefined | NotReady {
+export function openSortedSet(context: DataContext, keyAt = 1): SortedSetEditor | undefined | NotReady {
   const { args, connection, session } = context;
   const database = session.database(connection.database);
   const key = args.string(keyAt);
@@ -258,7 +258,7 @@ export function openSortedSet(context: CommandContext, keyAt = 1): SortedSetEdit
 }
 
 /** Saves a sorted set from which elements were removed, and publishes the events. */
-export function saveShortened(context: CommandContext, set: SortedSetEditor, event: string): void {
+export function saveShortened(context: DataContext, set: SortedSetEditor, event: string): void {
   set.save();
   notify(context, NotificationClass.sortedSet, event, set.key);
   if (set.length === 0) notify(context, NotificationClass.generic, "del", set.key);

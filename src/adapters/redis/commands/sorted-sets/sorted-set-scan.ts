@@ -14,7 +14,7 @@ import {
 } from "../../../../storage/index";
 import { formatFloat } from "../../../../resp/index";
 import { ERR_CURSOR } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { FOUND_MAX_BYTES, FoundItems } from "../keyspace/found-items";
 import { cursorOf } from "../keyspace/scan-cursor";
 import { scanOptionsOf } from "../keyspace/scan-options";
@@ -28,7 +28,7 @@ import { ELEMENTS_A_TURN, TREE_ROWS, viewOf } from "./sorted-set-view";
 const HASHES_END = 0x1_0000_0000;
 const PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
 
-function* zscan(context: CommandContext): Steps {
+export function* zscan(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const cursor = cursorOf(args.string(2), HASHES_END);
   if (cursor === undefined) return reply.error(ERR_CURSOR);
@@ -75,7 +75,7 @@ function matching(
 
 /** Finds about `count` members from a hash on. Returns the hash at which the next page begins. */
 function* findMembers(
-  { reader }: CommandContext,
+  { reader }: DataContext,
   prefix: ByteString,
   cursor: number,
   count: number,
@@ -104,18 +104,3 @@ function* findMembers(
     yield "pause";
   }
 }
-
-export const SORTED_SET_SCAN: readonly CommandSpec[] = [
-  {
-    name: "zscan",
-    arity: -3,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "sortedset", "slow"],
-    tips: ["nondeterministic_output"],
-    since: "2.8.0",
-    group: "sorted-set",
-    function: { kind: "evaluated", run: zscan },
-  },
-];

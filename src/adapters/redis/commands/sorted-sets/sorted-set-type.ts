@@ -1,30 +1,66 @@
-// The facts about sorted sets that commands for all types (RENAME, COPY, OBJECT …) need.
+// The definition of sorted sets, for the commands that work on all types.
 import { notReady } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { formatSeventeenDigits } from "../../../../resp/index";
-import { MEMBER_ROWS } from "../../../../storage/index";
-import { treeRows } from "../collections/collection-type";
-import type { CollectionType } from "../collections/collection-type";
+import { MEMBER_ROWS, ValueEncoding, ValueType } from "../../../../storage/index";
+import { RdbType, elementPages, kindOf } from "../../../../rdb/index";
+import type { RdbInput } from "../../../../rdb/index";
+import { ERR_BAD_DATA, resultTooLarge } from "../../errors";
 import { decodeRoot } from "../collections/counted-tree/tree-nodes";
-import { SCORE_BYTES, memberOf, scoreOf } from "./scores";
+import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
+import { isValidCollection } from "../collections/packed-elements";
+import { treeRows } from "../types/stored-value";
+import { DistinctNames } from "../collections/restored-names";
+import { SCORE_BYTES, memberOf, scoreOf, storedScore } from "./scores";
 import { TREE_ROWS, viewOf } from "./sorted-set-view";
+import { SORTED_SET_COMMANDS } from "./table";
+import { SORTED_SET_DOCUMENTATION } from "./documentation";
+import type { ScoredMember } from "./member-source";
+import { ResultSize } from "./result-size";
+import { SortedSetBuilder, staged } from "./sorted-set-builder";
+import { eachSorted } from "./result-order";
 
 /** Few, because each may have 16 MiB. */
 const ELEMENTS_A_SLICE = 16;
 
-export const SORTED_SET_TYPE: CollectionType = {
-  isOrdered: false,
+export const SORTED_SET_TYPE: TypeDefinition = {
+  name: "zset",
+  commands: SORTED_SET_COMMANDS,
+  documentation: SORTED_SET_DOCUMENTATION,
+  rdbType: () => RdbType.sortedSet,
+  canRestore: (rdbType) => kindOf(rdbType) === "zset",
+  restore: restoredSortedSet,
+  isValidHeader(header) {
+    if (header.length > 0 && header.encoding === ValueEncoding.elements) decodeRoot(header.rest);
+    return isValidCollection(header);
+  },
 
   rowKinds: (_, { header }) => [
     { prefix: MEMBER_ROWS, count: header.length },
     treeRows(TREE_ROWS, decodeRoot(header.rest).nextNode),
   ],
 
-  *eachElement(reader, value, visit) {
-    const set = viewOf(reader, value);
-    yield* set.eachPage(0, set.length, false, (elements) => {
-      // Digests are made of these texts, and must be the same before and after an upgrade.
-      for (const element of elements) visit(memberOf(element), formatSeventeenDigits(scoreOf(element)));
+  digest: (reader, value, digest) =>
+    viewOf(reader, value).eachPage(0, value.header.length, false, (elements) => {
+      for (const element of elements)
+        digest.addUnordered(memberOf(element), formatSeventeenDigits(scoreOf(element)));
+    }),
+  serialize(value, output, flush) {
+    output.length(value.header.length);
+    return viewOf(value.reader, value).eachPage(0, value.header.length, false, (elements) => {
+      for (const element of elements) {
+        output.string(memberOf(element));
+        output.double(scoreOf(element));
+      }
+      flush();
     });
+  },
+  eachElement(reader, value, { from, to, isReversed }, visit) {
+    const { length } = value.header;
+    const [first, end] = isReversed ? [length - to, length - from] : [from, to];
+    return viewOf(reader, value).eachPage(first, end, isReversed, (elements) =>
+      visit(elements.map(memberOf)),
+    );
   },
 
   encodingName(reader, value, { zsetMaxListpackEntries, zsetMaxListpackValue }) {
@@ -38,3 +74,30 @@ export const SORTED_SET_TYPE: CollectionType = {
     return "listpack";
   },
 };
+
+function* restoredSortedSet(
+  target: RestoreTarget,
+  input: RdbInput,
+  rdbType: number,
+): Steps<RestoredValue | string> {
+  const { session, prefix, maxResultBytes, nameRefusal } = target;
+  const members: ScoredMember[] = [];
+  const names = new DistinctNames(maxResultBytes);
+  const size = new ResultSize(maxResultBytes);
+  for (const { strings, scores } of elementPages(input, rdbType)) {
+    if (members.length > 0) yield "pause";
+    for (let at = 0; at < strings.length; at++) {
+      const member = strings[at]!;
+      const refusal = nameRefusal(member.length);
+      if (refusal !== undefined) return refusal;
+      if (!size.add(member)) return resultTooLarge(maxResultBytes);
+      if (!names.add(member)) return ERR_BAD_DATA;
+      members.push({ member, score: scores[at]! });
+    }
+  }
+  const builder = new SortedSetBuilder(session, prefix);
+  yield* staged(eachSorted(members, storedScore, (element) => builder.add(element)));
+  const { length } = builder;
+  if (length === 0 || !(yield* names.areAllDistinct(session, prefix + MEMBER_ROWS))) return ERR_BAD_DATA;
+  return { type: ValueType.sortedSet, length, ...builder.finish() };
+}

@@ -17,13 +17,13 @@ import {
   nameSubKey,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
+import type { DataContext } from "../../table/data-context";
 import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
 import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
 import { comparePart } from "../collections/counted-tree/tree-nodes";
 import { countLookup, isWrongType } from "../lookup";
 import { elementsOf } from "../strings/string-values";
+import type { StoredValue } from "../types/stored-value";
 import { PartedReader } from "./parted-rows";
 import { SCORE_BYTES } from "./scores";
 
@@ -132,10 +132,7 @@ export function viewOf(reader: Reader, { database, key, header }: StoredValue): 
  * The sorted set in argument `keyAt`; null if the key does not exist. Returns undefined after replying that it holds another
  * type.
  */
-export function readSortedSet(
-  context: CommandContext,
-  keyAt = 1,
-): SortedSetView | null | undefined | NotReady {
+export function readSortedSet(context: DataContext, keyAt = 1): SortedSetView | null | undefined | NotReady {
   const { args, connection, reader } = context;
   const database = reader.database(connection.database);
   const key = args.string(keyAt);

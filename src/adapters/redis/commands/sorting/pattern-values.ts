@@ -3,17 +3,17 @@ import type { ByteString } from "../../../../base/index";
 import { allReady, liveHashOf, loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { contentOf } from "../collections/named-elements";
 import { countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
 import { Pace } from "../pace";
 import { eachChunk } from "../strings/string-chunks";
-import type { StoredString } from "../strings/string-chunks";
 import { CHUNK_BYTES } from "../strings/string-values";
+import type { StoredValue } from "../types/stored-value";
 import type { KeyPattern } from "./key-pattern";
 
 /** A value, null if there is none, or a string that lies in chunks. */
-export type PatternValue = ByteString | null | StoredString;
+export type PatternValue = ByteString | null | StoredValue;
 
 interface Lookup {
   readonly pattern: KeyPattern;
@@ -29,7 +29,7 @@ const PAGE = { first: 8, most: 256, bytes: 1024 * 1024 } as const;
 
 /** Visits the value of each pattern for the first element, then for the second, and so on. `visit` returns false to end early. */
 export function* eachValue(
-  context: CommandContext,
+  context: DataContext,
   patterns: readonly KeyPattern[],
   elements: readonly ByteString[],
   visit: (values: readonly PatternValue[]) => Steps<boolean | void>,
@@ -58,7 +58,7 @@ export function* eachValue(
 }
 
 /** Asks for all rows first, so that those on disk are loaded together. */
-function* valuesOf(context: CommandContext, lookups: readonly Lookup[]): Steps<readonly PatternValue[]> {
+function* valuesOf(context: DataContext, lookups: readonly Lookup[]): Steps<readonly PatternValue[]> {
   const values = yield* loaded(() => allReady(lookups.map((lookup) => valueOf(context, lookup))));
   for (const { key, isMissing } of lookups) {
     if (key === undefined) continue;
@@ -68,7 +68,7 @@ function* valuesOf(context: CommandContext, lookups: readonly Lookup[]): Steps<r
   return values;
 }
 
-function valueOf({ connection, reader }: CommandContext, lookup: Lookup): PatternValue | NotReady {
+function valueOf({ connection, reader }: DataContext, lookup: Lookup): PatternValue | NotReady {
   const { pattern, element, key } = lookup;
   if (key === undefined) return pattern.isElement ? element : null;
   const database = reader.database(connection.database);
@@ -90,7 +90,7 @@ export function lengthOf(value: PatternValue): number {
 }
 
 /** The whole text of a value; null if there is none. */
-export function* textOfValue({ reader }: CommandContext, value: PatternValue): Steps<ByteString | null> {
+export function* textOfValue({ reader }: DataContext, value: PatternValue): Steps<ByteString | null> {
   if (value === null || typeof value === "string") return value;
   const { length } = value.header;
   const parts: ByteString[] = [];

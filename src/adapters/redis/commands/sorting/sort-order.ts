@@ -5,7 +5,7 @@
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
 import { floatOf } from "../../../../resp/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { Pace } from "../pace";
 import { sorted } from "../sorted-sets/result-order";
 import type { ResultSize } from "../sorted-sets/result-size";
@@ -38,7 +38,7 @@ export type SortFailure = "not a number" | "too large";
 
 /** Returns a failure if a number is needed and a value is none, or if the texts take too much memory. */
 export function* inOrder(
-  context: CommandContext,
+  context: DataContext,
   elements: readonly ByteString[],
   { by, isAlphabetic, isDescending }: SortOptions,
   size: ResultSize,

@@ -14,7 +14,9 @@ import {
   ERR_WRONG_TYPE,
 } from "../../errors";
 import type { CommandContext, CommandSpec } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
+import { Access, Flags, evaluated, inGroup, key } from "../../table/rows";
+import type { Keys } from "../../table/rows";
+import type { Evaluation } from "../../table/command";
 import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { storeList } from "../lists/list-builder";
 import { countLookup } from "../lookup";
@@ -23,12 +25,13 @@ import { Pace } from "../pace";
 import { withResultSize } from "../sorted-sets/result-size";
 import type { ResultSize } from "../sorted-sets/result-size";
 import { replyWithString } from "../strings/string-chunks";
+import { definitionOf } from "../types/value-types";
+import type { StoredValue } from "../types/stored-value";
 import { eachValue, lengthOf, textOfValue } from "./pattern-values";
 import type { PatternValue } from "./pattern-values";
 import { sortKeys, sortOptionsOf } from "./sort-options";
 import type { DeniedLookups, SortOptions } from "./sort-options";
 import { inOrder } from "./sort-order";
-import { eachElementBetween, isSortable } from "./sort-source";
 
 const IN_CLUSTER_MODE = { by: ERR_SORT_BY_IN_CLUSTER, get: ERR_SORT_GET_IN_CLUSTER } as const;
 const WITHOUT_RIGHTS = { by: ERR_SORT_BY_DENIED, get: ERR_SORT_GET_DENIED } as const;
@@ -54,7 +57,7 @@ function sorting(mayStore: boolean): (context: CommandContext) => Steps {
     const key = args.string(1);
     const header = yield* loaded(() => reader.header(database, key));
     countLookup(context, header !== null);
-    if (header !== null && !isSortable(header.type)) return reply.error(ERR_WRONG_TYPE);
+    if (header !== null && definitionOf(header).eachElement === undefined) return reply.error(ERR_WRONG_TYPE);
     if (header !== null && header.length > ELEMENTS_A_TURN) yield "long";
     yield* withResultSize(context.server, function* (size) {
       const elements =
@@ -86,13 +89,19 @@ function* sortedElements(
   let isTooLarge = false;
   const [first, end] = keepsOrder ? [from, to] : [0, length];
   const isReversed = keepsOrder && options.isDescending;
-  yield* eachElementBetween(reader, value, first, end, isReversed, (page) => {
-    for (const element of page) {
-      if (!size.add(element)) isTooLarge = true;
-      else elements.push(element);
-    }
-    return !isTooLarge;
-  });
+  if (first < end)
+    yield* definitionOf(value.header).eachElement!(
+      reader,
+      value,
+      { from: first, to: end, isReversed },
+      (page) => {
+        for (const element of page) {
+          if (!size.add(element)) isTooLarge = true;
+          else elements.push(element);
+        }
+        return !isTooLarge;
+      },
+    );
   if (!isTooLarge && keepsOrder) return elements;
   const rules = isForced ? { ...options, isAlphabetic: true, by: undefined } : options;
   const result = isTooLarge ? "too large" : yield* inOrder(context, elements, rules, size);
@@ -135,45 +144,32 @@ function store(
   });
 }
 
-const OTHER_KEYS = {
+const COLLECTION = { keys: [1, 1, 1], access: Access.read } as const;
+const LOOKED_UP = {
   keys: "unknown",
-  access: ["RO", "access"],
+  access: Access.read,
   notes:
     "For the optional BY/GET keyword. It is marked 'unknown' because the key names derive from the content of the key we sort",
 } as const;
+const TARGET = {
+  keys: "unknown",
+  access: Access.overwrite,
+  notes:
+    "For the optional STORE keyword. It is marked 'unknown' because the keyword can appear anywhere in the argument array",
+} as const;
+const SORT_KEYS: Keys = {
+  ...key(Access.overwrite),
+  findKeys: sortKeys,
+  keySpecifications: [COLLECTION, LOOKED_UP, TARGET],
+};
+const SORT_RO_KEYS: Keys = { keys: [1, 1, 1], keySpecifications: [COLLECTION, LOOKED_UP] };
+const SORT: Evaluation<CommandContext> = {
+  run: sorting(true),
+  onlyReads: (args) => sortKeys(args, 0).length === 1,
+};
+const EXTRAS = { categories: ["set", "sortedset", "list", "dangerous"] };
 
-export const SORT_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "sort",
-    arity: -2,
-    flags: ["write", "denyoom", "movablekeys"],
-    keys: [1, 1, 1],
-    findKeys: sortKeys,
-    keyAccess: ["OW", "update"],
-    keySpecifications: [
-      { keys: [1, 1, 1], access: ["RO", "access"] },
-      OTHER_KEYS,
-      {
-        keys: "unknown",
-        access: ["OW", "update"],
-        notes:
-          "For the optional STORE keyword. It is marked 'unknown' because the keyword can appear anywhere in the argument array",
-      },
-    ],
-    categories: ["write", "set", "sortedset", "list", "slow", "dangerous"],
-    since: "1.0.0",
-    group: "generic",
-    function: { kind: "evaluated", run: sorting(true), onlyReads: (args) => sortKeys(args, 0).length === 1 },
-  },
-  {
-    name: "sort_ro",
-    arity: -2,
-    flags: ["readonly", "movablekeys"],
-    keys: [1, 1, 1],
-    keySpecifications: [{ keys: [1, 1, 1], access: ["RO", "access"] }, OTHER_KEYS],
-    categories: ["read", "set", "sortedset", "list", "slow", "dangerous"],
-    since: "7.0.0",
-    group: "generic",
-    function: { kind: "evaluated", run: sorting(false) },
-  },
-];
+export const SORT_COMMANDS: readonly CommandSpec[] = inGroup("generic", [
+  evaluated("sort", -2, Flags.add, SORT_KEYS, SORT, EXTRAS),
+  evaluated("sort_ro", -2, Flags.read, SORT_RO_KEYS, sorting(false), EXTRAS),
+]);

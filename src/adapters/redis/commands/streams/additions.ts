@@ -6,7 +6,7 @@ import type { Arguments } from "../../../../resp/index";
 import { packString } from "../../../../storage/index";
 import { ERR_STREAM_FULL, ERR_STREAM_ID, ERR_STREAM_ID_NOT_ABOVE, ERR_STREAM_ID_ZERO } from "../../errors";
 import { wrongArity } from "../../dispatch-errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { ITEMS_A_STEP, MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
 import { openStream } from "./stream-editor";
@@ -80,7 +80,7 @@ function newId({ id, isWithoutNumber }: Addition, lastId: StreamId, nowMs: numbe
 }
 
 /** XADD key [NOMKSTREAM] [MAXLEN | MINID [= | ~] threshold [LIMIT count]] * | id field value [field value …] */
-function xadd(context: CommandContext): void | NotReady | Steps {
+function xadd(context: DataContext): void | NotReady | Steps {
   const { args, reply } = context;
   const addition = additionOf(args);
   if (typeof addition === "string") return reply.error(addition);
@@ -90,7 +90,7 @@ function xadd(context: CommandContext): void | NotReady | Steps {
   return add(context, addition, fields);
 }
 
-function* addWide(context: CommandContext, addition: Addition): Steps {
+function* addWide(context: DataContext, addition: Addition): Steps {
   const { args } = context;
   yield "long";
   const parts: ByteString[] = [];
@@ -104,7 +104,7 @@ function* addWide(context: CommandContext, addition: Addition): Steps {
 }
 
 /** `fields` has the packed fields and values. */
-function add(context: CommandContext, addition: Addition, fields: ByteString): void | NotReady | Steps {
+function add(context: DataContext, addition: Addition, fields: ByteString): void | NotReady | Steps {
   const { reply, session } = context;
   const stream = openStream(context);
   if (stream === notReady) return notReady;
@@ -119,7 +119,7 @@ function add(context: CommandContext, addition: Addition, fields: ByteString): v
   reply.bulk(idText(added.id));
 }
 
-function* trimmed(context: CommandContext, stream: StreamEditor, trimming: Trimming, id: StreamId): Steps {
+function* trimmed(context: DataContext, stream: StreamEditor, trimming: Trimming, id: StreamId): Steps {
   const removed = yield* trimming.run(stream, context.server.settings);
   stream.save();
   notify(context, NotificationClass.stream, "xadd", stream.key);
@@ -127,19 +127,8 @@ function* trimmed(context: CommandContext, stream: StreamEditor, trimming: Trimm
   context.reply.bulk(idText(id));
 }
 
-export const STREAM_ADDITIONS: readonly CommandSpec[] = [
-  {
-    name: "xadd",
-    arity: -5,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "update"],
-    keyNotes: "UPDATE instead of INSERT because of the optional trimming feature",
-    categories: ["write", "stream", "fast"],
-    tips: ["nondeterministic_output"],
-    since: "5.0.0",
-    group: "stream",
-    // Without options, because trimming may have to load rows after the entry was added.
-    function: { kind: "evaluated", mayChangeHeld: (args) => args.isWord(2, "*"), run: xadd },
-  },
-];
+export const XADD: DataEvaluation = {
+  // Without options, because trimming may have to load rows after the entry was added.
+  mayChangeHeld: (args) => args.isWord(2, "*"),
+  run: xadd,
+};

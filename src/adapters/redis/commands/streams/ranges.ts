@@ -9,7 +9,7 @@ import {
   ERR_STREAM_RANGE_START,
   ERR_SYNTAX,
 } from "../../errors";
-import type { CommandContext, CommandFunction, CommandSpec } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { ELEMENTS_A_TURN } from "../lists/list-view";
 import type { ListView } from "../lists/list-view";
@@ -18,7 +18,7 @@ import { HIGHEST_ID, idAfter, noSuchId, rangeEndOf } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
 import { readStream, replyEntry } from "./stream-view";
 
-function xlen(context: CommandContext): void | NotReady {
+export function xlen(context: DataContext): void | NotReady {
   const { args, connection, reader, reply } = context;
   const header = reader.header(reader.database(connection.database), args.string(1));
   if (header === notReady) return notReady;
@@ -28,7 +28,7 @@ function xlen(context: CommandContext): void | NotReady {
 
 /** The first and the last id of a range in arguments `startAt` and `endAt`, or the error to reply with. */
 export function idRangeOf(
-  { args }: CommandContext,
+  { args }: DataContext,
   startAt: number,
   endAt: number,
 ): { readonly first: StreamId; readonly last: StreamId } | string {
@@ -46,36 +46,33 @@ export function rankBehind(stream: ListView, id: StreamId): number | NotReady {
 }
 
 /** XRANGE key start end [COUNT count], or XREVRANGE key end start [COUNT count] */
-function range(isReversed: boolean): CommandFunction {
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const { args, reply } = context;
-      const ids = isReversed ? idRangeOf(context, 3, 2) : idRangeOf(context, 2, 3);
-      if (typeof ids === "string") return reply.error(ids);
-      let count = Infinity;
-      for (let at = 4; at < args.count; at += 2) {
-        if (!args.isWord(at, "COUNT") || at + 1 === args.count) return reply.error(ERR_SYNTAX);
-        const wanted = integerWithin(args, at + 1);
-        if (wanted === undefined) return reply.error(ERR_NOT_INTEGER);
-        count = Math.max(0, wanted);
-      }
-      const stream = yield* loaded(() => readStream(context));
-      if (stream === undefined) return;
-      if (stream === null) return reply.array(0);
-      if (count === 0) return reply.nullArray();
-      let from: number = yield* loaded(() => stream.rankOf(ids.first));
-      let to = Math.max(from, yield* loaded(() => rankBehind(stream, ids.last)));
-      if (isReversed) from = Math.max(from, to - count);
-      else to = Math.min(to, from + count);
-      yield* replyEntries(context, stream, from, to, isReversed);
-    },
+export function range(isReversed: boolean): DataFunction {
+  return function* (context) {
+    const { args, reply } = context;
+    const ids = isReversed ? idRangeOf(context, 3, 2) : idRangeOf(context, 2, 3);
+    if (typeof ids === "string") return reply.error(ids);
+    let count = Infinity;
+    for (let at = 4; at < args.count; at += 2) {
+      if (!args.isWord(at, "COUNT") || at + 1 === args.count) return reply.error(ERR_SYNTAX);
+      const wanted = integerWithin(args, at + 1);
+      if (wanted === undefined) return reply.error(ERR_NOT_INTEGER);
+      count = Math.max(0, wanted);
+    }
+    const stream = yield* loaded(() => readStream(context));
+    if (stream === undefined) return;
+    if (stream === null) return reply.array(0);
+    if (count === 0) return reply.nullArray();
+    let from: number = yield* loaded(() => stream.rankOf(ids.first));
+    let to = Math.max(from, yield* loaded(() => rankBehind(stream, ids.last)));
+    if (isReversed) from = Math.max(from, to - count);
+    else to = Math.min(to, from + count);
+    yield* replyEntries(context, stream, from, to, isReversed);
   };
 }
 
 /** Replies with the entries whose ranks are in [from, to). Returns their size. */
 export function* replyEntries(
-  { reply }: CommandContext,
+  { reply }: DataContext,
   stream: ListView,
   from: number,
   to: number,
@@ -92,30 +89,3 @@ export function* replyEntries(
   });
   return bytes;
 }
-
-const READS = {
-  keys: [1, 1, 1],
-  since: "5.0.0",
-  group: "stream",
-} as const;
-const RANGES = {
-  ...READS,
-  arity: -4,
-  flags: ["readonly"],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "stream", "slow"],
-} as const;
-
-export const STREAM_RANGES: readonly CommandSpec[] = [
-  {
-    name: "xlen",
-    ...READS,
-    arity: 2,
-    flags: ["readonly", "fast"],
-    keyAccess: ["RO"],
-    categories: ["read", "stream", "fast"],
-    function: { kind: "evaluated", run: xlen },
-  },
-  { name: "xrange", ...RANGES, function: range(false) },
-  { name: "xrevrange", ...RANGES, function: range(true) },
-];

@@ -14,6 +14,8 @@ import {
   ERR_XREAD_UNBALANCED,
   onlyInReadGroup,
 } from "../../errors";
+import { Access, NO_KEYS } from "../../table/rows";
+import type { Keys } from "../../table/rows";
 import { integerWithin } from "../integer-arguments";
 
 export interface ReadOptions {
@@ -71,7 +73,7 @@ export function readOptionsOf(args: Arguments, isGroupRead: boolean): ReadOption
 }
 
 /** Finds the keys of XREAD and XREADGROUP for clients, who may ask before they send the command. */
-export function readKeys(args: Arguments, nameAt: number): readonly number[] {
+function readKeys(args: Arguments, nameAt: number): readonly number[] {
   for (let at = nameAt + 1; at + 1 < args.count; at++) {
     if (args.isWord(at, "STREAMS")) {
       const words = args.count - at - 1;
@@ -82,4 +84,10 @@ export function readKeys(args: Arguments, nameAt: number): readonly number[] {
     else if (!args.isWord(at, "NOACK")) return [];
   }
   return [];
+}
+
+/** The word STREAMS is at `from` or later. */
+export function streamKeys(from: number): Keys {
+  const keys = { keyword: "STREAMS", from, isHalf: true };
+  return { ...NO_KEYS, findKeys: readKeys, keySpecifications: [{ keys, access: Access.read }] };
 }

@@ -3,13 +3,13 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_GREATER_WITHOUT_GROUP, ERR_STREAM_ID } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { awaitData, isPassedOver } from "../blocking";
 import { loadHeaders, pauseForHeaders } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { LookupPace, Pace } from "../pace";
 import { replyEntries } from "./ranges";
-import { readKeys, readOptionsOf } from "./read-options";
+import { readOptionsOf } from "./read-options";
 import type { ReadOptions } from "./read-options";
 import { LOWEST_ID, idAfter, idOf, idText } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
@@ -27,7 +27,7 @@ interface Source {
 }
 
 /** Finds the streams; after a wait, only the one that has ended it. Returns undefined after replying with an error. */
-function* sourcesOf(context: CommandContext, { keysAt, streams }: ReadOptions): Steps<Source[] | undefined> {
+function* sourcesOf(context: DataContext, { keysAt, streams }: ReadOptions): Steps<Source[] | undefined> {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   yield* loadHeaders(context, database, keysAt, keysAt + streams);
@@ -57,7 +57,7 @@ function* sourcesOf(context: CommandContext, { keysAt, streams }: ReadOptions): 
 }
 
 /** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key …] id [id …] */
-function* xread(context: CommandContext): Steps {
+export function* xread(context: DataContext): Steps {
   const { args, reply } = context;
   const options = readOptionsOf(args, false);
   if (typeof options === "string") return reply.error(options);
@@ -94,28 +94,13 @@ function* xread(context: CommandContext): Steps {
 }
 
 /** Begins the reply of XREAD. In RESP3 it is a map. */
-export function replyStreams({ connection, reply }: CommandContext, count: number): void {
-  if (connection.protocol === 3) reply.map(count);
+export function replyStreams({ reply }: DataContext, count: number): void {
+  if (reply.protocol === 3) reply.map(count);
   else reply.array(count);
 }
 
 /** The entries of the stream follow. */
-export function replyKey({ args, connection, reply }: CommandContext, keyAt: number): void {
-  if (connection.protocol === 2) reply.array(2);
+export function replyKey({ args, reply }: DataContext, keyAt: number): void {
+  if (reply.protocol === 2) reply.array(2);
   reply.bulk(args.string(keyAt));
 }
-
-export const STREAM_READS: readonly CommandSpec[] = [
-  {
-    name: "xread",
-    arity: -4,
-    flags: ["readonly", "blocking", "movablekeys"],
-    keys: [0, 0, 0],
-    findKeys: readKeys,
-    keySpecifications: [{ keys: { keyword: "STREAMS", from: 1, isHalf: true }, access: ["RO", "access"] }],
-    categories: ["read", "stream", "slow", "blocking"],
-    since: "5.0.0",
-    group: "stream",
-    function: { kind: "evaluated", run: xread },
-  },
-];

@@ -12,7 +12,7 @@ import {
   ERR_STREAM_SETID_BELOW_TOP,
   ERR_SYNTAX,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { ELEMENTS_A_TURN } from "../lists/list-view";
 import { isPauseDue } from "../many-arguments";
@@ -37,7 +37,7 @@ export function* idsFrom(args: Arguments, at: number): Steps<StreamId[] | undefi
 }
 
 /** XDEL key id [id …] */
-function* xdel(context: CommandContext): Steps {
+export function* xdel(context: DataContext): Steps {
   const { args, reply } = context;
   const stream = yield* loaded(() => openStream(context));
   if (stream === undefined) return;
@@ -59,7 +59,7 @@ function* xdel(context: CommandContext): Steps {
 }
 
 /** XTRIM key MAXLEN | MINID [= | ~] threshold [LIMIT count] */
-function* xtrim(context: CommandContext): Steps {
+export function* xtrim(context: DataContext): Steps {
   const { args, reply } = context;
   const trimming = new Trimming();
   for (let at = 2; at < args.count;) {
@@ -107,7 +107,7 @@ function givenFacts(args: Arguments): Partial<StreamFacts> | string {
 }
 
 /** XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id] */
-function* xsetid(context: CommandContext): Steps {
+export function* xsetid(context: DataContext): Steps {
   const { args, reply } = context;
   const facts = givenFacts(args);
   if (typeof facts === "string") return reply.error(facts);
@@ -127,36 +127,3 @@ function* xsetid(context: CommandContext): Steps {
   notify(context, NotificationClass.stream, "xsetid", stream.key);
   reply.ok();
 }
-
-const CHANGES = { keys: [1, 1, 1], since: "5.0.0", group: "stream" } as const;
-
-export const STREAM_REMOVALS: readonly CommandSpec[] = [
-  {
-    name: "xdel",
-    ...CHANGES,
-    arity: -3,
-    flags: ["write", "fast"],
-    keyAccess: ["RW", "delete"],
-    categories: ["write", "stream", "fast"],
-    function: { kind: "evaluated", run: xdel },
-  },
-  {
-    name: "xtrim",
-    ...CHANGES,
-    arity: -4,
-    flags: ["write"],
-    keyAccess: ["RW", "delete"],
-    categories: ["write", "stream", "slow"],
-    tips: ["nondeterministic_output"],
-    function: { kind: "evaluated", run: xtrim },
-  },
-  {
-    name: "xsetid",
-    ...CHANGES,
-    arity: -3,
-    flags: ["write", "denyoom", "fast"],
-    keyAccess: ["RW", "update"],
-    categories: ["write", "stream", "fast"],
-    function: { kind: "evaluated", run: xsetid },
-  },
-];

@@ -5,7 +5,7 @@ import { notReady } from "../../../../kv/index";
 import type { HeldValue, NotReady, RowWriter, Session } from "../../../../kv/index";
 import { PackedCursor, ValueType, changedHeader } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { ListEnd } from "../lists/list-end";
@@ -151,7 +151,7 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
 }
 
 /** Opens the stream in argument `keyAt`. Returns undefined after replying that the key holds another type. */
-export function openStream(context: CommandContext, keyAt = 1): StreamEditor | undefined | NotReady {
+export function openStream(context: DataContext, keyAt = 1): StreamEditor | undefined | NotReady {
   const { args, connection, session } = context;
   const database = session.database(connection.database);
   const key = args.string(keyAt);

@@ -1,38 +1,55 @@
-// The facts about streams that commands for all types (RENAME, COPY, OBJECT …) need.
+// The definition of streams, for the commands that work on all types.
 import { loaded } from "../../../../kv/index";
-import { treeRows } from "../collections/collection-type";
-import type { CollectionType } from "../collections/collection-type";
+import { RdbType, kindOf } from "../../../../rdb/index";
+import type { TypeDefinition } from "../types/type-definition";
+import { isValidSequence } from "../lists/list-ends";
+import { treeRows } from "../types/stored-value";
 import { timeString } from "./groups/group-rows";
 import { groupsOf } from "./groups/group-view";
 import { ID_BYTES, bigU64String, idText } from "./stream-ids";
 import { ENTRY_TREE, StreamView } from "./stream-view";
+import { STREAM_COMMANDS } from "./table";
+import { STREAM_DOCUMENTATION } from "./documentation";
+import { restoredStream, writeStream } from "./serialized-stream";
+import { bodyOf, decodeFacts } from "./stream-facts";
 
 const DELIVERIES_A_PAGE = 1000;
 
-export const STREAM_TYPE: CollectionType = {
-  isOrdered: true,
+export const STREAM_TYPE: TypeDefinition = {
+  name: "stream",
+  commands: STREAM_COMMANDS,
+  documentation: STREAM_DOCUMENTATION,
+  rdbType: () => RdbType.stream2,
+  canRestore: (rdbType) => kindOf(rdbType) === "stream",
+  serialize: writeStream,
+  restore: restoredStream,
+  isValidHeader(header) {
+    decodeFacts(header.rest);
+    return isValidSequence(header, bodyOf(header.rest));
+  },
 
   rowKinds: (reader, value) => [treeRows(ENTRY_TREE, new StreamView(reader, value).nodeCount)],
 
-  /** Also visits the facts of the stream, and its groups with their consumers and pending entries. */
-  *eachElement(reader, value, visit) {
+  /** Also adds the facts of the stream, and its groups with their consumers and pending entries. */
+  *digest(reader, value, digest) {
     const stream = new StreamView(reader, value);
     const { lastId, highestDeletedId, entriesAdded } = stream.facts;
-    visit("", lastId + highestDeletedId + bigU64String(entriesAdded));
+    digest.addInOrder("", lastId + highestDeletedId + bigU64String(entriesAdded));
     yield* stream.eachPage(0, stream.length, false, (entries) => {
-      for (const entry of entries) visit(idText(entry), entry.slice(ID_BYTES));
+      for (const entry of entries) digest.addInOrder(idText(entry), entry.slice(ID_BYTES));
     });
     for (const group of yield* groupsOf(reader, value)) {
       const { pending } = group;
-      visit(group.name, `${idText(group.lastId)} ${group.entriesRead}`);
-      yield* group.eachConsumer((name, { seenMs, activeMs }) =>
-        visit(name, timeString(seenMs) + timeString(activeMs)),
+      digest.addInOrder(group.name, `${idText(group.lastId)} ${group.entriesRead}`);
+      yield* group.eachConsumer(
+        (name, { seenMs, activeMs }) =>
+          void digest.addInOrder(name, timeString(seenMs) + timeString(activeMs)),
       );
       for (let rank = 0; rank < pending.length; rank += DELIVERIES_A_PAGE) {
         const to = Math.min(pending.length, rank + DELIVERIES_A_PAGE);
         for (const { id, atMs, count, consumer } of yield* loaded(() => pending.slice(rank, to))) {
           const name = yield* loaded(() => group.nameOf(consumer));
-          visit(idText(id), `${atMs} ${count} ${name}`);
+          digest.addInOrder(idText(id), `${atMs} ${count} ${name}`);
         }
         yield "pause";
       }

@@ -6,13 +6,13 @@ import type { NotReady, Reader } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext } from "../../table/context";
-import type { StoredValue } from "../collections/collection-type";
+import type { DataContext } from "../../table/data-context";
 import { CountedTree } from "../collections/counted-tree/counted-tree";
 import { ListView, partsOf } from "../lists/list-view";
 import type { ListParts } from "../lists/list-view";
 import { countLookup, isWrongType } from "../lookup";
 import { elementsOf } from "../strings/string-values";
+import type { StoredValue } from "../types/stored-value";
 import { bodyOf, decodeFacts } from "./stream-facts";
 import type { StreamFacts } from "./stream-facts";
 import { ID_BYTES, idText } from "./stream-ids";
@@ -54,7 +54,7 @@ export function entryOf(entries: ListView, id: StreamId): ByteString | undefined
 /**
  * The stream in argument `keyAt`; null if the key does not exist. Returns undefined after replying that it holds another type.
  */
-export function readStream(context: CommandContext, keyAt = 1): StreamView | null | undefined | NotReady {
+export function readStream(context: DataContext, keyAt = 1): StreamView | null | undefined | NotReady {
   const { args, connection, reader } = context;
   const database = reader.database(connection.database);
   const key = args.string(keyAt);

@@ -5,7 +5,6 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Session } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import {
   ERR_DECREMENT_OVERFLOW,
   ERR_INCREMENT_OVERFLOW,
@@ -13,10 +12,11 @@ import {
   ERR_NOT_FLOAT,
   ERR_NOT_INTEGER,
 } from "../../errors";
-import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
-import type { LongDouble } from "./long-double";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
+import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
+import type { LongDouble } from "./long-double";
 
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
@@ -62,22 +62,22 @@ export function sumOf(a: number | bigint, b: number | bigint): number | bigint |
   return sum < INT64_MIN || sum > INT64_MAX ? undefined : sum;
 }
 
-function incr(context: CommandContext): void | NotReady {
+export function incr(context: DataContext): void | NotReady {
   return add(context, 1);
 }
 
-function decr(context: CommandContext): void | NotReady {
+export function decr(context: DataContext): void | NotReady {
   return add(context, -1);
 }
 
-function incrby(context: CommandContext): void | NotReady {
+export function incrby(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const amount = args.safeInteger(2) ?? args.bigInteger(2);
   if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
   return add(context, amount);
 }
 
-function decrby(context: CommandContext): void | NotReady {
+export function decrby(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const amount = args.safeInteger(2) ?? args.bigInteger(2);
   if (amount === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -85,7 +85,7 @@ function decrby(context: CommandContext): void | NotReady {
   return add(context, amount === 0 ? 0 : -amount);
 }
 
-function add(context: CommandContext, amount: number | bigint): void | NotReady {
+function add(context: DataContext, amount: number | bigint): void | NotReady {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(1);
@@ -101,7 +101,7 @@ function add(context: CommandContext, amount: number | bigint): void | NotReady 
   reply.integer(sum);
 }
 
-function incrbyfloat(context: CommandContext): void | NotReady {
+export function incrbyfloat(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(1);
@@ -146,26 +146,3 @@ function putText(
 function valueOf(header: ValueHeader): number | bigint | undefined {
   return header.encoding === ValueEncoding.inline ? integerOf(header.rest) : undefined;
 }
-
-const COUNTER = {
-  flags: ["write", "denyoom", "fast"],
-  keys: [1, 1, 1],
-  keyAccess: ["RW", "access", "update"],
-  categories: ["write", "string", "fast"],
-  since: "1.0.0",
-  group: "string",
-} as const;
-
-export const COUNTER_COMMANDS: readonly CommandSpec[] = [
-  { name: "incr", arity: 2, ...COUNTER, function: { kind: "evaluated", run: incr } },
-  { name: "decr", arity: 2, ...COUNTER, function: { kind: "evaluated", run: decr } },
-  { name: "incrby", arity: 3, ...COUNTER, function: { kind: "evaluated", run: incrby } },
-  { name: "decrby", arity: 3, ...COUNTER, function: { kind: "evaluated", run: decrby } },
-  {
-    name: "incrbyfloat",
-    arity: 3,
-    ...COUNTER,
-    since: "2.6.0",
-    function: { kind: "evaluated", run: incrbyfloat },
-  },
-];

@@ -1,22 +1,16 @@
 // The reply to a GET of a large string. If nothing can hold it back, the kernel copies it straight from the hot rows.
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 
 /** Shorter replies gain more from sharing a system call. */
 export const LARGE_REPLY_BYTES = 12 * 1024;
 const LINE_BREAK = Buffer.from("\r\n", "latin1");
 
 /** The command must not fail or start again afterwards. */
-export function replyWithLarge(
-  { connection, reply, session }: CommandContext,
-  chunks: readonly Buffer[],
-): void {
+export function replyWithLarge({ connection, reply }: DataContext, chunks: readonly Buffer[]): void {
   const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
   const head = Buffer.from(`$${length}\r\n`, "latin1");
   const parts = [head, ...chunks, LINE_BREAK];
-  // Within EXEC or a script, the reply is not the client's yet. The replies to a pipeline leave together.
-  const isAlone = connection.lastCommand === "get" && connection.parser.pendingBytes === 0;
-  const isTrue = session.observedSequence <= connection.evaluator.releasedSequence;
-  if (isAlone && isTrue && connection.replies.sendBorrowed(parts)) return;
+  if (connection.sendsDirectly(parts)) return;
   reply.makeRoom(head.length + length + LINE_BREAK.length);
   for (const part of parts) reply.bytesFrom(part, 0, part.length);
 }

@@ -11,13 +11,13 @@ import {
   ERR_NOT_INTEGER,
   ERR_SYNTAX,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { areHeadersReady, countLookup } from "../lookup";
+import type { StoredValue } from "../types/stored-value";
 import { commonSubsequence, isTooLarge } from "./common-subsequence";
 import type { CommonSubsequence } from "./common-subsequence";
 import { eachChunk } from "./string-chunks";
-import type { StoredString } from "./string-chunks";
 
 /** The number of byte comparisons that fit into one turn. */
 const CELLS_AT_ONCE = 4 * 1024 * 1024;
@@ -29,7 +29,7 @@ interface Options {
 }
 
 /** The options, or the error to reply with. */
-function optionsOf({ args }: CommandContext): Options | string {
+function optionsOf({ args }: DataContext): Options | string {
   let wantsIndexes = false;
   let wantsLength = false;
   let withMatchLength = false;
@@ -51,7 +51,7 @@ function optionsOf({ args }: CommandContext): Options | string {
 
 /** The options and lengths if the two values can be compared. Otherwise the error to reply with. */
 function check(
-  context: CommandContext,
+  context: DataContext,
   headers: readonly (ValueHeader | null)[],
 ): { options: Options; lengths: readonly number[] } | string {
   if (headers.some((header) => header !== null && header.type !== ValueType.string)) {
@@ -64,7 +64,7 @@ function check(
   return isTooLarge(lengths[0]!, lengths[1]!, maxBulkBytes) ? ERR_LCS_TOO_LARGE : { options, lengths };
 }
 
-function* lcs(context: CommandContext): Steps {
+export function* lcs(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   yield* loaded(() => areHeadersReady(context, database, 1, 3) || notReady);
@@ -95,7 +95,7 @@ function* lcs(context: CommandContext): Steps {
   write(context, options, step.value);
 }
 
-function* bytesOf(reader: Reader, string: StoredString): Steps<Buffer> {
+function* bytesOf(reader: Reader, string: StoredValue): Steps<Buffer> {
   const { length } = string.header;
   const bytes = Buffer.alloc(length);
   yield* eachChunk(reader, string, 0, length, (start, chunk) => {
@@ -105,7 +105,7 @@ function* bytesOf(reader: Reader, string: StoredString): Steps<Buffer> {
 }
 
 function write(
-  { reply }: CommandContext,
+  { reply }: DataContext,
   { wants, minMatchLength, withMatchLength }: Options,
   found: CommonSubsequence,
 ): void {
@@ -127,17 +127,3 @@ function write(
   reply.bulk("len");
   reply.integer(found.length);
 }
-
-export const LCS_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "lcs",
-    arity: -3,
-    flags: ["readonly"],
-    keys: [1, 2, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "string", "slow"],
-    since: "7.0.0",
-    group: "string",
-    function: { kind: "evaluated", run: lcs },
-  },
-];

@@ -4,8 +4,8 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Page, Reader, Session, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ValueEncoding, u32String } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import { Pace } from "../pace";
+import type { StoredValue } from "../types/stored-value";
 import { CHUNK_BYTES, CHUNK_PAGE, chunkNumber, elementsOf } from "./string-values";
 
 /** A command that needs more bytes than this of a string takes several turns. */
@@ -14,14 +14,6 @@ export const LONG_STRING_BYTES = 1024 * 1024;
 /** Up to this many chunks are read as single rows, which stay in the hot rows. */
 const FEW_CHUNKS = LONG_STRING_BYTES / CHUNK_BYTES;
 const ZEROS = "\0".repeat(CHUNK_BYTES);
-
-/** A string and the place where it is stored. */
-export interface StoredString {
-  /** The physical id. */
-  readonly database: number;
-  readonly key: ByteString;
-  readonly header: ValueHeader;
-}
 
 /**
  * Receives the chunk that begins at byte `start`. It may be short: zeros follow up to the next chunk. Returning false
@@ -32,7 +24,7 @@ export type ChunkVisitor = (start: number, bytes: ByteString) => boolean | void;
 /** Visits every chunk that holds some of the bytes [from, to), in order, also those that were never written. */
 export function* eachChunk(
   reader: Reader,
-  { database, key, header }: StoredString,
+  { database, key, header }: StoredValue,
   from: number,
   to: number,
   visit: ChunkVisitor,
@@ -74,6 +66,19 @@ export function* eachChunk(
   }
 }
 
+/** Visits all chunks of a string. Bytes that were never written are filled in. */
+export function eachWholeChunk(
+  reader: Reader,
+  string: StoredValue,
+  visit: (bytes: ByteString, start: number) => boolean | void,
+): Steps {
+  const { length } = string.header;
+  return eachChunk(reader, string, 0, length, (start, bytes) => {
+    const end = Math.min(CHUNK_BYTES, length - start);
+    return visit(bytes.slice(0, end) + ZEROS.slice(bytes.length, end), start);
+  });
+}
+
 function readChunks(reader: Reader, prefix: ByteString, from: number, to: number): ByteString[] | NotReady {
   const chunks: ByteString[] = [];
   let isReady = true;
@@ -86,7 +91,7 @@ function readChunks(reader: Reader, prefix: ByteString, from: number, to: number
 }
 
 /** The bytes of a string of a few chunks, valid until the evaluation ends. undefined unless all chunks are in memory and full. */
-export function hotChunks(session: Session, { database, key, header }: StoredString): Buffer[] | undefined {
+export function hotChunks(session: Session, { database, key, header }: StoredValue): Buffer[] | undefined {
   const { length } = header;
   if (length > LONG_STRING_BYTES) return undefined;
   const prefix = elementsOf(database, key, header);
@@ -104,7 +109,7 @@ export function hotChunks(session: Session, { database, key, header }: StoredStr
 export function* replyWithString(
   reader: Reader,
   reply: ReplyWriter,
-  string: StoredString,
+  string: StoredValue,
   from: number,
   to: number,
 ): Steps {

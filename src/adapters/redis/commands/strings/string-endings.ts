@@ -3,13 +3,13 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ValueType, changedHeader } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import { countLookup, isWrongType } from "../lookup";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import { get, replyWithOld } from "./strings";
 
-function* getdel(context: CommandContext): Steps {
+export function* getdel(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const key = args.string(1);
@@ -22,7 +22,7 @@ function* getdel(context: CommandContext): Steps {
   notify(context, NotificationClass.generic, "del", key);
 }
 
-function* getex(context: CommandContext): Steps {
+export function* getex(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   // Without options it changes nothing.
   if (args.count === 2) return yield* get(context);
@@ -46,27 +46,3 @@ function* getex(context: CommandContext): Steps {
     notify(context, NotificationClass.generic, hasTime ? "expire" : "persist", key);
   }
 }
-
-const KEYS = { keys: [1, 1, 1], group: "string", since: "6.2.0" } as const;
-
-export const STRING_ENDING_COMMANDS: readonly CommandSpec[] = [
-  {
-    ...KEYS,
-    name: "getdel",
-    arity: 2,
-    flags: ["write", "fast"],
-    keyAccess: ["RW", "access", "delete"],
-    categories: ["write", "string", "fast"],
-    function: { kind: "evaluated", run: getdel },
-  },
-  {
-    ...KEYS,
-    name: "getex",
-    arity: -2,
-    flags: ["write", "fast"],
-    keyAccess: ["RW", "access", "update"],
-    keyNotes: "RW and UPDATE because it changes the TTL",
-    categories: ["write", "string", "fast"],
-    function: { kind: "evaluated", run: getex },
-  },
-];

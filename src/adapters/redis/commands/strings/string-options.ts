@@ -1,6 +1,6 @@
 // Parses the options of SET, MSETEX and GETEX: conditions, GET, and the time to live.
 import type { Arguments } from "../../../../resp/index";
-import type { CommandContext } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { expiryTime } from "../keys/expiry-time";
 
 export interface StringOptions {
@@ -68,7 +68,7 @@ export function stringOptionsOf(
 
 /** The time at which the key will expire, 0 if the options name none, or the error to reply with. */
 export function expiryOf(
-  { args, session }: CommandContext,
+  { args, session }: DataContext,
   { timeAt, timeUnit }: StringOptions,
   command: string,
 ): number | string {

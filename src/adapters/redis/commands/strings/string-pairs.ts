@@ -5,7 +5,9 @@ import { changedHeader, keyExpiryOf } from "../../../../storage/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_PAIRS_TOO_FEW, ERR_PAIR_COUNT, ERR_SYNTAX } from "../../errors";
 import { positionsAt } from "../../table/command-keys";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
+import { Access, NO_KEYS } from "../../table/rows";
+import type { Keys } from "../../table/rows";
 import { tellsEvents } from "../key-events";
 import { Pace } from "../pace";
 import { putShortArgument, stageLongValues } from "./long-strings";
@@ -20,16 +22,15 @@ interface Pairs {
 
 const MAX_PAIRS = 2 ** 31 - 1;
 const PAIRS_A_TURN = 1024;
-const COUNTED_PAIRS = { countAt: 1, step: 2 } as const;
 
-function* mset(context: CommandContext): Steps {
+export function* mset(context: DataContext): Steps {
   const { args, reply } = context;
   if (args.count % 2 === 0) return reply.error(wrongArity("mset"));
   yield* putPairs(context, { from: 1, to: args.count }, 0);
   reply.ok();
 }
 
-function* msetnx(context: CommandContext): Steps {
+export function* msetnx(context: DataContext): Steps {
   const { args, reply } = context;
   if (args.count % 2 === 0) return reply.error(wrongArity("msetnx"));
   const pairs = { from: 1, to: args.count };
@@ -39,7 +40,7 @@ function* msetnx(context: CommandContext): Steps {
 }
 
 /** MSETEX count key value [key value …] [NX | XX] [EX seconds | PX ms | EXAT time | PXAT time | KEEPTTL] */
-function* msetex(context: CommandContext): Steps {
+export function* msetex(context: DataContext): Steps {
   const { args, reply } = context;
   const count = args.safeInteger(1) ?? 0;
   if (count < 1 || count > MAX_PAIRS) return reply.error(ERR_PAIR_COUNT);
@@ -57,11 +58,7 @@ function* msetex(context: CommandContext): Steps {
 }
 
 /** Whether all keys are present, or all absent. */
-function* areAll(
-  { args, connection, session }: CommandContext,
-  pairs: Pairs,
-  present: boolean,
-): Steps<boolean> {
+function* areAll({ args, connection, session }: DataContext, pairs: Pairs, present: boolean): Steps<boolean> {
   const database = session.database(connection.database);
   const arePart = (from: number, to: number): boolean | NotReady => {
     let isReady = true;
@@ -81,7 +78,7 @@ function* areAll(
 }
 
 /** Long values are staged first. Then all keys are put, so that they become visible together. */
-function* putPairs(context: CommandContext, pairs: Pairs, expiry: number | "kept"): Steps {
+function* putPairs(context: DataContext, pairs: Pairs, expiry: number | "kept"): Steps {
   const { args, connection, session } = context;
   const database = session.database(connection.database);
   const longValues = yield* stageLongValues(session, database, args, pairs);
@@ -111,7 +108,7 @@ function* putPairs(context: CommandContext, pairs: Pairs, expiry: number | "kept
 
 /** Asks for all headers, so that they are loaded together. */
 function areReadyForPut(
-  { args, session }: CommandContext,
+  { args, session }: DataContext,
   database: number,
   { from, to }: Pairs,
   readsOld: boolean,
@@ -125,34 +122,10 @@ function areReadyForPut(
   return isReady;
 }
 
-const SETS_PAIRS = {
-  arity: -3,
-  flags: ["write", "denyoom"],
-  keys: [1, -1, 2],
-  categories: ["write", "string", "slow"],
-  tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
-  since: "1.0.1",
-  group: "string",
-} as const;
+const PAIR_PLACES = { countAt: 1, step: 2 } as const;
 
-export const STRING_PAIR_COMMANDS: readonly CommandSpec[] = [
-  { name: "mset", ...SETS_PAIRS, keyAccess: ["OW", "update"], function: { kind: "evaluated", run: mset } },
-  {
-    name: "msetnx",
-    ...SETS_PAIRS,
-    keyAccess: ["OW", "insert"],
-    tips: ["request_policy:multi_shard", "response_policy:agg_min"],
-    function: { kind: "evaluated", run: msetnx },
-  },
-  {
-    name: "msetex",
-    ...SETS_PAIRS,
-    arity: -4,
-    flags: ["write", "denyoom", "movablekeys"],
-    keys: [0, 0, 0],
-    findKeys: (args, nameAt) => positionsAt(COUNTED_PAIRS, args, nameAt),
-    keySpecifications: [{ keys: COUNTED_PAIRS, access: ["OW", "update"] }],
-    since: "8.4.0",
-    function: { kind: "evaluated", run: msetex },
-  },
-];
+export const COUNTED_PAIRS: Keys = {
+  ...NO_KEYS,
+  findKeys: (args, nameAt) => positionsAt(PAIR_PLACES, args, nameAt),
+  keySpecifications: [{ keys: PAIR_PLACES, access: Access.overwrite }],
+};

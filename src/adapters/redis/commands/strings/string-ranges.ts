@@ -4,8 +4,8 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_OFFSET, ERR_STRING_TOO_LONG } from "../../errors";
+import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import type { CommandContext, CommandSpec } from "../../table/context";
 import { integerWithin } from "../integer-arguments";
 import { countLookup, isWrongType } from "../lookup";
 import { STEP_BYTES } from "../pace";
@@ -14,11 +14,11 @@ import { replyWithString } from "./string-chunks";
 import { putString, writeString } from "./string-values";
 
 /** Whether a string of this size exceeds the limit (proto-max-bulk-len). */
-function isTooLong({ server }: CommandContext, bytes: number): boolean {
+function isTooLong({ server }: DataContext, bytes: number): boolean {
   return bytes > server.settings.maxBulkBytes;
 }
 
-function* append(context: CommandContext): Steps {
+export function* append(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   const valueBytes = args.length(2);
   const database = session.database(connection.database);
@@ -41,7 +41,7 @@ function* append(context: CommandContext): Steps {
   reply.integer(offset + valueBytes);
 }
 
-function strlen(context: CommandContext): void | NotReady {
+export function strlen(context: DataContext): void | NotReady {
   const { args, reader, reply } = context;
   const header = reader.header(reader.database(context.connection.database), args.string(1));
   if (header === notReady) return notReady;
@@ -49,7 +49,7 @@ function strlen(context: CommandContext): void | NotReady {
   if (!isWrongType(context, header, ValueType.string)) reply.integer(header === null ? 0 : header.length);
 }
 
-function* setrange(context: CommandContext): Steps {
+export function* setrange(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   const offset = integerWithin(args, 2);
   if (offset === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -69,7 +69,7 @@ function* setrange(context: CommandContext): Steps {
   reply.integer(length);
 }
 
-function* getrange(context: CommandContext): Steps {
+export function* getrange(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const start = integerWithin(args, 2);
   const end = integerWithin(args, 3);
@@ -94,61 +94,3 @@ export function rangeOf(start: number, end: number, length: number): { from: num
   const to = Math.min(length, Math.max(0, end < 0 ? length + end : end) + 1);
   return from < to ? { from, to } : { from: 0, to: 0 };
 }
-
-export const STRING_RANGE_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "append",
-    arity: 3,
-    flags: ["write", "denyoom", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "insert"],
-    categories: ["write", "string", "fast"],
-    since: "2.0.0",
-    group: "string",
-    function: { kind: "evaluated", run: append },
-  },
-  {
-    name: "strlen",
-    arity: 2,
-    flags: ["readonly", "fast"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO"],
-    categories: ["read", "string", "fast"],
-    since: "2.2.0",
-    group: "string",
-    function: { kind: "evaluated", run: strlen },
-  },
-  {
-    name: "getrange",
-    arity: 4,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "string", "slow"],
-    since: "2.4.0",
-    group: "string",
-    function: { kind: "evaluated", run: getrange },
-  },
-  {
-    name: "substr",
-    arity: 4,
-    flags: ["readonly"],
-    keys: [1, 1, 1],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "string", "slow"],
-    since: "1.0.0",
-    group: "string",
-    function: { kind: "evaluated", run: getrange },
-  },
-  {
-    name: "setrange",
-    arity: 4,
-    flags: ["write", "denyoom"],
-    keys: [1, 1, 1],
-    keyAccess: ["RW", "update"],
-    categories: ["write", "string", "slow"],
-    since: "2.2.0",
-    group: "string",
-    function: { kind: "evaluated", run: setrange },
-  },
-];

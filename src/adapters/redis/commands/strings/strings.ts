@@ -5,16 +5,17 @@ import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ValueEncoding, ValueType, keyExpiryOf } from "../../../../storage/index";
 import { ERR_SYNTAX } from "../../errors";
+import { useSteps } from "../../table/command";
+import type { UseSteps } from "../../table/command";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
-import { useSteps } from "../../table/context";
-import type { CommandContext, CommandSpec, UseSteps } from "../../table/context";
 import { expiryTime } from "../keys/expiry-time";
 import { areHeadersReady, countLookup, isWrongType } from "../lookup";
 import { Pace } from "../pace";
+import type { StoredValue } from "../types/stored-value";
 import { putArgument, putShortArgument } from "./long-strings";
 import { LARGE_REPLY_BYTES, replyWithLarge } from "./large-reply";
 import { LONG_STRING_BYTES, eachChunk, hotChunks, replyWithString } from "./string-chunks";
-import type { StoredString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import type { StringOptions } from "./string-options";
 import { CHUNK_BYTES } from "./string-values";
@@ -29,7 +30,7 @@ const BULK_FRAME_BYTES = 14;
 // ── GET, MGET ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
 /** GET of a string up to 1 MiB. It creates no text of the value. */
-function getShort(context: CommandContext): void | NotReady | UseSteps {
+export function getShort(context: DataContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const header = session.headerOf(database, args.buffer, args.start(1), args.end(1));
@@ -51,7 +52,7 @@ function getShort(context: CommandContext): void | NotReady | UseSteps {
 }
 
 /** GET, and GETEX without options. */
-export function* get(context: CommandContext): Steps {
+export function* get(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
@@ -62,7 +63,7 @@ export function* get(context: CommandContext): Steps {
   yield* replyWithString(reader, reply, { database, key, header }, 0, header.length);
 }
 
-function* mget(context: CommandContext): Steps {
+export function* mget(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const pace = new Pace();
@@ -86,7 +87,7 @@ function* mget(context: CommandContext): Steps {
 // ── SET and its variants ────────────────────────────────────────────────────────────────────────────────────────────
 
 /** SET of an inline value that does not depend on the old one, and SET NX, with which locks and rate limiters begin. */
-function setShort(context: CommandContext): void | NotReady | UseSteps {
+export function setShort(context: DataContext): void | NotReady | UseSteps {
   const { args, connection, reply, session } = context;
   if (args.length(2) > CHUNK_BYTES || session.hasLocks || tellsEvents(context)) return useSteps;
   let expiryMs: number | string = 0;
@@ -112,7 +113,7 @@ function setShort(context: CommandContext): void | NotReady | UseSteps {
   reply.ok();
 }
 
-function* set(context: CommandContext): Steps {
+export function* set(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   const options = stringOptionsOf(args, 3, "set");
   if (options === undefined) return reply.error(ERR_SYNTAX);
@@ -159,7 +160,7 @@ function readsOld({
 }
 
 /** Whether a string has the bytes of argument `at`. */
-function* isEqual({ args, session }: CommandContext, string: StoredString, at: number): Steps<boolean> {
+function* isEqual({ args, session }: DataContext, string: StoredValue, at: number): Steps<boolean> {
   const { length } = string.header;
   let isSame = length === args.length(at);
   if (!isSame) return false;
@@ -176,7 +177,7 @@ function* isEqual({ args, session }: CommandContext, string: StoredString, at: n
  * Replies with a string that the command is about to replace. This reply is not sent in parts: it must wait until the
  * write has committed.
  */
-export function* replyWithOld(reader: Reader, reply: ReplyWriter, string: StoredString): Steps {
+export function* replyWithOld(reader: Reader, reply: ReplyWriter, string: StoredValue): Steps {
   const { length } = string.header;
   if (length > LONG_STRING_BYTES) {
     yield "long";
@@ -186,14 +187,14 @@ export function* replyWithOld(reader: Reader, reply: ReplyWriter, string: Stored
 }
 
 /** Publishes the events of a SET of the key in argument `keyAt`. */
-export function tellSet(context: CommandContext, keyAt: number, hasTime = false): void {
+export function tellSet(context: DataContext, keyAt: number, hasTime = false): void {
   if (!tellsEvents(context)) return;
   const key = context.args.string(keyAt);
   notify(context, NotificationClass.string, "set", key);
   if (hasTime) notify(context, NotificationClass.generic, "expire", key);
 }
 
-function* setnx(context: CommandContext): Steps {
+export function* setnx(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const header = yield* loaded(() => session.header(database, args.string(1)));
@@ -204,21 +205,18 @@ function* setnx(context: CommandContext): Steps {
 }
 
 /** SETEX and PSETEX. */
-function setWithTime(command: string, unitMs: number): CommandSpec["function"] {
-  return {
-    kind: "evaluated",
-    *run(context): Steps {
-      const { args, connection, reply, session } = context;
-      const expiryMs = expiryTime(args, 2, unitMs, session.nowMs, command, true);
-      if (typeof expiryMs === "string") return reply.error(expiryMs);
-      yield* putArgument(session, session.database(connection.database), args, 1, 3, expiryMs);
-      tellSet(context, 1, true);
-      reply.ok();
-    },
+export function setWithTime(command: string, unitMs: number): DataFunction {
+  return function* (context) {
+    const { args, connection, reply, session } = context;
+    const expiryMs = expiryTime(args, 2, unitMs, session.nowMs, command, true);
+    if (typeof expiryMs === "string") return reply.error(expiryMs);
+    yield* putArgument(session, session.database(connection.database), args, 1, 3, expiryMs);
+    tellSet(context, 1, true);
+    reply.ok();
   };
 }
 
-function* getset(context: CommandContext): Steps {
+export function* getset(context: DataContext): Steps {
   const { args, connection, reply, session } = context;
   const database = session.database(connection.database);
   const key = args.string(1);
@@ -231,81 +229,3 @@ function* getset(context: CommandContext): Steps {
   if (header !== null) session.abandonElements(database, key, header);
   tellSet(context, 1);
 }
-
-const STRING = { group: "string" } as const;
-const ONE_KEY = { ...STRING, keys: [1, 1, 1] } as const;
-const SLOW_WRITE = { flags: ["write", "denyoom"], categories: ["write", "string", "slow"] } as const;
-const FAST_WRITE = {
-  flags: ["write", "denyoom", "fast"],
-  categories: ["write", "string", "fast"],
-} as const;
-const FAST_READ = { flags: ["readonly", "fast"], categories: ["read", "string", "fast"] } as const;
-
-export const STRING_COMMANDS: readonly CommandSpec[] = [
-  {
-    ...ONE_KEY,
-    ...FAST_READ,
-    name: "get",
-    arity: 2,
-    keyAccess: ["RO", "access"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: get, short: getShort },
-  },
-  {
-    ...ONE_KEY,
-    ...SLOW_WRITE,
-    name: "set",
-    arity: -3,
-    keyAccess: ["RW", "access", "update", "variable_flags"],
-    keyNotes: "RW and ACCESS due to the optional `GET` argument",
-    since: "1.0.0",
-    function: { kind: "evaluated", run: set, short: setShort },
-  },
-  {
-    ...ONE_KEY,
-    ...FAST_WRITE,
-    name: "setnx",
-    arity: 3,
-    keyAccess: ["OW", "insert"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: setnx },
-  },
-  {
-    ...ONE_KEY,
-    ...SLOW_WRITE,
-    name: "setex",
-    arity: 4,
-    keyAccess: ["OW", "update"],
-    since: "2.0.0",
-    function: setWithTime("setex", 1000),
-  },
-  {
-    ...ONE_KEY,
-    ...SLOW_WRITE,
-    name: "psetex",
-    arity: 4,
-    keyAccess: ["OW", "update"],
-    since: "2.6.0",
-    function: setWithTime("psetex", 1),
-  },
-  {
-    ...ONE_KEY,
-    ...FAST_WRITE,
-    name: "getset",
-    arity: 3,
-    keyAccess: ["RW", "access", "update"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: getset },
-  },
-  {
-    ...STRING,
-    ...FAST_READ,
-    name: "mget",
-    arity: -2,
-    keys: [1, -1, 1],
-    keyAccess: ["RO", "access"],
-    tips: ["request_policy:multi_shard"],
-    since: "1.0.0",
-    function: { kind: "evaluated", run: mget },
-  },
-];

@@ -2,22 +2,11 @@
 // travels with the transaction: to a leader, to a coordinator, and into a repetition. Only transactions from HTTP have it, so it is not in
 // the command table.
 import type { ByteString } from "../../../../base/index";
-import { Command } from "../../table/command";
 import type { CommandContext } from "../../table/context";
+import { local, unlisted } from "../../table/rows";
 
-export const ALL_OR_NOTHING = new Command<CommandContext>(
-  {
-    name: "allornothing",
-    arity: 1,
-    flags: ["skip_monitor", "no_auth"],
-    keys: [0, 0, 0],
-    categories: [],
-    since: "",
-    group: "",
-    function: { kind: "local", run: ({ reply }) => reply.ok() },
-  },
-  undefined,
-  true,
+export const ALL_OR_NOTHING = unlisted<CommandContext>(
+  local("allornothing", 1, ["skip_monitor", "no_auth"], ({ reply }) => reply.ok()),
 );
 
 const ROLLED_BACK = "ROLLEDBACK";

@@ -12,6 +12,7 @@ import {
 } from "../../errors";
 import { innerDenial } from "../../clients/denials";
 import type { ClientContext, Command, CommandContext, CommandSpec } from "../../table/context";
+import { Access, NO_KEYS, evaluated, inGroup, keyRange, local } from "../../table/rows";
 import { runInner } from "../inner-steps";
 import { MAX_ARGUMENTS_AT_ONCE, eachPart } from "../many-arguments";
 import { ALL_OR_NOTHING, rolledBack } from "./all-or-nothing";
@@ -213,58 +214,12 @@ function tellOf({ args, connection, server }: CommandContext, command: Command, 
   if (!server.monitors.isEmpty) connection.tellMonitors(command);
 }
 
-const TRANSACTION = ["fast", "transaction"];
+const CONTROLS = ["noscript", "loading", "stale", "fast", "allow_busy"] as const;
 
-export const TRANSACTION_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "multi",
-    arity: 1,
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    keys: [0, 0, 0],
-    categories: TRANSACTION,
-    since: "1.2.0",
-    group: "transactions",
-    function: { kind: "local", run: multi },
-  },
-  {
-    name: "exec",
-    arity: 1,
-    flags: ["noscript", "loading", "stale", "skip_slowlog"],
-    keys: [0, 0, 0],
-    categories: ["slow", "transaction"],
-    since: "1.2.0",
-    group: "transactions",
-    function: { kind: "evaluated", run: exec },
-  },
-  {
-    name: "discard",
-    arity: 1,
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    keys: [0, 0, 0],
-    categories: TRANSACTION,
-    since: "2.0.0",
-    group: "transactions",
-    function: { kind: "local", run: discard },
-  },
-  {
-    name: "watch",
-    arity: -2,
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    keys: [1, -1, 1],
-    keyAccess: ["RO"],
-    categories: TRANSACTION,
-    since: "2.2.0",
-    group: "transactions",
-    function: { kind: "evaluated", run: watch },
-  },
-  {
-    name: "unwatch",
-    arity: 1,
-    flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-    keys: [0, 0, 0],
-    categories: TRANSACTION,
-    since: "2.2.0",
-    group: "transactions",
-    function: { kind: "local", run: unwatch },
-  },
-];
+export const TRANSACTION_COMMANDS: readonly CommandSpec[] = inGroup("transactions", [
+  local("multi", 1, CONTROLS, multi),
+  evaluated("exec", 1, ["noscript", "loading", "stale", "skip_slowlog"], NO_KEYS, exec),
+  local("discard", 1, CONTROLS, discard),
+  evaluated("watch", -2, CONTROLS, keyRange(Access.inspect), watch),
+  local("unwatch", 1, CONTROLS, unwatch),
+]);

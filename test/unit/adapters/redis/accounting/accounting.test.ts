@@ -38,7 +38,7 @@ test("a queued command gets a latency but does not count as a call", () => {
   clock.monotonicMs = () => ++ms;
   client.call("MULTI");
   client.pipeline(["SET", "a", "1"], ["SET", "b", "2"]);
-  const set = node.server.table.byName("set")!;
+  const set = node.server.table.byFullName("set")!;
   expect([set.callsTotal, set.latencyUs.count]).toEqual([0, 2]);
   expect(set.latencyUs.sum).toBeGreaterThanOrEqual(2000);
 });

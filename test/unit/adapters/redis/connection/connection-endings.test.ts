@@ -119,7 +119,7 @@ describe("latency counts from the arrival of a command", () => {
     node.clock.monotonic += 50;
     client.send("PING");
     node.loadAll();
-    const { latencyUs } = node.server.table.byName("get")!;
+    const { latencyUs } = node.server.table.byFullName("get")!;
     expect([latencyUs.count, latencyUs.sum]).toEqual([1, 50_000]);
   });
 
@@ -132,7 +132,7 @@ describe("latency counts from the arrival of a command", () => {
     client.drain();
     node.clock.monotonic += 40;
     held.ends[0]!("+end\r\n");
-    const { latencyUs } = node.server.table.byName("held")!;
+    const { latencyUs } = node.server.table.byFullName("held")!;
     expect([latencyUs.count, latencyUs.sum]).toEqual([1, 70_000]);
   });
 
@@ -147,7 +147,7 @@ describe("latency counts from the arrival of a command", () => {
     node.clock.monotonic += 5;
     node.settle();
     expect(client.replies()).toEqual(["OK"]);
-    const { latencyUs } = node.server.table.byName("set")!;
+    const { latencyUs } = node.server.table.byFullName("set")!;
     expect([latencyUs.count, latencyUs.sum]).toEqual([1, 25_000]);
   });
 });

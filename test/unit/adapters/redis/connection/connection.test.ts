@@ -272,7 +272,6 @@ test("a command whose effects exceed the limit is refused and leaves nothing beh
         flags: ["write"],
         keys: [0, 0, 0],
         categories: [],
-        since: "1.0.0",
         group: "generic",
         function: {
           kind: "evaluated",

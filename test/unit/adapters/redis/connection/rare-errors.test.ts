@@ -105,7 +105,7 @@ function connectionOf(node: RedisNode): Connection {
 test("an argument that is too long for a string is refused", () => {
   const node = new RedisNode();
   node.connect();
-  const set = new CommandTable(ALL_COMMANDS).byName("set")!;
+  const set = new CommandTable(ALL_COMMANDS).byFullName("set")!;
   const text = "ERR an argument is longer than 536870888 bytes";
   expect(refusalOf(connectionOf(node), set, wordsOfLength(3, 1, 536_870_889))).toBe(text);
   expect(refusalOf(connectionOf(node), set, wordsOfLength(3, 1, 536_870_888))).toBeUndefined();
@@ -116,7 +116,7 @@ test("a transaction of more than 1 GiB is refused", () => {
   const client = node.connect();
   client.call("MULTI");
   const { transaction, reply } = connectionOf(node);
-  const set = new CommandTable(ALL_COMMANDS).byName("set")!;
+  const set = new CommandTable(ALL_COMMANDS).byFullName("set")!;
   const args = wordsOfLength(3, 1, 500 * 1024 * 1024);
   jest.spyOn(args, "copyOut").mockReturnValue(args);
   const begin = reply.length;

@@ -15,7 +15,6 @@ const GET = new Command({
   flags: ["readonly"],
   keys: [1, 1, 1],
   categories: [],
-  since: "1.0.0",
   group: "string",
   function: { kind: "local", run: () => undefined },
 });

@@ -138,7 +138,7 @@ describe("the queue", () => {
       );
       let reads = 0;
       it.isInMemory = () => reads++ % 3 === 2;
-      const calls = (name: string): number => it.server.table.byName(name)!.callsTotal;
+      const calls = (name: string): number => it.server.table.byFullName(name)!.callsTotal;
       const before = ["get", "incr", "exec", "strlen"].map(calls);
       const many = Array.from({ length: more }, () => ["STRLEN", "a"]);
       client.pipeline(["MULTI"], ["GET", "a"], ["INCR", "a"], ...many, ["EXEC"]);
@@ -148,7 +148,7 @@ describe("the queue", () => {
         1,
         more,
       ]);
-      expect(it.server.table.byName("incr")!.failedTotal).toBe(1);
+      expect(it.server.table.byFullName("incr")!.failedTotal).toBe(1);
       const logged = client.call("SLOWLOG", "GET", -1) as [number, number, number, string[]][];
       const names = logged.map(([, , , words]) => words.join(" ")).filter((text) => text !== "STRLEN a");
       expect(names.slice(0, 4)).toEqual(["INCR a", "GET a", "MULTI", "SLOWLOG RESET"]);

@@ -321,7 +321,7 @@ describe("a quiet connection", () => {
     ]);
     expect(push).not.toHaveBeenCalled();
     expect(connection).toMatchObject({ lastCommand: "incr", isBusy: false, replies: { answeredCount: 0 } });
-    expect(server.table.byName("incr")).toMatchObject({ callsTotal: 2, failedTotal: 1 });
+    expect(server.table.byFullName("incr")).toMatchObject({ callsTotal: 2, failedTotal: 1 });
     expect(server.statistics.commandsTotal).toBe(3);
   });
 

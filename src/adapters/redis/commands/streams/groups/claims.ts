@@ -12,7 +12,7 @@ import {
   noKeyOrGroup,
   unknownClaimOption,
 } from "../../../errors";
-import type { CommandContext, CommandSpec } from "../../../table/context";
+import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
@@ -87,7 +87,7 @@ interface FoundGroup {
 }
 
 /** The stream and the group in arguments 1 and 2. Returns undefined after replying with an error. */
-function namedGroup(context: CommandContext): FoundGroup | undefined | NotReady {
+function namedGroup(context: DataContext): FoundGroup | undefined | NotReady {
   const { args, reply, session } = context;
   const value = storedStream(context, 1);
   if (value === notReady || value === undefined) return value;
@@ -101,7 +101,7 @@ function namedGroup(context: CommandContext): FoundGroup | undefined | NotReady 
 
 /** Gives an entry to the consumer in argument 3. */
 function* claim(
-  context: CommandContext,
+  context: DataContext,
   group: GroupEditor,
   id: StreamId,
   old: Delivery | undefined,
@@ -116,7 +116,7 @@ function* claim(
 }
 
 /** XCLAIM key group consumer min-idle-time id [id …] [options] */
-function* xclaim(context: CommandContext): Steps {
+export function* xclaim(context: DataContext): Steps {
   const { args, reply, session } = context;
   const found = yield* loaded(() => namedGroup(context));
   if (found === undefined) return;
@@ -180,7 +180,7 @@ function autoclaimOptionsOf(args: Arguments): AutoclaimOptions | string {
 }
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
-function* xautoclaim(context: CommandContext): Steps {
+export function* xautoclaim(context: DataContext): Steps {
   const { args, reply, session } = context;
   const options = autoclaimOptionsOf(args);
   if (typeof options === "string") return reply.error(options);
@@ -219,29 +219,3 @@ function* xautoclaim(context: CommandContext): Steps {
   reply.array(deleted.length);
   yield* eachInSteps(deleted, (id) => reply.bulk(idText(id)));
 }
-
-const CLAIMS = {
-  arity: -6,
-  flags: ["write", "fast"],
-  keys: [1, 1, 1],
-  categories: ["write", "stream", "fast"],
-  tips: ["nondeterministic_output"],
-  group: "stream",
-} as const;
-
-export const CLAIM_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "xclaim",
-    ...CLAIMS,
-    keyAccess: ["RW", "update"],
-    since: "5.0.0",
-    function: { kind: "evaluated", run: xclaim },
-  },
-  {
-    name: "xautoclaim",
-    ...CLAIMS,
-    keyAccess: ["RW", "delete"],
-    since: "6.2.0",
-    function: { kind: "evaluated", run: xautoclaim },
-  },
-];

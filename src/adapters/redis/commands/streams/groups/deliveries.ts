@@ -10,14 +10,14 @@ import {
   lastIdInGroup,
   noGroupToRead,
 } from "../../../errors";
-import type { CommandContext, CommandSpec } from "../../../table/context";
+import type { DataContext } from "../../../table/data-context";
 import { awaitData, isPassedOver } from "../../blocking";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { LookupPace } from "../../pace";
 import { rankBehind } from "../ranges";
-import { readKeys, readOptionsOf } from "../read-options";
+import { readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
 import { replyKey, replyStreams } from "../reads";
 import { HIGHEST_ID, LOWEST_ID, idAfter, idOf } from "../stream-ids";
@@ -42,7 +42,7 @@ interface Source {
 }
 
 /** Finds the streams and groups. Returns undefined after replying with an error. */
-function* sourcesOf(context: CommandContext, options: ReadOptions): Steps<Source[] | undefined> {
+function* sourcesOf(context: DataContext, options: ReadOptions): Steps<Source[] | undefined> {
   const { args, connection, reply, session } = context;
   const { keysAt, streams } = options;
   const database = session.database(connection.database);
@@ -81,7 +81,7 @@ function* sourcesOf(context: CommandContext, options: ReadOptions): Steps<Source
 }
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key …] id [id …] */
-function* xreadgroup(context: CommandContext): Steps {
+export function* xreadgroup(context: DataContext): Steps {
   const { args, reply } = context;
   const options = readOptionsOf(args, true);
   if (typeof options === "string") return reply.error(options);
@@ -113,7 +113,7 @@ function* xreadgroup(context: CommandContext): Steps {
   }
 }
 
-function awaitEntries(context: CommandContext, { keysAt, streams, timeoutMs, group }: ReadOptions): void {
+function awaitEntries(context: DataContext, { keysAt, streams, timeoutMs, group }: ReadOptions): void {
   const { args, reply } = context;
   const keys = Array.from({ length: streams }, (_, i) => args.string(keysAt + i));
   const wait = { type: ValueType.stream, keys, timeoutMs: timeoutMs ?? 0, consumerGroup: group };
@@ -122,7 +122,7 @@ function awaitEntries(context: CommandContext, { keysAt, streams, timeoutMs, gro
 
 /** Delivers the entries from rank `from` on, which no consumer of the group has got yet. */
 function* deliver(
-  context: CommandContext,
+  context: DataContext,
   { stream, group }: Source,
   options: ReadOptions,
   shown: ShownEntries,
@@ -151,7 +151,7 @@ function* deliver(
 
 /** The entries that the consumer has not acknowledged, from an id on. They count as delivered once more. */
 function* pendingOf(
-  context: CommandContext,
+  context: DataContext,
   { stream, group, after }: Source,
   options: ReadOptions,
   shown: ShownEntries,
@@ -198,18 +198,3 @@ export function extentOf(stream: StreamView): StreamExtent | NotReady {
   const first = length === 0 ? LOWEST_ID : stream.at(0);
   return first === notReady ? notReady : { ...facts, length, firstId: idOfEntry(first) };
 }
-
-export const GROUP_READS: readonly CommandSpec[] = [
-  {
-    name: "xreadgroup",
-    arity: -7,
-    flags: ["write", "blocking", "movablekeys"],
-    keys: [0, 0, 0],
-    findKeys: readKeys,
-    keySpecifications: [{ keys: { keyword: "STREAMS", from: 4, isHalf: true }, access: ["RO", "access"] }],
-    categories: ["write", "stream", "slow", "blocking"],
-    since: "5.0.0",
-    group: "stream",
-    function: { kind: "evaluated", run: xreadgroup },
-  },
-];

@@ -13,12 +13,14 @@ import {
   noGroup,
   wrongSubcommandWords,
 } from "../../../errors";
-import type { CommandContext, CommandSpec } from "../../../table/context";
-import type { StoredValue } from "../../collections/collection-type";
+import type { DataContext } from "../../../table/data-context";
+import { Access, Flags, evaluated, key } from "../../../table/rows";
+import type { Row } from "../../../table/rows";
 import { EMPTY_TREE, encodeRoot } from "../../collections/counted-tree/tree-nodes";
-import { containerOf, helpOf } from "../../introspection/containers";
+import { container } from "../../introspection/containers";
 import { NotificationClass, notify } from "../../key-events";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
+import type { StoredValue } from "../../types/stored-value";
 import { openStream } from "../stream-editor";
 import { decodeFacts } from "../stream-facts";
 import { HIGHEST_ID, LOWEST_ID, idOf } from "../stream-ids";
@@ -57,7 +59,7 @@ function startOf(text: ByteString, lastId: StreamId): StreamId | undefined {
 }
 
 /** XGROUP CREATE key group id | $ [MKSTREAM] [ENTRIESREAD entries-read] */
-function create(context: CommandContext): void | NotReady {
+function create(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
   const options = groupOptionsOf(args, true);
   if (typeof options === "string") return reply.error(options);
@@ -98,7 +100,7 @@ interface FoundGroup {
 }
 
 /** Finds the stream in argument 2 and its group in argument 3. Returns undefined after replying with an error. */
-function findGroup(context: CommandContext, mustExist: boolean): FoundGroup | undefined | NotReady {
+function findGroup(context: DataContext, mustExist: boolean): FoundGroup | undefined | NotReady {
   const { args, reply, session } = context;
   const stream = storedStream(context, 2);
   if (stream === undefined || stream === notReady) return stream;
@@ -115,7 +117,7 @@ function findGroup(context: CommandContext, mustExist: boolean): FoundGroup | un
 }
 
 /** XGROUP SETID key group id | $ | - | + [ENTRIESREAD entries-read] */
-function setid(context: CommandContext): void | NotReady {
+function setid(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const options = groupOptionsOf(args, false);
   if (typeof options === "string") return reply.error(options);
@@ -138,7 +140,7 @@ function setid(context: CommandContext): void | NotReady {
 }
 
 /** XGROUP DESTROY key group */
-function destroy(context: CommandContext): void | NotReady {
+function destroy(context: DataContext): void | NotReady {
   const { reply, session } = context;
   const found = findGroup(context, false);
   if (found === notReady) return notReady;
@@ -157,7 +159,7 @@ function destroy(context: CommandContext): void | NotReady {
 }
 
 /** XGROUP CREATECONSUMER key group consumer */
-function createconsumer(context: CommandContext): void | NotReady {
+function createconsumer(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const found = findGroup(context, true);
   if (found === notReady) return notReady;
@@ -172,7 +174,7 @@ function createconsumer(context: CommandContext): void | NotReady {
 }
 
 /** XGROUP DELCONSUMER key group consumer: replies with the number of entries that were pending. */
-function* delconsumer(context: CommandContext): Steps {
+function* delconsumer(context: DataContext): Steps {
   const { args, reply } = context;
   const found = yield* loaded(() => findGroup(context, true));
   if (found === undefined) return;
@@ -195,52 +197,10 @@ function* delconsumer(context: CommandContext): Steps {
   reply.integer(count);
 }
 
-const OF_GROUPS = {
-  keys: [2, 2, 1],
-  categories: ["write", "stream", "slow"],
-  group: "stream",
-} as const;
-const INSERTS = { ...OF_GROUPS, flags: ["write", "denyoom"], keyAccess: ["RW", "insert"] } as const;
-const DELETES = { ...OF_GROUPS, flags: ["write"], keyAccess: ["RW", "delete"] } as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  { name: "create", arity: -5, ...INSERTS, since: "5.0.0", function: { kind: "evaluated", run: create } },
-  {
-    name: "createconsumer",
-    arity: 5,
-    ...INSERTS,
-    since: "6.2.0",
-    function: { kind: "evaluated", run: createconsumer },
-  },
-  {
-    name: "delconsumer",
-    arity: 5,
-    ...DELETES,
-    since: "5.0.0",
-    function: { kind: "evaluated", run: delconsumer },
-  },
-  { name: "destroy", arity: 4, ...DELETES, since: "5.0.0", function: { kind: "evaluated", run: destroy } },
-  {
-    name: "setid",
-    arity: -5,
-    ...OF_GROUPS,
-    flags: ["write"],
-    keyAccess: ["RW", "update"],
-    since: "5.0.0",
-    function: { kind: "evaluated", run: setid },
-  },
-];
-
-export const GROUP_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "xgroup",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "5.0.0",
-    group: "stream",
-    function: containerOf("xgroup"),
-    subcommands: [...SUBCOMMANDS, helpOf("xgroup", SUBCOMMANDS, ["stream", "slow"], { group: "stream" })],
-  },
-];
+export const XGROUP: Row<DataContext> = container("xgroup", [
+  evaluated("create", -5, Flags.add, key(Access.insert, 2), create),
+  evaluated("createconsumer", 5, Flags.add, key(Access.insert, 2), createconsumer),
+  evaluated("delconsumer", 5, Flags.write, key(Access.delete, 2), delconsumer),
+  evaluated("destroy", 4, Flags.write, key(Access.delete, 2), destroy),
+  evaluated("setid", -5, Flags.write, key(Access.update, 2), setid),
+]);

@@ -3,10 +3,10 @@ import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Session } from "../../../../../kv/index";
 import { ValueType } from "../../../../../storage/index";
-import type { CommandContext } from "../../../table/context";
-import type { StoredValue } from "../../collections/collection-type";
+import type { DataContext } from "../../../table/data-context";
 import { NotificationClass, notify } from "../../key-events";
 import { isWrongType } from "../../lookup";
+import type { StoredValue } from "../../types/stored-value";
 import type { StreamId } from "../stream-ids";
 import { GroupKeys, decodeConsumer, encodeConsumer, encodeGroup, groupOf } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
@@ -108,10 +108,7 @@ export function openGroup(
 }
 
 /** The stream in argument `keyAt`; null if the key does not exist. Undefined after replying that it holds another type. */
-export function storedStream(
-  context: CommandContext,
-  keyAt: number,
-): StoredValue | null | undefined | NotReady {
+export function storedStream(context: DataContext, keyAt: number): StoredValue | null | undefined | NotReady {
   const { args, connection, session } = context;
   const database = session.database(connection.database);
   const key = args.string(keyAt);
@@ -122,11 +119,7 @@ export function storedStream(
 }
 
 /** Finds or creates the consumer that a command names, and publishes the event of a new one. */
-export function seeConsumer(
-  context: CommandContext,
-  group: GroupEditor,
-  name: ByteString,
-): Consumer | NotReady {
+export function seeConsumer(context: DataContext, group: GroupEditor, name: ByteString): Consumer | NotReady {
   const seen = group.see(name);
   if (seen === notReady) return notReady;
   if (seen.isNew) notify(context, NotificationClass.stream, "xgroup-createconsumer", group.stream.key);

@@ -5,8 +5,8 @@ import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Reader } from "../../../../../kv/index";
 import { getU32String, u16String, u32String } from "../../../../../storage/index";
-import type { StoredValue } from "../../collections/collection-type";
 import { elementsOf } from "../../strings/string-values";
+import type { StoredValue } from "../../types/stored-value";
 import { ID_BYTES, bigU64String, getBigU64String } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 

@@ -5,11 +5,13 @@ import type { NotReady, Steps } from "../../../../../kv/index";
 import type { ReplyWriter } from "../../../../../resp/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, noGroup, wrongSubcommandWords } from "../../../errors";
-import type { CommandContext, CommandSpec } from "../../../table/context";
-import type { StoredValue } from "../../collections/collection-type";
+import type { DataContext } from "../../../table/data-context";
+import { Access, Flags, Tips, evaluated, key } from "../../../table/rows";
+import type { Row } from "../../../table/rows";
 import { integerWithin } from "../../integer-arguments";
-import { containerOf, helpOf } from "../../introspection/containers";
+import { container } from "../../introspection/containers";
 import { countLookup, isWrongType } from "../../lookup";
+import type { StoredValue } from "../../types/stored-value";
 import { replyEntries } from "../ranges";
 import { idText } from "../stream-ids";
 import { StreamView, replyEntry } from "../stream-view";
@@ -24,7 +26,7 @@ import type { StreamExtent } from "./progress";
 const DEFAULT_COUNT = 10;
 
 /** The stream in argument 2. Returns undefined after replying with an error. */
-function namedStream(context: CommandContext): StoredValue | undefined | NotReady {
+function namedStream(context: DataContext): StoredValue | undefined | NotReady {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const key = args.string(2);
@@ -38,7 +40,7 @@ function namedStream(context: CommandContext): StoredValue | undefined | NotRead
 }
 
 /** XINFO STREAM key [FULL [COUNT count]] */
-function* describeStream(context: CommandContext): Steps {
+function* describeStream(context: DataContext): Steps {
   const { args, reader, reply } = context;
   const stored = yield* loaded(() => namedStream(context));
   if (stored === undefined) return;
@@ -87,7 +89,7 @@ function* describeStream(context: CommandContext): Steps {
 }
 
 /** XINFO GROUPS key */
-function* describeGroups(context: CommandContext): Steps {
+function* describeGroups(context: DataContext): Steps {
   const { reader, reply } = context;
   const stored = yield* loaded(() => namedStream(context));
   if (stored === undefined) return;
@@ -112,7 +114,7 @@ function progress(reply: ReplyWriter, { lastId, entriesRead }: GroupView, extent
 }
 
 /** XINFO CONSUMERS key group */
-function* describeConsumers(context: CommandContext): Steps {
+function* describeConsumers(context: DataContext): Steps {
   const { args, reader, reply } = context;
   const stored = yield* loaded(() => namedStream(context));
   if (stored === undefined) return;
@@ -140,12 +142,7 @@ function* consumersOf(group: GroupView): Steps<[ByteString, Consumer][]> {
 }
 
 /** A group with its consumers and their first `count` pending entries. */
-function* describeFully(
-  context: CommandContext,
-  group: GroupView,
-  extent: StreamExtent,
-  count: number,
-): Steps {
+function* describeFully(context: DataContext, group: GroupView, extent: StreamExtent, count: number): Steps {
   const { reply } = context;
   const { pending } = group;
   const consumers = yield* consumersOf(group);
@@ -197,37 +194,8 @@ function field(reply: ReplyWriter, name: string, value: ByteString | number | bi
   else reply.integer(value);
 }
 
-const READS = {
-  flags: ["readonly"],
-  keys: [2, 2, 1],
-  keyAccess: ["RO", "access"],
-  categories: ["read", "stream", "slow"],
-  since: "5.0.0",
-  group: "stream",
-} as const;
-
-const SUBCOMMANDS: readonly CommandSpec[] = [
-  {
-    name: "consumers",
-    arity: 4,
-    ...READS,
-    tips: ["nondeterministic_output"],
-    function: { kind: "evaluated", run: describeConsumers },
-  },
-  { name: "groups", arity: 3, ...READS, function: { kind: "evaluated", run: describeGroups } },
-  { name: "stream", arity: -3, ...READS, function: { kind: "evaluated", run: describeStream } },
-];
-
-export const STREAM_INFORMATION: readonly CommandSpec[] = [
-  {
-    name: "xinfo",
-    arity: -2,
-    flags: [],
-    keys: [0, 0, 0],
-    categories: ["slow"],
-    since: "5.0.0",
-    group: "stream",
-    function: containerOf("xinfo"),
-    subcommands: [...SUBCOMMANDS, helpOf("xinfo", SUBCOMMANDS, ["stream", "slow"], { group: "stream" })],
-  },
-];
+export const XINFO: Row<DataContext> = container("xinfo", [
+  evaluated("consumers", 4, Flags.read, key(Access.read, 2), describeConsumers, Tips.varying),
+  evaluated("groups", 3, Flags.read, key(Access.read, 2), describeGroups),
+  evaluated("stream", -3, Flags.read, key(Access.read, 2), describeStream),
+]);

@@ -4,7 +4,7 @@ import { loaded, notReady } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../../errors";
-import type { CommandContext, CommandSpec } from "../../../table/context";
+import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
 import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { isWrongType } from "../../lookup";
@@ -19,7 +19,7 @@ import { GroupView } from "./group-view";
 import type { Delivery } from "./pending-entries";
 
 /** XACK key group id [id …] */
-function* xack(context: CommandContext): Steps {
+export function* xack(context: DataContext): Steps {
   const { args, reply, session } = context;
   const stream = yield* loaded(() => storedStream(context, 1));
   if (stream === undefined) return;
@@ -42,7 +42,7 @@ function* xack(context: CommandContext): Steps {
 }
 
 /** The group that arguments 1 and 2 name. Returns undefined after replying with an error. */
-function namedGroup(context: CommandContext): GroupView | undefined | NotReady {
+function namedGroup(context: DataContext): GroupView | undefined | NotReady {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
   const [key, name] = [args.string(1), args.string(2)];
@@ -60,7 +60,7 @@ function namedGroup(context: CommandContext): GroupView | undefined | NotReady {
 }
 
 /** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
-function* xpending(context: CommandContext): Steps {
+export function* xpending(context: DataContext): Steps {
   const { args, reply } = context;
   if (args.count === 3) return yield* summary(context);
   const isIdle = args.isWord(3, "IDLE");
@@ -139,7 +139,7 @@ function* ofOne(
 }
 
 /** The number of pending entries, the first and the last one, and the number for each consumer that has some. */
-function* summary(context: CommandContext): Steps {
+function* summary(context: DataContext): Steps {
   const { reply } = context;
   const group = yield* loaded(() => namedGroup(context));
   if (group === undefined) return;
@@ -170,27 +170,3 @@ function* summary(context: CommandContext): Steps {
     reply.bulk(String(count));
   }
 }
-
-const OF_PENDING = { keys: [1, 1, 1], since: "5.0.0", group: "stream" } as const;
-
-export const PENDING_COMMANDS: readonly CommandSpec[] = [
-  {
-    name: "xack",
-    ...OF_PENDING,
-    arity: -4,
-    flags: ["write", "fast"],
-    keyAccess: ["RW", "update"],
-    categories: ["write", "stream", "fast"],
-    function: { kind: "evaluated", run: xack },
-  },
-  {
-    name: "xpending",
-    ...OF_PENDING,
-    arity: -3,
-    flags: ["readonly"],
-    keyAccess: ["RO", "access"],
-    categories: ["read", "stream", "slow"],
-    tips: ["nondeterministic_output"],
-    function: { kind: "evaluated", run: xpending },
-  },
-];

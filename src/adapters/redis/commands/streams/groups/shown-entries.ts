@@ -4,7 +4,7 @@ import { byteString, bytesOf } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
 import { loaded } from "../../../../../kv/index";
 import type { Steps } from "../../../../../kv/index";
-import type { CommandContext } from "../../../table/context";
+import type { DataContext } from "../../../table/data-context";
 import { LookupPace } from "../../pace";
 import { ID_BYTES, idText } from "../stream-ids";
 import { entryOf, idOfEntry, replyEntry } from "../stream-view";
@@ -23,7 +23,7 @@ export class ShownEntries {
   private readonly pace: LookupPace;
 
   constructor(
-    private readonly context: CommandContext,
+    private readonly context: DataContext,
     private readonly isIdOnly = false,
   ) {
     this.pace = new LookupPace(context.reader);

@@ -221,10 +221,10 @@ describe("clients that wait for entries of a group", () => {
     const clients = Array.from({ length: 2000 }, () => node.connect());
     for (const client of clients) client.send(read("a"));
     node.turn();
-    const before = node.server.table.byName("xreadgroup")!.callsTotal;
+    const before = node.server.table.byFullName("xreadgroup")!.callsTotal;
     fill(writer, 1, 11);
     expect(clients.map((client) => client.taken().length).reduce((sum, count) => sum + count)).toBe(10);
-    expect(node.server.table.byName("xreadgroup")!.callsTotal - before).toBe(10);
+    expect(node.server.table.byFullName("xreadgroup")!.callsTotal - before).toBe(10);
     writer.call("DEL", "s");
     expect(clients.at(-1)!.taken()).toEqual(["UNBLOCKED the stream key no longer exists"]);
   });

@@ -201,14 +201,14 @@ describe("COMMAND DOCS", () => {
   test("every command and subcommand is documented", () => {
     const node = new RedisNode();
     const known = documentation();
-    const missing = node.server.table.everyCommand
-      .filter(({ name }) => !known.has(name) && !name.endsWith("|help"))
-      .map(({ name }) => name);
-    expect(missing).toEqual([]);
-    for (const { spec, name } of node.server.table.everyCommand) {
-      const documented = known.get(name);
-      if (documented === undefined) continue;
-      expect([name, documented.since, documented.summary.length > 0]).toEqual([name, spec.since, true]);
+    const names = node.server.table.everyCommand.map(({ name }) => name);
+    expect([...known.keys()].sort()).toEqual(names.sort());
+    for (const [name, { since, summary }] of known) {
+      expect([name, since, summary.length > 0]).toEqual([
+        name,
+        expect.stringMatching(/^\d+\.\d+\.\d+$/),
+        true,
+      ]);
     }
   });
 

@@ -1,11 +1,13 @@
 // Tests the command table. If redis-server is installed, the metadata must equal its COMMAND INFO and COMMAND DOCS.
 import type { Command, CommandSpec } from "../../../../../../src/adapters/redis/index";
+import { documentation } from "../../../../../../src/adapters/redis/documentation/index";
 import { ALL_COMMANDS, CommandTable } from "../../../../../../src/adapters/redis/index";
 import { isNewer } from "../../../../../compat/newer-commands";
 import { ReferenceServer } from "../../../../../compat/reference-server";
 import { TypedClient, itemsOf, render } from "../../../../../compat/typed-client";
 import type { TypedReply } from "../../../../../../src/resp/index";
 
+const DOCUMENTED = documentation();
 const table = new CommandTable(ALL_COMMANDS);
 
 function find(name: string): Command | undefined {
@@ -19,7 +21,7 @@ test("every command is found by its name, in upper and lower case", () => {
     expect(find(name)).toBe(command);
     expect(find(name.toUpperCase())).toBe(command);
     expect(find(name.slice(0, 1).toUpperCase() + name.slice(1))).toBe(command);
-    expect(table.byName(name)).toBe(command);
+    expect(table.byFullName(name)).toBe(command);
   }
 });
 
@@ -35,11 +37,11 @@ test("a name that only resembles a command is not found", () => {
   }
   expect(find("")).toBeUndefined();
   expect(find("g")).toBeUndefined();
-  expect(table.byName("GET")).toBeUndefined();
+  expect(table.byFullName("GET")).toBeUndefined();
 });
 
 test("each table has counters of its own", () => {
-  expect(new CommandTable(ALL_COMMANDS).byName("get")).not.toBe(table.byName("get"));
+  expect(new CommandTable(ALL_COMMANDS).byFullName("get")).not.toBe(table.byFullName("get"));
 });
 
 /** Group and first version according to COMMAND DOCS. test/compat compares the other fields. */
@@ -85,7 +87,10 @@ test("the metadata of every command equal those of redis-server", async () => {
       const [description] = itemsOf(await client.call("COMMAND", "INFO", spec.name));
       expect([spec.name, ownFacts(spec)]).toEqual([spec.name, theirFacts(description!)]);
       const [, docs] = itemsOf(await client.call("COMMAND", "DOCS", spec.name));
-      expect([spec.name, documented(docs!)]).toEqual([spec.name, { since: spec.since, group: spec.group }]);
+      expect([spec.name, documented(docs!)]).toEqual([
+        spec.name,
+        { since: DOCUMENTED.get(spec.name)?.since, group: spec.group },
+      ]);
       for (const subcommand of spec.subcommands ?? []) {
         const name = `${spec.name}|${subcommand.name}`;
         if (isNewer(name)) continue;

@@ -1,24 +1,29 @@
-// Serializes a stream with its consumer groups. Unlike other types, streams have only one encoding, which is packed.
+// Serializes and restores a stream with its consumer groups. Unlike other types, streams have only one encoding, which is packed.
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
-import type { Reader, Steps } from "../../../../kv/index";
+import type { LiveHash, Steps } from "../../../../kv/index";
 import {
+  RdbType,
   STREAM_PART_ENTRIES,
+  StreamReader,
   writeConsumerHead,
   writeDelivery,
   writeGroupHead,
   writeStreamPart,
   writeStreamState,
 } from "../../../../rdb/index";
-import type { RdbOutput } from "../../../../rdb/index";
-import { unpackStrings } from "../../../../storage/index";
-import type { StoredValue } from "../collections/collection-type";
+import type { RdbInput, RdbOutput } from "../../../../rdb/index";
+import { ValueType, unpackStrings } from "../../../../storage/index";
+import { ERR_BAD_DATA } from "../../errors";
 import { Pace } from "../pace";
-import { groupsOf } from "../streams/groups/group-view";
-import type { GroupView } from "../streams/groups/group-view";
-import type { Consumer } from "../streams/groups/group-rows";
-import { ID_BYTES, LOWEST_ID, idAfter } from "../streams/stream-ids";
-import { StreamView, idOfEntry } from "../streams/stream-view";
+import type { RestoreTarget, RestoredValue } from "../types/type-definition";
+import { groupsOf } from "./groups/group-view";
+import type { GroupView } from "./groups/group-view";
+import type { Consumer } from "./groups/group-rows";
+import { ID_BYTES, LOWEST_ID, idAfter } from "./stream-ids";
+import { StreamView, idOfEntry } from "./stream-view";
+import { StreamBuilder } from "./stream-builder";
+import { entriesUpTo } from "./groups/progress";
 
 const IDS_A_PAGE = 1000;
 const PARTS_A_STEP = 300;
@@ -30,12 +35,8 @@ function* endOfPart(stream: StreamView, from: number): Steps<number> {
   return (yield* loaded(() => stream.isLight(from, to, HEAVY_PART_ENTRIES))) ? to : from + HEAVY_PART_ENTRIES;
 }
 
-export function* writeStream(
-  reader: Reader,
-  value: StoredValue,
-  output: RdbOutput,
-  flush: () => void,
-): Steps {
+export function* writeStream(value: LiveHash, output: RdbOutput, flush: () => void): Steps {
+  const { reader } = value;
   const stream = new StreamView(reader, value);
   const { facts, length } = stream;
   const pace = new Pace();
@@ -88,4 +89,42 @@ function* writeGroup(group: GroupView, output: RdbOutput, flush: () => void): St
       if (left > 0) yield "pause";
     }
   }
+}
+
+export function* restoredStream(
+  { session, prefix, maxResultBytes }: RestoreTarget,
+  input: RdbInput,
+  type: number,
+): Steps<RestoredValue | string> {
+  const reader = new StreamReader(input, type);
+  const builder = new StreamBuilder(session, prefix);
+  let [firstId, newestId] = [LOWEST_ID, LOWEST_ID];
+  let pages = 0;
+  for (const entries of reader.entries()) {
+    if (pages++ > 0) yield "stage";
+    for (const { id, fields } of entries) {
+      if (!builder.add(id, fields)) return ERR_BAD_DATA;
+      if (builder.length === 1) firstId = id;
+      newestId = id;
+    }
+  }
+  const { length } = builder;
+  const state = reader.state();
+  if (state.length !== length || state.lastId < newestId) return ERR_BAD_DATA;
+  const facts = {
+    lastId: state.lastId,
+    highestDeletedId: state.highestDeletedId ?? LOWEST_ID,
+    entriesAdded: state.entriesAdded ?? BigInt(length),
+  };
+  const extent = { ...facts, length, firstId, nextGroup: 0 };
+  for (const group of reader.groups(maxResultBytes)) {
+    if (group === undefined) {
+      yield "stage";
+      continue;
+    }
+    // Before Redis 7, nobody counted these entries.
+    const entriesRead = type === RdbType.stream ? entriesUpTo(extent, group.lastId) : group.entriesRead;
+    yield* builder.addGroup({ ...group, entriesRead });
+  }
+  return { type: ValueType.stream, length, ...builder.finish(facts) };
 }

@@ -1,0 +1,37 @@
+// The table of commands for whole databases.
+import type { CommandSpec } from "../../table/context";
+import { Flags, NO_KEYS, Tips, evaluated, inGroup } from "../../table/rows";
+import { overAllKeys } from "./all-keys-function";
+import { dbsize, flushall, flushdb, keys, swapdb } from "./keyspace";
+import { scan } from "./scan";
+import { randomkey } from "./random-key";
+
+export const KEYSPACE_COMMANDS: readonly CommandSpec[] = [
+  ...inGroup("generic", [
+    evaluated("keys", 2, Flags.read, NO_KEYS, overAllKeys(keys), {
+      tips: ["request_policy:all_shards", "nondeterministic_output_order"],
+      categories: ["keyspace", "dangerous"],
+    }),
+    evaluated("scan", -2, Flags.read, NO_KEYS, overAllKeys(scan), {
+      tips: ["nondeterministic_output", "request_policy:special"],
+    }),
+    evaluated("randomkey", 1, Flags.read, NO_KEYS, overAllKeys(randomkey), {
+      tips: ["request_policy:all_shards", "nondeterministic_output"],
+    }),
+  ]),
+  ...inGroup("server", [
+    evaluated("dbsize", 1, Flags.fastRead, NO_KEYS, overAllKeys(dbsize), {
+      tips: ["request_policy:all_shards", "response_policy:agg_sum"],
+      categories: ["keyspace"],
+    }),
+    evaluated("flushdb", -1, Flags.write, NO_KEYS, flushdb, {
+      ...Tips.allShards,
+      categories: ["keyspace", "dangerous"],
+    }),
+    evaluated("flushall", -1, Flags.write, NO_KEYS, flushall, {
+      ...Tips.allShards,
+      categories: ["keyspace", "dangerous"],
+    }),
+    evaluated("swapdb", 3, Flags.fastWrite, NO_KEYS, swapdb, { categories: ["keyspace", "dangerous"] }),
+  ]),
+];

@@ -1,0 +1,88 @@
+// COMMAND DOCS for sets.
+import type { DocumentationRow } from "../../documentation/documented-command";
+
+export const SET_DOCUMENTATION: readonly DocumentationRow[] = [
+  ["sadd", "1.0.0", "O(1) for each member", "Adds members to a set.", "<key#0> <member>*"],
+  ["scard", "1.0.0", "O(1)", "Counts the members of a set.", "<key#0>"],
+  [
+    "sdiff",
+    "1.0.0",
+    "O(N), N: members of all sets",
+    "Returns the members that only the first set has.",
+    "<key#0>*",
+  ],
+  [
+    "sdiffstore",
+    "1.0.0",
+    "O(N), N: members of all sets",
+    "Stores the members that only the first set has.",
+    "<destination#0> <key#1>*",
+  ],
+  [
+    "sinter",
+    "1.0.0",
+    "O(N*M), N: members of the smallest set, M: sets",
+    "Returns the members that all sets have in common.",
+    "<key#0>*",
+  ],
+  [
+    "sintercard",
+    "7.0.0",
+    "O(N*M), N: members of the smallest set, M: sets",
+    "Counts the members that all sets have in common.",
+    "<numkeys:integer> <key#0>* LIMIT=<limit:integer>?",
+  ],
+  [
+    "sinterstore",
+    "1.0.0",
+    "O(N*M), N: members of the smallest set, M: sets",
+    "Stores the members that all sets have in common.",
+    "<destination#0> <key#1>*",
+  ],
+  ["sismember", "1.0.0", "O(1)", "Checks whether a set has a member.", "<key#0> <member>"],
+  ["smembers", "1.0.0", "O(N), N: members", "Returns all members of a set.", "<key#0>"],
+  [
+    "smismember",
+    "6.2.0",
+    "O(N), N: members asked for",
+    "Checks which of the given members a set has.",
+    "<key#0> <member>*",
+  ],
+  [
+    "smove",
+    "1.0.0",
+    "O(1)",
+    "Moves a member from one set to another.",
+    "<source#0> <destination#1> <member>",
+  ],
+  [
+    "spop",
+    "1.0.0",
+    "O(N), N: members taken",
+    "Removes random members of a set and returns them.",
+    "<key#0> <count:integer>?@3.2.0",
+  ],
+  [
+    "srandmember",
+    "1.0.0",
+    "O(N), N: members shown",
+    "Returns random members of a set.",
+    "<key#0> <count:integer>?@2.6.0",
+  ],
+  ["srem", "1.0.0", "O(N), N: members given", "Removes members of a set.", "<key#0> <member>*"],
+  [
+    "sscan",
+    "2.8.0",
+    "O(1) a call, O(N) for the whole set",
+    "Iterates over the members of a set.",
+    "<key#0> <cursor:integer> MATCH=<pattern:pattern>? COUNT=<count:integer>?",
+  ],
+  ["sunion", "1.0.0", "O(N), N: members of all sets", "Returns the members of all given sets.", "<key#0>*"],
+  [
+    "sunionstore",
+    "1.0.0",
+    "O(N), N: members of all sets",
+    "Stores the members of all given sets.",
+    "<destination#0> <key#1>*",
+  ],
+];

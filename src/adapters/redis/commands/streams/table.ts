@@ -1,0 +1,34 @@
+// The table of commands for streams and their consumer groups.
+import type { DataCommand } from "../../table/data-context";
+import { Access, Flags, Tips, evaluated, inGroup, key } from "../../table/rows";
+import { XADD } from "./additions";
+import { range, xlen } from "./ranges";
+import { xdel, xsetid, xtrim } from "./removals";
+import { streamKeys } from "./read-options";
+import { xread } from "./reads";
+import { XGROUP } from "./groups/group-commands";
+import { xreadgroup } from "./groups/deliveries";
+import { xack, xpending } from "./groups/pending-commands";
+import { xautoclaim, xclaim } from "./groups/claims";
+import { XINFO } from "./groups/information";
+
+export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
+  evaluated("xadd", -5, Flags.fastAdd, key(Access.update), XADD, {
+    ...Tips.varying,
+    keyNotes: "UPDATE instead of INSERT because of the optional trimming feature",
+  }),
+  evaluated("xlen", 2, Flags.fastRead, key(Access.inspect), xlen),
+  evaluated("xrange", -4, Flags.read, key(Access.read), range(false)),
+  evaluated("xrevrange", -4, Flags.read, key(Access.read), range(true)),
+  evaluated("xdel", -3, Flags.fastWrite, key(Access.delete), xdel),
+  evaluated("xtrim", -4, Flags.write, key(Access.delete), xtrim, Tips.varying),
+  evaluated("xsetid", -3, Flags.fastAdd, key(Access.update), xsetid),
+  evaluated("xread", -4, ["readonly", "blocking"], streamKeys(1), xread),
+  XGROUP,
+  evaluated("xreadgroup", -7, ["write", "blocking"], streamKeys(4), xreadgroup),
+  evaluated("xack", -4, Flags.fastWrite, key(Access.update), xack),
+  evaluated("xpending", -3, Flags.read, key(Access.read), xpending, Tips.varying),
+  evaluated("xclaim", -6, Flags.fastWrite, key(Access.update), xclaim, Tips.varying),
+  evaluated("xautoclaim", -6, Flags.fastWrite, key(Access.delete), xautoclaim, Tips.varying),
+  XINFO,
+]);

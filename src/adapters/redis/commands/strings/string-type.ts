@@ -1,0 +1,72 @@
+// The definition of strings, for the commands that work on all types.
+import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import { bigIntegerOf } from "../../../../resp/index";
+import { bytesOf } from "../../../../base/index";
+import { LzfDecoder, RdbType, kindOf } from "../../../../rdb/index";
+import type { RdbInput } from "../../../../rdb/index";
+import type { Steps } from "../../../../kv/index";
+import { ERR_BAD_DATA } from "../../errors";
+import type { RestoreTarget, RestoredValue, TypeDefinition } from "../types/type-definition";
+import { STEP_BYTES } from "../pace";
+import { putChunks } from "./long-strings";
+import { STRING_COMMANDS } from "./table";
+import { STRING_DOCUMENTATION } from "./documentation";
+import { CHUNK_BYTES } from "./string-values";
+import { eachWholeChunk } from "./string-chunks";
+
+/** The length of the longest 64-bit integer. */
+const INTEGER_MAX_BYTES = 20;
+const EMBEDDED_MAX_BYTES = 44;
+
+/** The value of a string that Redis would store as an integer; undefined for any other. */
+export function storedInteger({ type, length, rest }: ValueHeader): bigint | undefined {
+  if (type !== ValueType.string || length > INTEGER_MAX_BYTES) return undefined;
+  return bigIntegerOf(bytesOf(rest), 0, rest.length);
+}
+
+export const STRING_TYPE: TypeDefinition = {
+  name: "string",
+  commands: STRING_COMMANDS,
+  documentation: STRING_DOCUMENTATION,
+  rdbType: () => RdbType.string,
+  canRestore: (rdbType) => kindOf(rdbType) === "string",
+  restore: restoredString,
+  isValidHeader: ({ encoding, length, rest }) =>
+    encoding === ValueEncoding.inline ? rest.length === length : encoding === ValueEncoding.chunked,
+  // Chunks count even if they were never written.
+  rowKinds: (_, { header }) => [{ prefix: "", count: Math.ceil(header.length / CHUNK_BYTES) }],
+  digest: (reader, value, digest) => eachWholeChunk(reader, value, (bytes) => void digest.addBytes(bytes)),
+  encodingName(_, { header }) {
+    if (storedInteger(header) !== undefined) return "int";
+    return header.length <= EMBEDDED_MAX_BYTES ? "embstr" : "raw";
+  },
+  *serialize(value, output, flush) {
+    const { encoding, length, rest } = value.header;
+    if (encoding === ValueEncoding.inline) return output.string(rest);
+    output.length(length);
+    yield* eachWholeChunk(value.reader, value, (bytes) => {
+      output.raw(bytes);
+      flush();
+    });
+  },
+};
+
+function* restoredString({ session, prefix }: RestoreTarget, input: RdbInput): Steps<RestoredValue | string> {
+  const type = ValueType.string;
+  const blob = input.blob();
+  if (blob instanceof LzfDecoder) {
+    while (!blob.isComplete) {
+      if (!blob.decode(STEP_BYTES)) return ERR_BAD_DATA;
+      if (!blob.isComplete) yield "pause";
+    }
+  }
+  const { bytes, start, end } =
+    blob instanceof LzfDecoder ? { bytes: blob.target, start: 0, end: blob.target.length } : blob;
+  const length = end - start;
+  if (length <= INLINE_STRING_MAX_BYTES) {
+    return { type, encoding: ValueEncoding.inline, length, rest: bytes.toString("latin1", start, end) };
+  }
+  yield* putChunks(session, prefix, bytes, start, end);
+  return { type, encoding: ValueEncoding.chunked, length, rest: "" };
+}

@@ -1,0 +1,52 @@
+// The table of commands for strings.
+import type { DataCommand } from "../../table/data-context";
+import { Access, Flags, evaluated, inGroup, key, keyRange } from "../../table/rows";
+import { get, getShort, getset, mget, set, setShort, setWithTime, setnx } from "./strings";
+import { COUNTED_PAIRS, mset, msetex, msetnx } from "./string-pairs";
+import { getdel, getex } from "./string-endings";
+import { append, getrange, setrange, strlen } from "./string-ranges";
+import { lcs } from "./lcs";
+import { decr, decrby, incr, incrby, incrbyfloat } from "./counters";
+
+export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
+  evaluated("get", 2, Flags.fastRead, key(Access.read), { run: get, short: getShort }),
+  evaluated(
+    "set",
+    -3,
+    Flags.add,
+    key(["RW", "access", "update", "variable_flags"]),
+    { run: set, short: setShort },
+    { keyNotes: "RW and ACCESS due to the optional `GET` argument" },
+  ),
+  evaluated("setnx", 3, Flags.fastAdd, key(Access.create), setnx),
+  evaluated("setex", 4, Flags.add, key(Access.overwrite), setWithTime("setex", 1000)),
+  evaluated("psetex", 4, Flags.add, key(Access.overwrite), setWithTime("psetex", 1)),
+  evaluated("getset", 3, Flags.fastAdd, key(Access.modify), getset),
+  evaluated("mget", -2, Flags.fastRead, keyRange(Access.read), mget, {
+    tips: ["request_policy:multi_shard"],
+  }),
+  evaluated("mset", -3, Flags.add, keyRange(Access.overwrite, 1, -1, 2), mset, {
+    tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  }),
+  evaluated("msetnx", -3, Flags.add, keyRange(Access.create, 1, -1, 2), msetnx, {
+    tips: ["request_policy:multi_shard", "response_policy:agg_min"],
+  }),
+  evaluated("msetex", -4, Flags.add, COUNTED_PAIRS, msetex, {
+    tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  }),
+  evaluated("getdel", 2, Flags.fastWrite, key(Access.take), getdel),
+  evaluated("getex", -2, Flags.fastWrite, key(Access.modify), getex, {
+    keyNotes: "RW and UPDATE because it changes the TTL",
+  }),
+  evaluated("append", 3, Flags.fastAdd, key(Access.insert), append),
+  evaluated("strlen", 2, Flags.fastRead, key(Access.inspect), strlen),
+  evaluated("getrange", 4, Flags.read, key(Access.read), getrange),
+  evaluated("substr", 4, Flags.read, key(Access.read), getrange),
+  evaluated("setrange", 4, Flags.add, key(Access.update), setrange),
+  evaluated("lcs", -3, Flags.read, keyRange(Access.read, 1, 2), lcs),
+  evaluated("incr", 2, Flags.fastAdd, key(Access.modify), incr),
+  evaluated("decr", 2, Flags.fastAdd, key(Access.modify), decr),
+  evaluated("incrby", 3, Flags.fastAdd, key(Access.modify), incrby),
+  evaluated("decrby", 3, Flags.fastAdd, key(Access.modify), decrby),
+  evaluated("incrbyfloat", 3, Flags.fastAdd, key(Access.modify), incrbyfloat),
+]);

@@ -1,0 +1,72 @@
+// What the commands for all types must know about one of them. Each type has one such object in its own folder.
+import type { ValueHeader } from "../../../../storage/index";
+import type { LiveHash, NotReady, Reader, Session, Steps } from "../../../../kv/index";
+import type { LiveSettings } from "../../../../database/index";
+import type { RdbInput, RdbOutput } from "../../../../rdb/index";
+import type { ByteString } from "../../../../base/index";
+import type { DataCommand } from "../../table/data-context";
+import type { DocumentationRow } from "../../documentation/documented-command";
+import type { PageVisitor } from "../collections/counted-tree/counted-tree";
+import type { RowKind, StoredValue } from "./stored-value";
+import type { Digest } from "./digest";
+
+export interface TypeDefinition {
+  /** The reply of TYPE. */
+  readonly name: string;
+  readonly commands: readonly DataCommand[];
+  readonly documentation: readonly DocumentationRow[];
+  /** For headers from backups: whether commands and the sweeper can work with it. May throw BasaltError CORRUPT_ROW. */
+  isValidHeader(header: ValueHeader): boolean;
+  /**
+   * For OBJECT ENCODING: the encoding that Redis would use. It depends only on the present value and settings. In Redis it also
+   * depends on the past: a string is "raw" after APPEND, and a hash that was once large stays a hash table.
+   */
+  encodingName(reader: Reader, value: StoredValue, settings: LiveSettings): string | NotReady;
+  /** For MEMORY USAGE: the rows of a value whose elements are not in the header. */
+  rowKinds(reader: Reader, value: StoredValue): readonly RowKind[];
+  /** For DEBUG DIGEST: adds the content, however it is stored. The result must be the same before and after an upgrade. */
+  digest(reader: Reader, value: StoredValue, digest: Digest): Steps;
+  /** The byte that begins the serialized value. */
+  rdbType(stored: ValueHeader): number;
+  /**
+   * For DUMP and dump files: writes the value behind that byte, in an encoding that every version of Redis reads. `flush` is called
+   * again and again, so that the output does not have to hold the whole value.
+   */
+  serialize(value: LiveHash, output: RdbOutput, flush: () => void): Steps;
+  canRestore(rdbType: number): boolean;
+  /**
+   * For RESTORE: reads the value behind the byte of its type, and puts its rows. They belong to an incarnation that no header names
+   * yet. Returns an error reply if the value is damaged or exceeds a limit. Errors of the decoder are thrown.
+   */
+  restore(target: RestoreTarget, input: RdbInput, rdbType: number): Steps<RestoredValue | string>;
+  /**
+   * Only for types that SORT takes. Visits the elements with the indexes [from, to) in their own order. If `isReversed`, the indexes count
+   * from the end.
+   */
+  eachElement?(reader: Reader, value: StoredValue, range: ElementIndexes, visit: PageVisitor): Steps;
+}
+
+export interface ElementIndexes {
+  readonly from: number;
+  readonly to: number;
+  readonly isReversed: boolean;
+}
+
+/** Where RESTORE writes a value. */
+export interface RestoreTarget {
+  readonly session: Session;
+  /** Begins the keys of all rows of the new incarnation. */
+  readonly prefix: ByteString;
+  /** The most memory for parts of a value that have to be sorted. */
+  readonly maxResultBytes: number;
+  /** The error for a field or member of this length; undefined if it may be stored. */
+  readonly nameRefusal: (bytes: number) => string | undefined;
+  /** The error for a field that expires; undefined if it may be stored. */
+  readonly timeRefusal: () => string | undefined;
+}
+
+/** The parts of a header that depend on the value. */
+export type RestoredValue = Pick<ValueHeader, "type" | "encoding" | "length" | "rest"> & {
+  /** When the last field of a hash expires, if all do. */
+  readonly expiryMs?: number;
+};

@@ -1,0 +1,41 @@
+// The table of value types. The compiler demands a line for each number in `ValueType`.
+import { ValueType, hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
+import type { ValueHeader } from "../../../../storage/index";
+import { assert } from "../../../../base/index";
+import { STRING_TYPE } from "../strings/string-type";
+import { HASH_TYPE } from "../hashes/hash-type";
+import { LIST_TYPE } from "../lists/list-type";
+import { SET_TYPE } from "../sets/set-type";
+import { SORTED_SET_TYPE } from "../sorted-sets/sorted-set-type";
+import { STREAM_TYPE } from "../streams/stream-type";
+import type { TypeDefinition } from "./type-definition";
+
+const TYPES: Readonly<Record<(typeof ValueType)[keyof typeof ValueType], TypeDefinition>> = {
+  [ValueType.string]: STRING_TYPE,
+  [ValueType.hash]: HASH_TYPE,
+  [ValueType.list]: LIST_TYPE,
+  [ValueType.set]: SET_TYPE,
+  [ValueType.sortedSet]: SORTED_SET_TYPE,
+  [ValueType.stream]: STREAM_TYPE,
+};
+const BY_NUMBER: Readonly<Partial<Record<number, TypeDefinition>>> = TYPES;
+
+export const ALL_TYPES: readonly TypeDefinition[] = Object.values(TYPES);
+
+export function definitionOf({ type }: ValueHeader): TypeDefinition {
+  const found = BY_NUMBER[type];
+  assert(found !== undefined, "every stored type is known");
+  return found;
+}
+
+/** The name of a type in replies. */
+export function typeName(type: number): string {
+  return BY_NUMBER[type]?.name ?? "unknown";
+}
+
+/** Checks a header that comes from outside. Throws BasaltError CORRUPT_ROW if a part cannot be decoded. */
+export function isValidHeader(header: ValueHeader): boolean {
+  if (hasFieldTimes(header))
+    return header.type === ValueType.hash && isValidHeader(withoutFieldTimes(header));
+  return BY_NUMBER[header.type]?.isValidHeader(header) ?? false;
+}

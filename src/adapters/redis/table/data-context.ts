@@ -1,0 +1,76 @@
+// What the commands on values see of their client and their server. They cannot reach users, other clients, the cluster or the
+// socket. context.ts has the whole view, for commands that administer these.
+import type { Arguments, ReplyWriter } from "../../../resp/index";
+import type { Evaluator, Reader, Session } from "../../../kv/index";
+import type { LiveSettings } from "../../../database/index";
+import type { ByteString, ClusterLevel, SeededRandom } from "../../../base/index";
+import type { Notifications } from "../pubsub/notifications";
+import type { RandomPools } from "../commands/collections/random-pools";
+import type { KeyWait } from "../blocking/key-wait";
+import type { CommandSpec, Evaluation } from "./command";
+
+export type DataCommand = CommandSpec<DataContext>;
+export type DataEvaluation = Evaluation<DataContext>;
+export type DataFunction = DataEvaluation["run"];
+
+/**
+ * The argument of a command function. The connection object itself is passed, and its fields change with the next
+ * command. So do not keep it after the command.
+ */
+export interface DataContext {
+  readonly server: DataServer;
+  readonly connection: DataClient;
+  /** The words of the command; word 0 is its name. */
+  readonly args: Arguments;
+  readonly reply: ReplyWriter;
+  /** Reads and writes data. Only for evaluated commands. */
+  readonly session: Session;
+  /** Only reads data. The same as `session`, except in a long read. */
+  readonly reader: Reader;
+}
+
+export interface DataServer {
+  /** Limits and switches that CONFIG SET changes. Read them at the moment of use. */
+  readonly settings: LiveSettings;
+  /** Which rows and messages all nodes of the cluster can handle. */
+  readonly level: ClusterLevel;
+  readonly statistics: ServerStatistics;
+  readonly notifications: Pick<Notifications, "tell">;
+  readonly randomPools: RandomPools;
+  /** The memory of all results that commands are sorting. */
+  resultBytes: number;
+}
+
+export interface DataClient {
+  /** The logical database that SELECT chose. */
+  database: number;
+  /** The source of the present command's random choices. They are the same each time that the command has to restart. */
+  readonly random: SeededRandom;
+  /** Set by a blocking command that has found nothing. The command will run again when one of the keys has data. */
+  awaited: KeyWait | undefined;
+  /** The key that has ended the present command's wait. The command takes its data from there (commands/blocking.ts). */
+  readyKey: ByteString | undefined;
+  /** The present command has waited for data. Without a `readyKey`, any of its keys may have changed. */
+  hasWaited: boolean;
+  /** The reply of the present command will exceed its limit. A long write is taken back at its next pause. */
+  outgrowsReply: boolean;
+  /** The evaluator of the command's group, if this node has one. */
+  readonly evaluator: Pick<Evaluator, "leadershipTerm" | "views">;
+  /** `isRunning`: the command is part of EXEC or of a script. */
+  readonly transaction: { readonly isRunning: boolean };
+  /** Sends a whole reply to GET without copying it. Returns false if the reply has to go through the writer. */
+  sendsDirectly(parts: readonly Buffer[]): boolean;
+}
+
+/** Counters since the start, or since CONFIG RESETSTAT. */
+export interface ServerStatistics {
+  commandsTotal: number;
+  connectionsTotal: number;
+  rejectedConnectionsTotal: number;
+  netInputBytesTotal: number;
+  netOutputBytesTotal: number;
+  readsTotal: number;
+  writesTotal: number;
+  keyspaceHitsTotal: number;
+  keyspaceMissesTotal: number;
+}
