@@ -5,12 +5,10 @@ export { Opcode, RdbType, WRITTEN_VERSION, hasFieldExpiries, kindOf } from "./fo
 export type { ValueKind } from "./format";
 export { LzfDecoder } from "./lzf";
 export { RdbInput } from "./rdb-input";
-export type { ByteRange } from "./rdb-input";
 export { RdbOutput } from "./rdb-output";
 export { elementPages } from "./element-pages";
 export type { ElementPage } from "./element-pages";
 export { NO_CONSUMER, StreamReader } from "./stream-reader";
-export type { StreamConsumer, StreamDelivery, StreamEntry, StreamGroup, StreamState } from "./stream-reader";
 export {
   STREAM_PART_ENTRIES,
   writeConsumerHead,

@@ -16,18 +16,15 @@ const [FEWEST_HASH_BITS, MOST_HASH_BITS] = [6, 14];
 
 /** Decompresses in steps, so that a string of 500 MB does not delay other work. */
 export class LzfDecoder {
-  private at: number;
   private written = 0;
 
   /** Reads the bytes [at, end) of `source`. `target` has the length that the output must have. */
   constructor(
     private readonly source: Buffer,
-    at: number,
+    private at: number,
     private readonly end: number,
     readonly target: Buffer,
-  ) {
-    this.at = at;
-  }
+  ) {}
 
   get isComplete(): boolean {
     return this.at === this.end && this.written === this.target.length;

@@ -28,14 +28,12 @@ export class Checkpoints {
   lastName = "";
   savedTotal = 0;
   failedTotal = 0;
-  private readonly options: CheckpointsOptions;
   private begunAtMs: number | undefined;
   private operationsSaved = 0;
   /** Requests that came while a checkpoint was running. The next checkpoint answers them all. */
   private waiting: CheckpointEnd[] = [];
 
-  constructor(options: CheckpointsOptions) {
-    this.options = options;
+  constructor(private readonly options: CheckpointsOptions) {
     const newest = options.storage.checkpoints().at(-1);
     this.lastName = newest ?? "";
     this.lastSavedAtSeconds = Math.floor((timeOfName(newest) ?? options.clock.wallMs()) / 1000);

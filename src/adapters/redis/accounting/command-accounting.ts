@@ -45,17 +45,13 @@ export class CommandAccounting {
   readonly errors = new ErrorCounts();
   readonly slowLog: SlowLog;
   readonly latency = new LatencyMonitor();
-  private readonly settings: LiveSettings;
-  private readonly clock: Clock;
 
   constructor(
-    settings: LiveSettings,
-    clock: Clock,
+    private readonly settings: LiveSettings,
+    private readonly clock: Clock,
     /** Set if the figures of several cores are added up. A forwarded command then counts only on the core of its client. */
     private readonly summed?: { commandsTotal: number },
   ) {
-    this.settings = settings;
-    this.clock = clock;
     this.slowLog = new SlowLog(settings.slowlogMaxEntries);
   }
 

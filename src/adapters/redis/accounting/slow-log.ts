@@ -31,11 +31,8 @@ export class SlowLog {
   /** Oldest first. */
   private entries: SlowCommand[] = [];
   private nextId = 0;
-  private maxEntries: number;
 
-  constructor(maxEntries: number) {
-    this.maxEntries = maxEntries;
-  }
+  constructor(private maxEntries: number) {}
 
   /** Entries added since the start, including those dropped meanwhile. */
   get addedTotal(): number {

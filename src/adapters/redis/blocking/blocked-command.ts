@@ -32,7 +32,6 @@ export class BlockedCommand implements KeyWaiter {
   private reason: "timeout" | "error" | undefined;
   /** The keys had no data at some moment, and nothing can change that any more. */
   private hasFoundNothing = false;
-  private readonly client: ClientContext;
   private readonly endMs: number;
   private cancelTimer: (() => void) | undefined;
   private resume: (() => void) | undefined;
@@ -41,8 +40,10 @@ export class BlockedCommand implements KeyWaiter {
   /** Set while others are asked for data, and have not answered. They must not keep data for this client any longer. */
   private stopAsking: (() => void) | undefined;
 
-  constructor(client: ClientContext, timeoutMs: number) {
-    this.client = client;
+  constructor(
+    private readonly client: ClientContext,
+    timeoutMs: number,
+  ) {
     this.database = client.database;
     const endMs = timeoutMs === 0 ? Infinity : client.server.clock.monotonicMs() + timeoutMs;
     this.endMs = Math.min(endMs, client.waitsUntilMs);

@@ -6,7 +6,7 @@ import { ERR_TIMEOUT_NEGATIVE, ERR_TIMEOUT_NOT_FLOAT, ERR_TIMEOUT_TOO_LONG } fro
 import type { DataContext } from "../table/data-context";
 
 /** Redis adds the present time to a timeout, and the sum must fit into 63 bits. */
-const LONGEST_TIMEOUT_MS = 2 ** 63 - 2 ** 41;
+export const LONGEST_TIMEOUT_MS = 2 ** 63 - 2 ** 41;
 
 /** Converts a timeout in seconds to milliseconds, or returns the error to reply with. */
 export function timeoutOf(args: Arguments, index: number): number | string {

@@ -1,8 +1,24 @@
-// Parses 64-bit integers that name positions in strings. No string has 2^53 bytes, so a rounded number is good enough
-// beyond that.
+// Parses integers in arguments.
 import type { Arguments } from "../../../resp/index";
+import { LOGICAL_DATABASES } from "../../../kv/index";
+import { ERR_NOT_INT32, ERR_NOT_INTEGER } from "../errors";
 
-/** A 64-bit integer; undefined if the argument is none. Beyond 2^53 it is rounded, which is far beyond every string. */
+export const INT64_MIN = -(2n ** 63n);
+export const INT64_MAX = 2n ** 63n - 1n;
+const INT32_MAX = 0x7fff_ffff;
+
+/** A 32-bit integer, or the error to reply with. */
+export function int32Of(args: Arguments, index: number): number | string {
+  const value = args.safeInteger(index);
+  if (value === undefined) return args.bigInteger(index) === undefined ? ERR_NOT_INTEGER : ERR_NOT_INT32;
+  return value > INT32_MAX || value < -INT32_MAX - 1 ? ERR_NOT_INT32 : value;
+}
+
+export function isDatabase(index: number): boolean {
+  return index >= 0 && index < LOGICAL_DATABASES;
+}
+
+/** A 64-bit integer; undefined if the argument is none. Beyond 2^53 it is rounded, which is good enough for a position in any value. */
 export function integerWithin(args: Arguments, index: number): number | undefined {
   const integer = args.safeInteger(index);
   if (integer !== undefined) return integer;

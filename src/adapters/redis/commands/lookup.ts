@@ -5,10 +5,10 @@ import type { NotReady, Steps } from "../../../kv/index";
 import type { ReplyWriter } from "../../../resp/index";
 import type { ValueHeader } from "../../../storage/index";
 import { ERR_WRONG_TYPE } from "../errors";
-import type { DataContext } from "../table/data-context";
+import type { DataContext, DataFunction } from "../table/data-context";
 import { NotificationClass, notify } from "./key-events";
-import { ITEMS_A_STEP } from "./many-arguments";
-import type { StoredValue } from "./types/stored-value";
+import { ITEMS_A_STEP, isPauseDue } from "./many-arguments";
+import type { StoredValue, ValuePlace } from "./types/stored-value";
 
 /** Counts a read of the key in argument `keyAt` as a hit or a miss, and publishes the event of a miss. */
 export function countLookup(context: DataContext, found: boolean, keyAt = 1): void {
@@ -72,23 +72,78 @@ export function isWrongType(context: DataContext, header: ValueHeader | null, ty
 }
 
 /**
- * Finds the collection in argument 1 for a command that only reads. If there is none, replies by `absent`, and if the
- * value has another type, with the error. Then the result is undefined, and the command ends.
+ * Finds the value in argument `keyAt` for a command that reads it, and counts the lookup. null if the key does not exist. Returns
+ * undefined after replying that it holds another type.
  */
-export function lookUpCollection(
+export function lookUp(
+  context: DataContext,
+  type: number,
+  keyAt = 1,
+): StoredValue | null | undefined | NotReady {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  const key = args.string(keyAt);
+  const header = reader.header(database, key);
+  if (header === notReady) return notReady;
+  countLookup(context, header !== null, keyAt);
+  if (isWrongType(context, header, type)) return undefined;
+  return header === null ? null : { database, key, header };
+}
+
+/** The same for argument 1, but replies by `absent` if the key does not exist. The command ends if the result is undefined. */
+export function lookUpOr(
   context: DataContext,
   type: number,
   absent: (reply: ReplyWriter) => void,
 ): StoredValue | undefined | NotReady {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = reader.header(database, key);
+  const value = lookUp(context, type);
+  if (value === null) absent(context.reply);
+  return value ?? undefined;
+}
+
+/** Like `lookUp`, for a command that writes. This is not counted, and the header is null if the key does not exist. */
+export function placeToChange(
+  context: DataContext,
+  type: number,
+  keyAt = 1,
+): ValuePlace | undefined | NotReady {
+  const { args, connection, session } = context;
+  const database = session.database(connection.database);
+  const key = args.string(keyAt);
+  const header = session.header(database, key);
   if (header === notReady) return notReady;
-  countLookup(context, header !== null);
-  if (header === null) {
-    absent(reply);
-    return undefined;
-  }
   return isWrongType(context, header, type) ? undefined : { database, key, header };
+}
+
+/** The values in the arguments [from, to). A missing key is undefined. Returns undefined after replying that one has none of the types. */
+export function* lookUpAll(
+  context: DataContext,
+  types: readonly number[],
+  from: number,
+  to: number,
+): Steps<(StoredValue | undefined)[] | undefined> {
+  const { args, connection, reader } = context;
+  const database = reader.database(connection.database);
+  yield* loadHeaders(context, database, from, to);
+  const values: (StoredValue | undefined)[] = [];
+  for (let i = from; i < to; i++) {
+    const key = args.string(i);
+    const header = yield* loaded(() => reader.header(database, key));
+    countLookup(context, header !== null, i);
+    if (header !== null && !types.includes(header.type)) return void context.reply.error(ERR_WRONG_TYPE);
+    values.push(header === null ? undefined : { database, key, header });
+    if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, to);
+  }
+  return values;
+}
+
+/** STRLEN, LLEN, SCARD, ZCARD and XLEN: the length is in the header. */
+export function lengthCommand(type: number): DataFunction {
+  return (context): void | NotReady => {
+    const { args, connection, reader, reply } = context;
+    const header = reader.header(reader.database(connection.database), args.string(1));
+    if (header === notReady) return notReady;
+    countLookup(context, header !== null);
+    if (!isWrongType(context, header, type)) reply.integer(header === null ? 0 : header.length);
+  };
 }

@@ -4,6 +4,7 @@ import { assert } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { loaded, notReady } from "../../../kv/index";
 import type { NotReady, Steps } from "../../../kv/index";
+import type { Arguments } from "../../../resp/index";
 import type { DataContext } from "../table/data-context";
 import type { Pace } from "./pace";
 
@@ -12,6 +13,13 @@ export const MAX_ARGUMENTS_AT_ONCE = 10_000;
 export const ARGUMENTS_A_PART = 250;
 
 export const ITEMS_A_STEP = 1000;
+
+/** The arguments [from, to) as texts. */
+export function wordsOf(args: Arguments, from: number, to = args.count): ByteString[] {
+  const words: ByteString[] = [];
+  for (let at = from; at < to; at++) words.push(args.string(at));
+  return words;
+}
 
 /** Whether a loop over arguments or elements pauses at this position. */
 export function isPauseDue(at: number): boolean {

@@ -7,6 +7,9 @@ export const STEP_BYTES = 1024 * 1024;
 /** An item of a reply costs about as much as copying this many bytes. */
 const ITEM_BYTES = 1024;
 
+/** A command that visits more elements than this begins as a long one. */
+export const ELEMENTS_A_TURN = 1000;
+
 export class Pace {
   private bytes = 0;
 

@@ -1,9 +1,11 @@
 // Loops over pages of rows whose visitors may wait themselves.
 import { isLive, loaded } from "../../../kv/index";
-import type { Page, Reader, ScanLimits, Steps } from "../../../kv/index";
+import type { Page, Reader, ScanLimits, Session, Steps } from "../../../kv/index";
+import { prefixEnd } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import { Space, databaseRange, decodeValueHeader, userKeyOfHeader } from "../../../storage/index";
 import type { StoredValue } from "./types/stored-value";
+import { STEP_BYTES } from "./pace";
 
 export const ROW_PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
 
@@ -22,6 +24,20 @@ export function* eachPageInSteps(
     next = page.next;
     if (next !== undefined) yield between;
   }
+}
+
+/** Stages copies of the rows that begin with `prefix`, or of a range of them. The keys of the copies begin with `target`. */
+export function copyRows(
+  session: Session,
+  reader: Reader,
+  prefix: ByteString,
+  target: ByteString,
+  range = { lower: prefix, upper: prefixEnd(prefix)! },
+): Steps {
+  function* copy({ keys, values }: Page): Steps {
+    keys.forEach((row, i) => session.put(target + row.slice(prefix.length), values[i]!));
+  }
+  return eachPageInSteps(reader, range, { ...ROW_PAGE, maxBytes: STEP_BYTES }, copy, "stage");
 }
 
 /** Visits all values of a logical database that have not expired, and pauses after each page of `maxRows`. */

@@ -2,10 +2,10 @@
 // rights, forwarding, transactions and "exactly once" are those of the Redis port. While it runs, it is a client like any other: it
 // counts against `maxclients`, CLIENT LIST shows it, and CLIENT KILL ends it.
 import { Level } from "../../../base/index";
-import { isDatabase } from "../commands/database-index";
 import { ERR_MAX_CLIENTS, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { ERR_SELECT_IN_CLUSTER } from "../errors";
 import type { RedisServer } from "../redis-server";
+import { isDatabase } from "../commands/integer-arguments";
 import { failure } from "./request-outcome";
 import type { RequestFailure, RequestOutcome } from "./request-outcome";
 import { RequestSocket } from "./request-socket";

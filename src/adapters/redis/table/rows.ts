@@ -116,7 +116,7 @@ export function local<Context>(
 
 /** The groups whose category has another name. That of pubsub follows from the flag alone. */
 const GROUP_CATEGORIES: Readonly<Record<string, string>> = {
-pubsub: "",
+  pubsub: "",
   generic: "keyspace",
   "sorted-set": "sortedset",
   transactions: "transaction",

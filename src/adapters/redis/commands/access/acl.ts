@@ -8,14 +8,14 @@ import { Flags, NO_KEYS, evaluated, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { onAllCores } from "../server/all-cores";
 import { container } from "../introspection/containers";
+import { writeReply } from "../nested-replies";
 import { deluser, dryrun, getuser, list, load, names, save, setuser, whoami } from "./users";
 
 /** CAT [category]: lists the categories, or the commands of one category. */
 function cat({ args, reply, server }: CommandContext): void {
   if (args.count > 3) return reply.error(wrongSubcommandWords("ACL", args.string(1)));
   if (args.count === 2) {
-    reply.array(CATEGORIES.length);
-    for (const category of CATEGORIES) reply.bulk(category);
+    writeReply(reply, CATEGORIES);
     return;
   }
   const category = args.string(2).toLowerCase();
@@ -62,21 +62,15 @@ function log(context: CommandContext): void | Steps {
       .slice(0, most);
     reply.array(entries.length);
     for (const entry of entries) {
-      reply.map(7);
-      reply.bulk("count");
-      reply.integer(entry.count);
-      reply.bulk("reason");
-      reply.bulk(entry.reason);
-      reply.bulk("context");
-      reply.bulk(entry.context);
-      reply.bulk("object");
-      reply.bulk(entry.object);
-      reply.bulk("username");
-      reply.bulk(entry.user);
-      reply.bulk("age-seconds");
-      reply.double((nowMs - entry.atMs) / 1000);
-      reply.bulk("client-info");
-      reply.bulk(entry.client);
+      writeReply(reply, {
+        count: entry.count,
+        reason: entry.reason,
+        context: entry.context,
+        object: entry.object,
+        username: entry.user,
+        "age-seconds": () => reply.double((nowMs - entry.atMs) / 1000),
+        "client-info": entry.client,
+      });
     }
   });
 }

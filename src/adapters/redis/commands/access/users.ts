@@ -2,10 +2,6 @@
 import { errorText } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
-import type { ReplyWriter } from "../../../../resp/index";
-import { deniedInDryRun } from "../../access/denial-texts";
-import { denialOf } from "../../access/permission";
-import type { Selector, UserChanges } from "../../../../access/index";
 import {
   DEFAULT_USER,
   encodeUser,
@@ -20,6 +16,9 @@ import {
   storedUser,
   writeUsers,
 } from "../../../../access/index";
+import type { UserChanges } from "../../../../access/index";
+import { deniedInDryRun } from "../../access/denial-texts";
+import { denialOf } from "../../access/permission";
 import { wrongArity } from "../../dispatch-errors";
 import {
   ERR_DEFAULT_USER,
@@ -34,7 +33,8 @@ import {
 } from "../../errors";
 import type { CommandContext } from "../../table/context";
 import { beforeUnkeyedChange } from "../unkeyed-rows";
-import { isPauseDue } from "../many-arguments";
+import { isPauseDue, wordsOf } from "../many-arguments";
+import { setOf, writeReply } from "../nested-replies";
 
 /** Stores changed users. All nodes learn of them when that is committed, and this one immediately. */
 function* store({ connection, server, session }: CommandContext, changed: UserChanges["rows"]): Steps {
@@ -51,7 +51,7 @@ export function* setuser(context: CommandContext): Steps {
   const { users } = server.access;
   const name = args.string(2);
   if (hasSpaces(name)) return reply.error(ERR_USER_NAME);
-  const rules = joinSelectors(Array.from({ length: args.count - 3 }, (_, i) => args.string(i + 3)));
+  const rules = joinSelectors(wordsOf(args, 3));
   if (!Array.isArray(rules)) return reply.error(unclosedSelector(rules.unclosed));
   yield* beforeUnkeyedChange(context);
   const user = users.rulesOf(name, yield* storedUser(session, name, users.unstored)).copy(users.defaults);
@@ -64,7 +64,7 @@ export function* setuser(context: CommandContext): Steps {
 /** DELUSER name [name …]. */
 export function* deluser(context: CommandContext): Steps {
   const { args, reply, server, session } = context;
-  const given = Array.from({ length: args.count - 2 }, (_, i) => args.string(i + 2));
+  const given = wordsOf(args, 2);
   if (given.includes(DEFAULT_USER)) return reply.error(ERR_DEFAULT_USER);
   yield* beforeUnkeyedChange(context);
   const deleted = new Map<ByteString, undefined>();
@@ -136,30 +136,12 @@ export function getuser({ args, reply, server }: CommandContext): void {
   const user = server.access.users.get(args.string(2));
   if (user === undefined) return reply.null();
   const { flags, passwords, selectors } = user.rules;
-  reply.map(6);
-  reply.bulk("flags");
-  reply.set(flags.length);
-  for (const flag of flags) reply.bulk(flag);
-  reply.bulk("passwords");
-  reply.array(passwords.length);
-  for (const password of passwords) reply.bulk(password);
-  const [root, ...others] = selectors;
-  describe(reply, root!);
-  reply.bulk("selectors");
-  reply.array(others.length);
-  for (const selector of others) {
-    reply.map(3);
-    describe(reply, selector);
-  }
-}
-
-function describe(reply: ReplyWriter, selector: Selector): void {
-  reply.bulk("commands");
-  reply.bulk(selector.commands.describe());
-  reply.bulk("keys");
-  reply.bulk(selector.describeKeys());
-  reply.bulk("channels");
-  reply.bulk(selector.describeChannels());
+  const [root, ...others] = selectors.map((selector) => ({
+    commands: selector.commands.describe(),
+    keys: selector.describeKeys(),
+    channels: selector.describeChannels(),
+  }));
+  writeReply(reply, { flags: setOf(flags), passwords, ...root, selectors: others });
 }
 
 const COMMAND_AT = 3;

@@ -1,5 +1,6 @@
 // Reads and writes integers of 1 to 64 bits at any bit offset of a string, and handles overflow. Fields of up to 32
 // bits are numbers. Wider ones are bigints, so they are exact.
+import { INT64_MAX } from "../integer-arguments";
 
 /** Signed types have 1 to 64 bits, unsigned ones 1 to 63. */
 export interface FieldType {
@@ -17,7 +18,6 @@ export interface ByteAccess {
 }
 
 const NUMBER_BITS = 32;
-const INT64_MAX = 2n ** 63n - 1n;
 
 export function readField(bytes: ByteAccess, { isSigned, bits }: FieldType, offset: number): FieldValue {
   if (bits <= NUMBER_BITS) {

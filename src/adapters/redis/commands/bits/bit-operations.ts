@@ -14,6 +14,7 @@ import { countQuietLookup, loadHeaders, notifyMiss, pauseForHeaders, tellsMisses
 import { isPauseDue } from "../many-arguments";
 import { Pace } from "../pace";
 import { CHUNK_BYTES, chunkNumber, elementsOf } from "../strings/string-values";
+import { nextHeader } from "../types/stored-value";
 
 /** Bytes of the result that are computed at a time. */
 const WINDOW_BYTES = 16 * CHUNK_BYTES;
@@ -78,16 +79,8 @@ function* putResult(
   length: number,
 ): Steps {
   const isInline = length <= INLINE_STRING_MAX_BYTES;
-  const { versionMs, versionCounter } = session.newVersion();
-  const header: ValueHeader = {
-    type: ValueType.string,
-    encoding: isInline ? ValueEncoding.inline : ValueEncoding.chunked,
-    expiryMs: 0,
-    versionMs,
-    versionCounter,
-    length,
-    rest: "",
-  };
+  const encoding = isInline ? ValueEncoding.inline : ValueEncoding.chunked;
+  const header = nextHeader(session, null, ValueType.string, encoding, length, "");
   const prefix = elementsOf(database, target, header);
   const result = new Words(Math.min(length, WINDOW_BYTES));
   const operand = new Words(result.bytes.length);

@@ -102,15 +102,15 @@ function inside(bit: number, to: number): number {
 /** Searches for a bit in a string that is given part by part, in order. Gaps between the parts are zeros. */
 export class BitSearch {
   private readonly scanner = new BitScanner();
-  private readonly bit: 0 | 1;
-  private readonly to: number;
   private at: number;
 
   /** Searches the bits [from, to). */
-  constructor(bit: 0 | 1, from: number, to: number) {
-    this.bit = bit;
+  constructor(
+    private readonly bit: 0 | 1,
+    from: number,
+    private readonly to: number,
+  ) {
     this.at = from;
-    this.to = to;
   }
 
   /**

@@ -9,7 +9,7 @@ import { ERR_BIT_ARGUMENT, ERR_BIT_OFFSET, ERR_BIT_VALUE, ERR_NOT_INTEGER, ERR_S
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { integerWithin, isAbove } from "../integer-arguments";
-import { countLookup, isWrongType } from "../lookup";
+import { countLookup, isWrongType, lookUpOr } from "../lookup";
 import { eachChunk } from "../strings/string-chunks";
 import { CHUNK_BYTES, elementsOf, writeString } from "../strings/string-values";
 import { BitScanner, BitSearch } from "./bit-scanner";
@@ -139,46 +139,34 @@ function notFound(args: Arguments, bit: number, length: number, range: BitRange)
 }
 
 export function* bitcount(context: DataContext): Steps {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => reader.header(database, key));
-  countLookup(context, header !== null);
-  if (header === null) return reply.integer(0);
-  if (isWrongType(context, header, ValueType.string)) return;
-  const range = countedRange(args, header.length);
+  const { args, reader, reply } = context;
+  const string = yield* loaded(() => lookUpOr(context, ValueType.string, (to) => to.integer(0)));
+  if (string === undefined) return;
+  const range = countedRange(args, string.header.length);
   if (typeof range === "string") return reply.error(range);
   const { from, to } = range;
   const scanner = new BitScanner();
   let count = 0;
-  yield* eachChunk(
-    reader,
-    { database, key, header },
-    Math.floor(from / 8),
-    Math.ceil(to / 8),
-    (start, bytes) => {
-      const startBit = start * 8;
-      count += scanner.count(bytes, Math.max(0, from - startBit), Math.min(bytes.length * 8, to - startBit));
-    },
-  );
+  yield* eachChunk(reader, string, Math.floor(from / 8), Math.ceil(to / 8), (start, bytes) => {
+    const startBit = start * 8;
+    count += scanner.count(bytes, Math.max(0, from - startBit), Math.min(bytes.length * 8, to - startBit));
+  });
   reply.integer(count);
 }
 
 export function* bitpos(context: DataContext): Steps {
-  const { args, connection, reader, reply } = context;
+  const { args, reader, reply } = context;
   const bit = integerWithin(args, 2);
   if (bit === undefined) return reply.error(ERR_NOT_INTEGER);
   if (bit !== 0 && bit !== 1) return reply.error(ERR_BIT_ARGUMENT);
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => reader.header(database, key));
-  countLookup(context, header !== null);
-  if (header === null) return reply.integer(bit === 1 ? -1 : 0);
-  if (isWrongType(context, header, ValueType.string)) return;
+  const string = yield* loaded(() =>
+    lookUpOr(context, ValueType.string, (to) => to.integer(bit === 1 ? -1 : 0)),
+  );
+  if (string === undefined) return;
+  const { header } = string;
   const range = searchedRange(args, header.length);
   if (typeof range === "string") return reply.error(range);
 
-  const string = { database, key, header };
   const search = new BitSearch(bit, range.from, range.to);
   let found = -1;
   const look = (start: number, bytes: ByteString): boolean => {

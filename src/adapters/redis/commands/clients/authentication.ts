@@ -17,6 +17,7 @@ import {
 } from "../../errors";
 import { REDIS_VERSION } from "../../redis-version";
 import { isMaster } from "../cluster/replication";
+import { writeReply } from "../nested-replies";
 import { isPrintable } from "./connection-commands";
 
 /** Longer names and passwords are refused without looking at them. */
@@ -100,21 +101,15 @@ export function hello(context: CommandContext): Steps | void {
     connection.name = name;
   }
   reply.protocol = protocol;
-  reply.map(7);
-  reply.bulk("server");
-  reply.bulk("redis");
-  reply.bulk("version");
-  reply.bulk(REDIS_VERSION);
-  reply.bulk("proto");
-  reply.integer(protocol);
-  reply.bulk("id");
-  reply.integer(connection.id);
-  reply.bulk("mode");
-  reply.bulk(server.settings.clusterMode ? "cluster" : "standalone");
-  reply.bulk("role");
-  reply.bulk(isMaster(server) ? "master" : "slave");
-  reply.bulk("modules");
-  reply.array(0);
+  writeReply(reply, {
+    server: "redis",
+    version: REDIS_VERSION,
+    proto: protocol,
+    id: connection.id,
+    mode: server.settings.clusterMode ? "cluster" : "standalone",
+    role: isMaster(server) ? "master" : "slave",
+    modules: [],
+  });
 }
 
 /** RESET: puts the connection into the state of a new one. */

@@ -6,6 +6,7 @@ import type { RemoteChanges } from "../../tracking/remote-changes";
 import type { TrackedClient } from "../../tracking/tracked-client";
 import { trackingOptionsOf } from "../../tracking/tracking-options";
 import { onAllCores } from "../server/all-cores";
+import { setOf, writeReply } from "../nested-replies";
 
 /**
  * TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix [PREFIX prefix …]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].
@@ -77,15 +78,6 @@ function flagsOf(client: TrackedClient | undefined): readonly string[] {
 
 export function trackinginfo({ connection, reply }: CommandContext): void {
   const { tracking: client } = connection;
-  const flags = flagsOf(client);
   const prefixes = [...(client?.prefixes ?? [])].sort();
-  reply.map(3);
-  reply.bulk("flags");
-  reply.set(flags.length);
-  for (const flag of flags) reply.bulk(flag);
-  reply.bulk("redirect");
-  reply.integer(redirectionOf(client));
-  reply.bulk("prefixes");
-  reply.array(prefixes.length);
-  for (const prefix of prefixes) reply.bulk(prefix);
+  writeReply(reply, { flags: setOf(flagsOf(client)), redirect: redirectionOf(client), prefixes });
 }

@@ -3,7 +3,7 @@ import type { ByteString } from "../../../../base/index";
 import type { CommandContext } from "../../table/context";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_DATABASE, ERR_SELECT_IN_CLUSTER } from "../../errors";
-import { int32Of, isDatabase } from "../database-index";
+import { int32Of, isDatabase } from "../integer-arguments";
 
 const PRINTABLE = /^[!-~]*$/;
 

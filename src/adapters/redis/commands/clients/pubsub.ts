@@ -22,7 +22,7 @@ import { MAX_SEARCHED_BYTES } from "../../pubsub/pattern-index";
 import { local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
-import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps } from "../many-arguments";
+import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps, wordsOf } from "../many-arguments";
 import { Pace } from "../pace";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 
@@ -105,10 +105,7 @@ export function unsubscribing(kind: SubscriptionKind): (context: CommandContext)
   return (context) => {
     const { args, connection, reply, server } = context;
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
-    const names =
-      args.count > 1
-        ? Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1))
-        : server.subscriptions.namesOf(kind, connection);
+    const names = args.count > 1 ? wordsOf(args, 1) : server.subscriptions.namesOf(kind, connection);
     return atOnceIfFew(names.length, unsubscribe(context, kind, names));
   };
 }

@@ -1,9 +1,10 @@
 // CLUSTER NODES, SLOTS, SHARDS and LINKS: descriptions of the members. Cluster-aware clients find the leader here.
 import type { ClusterMember } from "../../../../database/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import type { SlotRange } from "../../cluster/slot-map";
 import type { ClientEnd, Topology } from "../../cluster/topology";
 import type { CommandContext, ServerContext } from "../../table/context";
+import { writeReply } from "../nested-replies";
+import type { NestedReply } from "../nested-replies";
 
 /** The members as masters and replicas. */
 class MasterMap {
@@ -124,17 +125,11 @@ export function slots({ connection, reply, server }: CommandContext): void {
   for (const range of ranges) {
     const { first, last, master } = range;
     const replicas = usable.filter((member) => member.id !== master.id && holds(range, member));
-    reply.array(3 + replicas.length);
-    reply.integer(first);
-    reply.integer(last);
-    for (const member of [master, ...replicas]) {
+    const holders = [master, ...replicas].map((member) => {
       const { host, port } = topology.endpointOf(member, client);
-      reply.array(4);
-      reply.bulk(host);
-      reply.integer(port);
-      reply.bulk(topology.idOf(member.id));
-      reply.array(0);
-    }
+      return [host, port, topology.idOf(member.id), []];
+    });
+    writeReply(reply, [first, last, ...holders]);
   }
 }
 
@@ -148,52 +143,32 @@ export function shards({ connection, reply, server }: CommandContext): void {
   reply.array(shardsOf.length);
   for (const shard of shardsOf) {
     const ranges = masters.length === 0 ? [] : map.rangesOf(shard[0]!);
-    reply.map(2);
-    reply.bulk("slots");
-    reply.array(2 * ranges.length);
-    for (const { first, last } of ranges) {
-      reply.integer(first);
-      reply.integer(last);
-    }
-    reply.bulk("nodes");
-    reply.array(shard.length);
     const ordered = [...shard].sort((one, other) => one.id - other.id);
-    for (const member of ordered) describe(reply, server.topology, map, member, connection.socket);
+    writeReply(reply, {
+      slots: ranges.flatMap(({ first, last }) => [first, last]),
+      nodes: ordered.map((member) => described(server.topology, map, member, connection.socket)),
+    });
   }
 }
 
-function describe(
-  reply: ReplyWriter,
+function described(
   topology: Topology,
   map: MasterMap,
   member: ClusterMember,
   client: ClientEnd,
-): void {
+): NestedReply {
   const { host } = topology.endpointOf(member, client);
   const { redisPort, redisTlsPort = 0 } = member;
-  const ports = (
-    [
-      ["port", redisPort],
-      ["tls-port", redisTlsPort],
-    ] as const
-  ).filter(([name, port]) => port !== 0 || (name === "port" && redisTlsPort === 0));
-  reply.map(6 + ports.length);
-  reply.bulk("id");
-  reply.bulk(topology.idOf(member.id));
-  for (const [name, port] of ports) {
-    reply.bulk(name);
-    reply.integer(port);
-  }
-  reply.bulk("ip");
-  reply.bulk(host);
-  reply.bulk("endpoint");
-  reply.bulk(host);
-  reply.bulk("role");
-  reply.bulk(map.isMaster(member) ? "master" : "replica");
-  reply.bulk("replication-offset");
-  reply.integer(member.syncedIndex);
-  reply.bulk("health");
-  reply.bulk(map.isHealthy(member) ? "online" : "fail");
+  return {
+    id: topology.idOf(member.id),
+    port: redisPort !== 0 || redisTlsPort === 0 ? redisPort : undefined,
+    "tls-port": redisTlsPort === 0 ? undefined : redisTlsPort,
+    ip: host,
+    endpoint: host,
+    role: map.isMaster(member) ? "master" : "replica",
+    "replication-offset": member.syncedIndex,
+    health: map.isHealthy(member) ? "online" : "fail",
+  };
 }
 
 /** CLUSTER LINKS: the connections on which this node sends to other members. */
@@ -203,18 +178,13 @@ export function links({ reply, server }: CommandContext): void {
   reply.array(connected.length);
   for (const member of connected) {
     const queuedBytes = member.queuedBytes ?? 0;
-    reply.map(6);
-    reply.bulk("direction");
-    reply.bulk("to");
-    reply.bulk("node");
-    reply.bulk(topology.idOf(member.id));
-    reply.bulk("create-time");
-    reply.integer(member.connectedSinceMs ?? 0);
-    reply.bulk("events");
-    reply.bulk(queuedBytes > 0 ? "rw" : "r");
-    reply.bulk("send-buffer-allocated");
-    reply.integer(queuedBytes);
-    reply.bulk("send-buffer-used");
-    reply.integer(queuedBytes);
+    writeReply(reply, {
+      direction: "to",
+      node: topology.idOf(member.id),
+      "create-time": member.connectedSinceMs ?? 0,
+      events: queuedBytes > 0 ? "rw" : "r",
+      "send-buffer-allocated": queuedBytes,
+      "send-buffer-used": queuedBytes,
+    });
   }
 }

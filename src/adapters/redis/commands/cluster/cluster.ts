@@ -16,6 +16,7 @@ import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
 import { HEADER_PAGE, keysOf } from "../keyspace/header-page";
 import { readSlots } from "../read-steps";
+import { writeReply } from "../nested-replies";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
 import { slotStatistics } from "./slot-statistics";
 
@@ -90,8 +91,7 @@ function replicas(context: CommandContext): void {
   if (member === undefined) return;
   const lines = replicaLines(server, member, connection.socket);
   if (lines === undefined) return reply.error(ERR_NOT_A_MASTER);
-  reply.array(lines.length);
-  for (const line of lines) reply.bulk(line);
+  writeReply(reply, lines);
 }
 
 /** Nodes report no failures to each other: the voters elect a leader instead. */
@@ -149,8 +149,7 @@ function* getkeysinslot(context: CommandContext): Steps {
     return all;
   });
   if (found === undefined) return reply.error(ERR_NOT_PROPOSED);
-  reply.array(found.length);
-  for (const key of found) reply.bulk(key);
+  writeReply(reply, found);
 }
 
 export const CLUSTER: Row<CommandContext> = container(

@@ -3,6 +3,7 @@ import { coreOf, sharesMachine } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
 import type { CommandContext, ServerContext } from "../../table/context";
+import { writeReply } from "../nested-replies";
 
 /** Whether the node calls itself a master. Every node accepts writes, so it may always do so. */
 export function isMaster({ evaluator, settings, topology }: ServerContext): boolean {
@@ -22,28 +23,16 @@ export function role({ connection, reply, server }: CommandContext): void {
   const { topology } = server;
   const { master, view } = topology;
   if (isMaster(server)) {
-    const replicas = replicasOf(server);
-    reply.array(3);
-    reply.bulk("master");
-    reply.integer(view.lastIndex);
-    reply.array(replicas.length);
-    for (const member of replicas) {
+    const replicas = replicasOf(server).map((member) => {
       const { host, port } = topology.endpointOf(member, connection.socket);
-      reply.array(3);
-      reply.bulk(host);
-      reply.bulk(String(port));
-      reply.bulk(String(member.syncedIndex));
-    }
-    return;
+      return [host, String(port), String(member.syncedIndex)];
+    });
+    return writeReply(reply, ["master", view.lastIndex, replicas]);
   }
   const { host, port } =
     master === undefined ? { host: "", port: 0 } : topology.endpointOf(master, connection.socket);
-  reply.array(5);
-  reply.bulk("slave");
-  reply.bulk(host);
-  reply.integer(port);
-  reply.bulk(topology.hasLeader ? "connected" : "connect");
-  reply.integer(topology.hasLeader ? view.appliedIndex : -1);
+  const link = topology.hasLeader ? ["connected", view.appliedIndex] : ["connect", -1];
+  writeReply(reply, ["slave", host, port, ...link]);
 }
 
 /** REPLICAOF and SLAVEOF. Tools send NO ONE to be sure that a server is a master. The leader can confirm that. */

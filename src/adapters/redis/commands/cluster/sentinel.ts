@@ -8,6 +8,7 @@ import type { CommandContext } from "../../table/context";
 import { local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
+import { writeReply } from "../nested-replies";
 
 type Fields = readonly (readonly [name: string, value: string | number])[];
 
@@ -76,9 +77,7 @@ function getMasterAddress({ args, connection, reply, server }: CommandContext): 
   // From now on, the client must hear of any other leader.
   server.leaderChanged();
   const { host, port } = topology.endpointOf(master, connection.socket);
-  reply.array(2);
-  reply.bulk(host);
-  reply.bulk(String(port));
+  writeReply(reply, [host, String(port)]);
 }
 
 function masters(context: CommandContext): void {

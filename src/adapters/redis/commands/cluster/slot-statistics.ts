@@ -18,6 +18,7 @@ import {
 import type { CommandContext } from "../../table/context";
 import { HEADER_PAGE } from "../keyspace/header-page";
 import { readSlots } from "../read-steps";
+import { writeReply } from "../nested-replies";
 
 interface Selection {
   readonly first: number;
@@ -96,11 +97,5 @@ export function* slotStatistics(context: CommandContext): Steps {
   const { order, limit } = selection;
   const shown = found.sort((a, b) => order * (a.keys - b.keys) || a.slot - b.slot).slice(0, limit);
   reply.array(shown.length);
-  for (const { slot, keys } of shown) {
-    reply.array(2);
-    reply.integer(slot);
-    reply.map(1);
-    reply.bulk("key-count");
-    reply.integer(keys);
-  }
+  for (const { slot, keys } of shown) writeReply(reply, [slot, { "key-count": keys }]);
 }

@@ -6,6 +6,7 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
+import { wordsOf } from "../many-arguments";
 import { presentNames, removePresent } from "./named-elements";
 
 const ELEMENTS_A_CHUNK = 1000;
@@ -61,7 +62,7 @@ export function removeNamed(
     const present = context.session.header(database, key);
     if (present === notReady || present === null) return present ?? 0;
     const value = { database, key, header: present };
-    const names = Array.from({ length: to - from }, (_, i) => args.string(from + i));
+    const names = wordsOf(args, from, to);
     const found = presentNames(context.session, value, names);
     if (found === notReady) return notReady;
     removePresent(context.session, value, found);

@@ -7,7 +7,7 @@
 // or replaced. The length in the header is the number of elements, and a collection without elements does not exist.
 import { assert, prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { eachPage, loaded, notReady } from "../../../../kv/index";
+import { eachPage, notReady } from "../../../../kv/index";
 import type { NotReady, Page, Reader, Session, Steps } from "../../../../kv/index";
 import {
   PACKED_MAX_BYTES,
@@ -17,16 +17,15 @@ import {
   changedHeader,
   contentInRow,
   contentOfName,
-  elementPrefix,
   hasLongName,
   nameInRow,
   nameSubKey,
   namedValue,
-  versionBytes,
 } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
-import type { StoredValue } from "../types/stored-value";
+import { nextHeader } from "../types/stored-value";
+import type { StoredValue, ValuePlace } from "../types/stored-value";
+import { ROW_PAGE, eachPageInSteps } from "../pages";
 import { putLength } from "./held-length";
 import { contentIn, packedWith, packedWithout, unpackElements } from "./packed-elements";
 
@@ -35,10 +34,6 @@ export const MAX_LOADED_ROWS = 64;
 
 /** The hash (u32) that precedes the name in a row key. */
 const NAME_HASH_BYTES = 4;
-const PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
-
-/** Commands on more elements than this take several turns. */
-export const ELEMENTS_A_TURN = 1000;
 
 /** The content of an element; null if there is no such element. */
 export function contentOf(
@@ -94,30 +89,24 @@ export function contentsOf(
 export function putElements(
   session: Session,
   type: number,
-  { database, key, header }: { database: number; key: ByteString; header: ValueHeader | null },
+  { database, key, header }: ValuePlace,
   names: readonly ByteString[],
   contents: readonly ByteString[] = [],
 ): number | NotReady {
   const isPacked = header === null || header.encoding === ValueEncoding.packed;
   const oldLength = header === null ? 0 : header.length;
-  const expiryMs = header === null ? 0 : header.expiryMs;
+
   if (isPacked && names.length <= PACKED_MAX_ELEMENTS) {
     const rest = header === null ? "" : header.rest;
     const { packed, count } = packedWith(type, rest, names, contents);
     const length = oldLength + count;
     if (type === ValueType.set && count === 0) return 0;
     if (length <= PACKED_MAX_ELEMENTS && packed.length <= PACKED_MAX_BYTES) {
-      const { versionMs, versionCounter } = header ?? session.newVersion();
-      const encoding = ValueEncoding.packed;
-      session.putHeader(database, key, {
-        type,
-        encoding,
-        expiryMs,
-        versionMs,
-        versionCounter,
-        length,
-        rest: packed,
-      });
+      session.putHeader(
+        database,
+        key,
+        nextHeader(session, header, type, ValueEncoding.packed, length, packed),
+      );
       return count;
     }
   }
@@ -127,8 +116,8 @@ export function putElements(
   }
 
   // All reads precede all writes.
-  const { versionMs, versionCounter } = header ?? session.newVersion();
-  const prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
+  const next = nextHeader(session, header, type, ValueEncoding.elements, oldLength, "");
+  const prefix = elementsOf(database, key, next);
   const moved = unpackElements(type, isPacked && header !== null ? header.rest : "");
   const changed = new Map<ByteString, ByteString>();
   const fresh = new Set<ByteString>();
@@ -155,20 +144,8 @@ export function putElements(
     if (!isSet || isPacked || fresh.has(row)) session.put(row, content);
   }
   const length = oldLength + fresh.size;
-  if (!isPacked && fresh.size > 0) {
-    putLength(session, { database, key, header }, length);
-  } else if (isPacked) {
-    const encoding = ValueEncoding.elements;
-    session.putHeader(database, key, {
-      type,
-      encoding,
-      expiryMs,
-      versionMs,
-      versionCounter,
-      length,
-      rest: "",
-    });
-  }
+  if (isPacked) session.putHeader(database, key, changedHeader(next, { length }));
+  else if (fresh.size > 0) putLength(session, { database, key, header }, length);
   return fresh.size;
 }
 
@@ -240,7 +217,7 @@ export function* eachNamedElement(
   }
   const prefix = elementsOf(database, key, header);
   let rows = 0;
-  yield* eachPage(reader, prefix, prefixEnd(prefix)!, PAGE, ({ keys, values }) => {
+  yield* eachPage(reader, prefix, prefixEnd(prefix)!, ROW_PAGE, ({ keys, values }) => {
     const at = prefix.length;
     keys.forEach((row, i) => visit(nameInRow(row, at, values[i]!), contentInRow(row, at, values[i]!)));
     rows += keys.length;
@@ -259,15 +236,9 @@ export function* eachPageOfNames(
     return;
   }
   const prefix = elementsOf(database, key, header);
-  const upper = prefixEnd(prefix)!;
-  for (let lower: ByteString | undefined = prefix; lower !== undefined;) {
-    const from: ByteString = lower;
-    const page: Page = yield* loaded(() => reader.scan(from, upper, PAGE));
-    const goesOn = yield* visit(page.keys.map((row, i) => nameInRow(row, prefix.length, page.values[i]!)));
-    if (goesOn === false) return;
-    lower = page.next;
-    if (lower !== undefined) yield "pause";
-  }
+  yield* eachPageInSteps(reader, { lower: prefix, upper: prefixEnd(prefix)! }, ROW_PAGE, ({ keys, values }) =>
+    visit(keys.map((row, i) => nameInRow(row, prefix.length, values[i]!))),
+  );
 }
 
 /**

@@ -19,7 +19,8 @@ import type { Page, Reader, ScanLimits, Steps } from "../../../../kv/index";
 import { ValueEncoding, getU32String, hasLongName, nameInRow, u32String } from "../../../../storage/index";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
-import { ELEMENTS_A_TURN, contentOf, eachNamedElement } from "./named-elements";
+import { ELEMENTS_A_TURN } from "../pace";
+import { contentOf, eachNamedElement } from "./named-elements";
 import { unpackElements } from "./packed-elements";
 
 const HASHES = 0x1_0000_0000;
@@ -45,9 +46,6 @@ const NAME_BYTES = 40;
 
 /** Draws names from a collection that does not change meanwhile. A name may come several times. */
 export class ElementLottery {
-  private readonly reader: Reader;
-  private readonly random: SeededRandom;
-  private readonly value: StoredValue;
   private readonly prefix: ByteString;
   /** The names of a packed collection. */
   private readonly packedNames: readonly ByteString[] | undefined;
@@ -61,15 +59,12 @@ export class ElementLottery {
 
   /** `visit` receives the rows from which names are drawn, without their values, unless one of them has a long name. */
   constructor(
-    reader: Reader,
-    value: StoredValue,
-    random: SeededRandom,
+    private readonly reader: Reader,
+    private readonly value: StoredValue,
+    private readonly random: SeededRandom,
     private readonly visit?: (page: Page) => void,
   ) {
     const { database, key, header } = value;
-    this.reader = reader;
-    this.random = random;
-    this.value = value;
     this.prefix = elementsOf(database, key, header);
     this.ranges = Math.ceil(header.length / RANGE_ELEMENTS);
     if (header.encoding === ValueEncoding.packed)

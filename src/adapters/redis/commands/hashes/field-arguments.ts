@@ -19,7 +19,9 @@ import {
   unknownArgument,
 } from "../../errors";
 import type { Conditions } from "../keys/expiry";
-import { expiryTime } from "../keys/expiry-time";
+import { TIME_UNITS, expiryTime } from "../keys/expiry-time";
+import type { TimeUnit } from "../keys/expiry-time";
+import { INT64_MAX } from "../integer-arguments";
 
 /** The fields among the arguments. Each takes `width` arguments, of which the first is its name. */
 export interface FieldList {
@@ -28,22 +30,8 @@ export interface FieldList {
   readonly width: number;
 }
 
-/** How a command counts a time. */
-export interface TimeUnit {
-  readonly unitMs: number;
-  readonly isRelative: boolean;
-}
-
-export const TIME_UNITS = {
-  EX: { unitMs: 1000, isRelative: true },
-  PX: { unitMs: 1, isRelative: true },
-  EXAT: { unitMs: 1000, isRelative: false },
-  PXAT: { unitMs: 1, isRelative: false },
-} as const;
-
 const CONDITIONS = ["NX", "XX", "GT", "LT"] as const;
 const MAX_INT32 = 2n ** 31n - 1n;
-const MAX_INT64 = 2n ** 63n - 1n;
 
 /** The time in argument `at`, in milliseconds since the epoch, or the error to reply with. Never 0, which means "no time". */
 export function fieldTime(args: Arguments, at: number, unit: TimeUnit, nowMs: number): number | string {
@@ -97,7 +85,7 @@ export function expireOptions(args: Arguments): { fields: FieldList; conditions:
     if (!args.isWord(i, "FIELDS")) return unknownArgument(args.string(i));
     if (fields !== undefined) return ERR_FIELDS_TWICE;
     if (i + 2 >= args.count) return ERR_FIELDS_EMPTY;
-    const found = fieldsAfter(args, i, 1, MAX_INT64, ERR_FIELD_COUNT_ZERO);
+    const found = fieldsAfter(args, i, 1, INT64_MAX, ERR_FIELD_COUNT_ZERO);
     if (typeof found === "string") return found;
     fields = found;
     i = lastArgumentOf(found);

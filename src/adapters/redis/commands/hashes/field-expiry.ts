@@ -6,8 +6,9 @@ import type { FieldEditor, Steps } from "../../../../kv/index";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { permitted } from "../keys/expiry";
 import { belowLevel } from "../level";
+import type { TimeUnit } from "../keys/expiry-time";
 import { expireOptions, fieldTime, onlyFields } from "./field-arguments";
-import type { FieldList, TimeUnit } from "./field-arguments";
+import type { FieldList } from "./field-arguments";
 import {
   eachPartOfFields,
   editFields,

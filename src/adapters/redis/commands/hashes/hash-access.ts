@@ -9,22 +9,16 @@ import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { contentOf, putElements } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
-import { countLookup, isWrongType } from "../lookup";
+import { countLookup, isWrongType, placeToChange } from "../lookup";
+import type { ValuePlace } from "../types/stored-value";
 import type { FieldList } from "./field-arguments";
 
 /** Commands on more fields than this take several turns. */
 const FIELDS_A_PART = 250;
 
-interface HashPlace {
-  readonly database: number;
-  readonly key: ByteString;
-  /** null for a new hash. */
-  readonly header: ValueHeader | null;
-}
-
 type Absent = (reply: ReplyWriter) => void;
 
-/** Like `lookUpCollection`. Read the fields through the reader of the result. */
+/** Like `lookUpOr`. Read the fields through the reader of the result. */
 export function lookUpHash(context: DataContext, absent: Absent): LiveHash | undefined | NotReady {
   const { args, connection, reader, reply } = context;
   const database = reader.database(connection.database);
@@ -47,7 +41,7 @@ export function* countedHash(context: DataContext, absent: Absent): Steps<LiveHa
 /** Puts fields, which lose their times. Returns the number of new ones. */
 export function putValues(
   session: Session,
-  hash: HashPlace,
+  hash: ValuePlace,
   names: readonly ByteString[],
   values: readonly ByteString[],
 ): number | NotReady {
@@ -69,7 +63,7 @@ export function putValues(
  */
 export function changeValue(
   session: Session,
-  hash: HashPlace,
+  hash: ValuePlace,
   name: ByteString,
   change: (old: ByteString | null) => ByteString | undefined,
 ): ByteString | undefined | NotReady {
@@ -91,9 +85,7 @@ export function changeValue(
 
 /** The header of the key in argument 1, for a command that writes. Undefined after the reply that it has another type. */
 export function* headerOfHash(context: DataContext): Steps<ValueHeader | null | undefined> {
-  const { args, connection, session } = context;
-  const header = yield* loaded(() => session.header(session.database(connection.database), args.string(1)));
-  return isWrongType(context, header, ValueType.hash) ? undefined : header;
+  return (yield* loaded(() => placeToChange(context, ValueType.hash)))?.header;
 }
 
 /**

@@ -6,10 +6,11 @@ import type { ReplyWriter } from "../../../../resp/index";
 import { ValueEncoding, ValueType, hasFieldTimes, withoutFieldTimes } from "../../../../storage/index";
 import type { LiveSettings } from "../../../../database/index";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { ELEMENTS_A_TURN, eachNamedElement, smallElements } from "../collections/named-elements";
+import { eachNamedElement, smallElements } from "../collections/named-elements";
 import { replyWithPacked } from "../collections/packed-elements";
-import { scanElements } from "../collections/element-scan";
+import { scanCommand, wholeIfCompact } from "../collections/element-scan";
 import type { StoredValue } from "../types/stored-value";
+import { ELEMENTS_A_TURN } from "../pace";
 import { lookUpHash } from "./hash-access";
 
 interface WholeHashReply {
@@ -62,10 +63,12 @@ export const hvals = wholeHash({
   step: 2,
 });
 
-/** collections/element-scan.ts explains its pages. */
-export function hscan(context: DataContext): Steps {
-  return scanElements(context, ValueType.hash, hashEncoding);
-}
+export const hscan = scanCommand({
+  type: ValueType.hash,
+  namedRows: "",
+  shown: (value) => value,
+  whole: wholeIfCompact(hashEncoding),
+});
 
 /** The encoding that Redis would use. */
 export function hashEncoding(reader: Reader, value: StoredValue, settings: LiveSettings): string | NotReady {

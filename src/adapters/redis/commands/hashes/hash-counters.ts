@@ -15,7 +15,7 @@ import {
 import type { DataContext } from "../../table/data-context";
 import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType } from "../lookup";
+import { placeToChange } from "../lookup";
 import { integerOf, sumOf } from "../strings/counters";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "../strings/long-double";
 import { changeValue } from "./hash-access";
@@ -29,16 +29,14 @@ function changeField(
   event: string,
   change: (old: ByteString | null) => ByteString | undefined,
 ): ByteString | undefined | NotReady {
-  const { args, connection, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(1);
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return undefined;
-  const field = args.string(2);
-  const value = changeValue(session, { database, key, header }, field, change);
+  const { args, session } = context;
+  const hash = placeToChange(context, ValueType.hash);
+  if (hash === notReady) return notReady;
+  if (hash === undefined || refusesNames(context, 2, 2)) return undefined;
+
+  const value = changeValue(session, hash, args.string(2), change);
   if (value === notReady || value === undefined) return value;
-  notify(context, NotificationClass.hash, event, key);
+  notify(context, NotificationClass.hash, event, hash.key);
   return value;
 }
 

@@ -2,18 +2,12 @@
 import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import { ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { contentOf } from "../collections/named-elements";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
-import { randomCountOf } from "../collections/random-count";
-import { Pace } from "../pace";
+import { pairsRefusal, randomCountOf } from "../collections/random-count";
+import { ELEMENTS_A_TURN, Pace } from "../pace";
 import { countedHash } from "./hash-access";
-
-/** Redis refuses more pairs than this, because a reply could not count them. */
-const MAX_PAIRS = 2n ** 62n - 1n;
-/** A reply with more fields takes several turns. */
-const FIELDS_A_TURN = 1000;
 
 export function* hrandfield(context: DataContext): Steps {
   const { args, connection, reply } = context;
@@ -25,17 +19,16 @@ export function* hrandfield(context: DataContext): Steps {
   }
   const count = randomCountOf(args);
   if (typeof count === "string") return reply.error(count);
-  const withValues = args.count === 4 && args.isWord(3, "WITHVALUES");
-  if (args.count > 4 || (args.count === 4 && !withValues)) return reply.error(ERR_SYNTAX);
-  const given = args.bigInteger(2) ?? 0n;
-  if (withValues && (given > MAX_PAIRS || given < -MAX_PAIRS)) return reply.error(ERR_OUT_OF_RANGE);
+  const error = pairsRefusal(args, "WITHVALUES");
+  if (error !== undefined) return reply.error(error);
+  const withValues = args.count > 3;
   const hash = yield* countedHash(context, (to) => to.array(0));
   if (hash === undefined) return;
 
   const { reader } = hash;
   const { length } = hash.header;
   const fields = count < 0 ? -count : Math.min(count, length);
-  if (fields > FIELDS_A_TURN) yield "long";
+  if (fields > ELEMENTS_A_TURN) yield "long";
   const isFlat = reply.protocol === 2;
   reply.array(withValues && isFlat ? 2 * fields : fields);
   const write = (field: ByteString, value: ByteString): void => {

@@ -6,14 +6,14 @@ import { ELEMENT_MAX_BYTES, counted, loaded, notReady } from "../../../../kv/ind
 import type { FieldEditor, LiveHash, NotReady, Steps } from "../../../../kv/index";
 import { ValueType, hasFieldTimes } from "../../../../storage/index";
 import { ERR_TOO_LARGE, wrongArity } from "../../dispatch-errors";
-import type { DataContext } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
 import { MAX_LOADED_ROWS, contentOf, contentsOf } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType } from "../lookup";
-import { MAX_ARGUMENTS_AT_ONCE } from "../many-arguments";
+import { isWrongType, placeToChange } from "../lookup";
+import { MAX_ARGUMENTS_AT_ONCE, wordsOf } from "../many-arguments";
 import { STEP_BYTES } from "../pace";
 import { changeValue, editFields, lookUpHash, putValues, tellRemoval } from "./hash-access";
 
@@ -61,18 +61,16 @@ export function hmset(context: DataContext): void | NotReady | Steps {
 }
 
 export function hsetnx(context: DataContext): void | NotReady {
-  const { args, connection, reply, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(1);
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.hash) || refusesNames(context, 2, 2)) return;
+  const { args, reply, session } = context;
+  const hash = placeToChange(context, ValueType.hash);
+  if (hash === notReady) return notReady;
+  if (hash === undefined || refusesNames(context, 2, 2)) return;
   const ifAbsent = (old: ByteString | null): ByteString | undefined =>
     old === null ? args.string(3) : undefined;
-  const added = changeValue(session, { database, key, header }, args.string(2), ifAbsent);
+  const added = changeValue(session, hash, args.string(2), ifAbsent);
   if (added === notReady) return notReady;
   if (added === undefined) return reply.integer(0);
-  notify(context, NotificationClass.hash, "hset", key);
+  notify(context, NotificationClass.hash, "hset", hash.key);
   reply.integer(1);
 }
 
@@ -124,7 +122,7 @@ type Values = readonly (ByteString | null)[];
 
 /** The values of the fields in the arguments [from, to). If they are large, only the first ones. */
 function someValues({ args }: DataContext, hash: LiveHash, from: number, to: number): Values | NotReady {
-  const fields = Array.from({ length: to - from }, (_, i) => args.string(from + i));
+  const fields = wordsOf(args, from, to);
   return contentsOf(hash.reader, hash, fields, STEP_BYTES);
 }
 
@@ -135,24 +133,15 @@ function replyValues({ reply }: DataContext, values: Values): void {
   }
 }
 
-export function hexists(context: DataContext): void | NotReady {
-  const { args, reply } = context;
-  const hash = lookUpHash(context, (to) => to.integer(0));
-  if (hash === notReady) return notReady;
-  if (hash === undefined) return;
-  const value = contentOf(hash.reader, hash, args.string(2));
-  if (value === notReady) return notReady;
-  reply.integer(value === null ? 0 : 1);
-}
-
-export function hstrlen(context: DataContext): void | NotReady {
-  const { args, reply } = context;
-  const hash = lookUpHash(context, (to) => to.integer(0));
-  if (hash === notReady) return notReady;
-  if (hash === undefined) return;
-  const value = contentOf(hash.reader, hash, args.string(2));
-  if (value === notReady) return notReady;
-  reply.integer(value === null ? 0 : value.length);
+/** HEXISTS and HSTRLEN: a number that describes a field, or 0 if there is none. */
+export function measureField(measure: (value: ByteString) => number): DataFunction {
+  return (context): void | NotReady => {
+    const hash = lookUpHash(context, (to) => to.integer(0));
+    if (hash === notReady || hash === undefined) return hash;
+    const value = contentOf(hash.reader, hash, context.args.string(2));
+    if (value === notReady) return notReady;
+    context.reply.integer(value === null ? 0 : measure(value));
+  };
 }
 
 export function hlen(context: DataContext): void | NotReady | Steps {

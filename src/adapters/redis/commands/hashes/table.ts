@@ -1,12 +1,12 @@
 // The table of commands for hashes.
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, Tips, evaluated, inGroup, key } from "../../table/rows";
-import { hdel, hexists, hget, hlen, hmget, hmset, hset, hsetnx, hstrlen } from "./hashes";
+import { TIME_UNITS } from "../keys/expiry-time";
+import { hdel, hget, hlen, hmget, hmset, hset, hsetnx, measureField } from "./hashes";
 import { hincrby, hincrbyfloat } from "./hash-counters";
 import { hgetall, hkeys, hscan, hvals } from "./hash-contents";
 import { hrandfield } from "./hash-random";
 import { hpersist, readsTime, setsTime } from "./field-expiry";
-import { TIME_UNITS } from "./field-arguments";
 import { hgetdel, hgetex, hsetex } from "./timed-fields";
 
 export const HASH_COMMANDS: readonly DataCommand[] = inGroup("hash", [
@@ -15,8 +15,20 @@ export const HASH_COMMANDS: readonly DataCommand[] = inGroup("hash", [
   evaluated("hsetnx", 4, Flags.fastAdd, key(Access.insert), hsetnx),
   evaluated("hget", 3, Flags.fastRead, key(Access.read), hget),
   evaluated("hmget", -3, Flags.fastRead, key(Access.read), hmget),
-  evaluated("hexists", 3, Flags.fastRead, key(Access.inspect), hexists),
-  evaluated("hstrlen", 3, Flags.fastRead, key(Access.inspect), hstrlen),
+  evaluated(
+    "hexists",
+    3,
+    Flags.fastRead,
+    key(Access.inspect),
+    measureField(() => 1),
+  ),
+  evaluated(
+    "hstrlen",
+    3,
+    Flags.fastRead,
+    key(Access.inspect),
+    measureField(({ length }) => length),
+  ),
   evaluated("hlen", 2, Flags.fastRead, key(Access.inspect), hlen),
   evaluated("hdel", -3, Flags.fastWrite, key(Access.delete), hdel),
   evaluated("hincrby", 4, Flags.fastAdd, key(Access.modify), hincrby),

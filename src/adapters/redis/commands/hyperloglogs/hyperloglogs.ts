@@ -17,7 +17,7 @@ import type { DataCommand, DataContext } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange, local } from "../../table/rows";
 import { NotificationClass, notify } from "../key-events";
 import { areHeadersReady, countLookup, countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
-import { CHUNK_BYTES, elementsOf, putString } from "../strings/string-values";
+import { CHUNK_BYTES, elementsOf, putString, putText } from "../strings/string-values";
 import { REGISTERS, REGISTER_BITS, placeOf } from "./element-hash";
 import { estimateOf } from "./estimate";
 import { selfTest } from "./self-test";
@@ -92,16 +92,7 @@ function putSketch(
     if (header !== null) session.abandonElements(database, key, header);
     return;
   }
-  const { versionMs, versionCounter } = header ?? session.newVersion();
-  session.putHeader(database, key, {
-    type: ValueType.string,
-    encoding: ValueEncoding.inline,
-    expiryMs,
-    versionMs,
-    versionCounter,
-    length: rest.length,
-    rest,
-  });
+  putText(session, database, key, header, rest);
 }
 
 // ── PFADD ───────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -270,15 +261,9 @@ function pfdebug(context: DataContext): void | NotReady {
 }
 
 function* pfselftest({ reply }: DataContext): Steps {
-  const test = selfTest();
-  for (;;) {
-    const step = test.next();
-    if (step.done !== true) {
-      yield "pause";
-      continue;
-    }
-    return step.value === undefined ? reply.ok() : reply.error(step.value);
-  }
+  const error = yield* selfTest();
+  if (error === undefined) reply.ok();
+  else reply.error(error);
 }
 
 export const HYPERLOGLOG_COMMANDS: readonly DataCommand[] = inGroup("hyperloglog", [

@@ -1,6 +1,7 @@
 // The checks of PFSELFTEST. Both encodings must store the same registers. Estimates of growing sets must stay within
 // the error of 16,384 registers. It pauses after about a millisecond of work.
 import { SeededRandom } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
 import { REGISTERS, REGISTER_BITS, placeOf } from "./element-hash";
 import { estimateOf } from "./estimate";
 import { Sketch, histogramOf } from "./sketch";
@@ -16,7 +17,7 @@ const ERROR_MAX = (6 * 1.04) / Math.sqrt(REGISTERS);
 const SPARSE_MAX_BYTES = 3000;
 
 /** Yields between steps. Returns an error text, or undefined if all checks pass. */
-export function* selfTest(): Generator<undefined, string | undefined, void> {
+export function* selfTest(): Steps<string | undefined> {
   const random = new SeededRandom(SEED);
   for (let round = 0; round < ROUNDS; round++) {
     const dense = Sketch.empty();
@@ -39,7 +40,7 @@ export function* selfTest(): Generator<undefined, string | undefined, void> {
         return "TESTFAILED Registers differ from what was put there";
       }
     }
-    yield undefined;
+    yield "pause";
   }
 
   const sketch = Sketch.empty();
@@ -50,7 +51,7 @@ export function* selfTest(): Generator<undefined, string | undefined, void> {
     const place = placeOf(element, 0, element.length);
     sketch.raise(place & (REGISTERS - 1), place >> REGISTER_BITS, SPARSE_MAX_BYTES);
     if (added % ELEMENTS_A_STEP !== 0) continue;
-    yield undefined;
+    yield "pause";
     const registers = new Uint8Array(REGISTERS);
     sketch.mergeInto(registers);
     const estimate = Number(estimateOf(histogramOf(registers)));

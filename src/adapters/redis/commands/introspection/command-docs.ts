@@ -1,9 +1,10 @@
 // COMMAND DOCS: describes the commands that Basalt has. The texts are in src/adapters/redis/documentation.
 import type { Steps } from "../../../../kv/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import type { Command, CommandContext } from "../../table/context";
 import type { DocumentedArgument, DocumentedCommand } from "../../documentation/documented-command";
 import { atOnceIfFew, eachInSteps, isPauseDue } from "../many-arguments";
+import { wordSet, writeReply } from "../nested-replies";
+import type { NestedReply } from "../nested-replies";
 
 /** COMMAND DOCS [name …]: leaves out unknown names. */
 export function docs(context: CommandContext): void | Steps {
@@ -17,75 +18,41 @@ export function docs(context: CommandContext): void | Steps {
       if (isPauseDue(at)) yield "pause";
     }
     reply.map(wanted.length);
-    yield* eachInSteps(wanted, (command) => writeCommand(reply, server.documentation, command));
+    yield* eachInSteps(wanted, (command) => {
+      reply.bulk(command.name);
+      writeReply(reply, described(server.documentation, command));
+    });
   }
   return atOnceIfFew(args.count, steps());
 }
 
 type Documentation = ReadonlyMap<string, DocumentedCommand>;
 
-function writeCommand(reply: ReplyWriter, documentation: Documentation, command: Command): void {
-  const { spec, name, subcommands } = command;
+function described(documentation: Documentation, { spec, name, subcommands }: Command): NestedReply {
   const documented = documentation.get(name);
-  const isDeprecated = documented?.deprecatedSince !== undefined;
-  const hasArguments = documented !== undefined && documented.arguments.length > 0;
-  reply.bulk(name);
-  reply.map(4 + (isDeprecated ? 2 : 0) + (hasArguments ? 1 : 0) + (subcommands.length > 0 ? 1 : 0));
-  const text = (key: string, value: string): void => {
-    reply.bulk(key);
-    reply.bulk(value);
+  const parts = subcommands.map((each) => [each.name, described(documentation, each)] as const);
+  return {
+    summary: documented?.summary ?? "",
+    since: documented?.since ?? "",
+    group: spec.group,
+    complexity: documented?.complexity ?? "O(1)",
+    doc_flags: documented?.deprecatedSince === undefined ? undefined : wordSet(["deprecated"]),
+    deprecated_since: documented?.deprecatedSince,
+    arguments: describedArguments(documented?.arguments ?? []),
+    subcommands: parts.length === 0 ? undefined : Object.fromEntries(parts),
   };
-  text("summary", documented?.summary ?? "");
-  text("since", documented?.since ?? "");
-  text("group", spec.group);
-  text("complexity", documented?.complexity ?? "O(1)");
-  if (documented?.deprecatedSince !== undefined) {
-    reply.bulk("doc_flags");
-    reply.set(1);
-    reply.simple("deprecated");
-    text("deprecated_since", documented.deprecatedSince);
-  }
-  if (hasArguments) {
-    reply.bulk("arguments");
-    writeArguments(reply, documented.arguments);
-  }
-  if (subcommands.length > 0) {
-    reply.bulk("subcommands");
-    reply.map(subcommands.length);
-    for (const subcommand of subcommands) writeCommand(reply, documentation, subcommand);
-  }
 }
 
-function writeArguments(reply: ReplyWriter, list: readonly DocumentedArgument[]): void {
-  reply.array(list.length);
-  for (const argument of list) {
-    const { flags, keySpecification } = argument;
-    const entries: (readonly [string, string | undefined])[] = [
-      ["name", argument.name],
-      ["type", argument.type],
-      ["token", argument.token],
-      ["since", argument.since],
-      ["deprecated_since", argument.deprecatedSince],
-    ];
-    const given = entries.filter((entry): entry is readonly [string, string] => entry[1] !== undefined);
-    const others = [keySpecification !== undefined, flags.length > 0, argument.arguments.length > 0];
-    reply.map(given.length + others.filter(Boolean).length);
-    for (const [key, value] of given) {
-      reply.bulk(key);
-      reply.bulk(value);
-      if (key === "type" && keySpecification !== undefined) {
-        reply.bulk("key_spec_index");
-        reply.integer(keySpecification);
-      }
-    }
-    if (flags.length > 0) {
-      reply.bulk("flags");
-      reply.set(flags.length);
-      for (const flag of flags) reply.simple(flag);
-    }
-    if (argument.arguments.length > 0) {
-      reply.bulk("arguments");
-      writeArguments(reply, argument.arguments);
-    }
-  }
+function describedArguments(list: readonly DocumentedArgument[]): NestedReply | undefined {
+  if (list.length === 0) return undefined;
+  return list.map((argument) => ({
+    name: argument.name,
+    type: argument.type,
+    key_spec_index: argument.keySpecification,
+    token: argument.token,
+    since: argument.since,
+    deprecated_since: argument.deprecatedSince,
+    flags: argument.flags.length === 0 ? undefined : wordSet(argument.flags),
+    arguments: describedArguments(argument.arguments),
+  }));
 }

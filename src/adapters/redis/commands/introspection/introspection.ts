@@ -1,103 +1,78 @@
 // COMMAND: shows the command table to clients.
 import type { Steps } from "../../../../kv/index";
 import type { ByteString } from "../../../../base/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import type { CommandContext, CommandSpec, KeySpecification } from "../../table/context";
 import { ERR_SYNTAX } from "../../errors";
 import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
+import type { KeyPlaces } from "../../table/command";
 import { patternOf } from "../patterns";
 import { eachArgument } from "../many-arguments";
+import { setOf, wordSet, writeReply } from "../nested-replies";
+import type { NestedReply } from "../nested-replies";
 import { docs } from "./command-docs";
 import { getkeys, getkeysandflags } from "./command-keys";
 import { container, unknownTo } from "./containers";
 
-/** Writes simple strings, as a set in RESP3. */
-function words(reply: ReplyWriter, texts: readonly string[], prefix = ""): void {
-  reply.set(texts.length);
-  for (const text of texts) reply.simple(prefix + text);
+/** The ten elements with which Redis 7 describes a command. `name` is the full name, such as "config|get". */
+function described(spec: CommandSpec, name: ByteString): NestedReply {
+  const subcommands = (spec.subcommands ?? []).map((each) => described(each, `${name}|${each.name}`));
+  return [
+    name,
+    spec.arity,
+    wordSet(spec.flags),
+    ...spec.keys,
+    wordSet(spec.categories.map((category) => `@${category}`)),
+    setOf(spec.tips ?? []),
+    setOf(
+      specificationsOf(spec).map(({ keys, access, notes }) => ({
+        notes,
+        flags: wordSet(access),
+        ...searchOf(keys),
+      })),
+    ),
+    subcommands.length === 0 ? setOf([]) : subcommands,
+  ];
 }
 
-/** Writes the ten elements with which Redis 7 describes a command. `name` is the full name, such as "config|get". */
-function describe(reply: ReplyWriter, spec: CommandSpec, name: ByteString): void {
-  reply.array(10);
-  reply.bulk(name);
-  reply.integer(spec.arity);
-  words(reply, spec.flags);
-  for (const position of spec.keys) reply.integer(position);
-  words(reply, spec.categories, "@");
-  const tips = spec.tips ?? [];
-  reply.set(tips.length);
-  for (const tip of tips) reply.bulk(tip);
-  describeKeys(reply, spec);
-  const subcommands = spec.subcommands ?? [];
-  if (subcommands.length === 0) reply.set(0);
-  else reply.array(subcommands.length);
-  for (const subcommand of subcommands) describe(reply, subcommand, `${name}|${subcommand.name}`);
-}
-
-/** Writes the key specifications. If the row has none, one is made from its key positions. */
-function describeKeys(reply: ReplyWriter, spec: CommandSpec): void {
+/** If the row has no key specifications, one is made from its key positions. */
+function specificationsOf(spec: CommandSpec): readonly KeySpecification[] {
   const { keyCountAt, keyAccess: access = [] } = spec;
-  const keys = keyCountAt ?? spec.keys;
   const hasKeys = spec.keys[0] !== 0 || keyCountAt !== undefined;
-  const specifications = spec.keySpecifications ?? (hasKeys ? [{ keys, access, notes: spec.keyNotes }] : []);
-  reply.set(specifications.length);
-  for (const specification of specifications) describeKeysOf(reply, specification);
+  return (
+    spec.keySpecifications ??
+    (hasKeys ? [{ keys: keyCountAt ?? spec.keys, access, notes: spec.keyNotes }] : [])
+  );
 }
 
-/** Writes one key specification: where the keys begin, where they end, and how the command uses them. */
-function describeKeysOf(reply: ReplyWriter, { keys, access, notes }: KeySpecification): void {
-  reply.map(notes === undefined ? 3 : 4);
-  if (notes !== undefined) {
-    reply.bulk("notes");
-    reply.bulk(notes);
-  }
-  reply.bulk("flags");
-  words(reply, access);
-  reply.bulk("begin_search");
-  if (keys === "unknown") {
-    search(reply, "unknown", {});
-    reply.bulk("find_keys");
-    return search(reply, "unknown", {});
-  }
-  if (typeof keys === "number" || "countAt" in keys) {
-    const { countAt, step } = typeof keys === "number" ? { countAt: keys, step: 1 } : keys;
-    search(reply, "index", { index: countAt });
-    reply.bulk("find_keys");
-    return search(reply, "keynum", { keynumidx: 0, firstkey: 1, keystep: step });
+/** Where the keys begin, and where they end. */
+function searchOf(keys: KeyPlaces): Record<"begin_search" | "find_keys", NestedReply> {
+  const from = (index: number): NestedReply => ({ type: "index", spec: { index } });
+  const range = (lastkey: number, keystep: number, limit: number): NestedReply => ({
+    type: "range",
+    spec: { lastkey, keystep, limit },
+  });
+  if (keys === "unknown")
+    return { begin_search: { type: keys, spec: {} }, find_keys: { type: keys, spec: {} } };
+  if (typeof keys === "number") return searchOf({ countAt: keys, step: 1 });
+  if ("countAt" in keys) {
+    const spec = { keynumidx: 0, firstkey: 1, keystep: keys.step };
+    return { begin_search: from(keys.countAt), find_keys: { type: "keynum", spec } };
   }
   if ("keyword" in keys) {
-    search(reply, "keyword", { keyword: keys.keyword, startfrom: keys.from });
-    reply.bulk("find_keys");
-    const isHalf = keys.isHalf === true;
-    return search(reply, "range", { lastkey: isHalf ? -1 : 0, keystep: 1, limit: isHalf ? 2 : 0 });
+    return {
+      begin_search: { type: "keyword", spec: { keyword: keys.keyword, startfrom: keys.from } },
+      find_keys: keys.isHalf === true ? range(-1, 1, 2) : range(0, 1, 0),
+    };
   }
-  const [first, last, keystep] = keys;
-  search(reply, "index", { index: first });
-  reply.bulk("find_keys");
-  search(reply, "range", { lastkey: last < 0 ? last : last - first, keystep, limit: 0 });
-}
-
-/** Writes one half of a key specification: its type, and fields that depend on the type. */
-function search(reply: ReplyWriter, type: string, fields: Readonly<Record<string, number | string>>): void {
-  reply.map(2);
-  reply.bulk("type");
-  reply.bulk(type);
-  reply.bulk("spec");
-  const entries = Object.entries(fields);
-  reply.map(entries.length);
-  for (const [name, value] of entries) {
-    reply.bulk(name);
-    if (typeof value === "number") reply.integer(value);
-    else reply.bulk(value);
-  }
+  const [first, last, step] = keys;
+  return { begin_search: from(first), find_keys: range(last < 0 ? last : last - first, step, 0) };
 }
 
 function everything({ reply, server }: CommandContext): void {
   const { all } = server.table;
   reply.array(all.length);
-  for (const { spec } of all) describe(reply, spec, spec.name);
+  for (const { spec } of all) writeReply(reply, described(spec, spec.name));
 }
 
 function bare(context: CommandContext): void | Steps {
@@ -116,7 +91,7 @@ function info(context: CommandContext): void | Steps {
     const name = args.string(at).toLowerCase();
     const spec = server.table.byFullName(name)?.spec;
     if (spec === undefined) reply.null();
-    else describe(reply, spec, name);
+    else writeReply(reply, described(spec, name));
   });
 }
 
@@ -135,16 +110,11 @@ function list({ args, reply, server }: CommandContext): void {
   } else if (args.count !== 2) {
     return reply.error(ERR_SYNTAX);
   }
-  const names: ByteString[] = [];
-  for (const { spec } of server.table.all) {
-    if (wanted(spec, spec.name)) names.push(spec.name);
-    for (const subcommand of spec.subcommands ?? []) {
-      const name = `${spec.name}|${subcommand.name}`;
-      if (wanted(subcommand, name)) names.push(name);
-    }
-  }
-  reply.array(names.length);
-  for (const name of names) reply.bulk(name);
+  const found = server.table.everyCommand.filter(({ spec, name }) => wanted(spec, name));
+  writeReply(
+    reply,
+    found.map(({ name }) => name),
+  );
 }
 
 const OF_CONNECTIONS = { categories: ["connection"] };

@@ -3,9 +3,8 @@
 import type { Arguments } from "../../../../resp/index";
 import type { ByteString } from "../../../../base/index";
 import { ERR_NOT_INTEGER, invalidExpireTime } from "../../errors";
+import { INT64_MAX, INT64_MIN } from "../integer-arguments";
 
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
 /** Numbers up to this one need no bigints. */
 const EASY_MAX = 4_000_000_000_000;
 
@@ -36,3 +35,16 @@ export function expiryTime(
   if (clamped > Number.MAX_SAFE_INTEGER) return Number.MAX_SAFE_INTEGER;
   return Math.max(clamped, Number.MIN_SAFE_INTEGER);
 }
+
+/** How a command counts a time. */
+export interface TimeUnit {
+  readonly unitMs: number;
+  readonly isRelative: boolean;
+}
+
+export const TIME_UNITS = {
+  EX: { unitMs: 1000, isRelative: true },
+  PX: { unitMs: 1, isRelative: true },
+  EXAT: { unitMs: 1000, isRelative: false },
+  PXAT: { unitMs: 1, isRelative: false },
+} as const;

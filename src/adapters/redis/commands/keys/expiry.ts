@@ -5,10 +5,11 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
 import { keyExpiryOf, withKeyExpiry } from "../../../../storage/index";
 import { ERR_EXPIRE_GT_LT, ERR_EXPIRE_NX, unsupportedOption } from "../../errors";
-import type { DataContext } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { countLookup } from "../lookup";
 import { expiryTime } from "./expiry-time";
+import type { TimeUnit } from "./expiry-time";
 
 export interface Conditions {
   onlyWithout: boolean;
@@ -43,80 +44,47 @@ export function permitted(conditions: Conditions, presentMs: number, newMs: numb
   return true;
 }
 
-function expireIn(
-  context: DataContext,
-  command: ByteString,
-  unitMs: number,
-  baseMs: number,
-): void | NotReady {
-  const { args, reply, session } = context;
-  const conditions = args.count > 3 ? conditionsOf(context) : undefined;
-  if (typeof conditions === "string") return reply.error(conditions);
-  const expiryMs = expiryTime(args, 2, unitMs, baseMs, command, false);
-  if (typeof expiryMs === "string") return reply.error(expiryMs);
-  const database = session.database(context.connection.database);
-  const key = args.string(1);
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (
-    header === null ||
-    (conditions !== undefined && !permitted(conditions, keyExpiryOf(header), expiryMs))
-  ) {
-    return reply.integer(0);
-  }
-  if (expiryMs <= session.nowMs) {
-    session.removeHeader(database, key, header);
-    notify(context, NotificationClass.generic, "del", key);
-  } else {
-    session.putHeader(database, key, withKeyExpiry(header, expiryMs));
-    notify(context, NotificationClass.generic, "expire", key);
-  }
-  reply.integer(1);
+export function expire(command: ByteString, { unitMs, isRelative }: TimeUnit): DataFunction {
+  return (context): void | NotReady => {
+    const { args, reply, session } = context;
+    const conditions = args.count > 3 ? conditionsOf(context) : undefined;
+    if (typeof conditions === "string") return reply.error(conditions);
+    const expiryMs = expiryTime(args, 2, unitMs, isRelative ? session.nowMs : 0, command, false);
+    if (typeof expiryMs === "string") return reply.error(expiryMs);
+    const database = session.database(context.connection.database);
+    const key = args.string(1);
+    const header = session.header(database, key);
+    if (header === notReady) return notReady;
+    if (
+      header === null ||
+      (conditions !== undefined && !permitted(conditions, keyExpiryOf(header), expiryMs))
+    ) {
+      return reply.integer(0);
+    }
+    if (expiryMs <= session.nowMs) {
+      session.removeHeader(database, key, header);
+      notify(context, NotificationClass.generic, "del", key);
+    } else {
+      session.putHeader(database, key, withKeyExpiry(header, expiryMs));
+      notify(context, NotificationClass.generic, "expire", key);
+    }
+    reply.integer(1);
+  };
 }
 
-export function expire(context: DataContext): void | NotReady {
-  return expireIn(context, "expire", 1000, context.session.nowMs);
-}
-
-export function pexpire(context: DataContext): void | NotReady {
-  return expireIn(context, "pexpire", 1, context.session.nowMs);
-}
-
-export function expireat(context: DataContext): void | NotReady {
-  return expireIn(context, "expireat", 1000, 0);
-}
-
-export function pexpireat(context: DataContext): void | NotReady {
-  return expireIn(context, "pexpireat", 1, 0);
-}
-
-/** Replies with the expiry of a key in units of `unitMs`, rounded and counted from `baseMs`. */
-function expiry(context: DataContext, unitMs: number, baseMs: number): void | NotReady {
-  const { args, reader, reply } = context;
-  const header = reader.header(reader.database(context.connection.database), args.string(1));
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null);
-  if (header === null) return reply.integer(-2);
-  const expiryMs = keyExpiryOf(header);
-  if (expiryMs === 0) return reply.integer(-1);
-  const ms = expiryMs - baseMs;
-  reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / unitMs));
-}
-
-export function ttl(context: DataContext): void | NotReady {
-  return expiry(context, 1000, context.reader.nowMs);
-}
-
-export function pttl(context: DataContext): void | NotReady {
-  return expiry(context, 1, context.reader.nowMs);
-}
-
-export function expiretime(context: DataContext): void | NotReady {
-  return expiry(context, 1000, 0);
-}
-
-export function pexpiretime(context: DataContext): void | NotReady {
-  return expiry(context, 1, 0);
+/** TTL and its variants. Seconds are rounded. */
+export function ttl({ unitMs, isRelative }: TimeUnit): DataFunction {
+  return (context): void | NotReady => {
+    const { args, reader, reply } = context;
+    const header = reader.header(reader.database(context.connection.database), args.string(1));
+    if (header === notReady) return notReady;
+    countLookup(context, header !== null);
+    if (header === null) return reply.integer(-2);
+    const expiryMs = keyExpiryOf(header);
+    if (expiryMs === 0) return reply.integer(-1);
+    const ms = isRelative ? expiryMs - reader.nowMs : expiryMs;
+    reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / unitMs));
+  };
 }
 
 export function persist(context: DataContext): void | NotReady {

@@ -13,8 +13,8 @@ import {
 } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { int32Of, isDatabase } from "../database-index";
 import { countLookup } from "../lookup";
+import { int32Of, isDatabase } from "../integer-arguments";
 import { copyElements } from "./value-copy";
 import type { KeyPlace } from "./value-copy";
 
@@ -30,9 +30,8 @@ interface Transfer {
   readonly keepsSource: boolean;
 }
 
-/** The plan has written the reply. Nothing has to be transferred. */
-const answered: unique symbol = Symbol("answered");
-type Plan = (context: DataContext) => Transfer | NotReady | typeof answered;
+/** Returns an error to reply with, or undefined if it has replied itself and nothing has to be transferred. */
+type Plan = (context: DataContext) => Transfer | string | undefined | NotReady;
 
 /** The headers of both keys. Both are requested before the command waits, so that they load together. */
 function headersOf(
@@ -45,7 +44,7 @@ function headersOf(
   return source === notReady || target === notReady ? notReady : { source, target };
 }
 
-export function renamePlan(replaces: boolean): Plan {
+function renamePlan(replaces: boolean): Plan {
   return (context) => {
     const { args, reply, session } = context;
     const database = session.database(context.connection.database);
@@ -65,42 +64,39 @@ export function renamePlan(replaces: boolean): Plan {
     else if (from.key === to.key) same();
     else if (target !== null && !replaces) reply.integer(0);
     else return { from, source, to, replaced: target, answer, keepsSource: false };
-    return answered;
+    return undefined;
   };
 }
 
 /** COPY source destination [DB database] [REPLACE] */
-export const copyPlan: Plan = (context) => {
+const copyPlan: Plan = (context) => {
   const { args, reply, server, session, connection } = context;
   let logical = connection.database;
   let replaces = false;
-  const refuse = (error: string): typeof answered => {
-    reply.error(error);
-    return answered;
-  };
+
   for (let i = 3; i < args.count; i++) {
     if (args.isWord(i, "REPLACE")) {
       replaces = true;
     } else if (args.isWord(i, "DB") && i + 1 < args.count) {
       const wanted = int32Of(args, ++i);
-      if (typeof wanted === "string") return refuse(wanted);
-      if (!isDatabase(wanted)) return refuse(ERR_DATABASE);
-      if (server.settings.clusterMode && wanted !== 0) return refuse(ERR_COPY_IN_CLUSTER);
+      if (typeof wanted === "string") return wanted;
+      if (!isDatabase(wanted)) return ERR_DATABASE;
+      if (server.settings.clusterMode && wanted !== 0) return ERR_COPY_IN_CLUSTER;
       logical = wanted;
     } else {
-      return refuse(ERR_SYNTAX);
+      return ERR_SYNTAX;
     }
   }
   const from = { database: session.database(connection.database), key: args.string(1) };
   const to = { database: session.database(logical), key: args.string(2) };
-  if (logical === connection.database && from.key === to.key) return refuse(ERR_SAME_OBJECT);
+  if (logical === connection.database && from.key === to.key) return ERR_SAME_OBJECT;
   const headers = headersOf(context, from, to);
   if (headers === notReady) return notReady;
   const { source, target } = headers;
   if (source === null || (target !== null && !replaces)) {
     countLookup(context, source !== null);
     reply.integer(0);
-    return answered;
+    return undefined;
   }
   const answer = (): void => {
     countLookup(context, true);
@@ -110,17 +106,14 @@ export const copyPlan: Plan = (context) => {
   return { from, source, to, replaced: target, answer, keepsSource: true };
 };
 
-export const movePlan: Plan = (context) => {
+const movePlan: Plan = (context) => {
   const { args, reply, server, session, connection } = context;
   const logical = int32Of(args, 2);
-  const refuse = (error: string): typeof answered => {
-    reply.error(error);
-    return answered;
-  };
-  if (server.settings.clusterMode) return refuse(ERR_MOVE_IN_CLUSTER);
-  if (typeof logical === "string") return refuse(logical);
-  if (!isDatabase(logical)) return refuse(ERR_DATABASE);
-  if (logical === connection.database) return refuse(ERR_SAME_OBJECT);
+
+  if (server.settings.clusterMode) return ERR_MOVE_IN_CLUSTER;
+  if (typeof logical === "string") return logical;
+  if (!isDatabase(logical)) return ERR_DATABASE;
+  if (logical === connection.database) return ERR_SAME_OBJECT;
   const key = args.string(1);
   const from = { database: session.database(connection.database), key };
   const to = { database: session.database(logical), key };
@@ -129,7 +122,7 @@ export const movePlan: Plan = (context) => {
   const { source, target } = headers;
   if (source === null || target !== null) {
     reply.integer(0);
-    return answered;
+    return undefined;
   }
   const answer = (): void => {
     notify(context, NotificationClass.generic, "move_from", key);
@@ -150,13 +143,19 @@ function publish(context: DataContext, transfer: Transfer, copy: ValueHeader): v
   answer(context);
 }
 
-export function transferOf(plan: Plan): DataFunction {
+function transferOf(plan: Plan): DataFunction {
   return function* (context) {
     const transfer = yield* loaded(() => plan(context));
-    if (transfer === answered) return;
+    if (transfer === undefined) return;
+    if (typeof transfer === "string") return context.reply.error(transfer);
     const { from, source, to } = transfer;
-    const copy = yield* copyElements(context, from, source, to);
+    const header = yield* copyElements(context, from, source, to);
     yield* loaded(() => context.session.beforePut(to.database, to.key));
-    publish(context, transfer, copy);
+    publish(context, transfer, header);
   };
 }
+
+export const rename = transferOf(renamePlan(true));
+export const renamenx = transferOf(renamePlan(false));
+export const copy = transferOf(copyPlan);
+export const move = transferOf(movePlan);

@@ -2,9 +2,10 @@
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, Tips, evaluated, inGroup, key, keyRange, twoKeys } from "../../table/rows";
 import { del, exists, type } from "./keys";
-import { expire, expireat, expiretime, persist, pexpire, pexpireat, pexpiretime, pttl, ttl } from "./expiry";
-import { copyPlan, movePlan, renamePlan, transferOf } from "./key-transfer";
+import { expire, persist, ttl } from "./expiry";
+import { copy, move, rename, renamenx } from "./key-transfer";
 import { OBJECT } from "./object";
+import { TIME_UNITS } from "./expiry-time";
 
 export const KEY_COMMANDS: readonly DataCommand[] = inGroup("generic", [
   evaluated("del", -2, Flags.write, keyRange(["RM", "delete"]), del, Tips.summed),
@@ -12,24 +13,18 @@ export const KEY_COMMANDS: readonly DataCommand[] = inGroup("generic", [
   evaluated("exists", -2, Flags.fastRead, keyRange(Access.inspect), exists, Tips.summed),
   evaluated("touch", -2, Flags.fastRead, keyRange(Access.inspect), exists, Tips.summed),
   evaluated("type", 2, Flags.fastRead, key(Access.inspect), type),
-  evaluated("expire", -3, Flags.fastWrite, key(Access.update), expire),
-  evaluated("pexpire", -3, Flags.fastWrite, key(Access.update), pexpire),
-  evaluated("expireat", -3, Flags.fastWrite, key(Access.update), expireat),
-  evaluated("pexpireat", -3, Flags.fastWrite, key(Access.update), pexpireat),
+  evaluated("expire", -3, Flags.fastWrite, key(Access.update), expire("expire", TIME_UNITS.EX)),
+  evaluated("pexpire", -3, Flags.fastWrite, key(Access.update), expire("pexpire", TIME_UNITS.PX)),
+  evaluated("expireat", -3, Flags.fastWrite, key(Access.update), expire("expireat", TIME_UNITS.EXAT)),
+  evaluated("pexpireat", -3, Flags.fastWrite, key(Access.update), expire("pexpireat", TIME_UNITS.PXAT)),
   evaluated("persist", 2, Flags.fastWrite, key(Access.update), persist),
-  evaluated("ttl", 2, Flags.fastRead, key(Access.read), ttl, Tips.varying),
-  evaluated("pttl", 2, Flags.fastRead, key(Access.read), pttl, Tips.varying),
-  evaluated("expiretime", 2, Flags.fastRead, key(Access.read), expiretime),
-  evaluated("pexpiretime", 2, Flags.fastRead, key(Access.read), pexpiretime),
-  evaluated("rename", 3, Flags.write, twoKeys(Access.take, Access.overwrite), transferOf(renamePlan(true))),
-  evaluated(
-    "renamenx",
-    3,
-    Flags.fastWrite,
-    twoKeys(Access.take, Access.create),
-    transferOf(renamePlan(false)),
-  ),
-  evaluated("copy", -3, Flags.add, twoKeys(Access.read, Access.overwrite), transferOf(copyPlan)),
-  evaluated("move", 3, Flags.fastWrite, key(Access.modify), transferOf(movePlan)),
+  evaluated("ttl", 2, Flags.fastRead, key(Access.read), ttl(TIME_UNITS.EX), Tips.varying),
+  evaluated("pttl", 2, Flags.fastRead, key(Access.read), ttl(TIME_UNITS.PX), Tips.varying),
+  evaluated("expiretime", 2, Flags.fastRead, key(Access.read), ttl(TIME_UNITS.EXAT)),
+  evaluated("pexpiretime", 2, Flags.fastRead, key(Access.read), ttl(TIME_UNITS.PXAT)),
+  evaluated("rename", 3, Flags.write, twoKeys(Access.take, Access.overwrite), rename),
+  evaluated("renamenx", 3, Flags.fastWrite, twoKeys(Access.take, Access.create), renamenx),
+  evaluated("copy", -3, Flags.add, twoKeys(Access.read, Access.overwrite), copy),
+  evaluated("move", 3, Flags.fastWrite, key(Access.modify), move),
   OBJECT,
 ]);

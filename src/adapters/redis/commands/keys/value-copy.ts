@@ -4,16 +4,15 @@
 //
 // The rows of a large value are staged, so the copy becomes visible only when it is complete. If leadership is lost
 // before that, the sweeper reclaims them.
-import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { loaded } from "../../../../kv/index";
-import type { Page, Reader, Steps } from "../../../../kv/index";
+import type { Reader, Steps } from "../../../../kv/index";
 import { ValueEncoding, companionOf, hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { STEP_BYTES } from "../pace";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
+import { copyRows } from "../pages";
 
 export interface KeyPlace {
   /** The physical id. */
@@ -22,7 +21,6 @@ export interface KeyPlace {
 }
 
 const ROWS_A_TURN = 1000;
-const PAGE = { maxRows: ROWS_A_TURN, maxBytes: STEP_BYTES } as const;
 
 /** Puts copies of a value's elements, and returns the header that will name them. */
 export function* copyElements(
@@ -40,21 +38,9 @@ export function* copyElements(
   const prefix = elementsOf(from.database, from.key, source);
   const target = elementsOf(to.database, to.key, copy);
   const rows = function* (reader: Reader): Steps {
-    yield* copyRows(context, reader, prefix, target);
-    if (hasFieldTimes(copy)) yield* copyRows(context, reader, companionOf(prefix), companionOf(target));
+    yield* copyRows(session, reader, prefix, target);
+    if (hasFieldTimes(copy)) yield* copyRows(session, reader, companionOf(prefix), companionOf(target));
   };
   yield* isLarge ? readPinned(context, rows) : rows(session);
   return copy;
-}
-
-function* copyRows({ session }: DataContext, reader: Reader, prefix: ByteString, target: ByteString): Steps {
-  const upper = prefixEnd(prefix)!;
-  let lower: ByteString | undefined = prefix;
-  while (lower !== undefined) {
-    const from: ByteString = lower;
-    const page: Page = yield* loaded(() => reader.scan(from, upper, PAGE));
-    page.keys.forEach((row, i) => session.put(target + row.slice(prefix.length), page.values[i]!));
-    lower = page.next;
-    if (lower !== undefined) yield "stage";
-  }
 }

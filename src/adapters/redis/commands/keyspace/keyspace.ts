@@ -14,8 +14,8 @@ import {
 } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
 import type { DataContext } from "../../table/data-context";
-import { int32Of, isDatabase } from "../database-index";
 import { patternOf } from "../patterns";
+import { int32Of, isDatabase } from "../integer-arguments";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "./found-items";
 import { HEADER_PAGE, keysOf } from "./header-page";
 

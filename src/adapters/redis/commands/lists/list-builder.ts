@@ -14,8 +14,9 @@ import {
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
-import { NotificationClass, notify } from "../key-events";
+import { NotificationClass } from "../key-events";
 import { elementsOf } from "../strings/string-values";
+import { storeResult } from "../collections/stored-result";
 
 export class ListBuilder {
   length = 0;
@@ -69,21 +70,12 @@ export function* storeList(
   event: string,
   addAll: (builder: ListBuilder) => Steps,
 ): Steps {
-  const { connection, reply, session } = context;
+  const { connection, session } = context;
   const database = session.database(connection.database);
   const version = session.newVersion();
   const builder = new ListBuilder(session, elementsOf(database, key, version));
   yield* addAll(builder);
-  const { length } = builder;
-  const where = builder.finish();
-  const replaced = yield* loaded(() => session.header(database, key));
-  if (length > 0) {
-    if (replaced !== null) session.abandonElements(database, key, replaced);
-    session.putHeader(database, key, { type: ValueType.list, expiryMs: 0, ...version, length, ...where });
-    notify(context, NotificationClass.list, event, key);
-  } else if (replaced !== null) {
-    session.removeHeader(database, key, replaced);
-    notify(context, NotificationClass.generic, "del", key);
-  }
-  reply.integer(length);
+  const result = { type: ValueType.list, ...version, length: builder.length, ...builder.finish() };
+  const header = yield* loaded(() => session.header(database, key));
+  storeResult(context, { database, key, header }, result, NotificationClass.list, event);
 }

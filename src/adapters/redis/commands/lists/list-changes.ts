@@ -5,10 +5,9 @@ import { ERR_INDEX, ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, ERR_SYNTAX } from "../../e
 import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { NotificationClass, notify } from "../key-events";
-import { LookupPace } from "../pace";
+import { ELEMENTS_A_TURN, LookupPace } from "../pace";
 import { openList, saveShortened } from "./list-editor";
 import { indexesOf, rangeWithin } from "./list-search";
-import { ELEMENTS_A_TURN } from "./list-view";
 
 /** LSET key index element */
 export function lset(context: DataContext): void | NotReady {

@@ -13,10 +13,11 @@ import {
 } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
-import { countLookup, isWrongType } from "../lookup";
-import { STEP_BYTES } from "../pace";
+import { lookUp } from "../lookup";
+import { ELEMENTS_A_TURN, STEP_BYTES } from "../pace";
+import { writeReply } from "../nested-replies";
 import { indexesOf, rangeWithin } from "./list-search";
-import { ELEMENTS_A_TURN, viewOf } from "./list-view";
+import { viewOf } from "./list-view";
 import type { ListView } from "./list-view";
 
 /** The parts in which a short range is written. */
@@ -25,14 +26,8 @@ const PART_ELEMENTS = 128;
 
 /** The list in argument 1; null if there is none. Returns undefined after replying that the key holds another type. */
 function viewedList(context: DataContext): ListView | null | undefined | NotReady {
-  const { args, connection, reader } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null);
-  if (isWrongType(context, header, ValueType.list)) return undefined;
-  return header === null ? null : viewOf(reader, { database, key, header });
+  const list = lookUp(context, ValueType.list);
+  return list === notReady || !list ? list : viewOf(context.reader, list);
 }
 
 /** LRANGE key start stop */
@@ -135,8 +130,7 @@ export function* lpos(context: DataContext): Steps {
     found = yield* indexesOf(list, args.string(2), { ...options, limit: count ?? 1 });
   }
   if (count !== undefined) {
-    reply.array(found.length);
-    for (const index of found) reply.integer(index);
+    writeReply(reply, found);
   } else if (found.length > 0) {
     reply.integer(found[0]!);
   } else {

@@ -16,9 +16,6 @@ import type { StoredValue } from "../types/stored-value";
 import { EMPTY_RUN, decodeLongList, elementsBetween } from "./list-ends";
 import type { Run } from "./list-ends";
 
-/** A command that visits more elements than this begins as a long one. */
-export const ELEMENTS_A_TURN = 1000;
-
 /** The parts of a list, in the order of their elements. */
 export interface ListParts<Tree> {
   /** All elements of a short list. */

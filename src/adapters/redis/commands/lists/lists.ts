@@ -6,12 +6,13 @@ import { wrongArity } from "../../dispatch-errors";
 import { ERR_NOT_POSITIVE } from "../../errors";
 import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { countLookup, isWrongType } from "../lookup";
+import type { Poppable } from "../collections/multi-pops";
+import { writeReply } from "../nested-replies";
+import { ELEMENTS_A_TURN } from "../pace";
 import { openList, saveShortened } from "./list-editor";
 import type { ListEditor } from "./list-editor";
 import { POP_EVENT, PUSH_EVENT } from "./list-end";
 import type { ListEnd } from "./list-end";
-import { ELEMENTS_A_TURN } from "./list-view";
 
 /** LPUSH key element [element …], or LPUSHX, which adds nothing to a key that does not exist. */
 export function push(end: ListEnd, needsList: boolean): DataEvaluation {
@@ -69,7 +70,7 @@ export function pop(end: ListEnd): DataEvaluation {
 }
 
 /** Removes up to `count` elements from an end, and replies with them. */
-export function* popMany(context: DataContext, list: ListEditor, end: ListEnd, count: number): Steps {
+function* popMany(context: DataContext, list: ListEditor, end: ListEnd, count: number): Steps {
   const { reply } = context;
   const taken = Math.min(count, list.length);
   if (taken > ELEMENTS_A_TURN) yield "long";
@@ -83,10 +84,15 @@ export function* popMany(context: DataContext, list: ListEditor, end: ListEnd, c
   saveShortened(context, list, POP_EVENT[end]);
 }
 
-export function llen(context: DataContext): void | NotReady {
-  const { args, connection, reader, reply } = context;
-  const header = reader.header(reader.database(connection.database), args.string(1));
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null);
-  if (!isWrongType(context, header, ValueType.list)) reply.integer(header === null ? 0 : header.length);
-}
+export const LISTS: Poppable<ListEditor, ListEnd> = {
+  type: ValueType.list,
+  ends: ["left", "right"],
+  open: openList,
+  popMany,
+  popOne(context, list, end): void | NotReady {
+    const element = list.pop(end);
+    if (element === notReady) return notReady;
+    writeReply(context.reply, [list.key, element]);
+    saveShortened(context, list, POP_EVENT[end]);
+  },
+};

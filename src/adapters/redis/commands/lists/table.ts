@@ -1,11 +1,13 @@
 // The table of commands for lists.
+import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, countedKeys, evaluated, inGroup, key, keyRange, twoKeys } from "../../table/rows";
-import { llen, pop, push } from "./lists";
+import { lengthCommand } from "../lookup";
+import { blockingPop, multiPop } from "../collections/multi-pops";
+import { LISTS, pop, push } from "./lists";
 import { lindex, lpos, lrange } from "./list-ranges";
 import { linsert, lrem, lset, ltrim } from "./list-changes";
-import { lmove, lmpop, rpoplpush } from "./list-moves";
-import { blmove, blmpop, brpoplpush, popFirst } from "./blocking-lists";
+import { blmove, brpoplpush, lmove, rpoplpush } from "./list-moves";
 
 const BLOCKING_POP = ["write", "noscript", "blocking"] as const;
 const BLOCKING_MOVE = ["write", "denyoom", "noscript", "blocking"] as const;
@@ -17,7 +19,7 @@ export const LIST_COMMANDS: readonly DataCommand[] = inGroup("list", [
   evaluated("rpushx", -3, Flags.fastAdd, key(Access.insert), push("right", true)),
   evaluated("lpop", -2, Flags.fastWrite, key(Access.take), pop("left")),
   evaluated("rpop", -2, Flags.fastWrite, key(Access.take), pop("right")),
-  evaluated("llen", 2, Flags.fastRead, key(Access.inspect), llen),
+  evaluated("llen", 2, Flags.fastRead, key(Access.inspect), lengthCommand(ValueType.list)),
   evaluated("lrange", 4, Flags.read, key(Access.read), lrange),
   evaluated("lindex", 3, Flags.read, key(Access.read), lindex),
   evaluated("lpos", -3, Flags.read, key(Access.read), lpos),
@@ -27,10 +29,10 @@ export const LIST_COMMANDS: readonly DataCommand[] = inGroup("list", [
   evaluated("ltrim", 4, Flags.write, key(Access.delete), ltrim),
   evaluated("lmove", 5, Flags.add, twoKeys(Access.take, Access.insert), lmove),
   evaluated("rpoplpush", 3, Flags.add, twoKeys(Access.take, Access.insert), rpoplpush),
-  evaluated("lmpop", -4, Flags.write, countedKeys(Access.take, 1), lmpop),
-  evaluated("blpop", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), popFirst("left")),
-  evaluated("brpop", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), popFirst("right")),
-  evaluated("blmpop", -5, ["write", "blocking"], countedKeys(Access.take, 2), blmpop),
+  evaluated("lmpop", -4, Flags.write, countedKeys(Access.take, 1), multiPop(LISTS, false)),
+  evaluated("blpop", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), blockingPop(LISTS, "left")),
+  evaluated("brpop", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), blockingPop(LISTS, "right")),
+  evaluated("blmpop", -5, ["write", "blocking"], countedKeys(Access.take, 2), multiPop(LISTS, true)),
   evaluated("blmove", 6, BLOCKING_MOVE, twoKeys(Access.take, Access.insert), blmove),
   evaluated("brpoplpush", 4, BLOCKING_MOVE, twoKeys(Access.take, Access.insert), brpoplpush),
 ]);

@@ -1,6 +1,5 @@
 // FUNCTION: libraries of functions that FCALL runs.
 import type { Steps } from "../../../../kv/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import type { Glob } from "../../../../base/index";
 import { ERR_FUNCTION_FLUSH, ERR_FUNCTION_KILLED, ERR_NO_LIBRARY } from "../../errors";
 import { deleteLibraries, functionsOf, putLibrary } from "../../scripting/function-libraries";
@@ -12,6 +11,9 @@ import type { Row } from "../../table/rows";
 import { patternOf } from "../patterns";
 import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
+import { wordSet, writeReply } from "../nested-replies";
+import type { NestedReply } from "../nested-replies";
+import { wordsOf } from "../many-arguments";
 import { dumpFunctions, functionExists, restoreFunctions } from "./function-transfer";
 import { libraryNameOf, newLibrary, takenName } from "./libraries";
 import { killing } from "./script-kill";
@@ -79,59 +81,33 @@ function* list({ args, reader, reply, server }: CommandContext): Steps {
   const all = yield* server.scripts.libraries.all(reader);
   const shown = [...all.values()].filter(({ name }) => pattern === undefined || pattern.matches(name));
   reply.array(shown.length);
-  for (const library of shown) describe(reply, library, withCode);
+  for (const library of shown) writeReply(reply, described(library, withCode));
 }
 
-function describe(reply: ReplyWriter, { name, code, functions }: Library, withCode: boolean): void {
-  reply.map(withCode ? 4 : 3);
-  reply.bulk("library_name");
-  reply.bulk(name);
-  reply.bulk("engine");
-  reply.bulk("LUA");
-  reply.bulk("functions");
-  reply.array(functions.length);
-  for (const each of functions) {
-    reply.map(3);
-    reply.bulk("name");
-    reply.bulk(each.name);
-    reply.bulk("description");
-    if (each.description === undefined) reply.null();
-    else reply.bulk(each.description);
-    reply.bulk("flags");
-    reply.set(each.flags.length);
-    for (const flag of each.flags) reply.simple(flag);
-  }
-  if (!withCode) return;
-  reply.bulk("library_code");
-  reply.bulk(code);
+function described({ name, code, functions }: Library, withCode: boolean): NestedReply {
+  return {
+    library_name: name,
+    engine: "LUA",
+    functions: functions.map((each) => ({
+      name: each.name,
+      description: each.description ?? null,
+      flags: wordSet(each.flags),
+    })),
+    library_code: withCode ? code : undefined,
+  };
 }
 
 /** The function that runs at present, and the number of libraries and functions. */
 function* stats({ reader, reply, server }: CommandContext): Steps {
   const libraries = yield* server.scripts.libraries.all(reader);
   const [running] = server.scripts.running.filter(({ kind }) => kind === "function");
-  reply.map(2);
-  reply.bulk("running_script");
-  if (running === undefined) reply.null();
-  else {
-    const { name, args, startedMs } = running;
-    reply.map(3);
-    reply.bulk("name");
-    reply.bulk(name);
-    reply.bulk("command");
-    reply.array(args.count);
-    for (let i = 0; i < args.count; i++) reply.bulkFrom(args.buffer, args.start(i), args.end(i));
-    reply.bulk("duration_ms");
-    reply.integer(Math.floor(server.clock.monotonicMs() - startedMs));
-  }
-  reply.bulk("engines");
-  reply.map(1);
-  reply.bulk("LUA");
-  reply.map(2);
-  reply.bulk("libraries_count");
-  reply.integer(libraries.size);
-  reply.bulk("functions_count");
-  reply.integer(functionsOf(libraries.values()).size);
+  const script = running && {
+    name: running.name,
+    command: wordsOf(running.args, 0),
+    duration_ms: Math.floor(server.clock.monotonicMs() - running.startedMs),
+  };
+  const LUA = { libraries_count: libraries.size, functions_count: functionsOf(libraries.values()).size };
+  writeReply(reply, { running_script: script ?? null, engines: { LUA } });
 }
 
 export const FUNCTION: Row<CommandContext> = container("function", [

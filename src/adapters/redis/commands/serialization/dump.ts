@@ -15,10 +15,10 @@ import {
 } from "../../../../rdb/index";
 import { hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
-import { ELEMENTS_A_TURN } from "../collections/named-elements";
 import { FOUND_MAX_BYTES } from "../keyspace/found-items";
 import { countLookup } from "../lookup";
 import { definitionOf } from "../types/value-types";
+import { ELEMENTS_A_TURN } from "../pace";
 import { valueToWrite } from "./dump-file";
 
 /** The output is passed on when it has this size. */

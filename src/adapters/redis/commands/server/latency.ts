@@ -8,16 +8,13 @@ import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { eachArgument } from "../many-arguments";
+import { writeReply } from "../nested-replies";
 import { latencyDoctor, latencyGraph } from "./latency-report";
 
 function history({ args, reply, server }: CommandContext): void {
   const samples = server.accounting.latency.of(args.string(2))?.samples ?? [];
   reply.array(samples.length);
-  for (const { atSeconds, ms } of samples) {
-    reply.array(2);
-    reply.integer(atSeconds);
-    reply.integer(ms);
-  }
+  for (const { atSeconds, ms } of samples) writeReply(reply, [atSeconds, ms]);
 }
 
 /** LATENCY LATEST: for each event its name, the time and length of its latest spike, and the longest ever. */
@@ -26,11 +23,7 @@ function latest({ reply, server }: CommandContext): void {
   reply.array(events.size);
   for (const [event, { samples, maxMs }] of events) {
     const sample = samples.at(-1)!;
-    reply.array(4);
-    reply.bulk(event);
-    reply.integer(sample.atSeconds);
-    reply.integer(sample.ms);
-    reply.integer(maxMs);
+    writeReply(reply, [event, sample.atSeconds, sample.ms, maxMs]);
   }
 }
 

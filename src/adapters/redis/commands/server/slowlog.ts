@@ -5,6 +5,7 @@ import { ERR_SLOWLOG_COUNT, wrongSubcommandWords } from "../../errors";
 import { Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
+import { writeReply } from "../nested-replies";
 import { onAllCores, sumOf } from "./all-cores";
 
 const DEFAULT_COUNT = 10;
@@ -26,16 +27,8 @@ function get(context: CommandContext): void | Steps {
     if (logs.length > 1) all.sort((one, other) => other.atSeconds - one.atSeconds);
     const entries = all.slice(0, most);
     reply.array(entries.length);
-    for (const { id, atSeconds, durationUs, words, client, clientName } of entries) {
-      reply.array(6);
-      reply.integer(id);
-      reply.integer(atSeconds);
-      reply.integer(durationUs);
-      reply.array(words.length);
-      for (const word of words) reply.bulk(word);
-      reply.bulk(client);
-      reply.bulk(clientName);
-    }
+    for (const { id, atSeconds, durationUs, words, client, clientName } of entries)
+      writeReply(reply, [id, atSeconds, durationUs, words, client, clientName]);
   });
 }
 

@@ -7,15 +7,16 @@ import type { ByteString } from "../../../../base/index";
 import { bigIntegerOf } from "../../../../resp/index";
 import type { LiveSettings } from "../../../../database/index";
 import type { DataContext } from "../../table/data-context";
-import { scanElements } from "../collections/element-scan";
-import { ELEMENTS_A_TURN, eachNamedElement, smallElements } from "../collections/named-elements";
+import { scanCommand, wholeIfCompact } from "../collections/element-scan";
+import { eachNamedElement, smallElements } from "../collections/named-elements";
 import { replyWithPacked } from "../collections/packed-elements";
-import { lookUpCollection } from "../lookup";
+import { lookUpOr } from "../lookup";
 import type { StoredValue } from "../types/stored-value";
+import { ELEMENTS_A_TURN } from "../pace";
 
 export function smembers(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
-  const set = lookUpCollection(context, ValueType.set, (to) => to.set(0));
+  const set = lookUpOr(context, ValueType.set, (to) => to.set(0));
   if (set === notReady) return notReady;
   if (set === undefined) return;
   const { encoding, length, rest } = set.header;
@@ -31,9 +32,7 @@ function* largeSet({ reader, reply }: DataContext, set: StoredValue): Steps {
   yield* eachNamedElement(reader, set, (member) => reply.bulk(member));
 }
 
-export function sscan(context: DataContext): Steps {
-  return scanElements(context, ValueType.set, setEncoding);
-}
+export const sscan = scanCommand({ type: ValueType.set, namedRows: "", whole: wholeIfCompact(setEncoding) });
 
 /** The length of the longest 64-bit integer. */
 const INTEGER_MAX_BYTES = 20;

@@ -6,35 +6,18 @@ import { ValueType, isLongName } from "../../../../storage/index";
 import { ERR_KEY_COUNT, ERR_KEY_COUNT_TOO_HIGH, ERR_LIMIT_NEGATIVE, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NamedBuilder } from "../collections/named-builder";
-import { ELEMENTS_A_TURN } from "../collections/named-elements";
-import { NotificationClass, notify } from "../key-events";
+import { NotificationClass } from "../key-events";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "../keyspace/found-items";
-import { countLookup, isWrongType, loadHeaders, pauseForHeaders } from "../lookup";
-import { isPauseDue } from "../many-arguments";
+import { lookUpAll } from "../lookup";
 import { readPinned } from "../pinned-read";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
+import { storeResult } from "../collections/stored-result";
+import { ELEMENTS_A_TURN } from "../pace";
 import { intersection } from "./set-algebra";
 import type { SetOperation } from "./set-algebra";
 
 type Sets = readonly (StoredValue | undefined)[];
-
-/** The sets in arguments [from, to). A missing key is undefined. If a key has another type, replies with the error. */
-function* setsIn(context: DataContext, from: number, to: number): Steps<Sets | undefined> {
-  const { args, connection, reader } = context;
-  const database = reader.database(connection.database);
-  yield* loadHeaders(context, database, from, to);
-  const sets: (StoredValue | undefined)[] = [];
-  for (let i = from; i < to; i++) {
-    const key = args.string(i);
-    const header = yield* loaded(() => reader.header(database, key));
-    countLookup(context, header !== null, i);
-    if (isWrongType(context, header, ValueType.set)) return undefined;
-    sets.push(header === null ? undefined : { database, key, header });
-    if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, to);
-  }
-  return sets;
-}
 
 function haveManyMembers(sets: Sets): boolean {
   return sets.some((set) => set !== undefined && set.header.length > ELEMENTS_A_TURN);
@@ -47,7 +30,7 @@ function haveManyMembers(sets: Sets): boolean {
 export function showing(operation: SetOperation): DataFunction {
   return function* (context) {
     const { args, reader, reply } = context;
-    const sets = yield* setsIn(context, 1, args.count);
+    const sets = yield* lookUpAll(context, [ValueType.set], 1, args.count);
     if (sets === undefined) return;
     if (haveManyMembers(sets)) yield "long";
     const found = new FoundItems();
@@ -65,8 +48,8 @@ export function showing(operation: SetOperation): DataFunction {
 
 export function storing(operation: SetOperation, event: string): DataFunction {
   return function* (context) {
-    const { args, connection, reply } = context;
-    const sets = yield* setsIn(context, 2, args.count);
+    const { args, connection } = context;
+    const sets = yield* lookUpAll(context, [ValueType.set], 2, args.count);
     if (sets === undefined) return;
     const isLong = haveManyMembers(sets);
     if (isLong) yield "long";
@@ -83,18 +66,9 @@ export function storing(operation: SetOperation, event: string): DataFunction {
       });
     yield* isLong ? readPinned(context, build) : build(session);
 
-    const replaced = yield* loaded(() => session.header(database, key));
-    const { length } = builder;
-    if (length > 0) {
-      if (replaced !== null) session.abandonElements(database, key, replaced);
-      const type = ValueType.set;
-      session.putHeader(database, key, { type, expiryMs: 0, ...version, length, ...builder.finish() });
-      notify(context, NotificationClass.set, event, key);
-    } else if (replaced !== null) {
-      session.removeHeader(database, key, replaced);
-      notify(context, NotificationClass.generic, "del", key);
-    }
-    reply.integer(length);
+    const header = yield* loaded(() => session.header(database, key));
+    const result = { type: ValueType.set, ...version, length: builder.length, ...builder.finish() };
+    storeResult(context, { database, key, header }, result, NotificationClass.set, event);
   };
 }
 
@@ -123,7 +97,7 @@ export function* sintercard(context: DataContext): Steps {
   const request = cardinalityRequestOf(args);
   if (typeof request === "string") return reply.error(request);
   const { keys, limit } = request;
-  const sets = yield* setsIn(context, 2, 2 + keys);
+  const sets = yield* lookUpAll(context, [ValueType.set], 2, 2 + keys);
   if (sets === undefined) return;
   let count = 0;
   yield* intersection(reader, sets, function* (members) {

@@ -9,12 +9,12 @@ import { useSteps } from "../../table/command";
 import type { UseSteps } from "../../table/command";
 import type { DataContext } from "../../table/data-context";
 import { headerToChange } from "../collections/held-length";
-import { ELEMENTS_A_TURN, removePresent } from "../collections/named-elements";
+import { removePresent } from "../collections/named-elements";
 import { randomCountOf } from "../collections/random-count";
 import { ElementLottery, eachOfRandomElements } from "../collections/random-elements";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType, lookUpCollection } from "../lookup";
-import { Pace } from "../pace";
+import { isWrongType, lookUpOr } from "../lookup";
+import { ELEMENTS_A_TURN, Pace } from "../pace";
 import type { StoredValue } from "../types/stored-value";
 
 /** SPOP takes up to this many members from a prepared pool. */
@@ -24,13 +24,13 @@ export function* srandmember(context: DataContext): Steps {
   const { args, connection, reader, reply } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   if (args.count === 2) {
-    const set = yield* loaded(() => lookUpCollection(context, ValueType.set, (to) => to.null()));
+    const set = yield* loaded(() => lookUpOr(context, ValueType.set, (to) => to.null()));
     if (set !== undefined) reply.bulk(yield* new ElementLottery(reader, set, connection.random).draw());
     return;
   }
   const count = randomCountOf(args);
   if (typeof count === "string") return reply.error(count);
-  const set = yield* loaded(() => lookUpCollection(context, ValueType.set, (to) => to.array(0)));
+  const set = yield* loaded(() => lookUpOr(context, ValueType.set, (to) => to.array(0)));
   if (set === undefined) return;
   const members = count < 0 ? -count : Math.min(count, set.header.length);
   if (members > ELEMENTS_A_TURN) yield "long";

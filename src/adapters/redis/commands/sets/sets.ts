@@ -5,27 +5,20 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { removeNamed, writeInChunks } from "../collections/chunked-write";
 import { headerToChange } from "../collections/held-length";
 import { refusesNames } from "../collections/long-names";
 import { contentOf, contentsOf, putElements, removePresent } from "../collections/named-elements";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType, lookUpCollection } from "../lookup";
-import { eachPart } from "../many-arguments";
-
-/** The members in arguments [from, to). */
-function membersIn({ args }: DataContext, from: number, to = args.count): ByteString[] {
-  const members: ByteString[] = [];
-  for (let i = from; i < to; i++) members.push(args.string(i));
-  return members;
-}
+import { isWrongType, lookUpOr } from "../lookup";
+import { eachPart, wordsOf } from "../many-arguments";
+import type { ValuePlace } from "../types/stored-value";
 
 /** Adds members to a set, and returns the number of new ones. `header` is null for a new set. */
 function addMembers(
   { connection, server, session }: DataContext,
-  { database, key, header }: { database: number; key: ByteString; header: ValueHeader | null },
+  { database, key, header }: ValuePlace,
   members: readonly ByteString[],
 ): number | NotReady {
   const length = header === null ? 0 : header.length;
@@ -49,7 +42,7 @@ export function sadd(context: DataContext): void | NotReady | Steps {
   const add = (from: number, to: number): number | NotReady => {
     const present = from === 2 ? header : context.session.header(database, key);
     if (present === notReady) return notReady;
-    return addMembers(context, { database, key, header: present }, membersIn(context, from, to));
+    return addMembers(context, { database, key, header: present }, wordsOf(args, from, to));
   };
   return writeInChunks(context, 1, add, (added) => {
     if (added > 0) notify(context, NotificationClass.set, "sadd", key);
@@ -88,7 +81,7 @@ export function smove(context: DataContext): void | NotReady {
 
 export function sismember(context: DataContext): void | NotReady {
   const { args, reader, reply } = context;
-  const set = lookUpCollection(context, ValueType.set, (to) => to.integer(0));
+  const set = lookUpOr(context, ValueType.set, (to) => to.integer(0));
   if (set === notReady) return notReady;
   if (set === undefined) return;
   const content = contentOf(reader, set, args.string(2));
@@ -98,22 +91,16 @@ export function sismember(context: DataContext): void | NotReady {
 
 export function smismember(context: DataContext): void | NotReady | Steps {
   const { args, reader, reply } = context;
-  const set = lookUpCollection(context, ValueType.set, (to) => {
+  const set = lookUpOr(context, ValueType.set, (to) => {
     to.array(args.count - 2);
     for (let i = 2; i < args.count; i++) to.integer(0);
   });
   if (set === notReady) return notReady;
   if (set === undefined) return;
   return eachPart(context, 2, (from, to): void | NotReady => {
-    const contents = contentsOf(reader, set, membersIn(context, from, to));
+    const contents = contentsOf(reader, set, wordsOf(args, from, to));
     if (contents === notReady) return notReady;
     if (from === 2) reply.array(args.count - 2);
     for (const content of contents) reply.integer(content === null ? 0 : 1);
   });
-}
-
-export function scard(context: DataContext): void | NotReady {
-  const set = lookUpCollection(context, ValueType.set, (to) => to.integer(0));
-  if (set === notReady) return notReady;
-  if (set !== undefined) context.reply.integer(set.header.length);
 }

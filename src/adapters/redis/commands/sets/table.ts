@@ -1,4 +1,5 @@
 // The table of commands for sets.
+import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
 import {
   Access,
@@ -12,7 +13,8 @@ import {
   keyRange,
   twoKeys,
 } from "../../table/rows";
-import { sadd, scard, sismember, smismember, smove, srem } from "./sets";
+import { lengthCommand } from "../lookup";
+import { sadd, sismember, smismember, smove, srem } from "./sets";
 import { smembers, sscan } from "./set-contents";
 import { showing, sintercard, storing } from "./set-operations";
 import { difference, intersection, union } from "./set-algebra";
@@ -24,7 +26,7 @@ export const SET_COMMANDS: readonly DataCommand[] = inGroup("set", [
   evaluated("smove", 4, Flags.fastWrite, twoKeys(Access.take, Access.insert), smove),
   evaluated("sismember", 3, Flags.fastRead, key(Access.inspect), sismember),
   evaluated("smismember", -3, Flags.fastRead, key(Access.read), smismember),
-  evaluated("scard", 2, Flags.fastRead, key(Access.inspect), scard),
+  evaluated("scard", 2, Flags.fastRead, key(Access.inspect), lengthCommand(ValueType.set)),
   evaluated("smembers", 2, Flags.read, key(Access.read), smembers, Tips.unordered),
   evaluated("sscan", -3, Flags.read, key(Access.read), sscan, Tips.varying),
   evaluated("sinter", -2, Flags.read, keyRange(Access.read), showing(intersection), Tips.unordered),

@@ -14,11 +14,10 @@ import {
 import type { DataContext, DataEvaluation } from "../../table/data-context";
 import { refusesNames } from "../collections/long-names";
 import { NotificationClass, notify } from "../key-events";
-import { LookupPace } from "../pace";
+import { ELEMENTS_A_TURN, LookupPace } from "../pace";
 import { scoreOf } from "./scores";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
-import { ELEMENTS_A_TURN } from "./sorted-set-view";
 
 const OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"] as const;
 const OPTION_MAX_BYTES = 4;

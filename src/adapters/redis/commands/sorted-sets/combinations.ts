@@ -7,17 +7,11 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
-import {
-  ERR_LIMIT_NEGATIVE,
-  ERR_NOT_INTEGER,
-  ERR_SYNTAX,
-  ERR_WEIGHT,
-  ERR_WRONG_TYPE,
-  noInputKeys,
-} from "../../errors";
+import { ERR_LIMIT_NEGATIVE, ERR_NOT_INTEGER, ERR_SYNTAX, ERR_WEIGHT, noInputKeys } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
-import { countLookup, loadHeaders, pauseForHeaders } from "../lookup";
-import { isPauseDue } from "../many-arguments";
+import { lookUpAll } from "../lookup";
+import { eachInSteps, isPauseDue } from "../many-arguments";
+import { ELEMENTS_A_TURN } from "../pace";
 import { NO_MEMBERS, sourceOf } from "./member-source";
 import type { MemberSource, ScoredMember } from "./member-source";
 import { replyCount, replyElements } from "./ranges";
@@ -26,7 +20,6 @@ import { withResultSize } from "./result-size";
 import type { ResultSize } from "./result-size";
 import { scoreBytes, storedScore } from "./scores";
 import { storeSortedSet } from "./sorted-set-builder";
-import { ELEMENTS_A_TURN } from "./sorted-set-view";
 
 type Operation = "union" | "inter" | "diff";
 type Aggregate = (total: number, score: number) => number;
@@ -58,27 +51,6 @@ interface Options {
   withScores: boolean;
   /** ZINTERCARD stops counting here. */
   limit: number;
-}
-
-/** Reads the headers of the keys in [from, to). Returns undefined after replying that one holds another type. */
-function* inputsOf(context: DataContext, from: number, to: number): Steps<Input[] | undefined> {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  yield* loadHeaders(context, database, from, to);
-  const inputs: Input[] = [];
-  for (let i = from; i < to; i++) {
-    const key = args.string(i);
-    const header = yield* loaded(() => reader.header(database, key));
-    countLookup(context, header !== null, i);
-    if (header !== null && header.type !== ValueType.sortedSet && header.type !== ValueType.set) {
-      reply.error(ERR_WRONG_TYPE);
-      return undefined;
-    }
-    const source = header === null ? NO_MEMBERS : sourceOf(reader, { database, key, header });
-    inputs.push({ source, weight: 1 });
-    if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, to);
-  }
-  return inputs;
 }
 
 /** Parses the arguments behind the keys, and sets the weights. Returns the error if they are wrong. */
@@ -266,8 +238,12 @@ export function combination(operation: Operation, outcome: Outcome): DataFunctio
     if (keys < 1n) return reply.error(noInputKeys(name));
     if (keys >= args.count - countAt) return reply.error(ERR_SYNTAX);
     const optionsAt = countAt + 1 + Number(keys);
-    const inputs = yield* inputsOf(context, countAt + 1, optionsAt);
-    if (inputs === undefined) return;
+    const values = yield* lookUpAll(context, [ValueType.sortedSet, ValueType.set], countAt + 1, optionsAt);
+    if (values === undefined) return;
+    const inputs: Input[] = [];
+    yield* eachInSteps(values, (value) =>
+      inputs.push({ source: value === undefined ? NO_MEMBERS : sourceOf(context.reader, value), weight: 1 }),
+    );
     const options = yield* optionsOf(args, optionsAt, inputs, operation, outcome);
     if (typeof options === "string") return reply.error(options);
     if (workOf(operation, inputs) > ELEMENTS_A_TURN) yield "long";

@@ -1,20 +1,18 @@
-// Commands that find members or count them: ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT and ZLEXCOUNT.
-import { notReady } from "../../../../kv/index";
+// Commands that find members or count them:  ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT, ZLEXCOUNT and ZSCAN.
+import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
+import { MEMBER_ROWS, ValueEncoding, ValueType } from "../../../../storage/index";
+import { formatFloat } from "../../../../resp/index";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { eachPart } from "../many-arguments";
+import { scanCommand } from "../collections/element-scan";
+import { ELEMENTS_A_TURN } from "../pace";
 import { rangeOf } from "./element-ranges";
 import type { RangeKind } from "./element-ranges";
-import { scoreOf } from "./scores";
-import { readSortedSet } from "./sorted-set-view";
-
-export function zcard(context: DataContext): void | NotReady {
-  const set = readSortedSet(context);
-  if (set === notReady) return notReady;
-  if (set !== undefined) context.reply.integer(set === null ? 0 : set.length);
-}
+import { memberOf, scoreOf } from "./scores";
+import { readSortedSet, viewOf } from "./sorted-set-view";
 
 export function zscore(context: DataContext): void | NotReady {
   const { args, reply } = context;
@@ -82,3 +80,18 @@ export function count(kind: RangeKind): DataFunction {
     reply.integer(Math.max(0, ranks.to - ranks.from));
   };
 }
+
+export const zscan = scanCommand({
+  type: ValueType.sortedSet,
+  namedRows: MEMBER_ROWS,
+  shown: (score) => formatFloat(scoreOf(score)),
+  *whole({ reader }, value, count, found) {
+    if (value.header.encoding !== ValueEncoding.packed) {
+      if (count > ELEMENTS_A_TURN) yield "long";
+      return false;
+    }
+    const elements = yield* loaded(() => viewOf(reader, value).slice(0, value.header.length));
+    found(elements.map(memberOf), elements);
+    return true;
+  },
+});

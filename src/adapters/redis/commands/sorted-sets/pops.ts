@@ -1,23 +1,19 @@
 // ZPOPMIN, ZPOPMAX and ZMPOP remove the elements with the lowest or the highest scores, and reply with them.
 import type { ByteString } from "../../../../base/index";
-import { loaded, notReady } from "../../../../kv/index";
+import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import type { Arguments, ReplyWriter } from "../../../../resp/index";
-import { ERR_COUNT_ZERO, ERR_KEY_COUNT, ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
+import type { ReplyWriter } from "../../../../resp/index";
+import { ValueType } from "../../../../storage/index";
+import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataEvaluation } from "../../table/data-context";
-import { isPassedOver } from "../blocking";
-import { isPauseDue } from "../many-arguments";
+import type { Poppable } from "../collections/multi-pops";
+import { ELEMENTS_A_TURN } from "../pace";
 import { memberOf, scoreOf } from "./scores";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
-import { ELEMENTS_A_TURN } from "./sorted-set-view";
 
 const POP_EVENT = { min: "zpopmin", max: "zpopmax" } as const;
 export type SetEnd = keyof typeof POP_EVENT;
-
-/** The command has found no element, and has not replied. */
-export const nothingFound: unique symbol = Symbol("nothing found");
-export type NothingFound = typeof nothingFound;
 
 function replyPairs(reply: ReplyWriter, elements: readonly ByteString[], isNested: boolean): void {
   for (const element of elements) {
@@ -28,7 +24,7 @@ function replyPairs(reply: ReplyWriter, elements: readonly ByteString[], isNeste
 }
 
 /** Removes one element, and replies with its member and its score. `before` writes the parts of the reply before them. */
-export function popOne(
+function popOne(
   context: DataContext,
   set: SortedSetEditor,
   end: SetEnd,
@@ -42,7 +38,7 @@ export function popOne(
 }
 
 /** Removes up to `count` elements, and replies with them as pairs. */
-export function* popMany(
+function* popMany(
   context: DataContext,
   set: SortedSetEditor,
   end: SetEnd,
@@ -81,52 +77,14 @@ export function pop(end: SetEnd): DataEvaluation {
   };
 }
 
-/** Which elements ZMPOP or BZMPOP takes. */
-export interface MultiPop {
-  /** The positions of the keys: [firstKey, keysEnd). */
-  readonly firstKey: number;
-  readonly keysEnd: number;
-  readonly end: SetEnd;
-  readonly count: number;
-}
-
-/** Parses "numkeys key [key …] MIN | MAX [COUNT count]" from argument `at` on. Returns the error if it is wrong. */
-export function multiPopOf(args: Arguments, at: number): MultiPop | string {
-  const keys = args.bigInteger(at);
-  if (keys === undefined || keys < 1n) return ERR_KEY_COUNT;
-  const firstKey = at + 1;
-  if (keys >= args.count - firstKey) return ERR_SYNTAX;
-  const keysEnd = firstKey + Number(keys);
-  const end = args.isWord(keysEnd, "MIN") ? "min" : args.isWord(keysEnd, "MAX") ? "max" : undefined;
-  if (end === undefined) return ERR_SYNTAX;
-  const optionAt = keysEnd + 1;
-  if (optionAt === args.count) return { firstKey, keysEnd, end, count: 1 };
-  if (!args.isWord(optionAt, "COUNT") || optionAt + 1 === args.count) return ERR_SYNTAX;
-  const count = args.bigInteger(optionAt + 1);
-  if (count === undefined || count < 1n) return ERR_COUNT_ZERO;
-  return optionAt + 2 < args.count ? ERR_SYNTAX : { firstKey, keysEnd, end, count: Number(count) };
-}
-
-/** Takes elements from the first sorted set that exists, and replies with its key and the elements. */
-export function* popSeveral(context: DataContext, pop: MultiPop): Steps<void | NothingFound> {
-  const { reply } = context;
-  for (let at = pop.firstKey; at < pop.keysEnd; at++) {
-    if (isPassedOver(context, at)) continue;
-    if (isPauseDue(at)) yield "pause";
-    const set = yield* loaded(() => openSortedSet(context, at));
-    if (set === undefined) return;
-    if (!set.exists) continue;
-    if (Math.min(pop.count, set.length) > ELEMENTS_A_TURN) yield "long";
-    reply.array(2);
-    reply.bulk(set.key);
-    return yield* popMany(context, set, pop.end, pop.count, true);
-  }
-  return nothingFound;
-}
-
-export function* zmpop(context: DataContext): Steps {
-  const { args, reply } = context;
-  const pop = multiPopOf(args, 1);
-  if (typeof pop === "string") return reply.error(pop);
-  if ((yield* popSeveral(context, pop)) === nothingFound) reply.nullArray();
-}
+export const SORTED_SETS: Poppable<SortedSetEditor, SetEnd> = {
+  type: ValueType.sortedSet,
+  ends: ["min", "max"],
+  open: openSortedSet,
+  popMany: (context, set, end, count) => popMany(context, set, end, count, true),
+  popOne: (context, set, end) =>
+    popOne(context, set, end, () => {
+      context.reply.array(3);
+      context.reply.bulk(set.key);
+    }),
+};

@@ -6,18 +6,17 @@ import type { ByteString, SeededRandom } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
-import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
+import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE } from "../../errors";
 import type { DataContext } from "../../table/data-context";
-import { Pace } from "../pace";
+import { ELEMENTS_A_TURN, Pace } from "../pace";
 import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
+import { INT64_MIN } from "../integer-arguments";
+import { pairsRefusal } from "../collections/random-count";
 import { replyCount, replyElements } from "./ranges";
 import { memberOf } from "./scores";
-import { ELEMENTS_A_TURN, readSortedSet } from "./sorted-set-view";
+import { readSortedSet } from "./sorted-set-view";
 import type { SortedSetView } from "./sorted-set-view";
 
-const INT64_MIN = -(2n ** 63n);
-/** Redis refuses counts beyond this if there are scores, too. */
-const PAIRS_MAX = 2n ** 62n - 1n;
 /** Draws with repetition. A reply cannot have more than 2^31 items. */
 const DRAWS_MAX = 2 ** 30;
 /** More different ranks than this are not drawn one by one. */
@@ -32,8 +31,8 @@ export function* zrandmember(context: DataContext): Steps {
   const given = hasCount ? args.bigInteger(2) : 1n;
   if (given === undefined) return reply.error(ERR_NOT_INTEGER);
   if (given === INT64_MIN) return reply.error(ERR_NOT_NEGATABLE);
-  if (args.count > 4 || (withScores && !args.isWord(3, "WITHSCORES"))) return reply.error(ERR_SYNTAX);
-  if (withScores && (given > PAIRS_MAX || given < -PAIRS_MAX)) return reply.error(ERR_OUT_OF_RANGE);
+  const error = pairsRefusal(args, "WITHSCORES");
+  if (error !== undefined) return reply.error(error);
   const count = Number(given);
   if (-count > DRAWS_MAX) return reply.error(ERR_OUT_OF_RANGE);
 

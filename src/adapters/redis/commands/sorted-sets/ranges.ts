@@ -9,12 +9,13 @@ import type { DataContext, DataFunction } from "../../table/data-context";
 import { replyWithPart } from "../collections/packed-part";
 import { integerWithin } from "../integer-arguments";
 import { FIRST_PAGE_ELEMENTS } from "../collections/counted-tree/counted-tree";
+import { ELEMENTS_A_TURN } from "../pace";
 import { rangeOf } from "./element-ranges";
 import type { ElementRange, RangeKind, Ranks } from "./element-ranges";
 import { SCORE_BYTES, memberOf, scoreOf } from "./scores";
 import { storeSortedSet } from "./sorted-set-builder";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
-import { ELEMENTS_A_TURN, readSortedSet } from "./sorted-set-view";
+import { readSortedSet } from "./sorted-set-view";
 import type { SortedSetView } from "./sorted-set-view";
 
 /** The options that follow from the name of a command. ZRANGE and ZRANGESTORE take them as arguments. */

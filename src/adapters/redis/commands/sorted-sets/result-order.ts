@@ -2,9 +2,8 @@
 // items, then each two neighbouring runs are merged, and so on.
 import type { ByteString } from "../../../../base/index";
 import type { Steps } from "../../../../kv/index";
-import { Pace } from "../pace";
+import { ELEMENTS_A_TURN, Pace } from "../pace";
 import type { ScoredMember } from "./member-source";
-import { ELEMENTS_A_TURN } from "./sorted-set-view";
 
 /** Counts members, so that a long command pauses after about a millisecond. */
 export class MemberPace {

@@ -17,8 +17,9 @@ import {
 import type { ValueHeader } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
-import { NotificationClass, notify } from "../key-events";
+import { NotificationClass } from "../key-events";
 import { elementsOf } from "../strings/string-values";
+import { storeResult } from "../collections/stored-result";
 import { PartedRows } from "./parted-rows";
 import { SCORE_BYTES, memberOf } from "./scores";
 import { TREE_ROWS } from "./sorted-set-view";
@@ -84,31 +85,12 @@ export function* storeSortedSet(
   event: string,
   addAll: (builder: SortedSetBuilder) => Steps,
 ): Steps {
-  const { connection, reply, session } = context;
+  const { connection, session } = context;
   const database = session.database(connection.database);
-  const old = yield* loaded(() => session.header(database, key));
+  const header = yield* loaded(() => session.header(database, key));
   const version = session.newVersion();
   const builder = new SortedSetBuilder(session, elementsOf(database, key, version));
   yield* staged(addAll(builder));
-  const { length } = builder;
-  if (length === 0) {
-    if (old !== null) {
-      session.removeHeader(database, key, old);
-      notify(context, NotificationClass.generic, "del", key);
-    }
-    return reply.integer(0);
-  }
-  if (old !== null) session.abandonElements(database, key, old);
-  const { versionMs, versionCounter } = version;
-  const where = builder.finish();
-  session.putHeader(database, key, {
-    type: ValueType.sortedSet,
-    expiryMs: 0,
-    versionMs,
-    versionCounter,
-    length,
-    ...where,
-  });
-  notify(context, NotificationClass.sortedSet, event, key);
-  reply.integer(length);
+  const result = { type: ValueType.sortedSet, ...version, length: builder.length, ...builder.finish() };
+  storeResult(context, { database, key, header }, result, NotificationClass.sortedSet, event);
 }

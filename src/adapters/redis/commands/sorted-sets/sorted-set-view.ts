@@ -21,14 +21,12 @@ import type { DataContext } from "../../table/data-context";
 import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
 import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
 import { comparePart } from "../collections/counted-tree/tree-nodes";
-import { countLookup, isWrongType } from "../lookup";
+import { lookUp } from "../lookup";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
 import { PartedReader } from "./parted-rows";
 import { SCORE_BYTES } from "./scores";
 
-/** A command that visits more elements than this begins as a long one. */
-export const ELEMENTS_A_TURN = 1000;
 export const TREE_ROWS = "\x02";
 
 export class SortedSetView<Tree extends CountedTree = CountedTree> {
@@ -133,12 +131,6 @@ export function viewOf(reader: Reader, { database, key, header }: StoredValue): 
  * type.
  */
 export function readSortedSet(context: DataContext, keyAt = 1): SortedSetView | null | undefined | NotReady {
-  const { args, connection, reader } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(keyAt);
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null, keyAt);
-  if (isWrongType(context, header, ValueType.sortedSet)) return undefined;
-  return header === null ? null : viewOf(reader, { database, key, header });
+  const set = lookUp(context, ValueType.sortedSet, keyAt);
+  return set === notReady || !set ? set : viewOf(context.reader, set);
 }

@@ -1,4 +1,5 @@
 // The table of commands for sorted sets.
+import { ValueType } from "../../../../storage/index";
 import {
   Access,
   Flags,
@@ -12,14 +13,14 @@ import {
   twoKeys,
 } from "../../table/rows";
 import type { DataCommand } from "../../table/data-context";
+import { lengthCommand } from "../lookup";
+import { blockingPop, multiPop } from "../collections/multi-pops";
 import { ZADD, ZINCRBY, adding, zrem } from "./additions";
-import { count, rank, zcard, zmscore, zscore } from "./lookups";
+import { count, rank, zmscore, zscan, zscore } from "./lookups";
 import { range, removeRange, zrangestore } from "./ranges";
-import { pop, zmpop } from "./pops";
-import { bzmpop, popFirst } from "./blocking-sorted-sets";
+import { SORTED_SETS, pop } from "./pops";
 import { combination } from "./combinations";
 import { zrandmember } from "./random-members";
-import { zscan } from "./sorted-set-scan";
 
 const BLOCKING_POP = ["write", "noscript", "blocking", "fast"] as const;
 
@@ -30,7 +31,7 @@ export const SORTED_SET_COMMANDS: readonly DataCommand[] = inGroup("sorted-set",
   evaluated("zadd", -4, Flags.fastAdd, key(Access.update), adding(ZADD)),
   evaluated("zincrby", 4, Flags.fastAdd, key(Access.modify), adding(ZINCRBY)),
   evaluated("zrem", -3, Flags.fastWrite, key(Access.delete), zrem),
-  evaluated("zcard", 2, Flags.fastRead, key(Access.inspect), zcard),
+  evaluated("zcard", 2, Flags.fastRead, key(Access.inspect), lengthCommand(ValueType.sortedSet)),
   evaluated("zscore", 3, Flags.fastRead, key(Access.read), zscore),
   evaluated("zmscore", -3, Flags.fastRead, key(Access.read), zmscore),
   evaluated("zrank", -3, Flags.fastRead, key(Access.read), rank("zrank", false)),
@@ -49,10 +50,10 @@ export const SORTED_SET_COMMANDS: readonly DataCommand[] = inGroup("sorted-set",
   evaluated("zremrangebylex", 4, Flags.write, key(Access.delete), removeRange("member")),
   evaluated("zpopmin", -2, Flags.fastWrite, key(Access.take), pop("min")),
   evaluated("zpopmax", -2, Flags.fastWrite, key(Access.take), pop("max")),
-  evaluated("zmpop", -4, Flags.write, countedKeys(Access.take, 1), zmpop),
-  evaluated("bzpopmin", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), popFirst("min")),
-  evaluated("bzpopmax", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), popFirst("max")),
-  evaluated("bzmpop", -5, ["write", "blocking"], countedKeys(Access.take, 2), bzmpop),
+  evaluated("zmpop", -4, Flags.write, countedKeys(Access.take, 1), multiPop(SORTED_SETS, false)),
+  evaluated("bzpopmin", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), blockingPop(SORTED_SETS, "min")),
+  evaluated("bzpopmax", -3, BLOCKING_POP, keyRange(Access.take, 1, -2), blockingPop(SORTED_SETS, "max")),
+  evaluated("bzmpop", -5, ["write", "blocking"], countedKeys(Access.take, 2), multiPop(SORTED_SETS, true)),
   evaluated("zunion", -3, Flags.read, INPUTS, combination("union", "reply")),
   evaluated("zinter", -3, Flags.read, INPUTS, combination("inter", "reply")),
   evaluated("zdiff", -3, Flags.read, INPUTS, combination("diff", "reply")),

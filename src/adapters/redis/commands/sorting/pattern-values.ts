@@ -7,8 +7,7 @@ import type { DataContext } from "../../table/data-context";
 import { contentOf } from "../collections/named-elements";
 import { countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
 import { Pace } from "../pace";
-import { eachChunk } from "../strings/string-chunks";
-import { CHUNK_BYTES } from "../strings/string-values";
+import { eachWholeChunk } from "../strings/string-chunks";
 import type { StoredValue } from "../types/stored-value";
 import type { KeyPattern } from "./key-pattern";
 
@@ -92,10 +91,7 @@ export function lengthOf(value: PatternValue): number {
 /** The whole text of a value; null if there is none. */
 export function* textOfValue({ reader }: DataContext, value: PatternValue): Steps<ByteString | null> {
   if (value === null || typeof value === "string") return value;
-  const { length } = value.header;
   const parts: ByteString[] = [];
-  yield* eachChunk(reader, value, 0, length, (start, bytes) => {
-    parts.push(bytes.padEnd(Math.min(CHUNK_BYTES, length - start), "\0"));
-  });
+  yield* eachWholeChunk(reader, value, (bytes) => void parts.push(bytes));
   return parts.join("");
 }

@@ -1,7 +1,6 @@
-// Commands that read entries by their ids: XLEN, XRANGE and XREVRANGE.
-import { loaded, notReady } from "../../../../kv/index";
+// Commands that read entries by their ids: XRANGE and XREVRANGE.
+import { loaded } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import { ValueType } from "../../../../storage/index";
 import {
   ERR_NOT_INTEGER,
   ERR_STREAM_ID,
@@ -11,20 +10,11 @@ import {
 } from "../../errors";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
-import { ELEMENTS_A_TURN } from "../lists/list-view";
 import type { ListView } from "../lists/list-view";
-import { countLookup, isWrongType } from "../lookup";
+import { ELEMENTS_A_TURN } from "../pace";
 import { HIGHEST_ID, idAfter, noSuchId, rangeEndOf } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
 import { readStream, replyEntry } from "./stream-view";
-
-export function xlen(context: DataContext): void | NotReady {
-  const { args, connection, reader, reply } = context;
-  const header = reader.header(reader.database(connection.database), args.string(1));
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null);
-  if (!isWrongType(context, header, ValueType.stream)) reply.integer(header === null ? 0 : header.length);
-}
 
 /** The first and the last id of a range in arguments `startAt` and `endAt`, or the error to reply with. */
 export function idRangeOf(

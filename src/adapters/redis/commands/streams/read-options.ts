@@ -17,6 +17,7 @@ import {
 import { Access, NO_KEYS } from "../../table/rows";
 import type { Keys } from "../../table/rows";
 import { integerWithin } from "../integer-arguments";
+import { LONGEST_TIMEOUT_MS } from "../blocking";
 
 export interface ReadOptions {
   /** Infinity without COUNT. */
@@ -31,9 +32,6 @@ export interface ReadOptions {
   /** The id of a stream is this many words behind its key. */
   readonly streams: number;
 }
-
-/** Redis adds the present time, and the sum must fit into 63 bits. */
-const LONGEST_TIMEOUT_MS = 2 ** 63 - 2 ** 41;
 
 /** The options of XREAD or XREADGROUP, or the error to reply with. */
 export function readOptionsOf(args: Arguments, isGroupRead: boolean): ReadOptions | string {

@@ -6,7 +6,7 @@ import { ERR_GREATER_WITHOUT_GROUP, ERR_STREAM_ID } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { awaitData, isPassedOver } from "../blocking";
 import { loadHeaders, pauseForHeaders } from "../lookup";
-import { eachInSteps, isPauseDue } from "../many-arguments";
+import { eachInSteps, isPauseDue, wordsOf } from "../many-arguments";
 import { LookupPace, Pace } from "../pace";
 import { replyEntries } from "./ranges";
 import { readOptionsOf } from "./read-options";
@@ -85,7 +85,7 @@ export function* xread(context: DataContext): Steps {
   }
   const { keysAt, streams, timeoutMs } = options;
   if (timeoutMs === undefined) return reply.nullArray();
-  const keys = Array.from({ length: streams }, (_, i) => args.string(keysAt + i));
+  const keys = wordsOf(args, keysAt, keysAt + streams);
   const lastWords: string[] = [];
   // After a wait, the words are ids already.
   if (sources.length === streams) yield* eachInSteps(sources, ({ after }) => lastWords.push(idText(after)));

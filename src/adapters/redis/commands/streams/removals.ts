@@ -14,9 +14,8 @@ import {
 } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { ELEMENTS_A_TURN } from "../lists/list-view";
 import { isPauseDue } from "../many-arguments";
-import { LookupPace } from "../pace";
+import { ELEMENTS_A_TURN, LookupPace } from "../pace";
 import { openStream } from "./stream-editor";
 import type { StreamFacts } from "./stream-facts";
 import { LOWEST_ID, idOf } from "./stream-ids";

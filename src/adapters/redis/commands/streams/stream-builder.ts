@@ -6,7 +6,7 @@ import { packStrings } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { ListBuilder } from "../lists/list-builder";
-import { ELEMENTS_A_TURN } from "../lists/list-view";
+import { ELEMENTS_A_TURN } from "../pace";
 import { GroupKeys, encodeConsumer, encodeGroup } from "./groups/group-rows";
 import type { Consumer, GroupState } from "./groups/group-rows";
 import { encodeDelivery, ofConsumer } from "./groups/pending-entries";

@@ -10,7 +10,7 @@ import type { DataContext } from "../../table/data-context";
 import { CountedTree } from "../collections/counted-tree/counted-tree";
 import { ListView, partsOf } from "../lists/list-view";
 import type { ListParts } from "../lists/list-view";
-import { countLookup, isWrongType } from "../lookup";
+import { lookUp } from "../lookup";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
 import { bodyOf, decodeFacts } from "./stream-facts";
@@ -55,14 +55,8 @@ export function entryOf(entries: ListView, id: StreamId): ByteString | undefined
  * The stream in argument `keyAt`; null if the key does not exist. Returns undefined after replying that it holds another type.
  */
 export function readStream(context: DataContext, keyAt = 1): StreamView | null | undefined | NotReady {
-  const { args, connection, reader } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(keyAt);
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null, keyAt);
-  if (isWrongType(context, header, ValueType.stream)) return undefined;
-  return header === null ? null : new StreamView(reader, { database, key, header });
+  const stream = lookUp(context, ValueType.stream, keyAt);
+  return stream === notReady || !stream ? stream : new StreamView(context.reader, stream);
 }
 
 export function idOfEntry(entry: ByteString): StreamId {

@@ -1,8 +1,10 @@
 // The table of commands for streams and their consumer groups.
+import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, Tips, evaluated, inGroup, key } from "../../table/rows";
+import { lengthCommand } from "../lookup";
 import { XADD } from "./additions";
-import { range, xlen } from "./ranges";
+import { range } from "./ranges";
 import { xdel, xsetid, xtrim } from "./removals";
 import { streamKeys } from "./read-options";
 import { xread } from "./reads";
@@ -17,7 +19,7 @@ export const STREAM_COMMANDS: readonly DataCommand[] = inGroup("stream", [
     ...Tips.varying,
     keyNotes: "UPDATE instead of INSERT because of the optional trimming feature",
   }),
-  evaluated("xlen", 2, Flags.fastRead, key(Access.inspect), xlen),
+  evaluated("xlen", 2, Flags.fastRead, key(Access.inspect), lengthCommand(ValueType.stream)),
   evaluated("xrange", -4, Flags.read, key(Access.read), range(false)),
   evaluated("xrevrange", -4, Flags.read, key(Access.read), range(true)),
   evaluated("xdel", -3, Flags.fastWrite, key(Access.delete), xdel),

@@ -14,6 +14,7 @@
 // The way back needs only these bits. Where two bytes differ, it goes up if the cell exceeds its left neighbour, and
 // left otherwise.
 import type { ByteString } from "../../../../base/index";
+import type { Steps } from "../../../../kv/index";
 
 export interface CommonRange {
   readonly aStart: number;
@@ -43,11 +44,7 @@ export function isTooLarge(aLength: number, bLength: number, maxBytes: number): 
 }
 
 /** Yields after about a millisecond of work. Without `withText`, only the length is found. */
-export function* commonSubsequence(
-  a: Buffer,
-  b: Buffer,
-  withText: boolean,
-): Generator<undefined, CommonSubsequence, void> {
+export function* commonSubsequence(a: Buffer, b: Buffer, withText: boolean): Steps<CommonSubsequence> {
   if (a.length === 0 || b.length === 0) return { length: 0, text: "", ranges: [] };
   const masks = yield* masksOf(a, b);
   const words = Math.ceil(b.length / WORD_BITS);
@@ -64,7 +61,7 @@ export function* commonSubsequence(
     work += words + 1;
     if (work < WORDS_A_STEP) continue;
     work = 0;
-    yield undefined;
+    yield "pause";
   }
   if (rows !== undefined) return yield* walkBack(a, b, rows, rowBytes);
   let length = 0;
@@ -73,11 +70,11 @@ export function* commonSubsequence(
 }
 
 /** For each byte that occurs in both strings, its positions in the second one, as bits. */
-function* masksOf(a: Buffer, b: Buffer): Generator<undefined, (Int32Array | undefined)[], void> {
+function* masksOf(a: Buffer, b: Buffer): Steps<(Int32Array | undefined)[]> {
   const isWanted = new Uint8Array(256);
   for (let i = 0; i < a.length; i++) {
     isWanted[a[i]!] = 1;
-    if (i % WORDS_A_STEP === WORDS_A_STEP - 1) yield undefined;
+    if (i % WORDS_A_STEP === WORDS_A_STEP - 1) yield "pause";
   }
   const masks = new Array<Int32Array | undefined>(256).fill(undefined);
   const words = Math.ceil(b.length / WORD_BITS);
@@ -87,7 +84,7 @@ function* masksOf(a: Buffer, b: Buffer): Generator<undefined, (Int32Array | unde
       const mask = (masks[byte] ??= new Int32Array(words));
       mask[j >> 5]! |= 1 << (j & 31);
     }
-    if (j % WORDS_A_STEP === WORDS_A_STEP - 1) yield undefined;
+    if (j % WORDS_A_STEP === WORDS_A_STEP - 1) yield "pause";
   }
   return masks;
 }
@@ -110,12 +107,7 @@ function keep(row: Buffer, rows: Buffer, at: number, rowBytes: number): void {
   else for (let i = 0; i < rowBytes; i++) rows[at + i] = row[i]!;
 }
 
-function* walkBack(
-  a: Buffer,
-  b: Buffer,
-  rows: Buffer,
-  rowBytes: number,
-): Generator<undefined, CommonSubsequence, void> {
+function* walkBack(a: Buffer, b: Buffer, rows: Buffer, rowBytes: number): Steps<CommonSubsequence> {
   const matched: number[] = [];
   const ranges: CommonRange[] = [];
   let length = 0;
@@ -133,7 +125,7 @@ function* walkBack(
       if ((byte & (1 << ((j - 1) & 7))) === 0) i--;
       else j--;
     }
-    if (work % WORDS_A_STEP === 0) yield undefined;
+    if (work % WORDS_A_STEP === 0) yield "pause";
   }
   if (length > 0) ranges.push({ aStart: i, bStart: j, length });
   return { length: matched.length, text: Buffer.from(matched.reverse()).toString("latin1"), ranges };

@@ -2,7 +2,7 @@
 // bigints beyond. INCRBYFLOAT computes like Redis, in long doubles.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { NotReady, Session } from "../../../../kv/index";
+import type { NotReady } from "../../../../kv/index";
 import { ValueEncoding, ValueType } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import {
@@ -15,11 +15,11 @@ import {
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType } from "../lookup";
+import { INT64_MAX, INT64_MIN } from "../integer-arguments";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
 import type { LongDouble } from "./long-double";
+import { putText } from "./string-values";
 
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
 const INTEGER_TEXT = /^(?:0|-?[1-9][0-9]{0,18})$/;
 
 /**
@@ -121,26 +121,6 @@ export function incrbyfloat(context: DataContext): void | NotReady {
 
 function floatOf(header: ValueHeader): LongDouble | undefined {
   return header.encoding === ValueEncoding.inline ? longDoubleOf(header.rest) : undefined;
-}
-
-/** Puts the text of a number, which has a few kilobytes at most. The time to live and the incarnation stay. */
-function putText(
-  session: Session,
-  database: number,
-  key: ByteString,
-  header: ValueHeader | null,
-  rest: ByteString,
-): void {
-  const { versionMs, versionCounter } = header ?? session.newVersion();
-  session.putHeader(database, key, {
-    type: ValueType.string,
-    encoding: ValueEncoding.inline,
-    expiryMs: header === null ? 0 : header.expiryMs,
-    versionMs,
-    versionCounter,
-    length: rest.length,
-    rest,
-  });
 }
 
 function valueOf(header: ValueHeader): number | bigint | undefined {

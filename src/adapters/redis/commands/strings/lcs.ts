@@ -15,6 +15,7 @@ import type { DataContext } from "../../table/data-context";
 import { integerWithin } from "../integer-arguments";
 import { areHeadersReady, countLookup } from "../lookup";
 import type { StoredValue } from "../types/stored-value";
+import { writeReply } from "../nested-replies";
 import { commonSubsequence, isTooLarge } from "./common-subsequence";
 import type { CommonSubsequence } from "./common-subsequence";
 import { eachChunk } from "./string-chunks";
@@ -86,13 +87,7 @@ export function* lcs(context: DataContext): Steps {
     const string = header === null || isEmpty ? undefined : { database, key: args.string(i + 1), header };
     texts.push(string === undefined ? Buffer.alloc(0) : yield* bytesOf(reader, string));
   }
-  const work = commonSubsequence(texts[0]!, texts[1]!, options.wants !== "length");
-  let step = work.next();
-  while (step.done !== true) {
-    yield "pause";
-    step = work.next();
-  }
-  write(context, options, step.value);
+  write(context, options, yield* commonSubsequence(texts[0]!, texts[1]!, options.wants !== "length"));
 }
 
 function* bytesOf(reader: Reader, string: StoredValue): Steps<Buffer> {
@@ -112,18 +107,9 @@ function write(
   if (wants === "text") return reply.bulk(found.text);
   if (wants === "length") return reply.integer(found.length);
   const ranges = found.ranges.filter(({ length }) => length >= minMatchLength);
-  reply.map(2);
-  reply.bulk("matches");
-  reply.array(ranges.length);
-  for (const { aStart, bStart, length } of ranges) {
-    reply.array(withMatchLength ? 3 : 2);
-    for (const start of [aStart, bStart]) {
-      reply.array(2);
-      reply.integer(start);
-      reply.integer(start + length - 1);
-    }
-    if (withMatchLength) reply.integer(length);
-  }
-  reply.bulk("len");
-  reply.integer(found.length);
+  const matches = ranges.map(({ aStart, bStart, length }) => [
+    ...[aStart, bStart].map((start) => [start, start + length - 1]),
+    ...(withMatchLength ? [length] : []),
+  ]);
+  writeReply(reply, { matches, len: found.length });
 }

@@ -7,7 +7,9 @@ import type { Arguments } from "../../../../resp/index";
 import { ValueEncoding, ValueType, changedHeader, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { Pace, STEP_BYTES } from "../pace";
-import { CHUNK_BYTES, CHUNK_PAGE, chunkNumber, elementsOf, putString } from "./string-values";
+import type { ValuePlace } from "../types/stored-value";
+import { copyRows } from "../pages";
+import { CHUNK_BYTES, chunkOf, elementsOf, putString } from "./string-values";
 
 /**
  * APPEND and SETRANGE change the present incarnation if the argument is short, or much shorter than the string. All its
@@ -114,15 +116,15 @@ export function* writeArgument(
     : newHeader(session, length, header === null ? 0 : header.expiryMs);
   const step = isInPlace ? "pause" : "stage";
   const prefix = elementsOf(database, key, next);
-  const old = new OldChunks(session, database, key, header);
+  const old = { database, key, header };
   const first = Math.floor(offset / CHUNK_BYTES);
   const last = Math.floor((offset + valueBytes - 1) / CHUNK_BYTES);
   const pace = new Pace();
 
   // The first and the last chunk keep some old bytes. A change in place reads both before it writes anything.
-  const firstOld = offset % CHUNK_BYTES === 0 ? "" : yield* loaded(() => old.read(first));
-  const lastOld = yield* loaded(() => old.read(last));
-  if (!isInPlace) yield* old.copy(prefix, 0, first);
+  const firstOld = offset % CHUNK_BYTES === 0 ? "" : yield* loaded(() => chunkOf(session, old, first));
+  const lastOld = yield* loaded(() => chunkOf(session, old, last));
+  if (!isInPlace) yield* copyChunks(session, old, prefix, 0, first);
   for (let chunk = first; chunk <= last; chunk++) {
     const start = chunk * CHUNK_BYTES;
     const from = Math.max(offset, start);
@@ -134,56 +136,32 @@ export function* writeArgument(
     session.put(prefix + u32String(chunk), before + bytes + after);
     if (pace.isSpent(CHUNK_BYTES)) yield step;
   }
-  if (!isInPlace) yield* old.copy(prefix, last + 1, Math.ceil(length / CHUNK_BYTES));
+  if (!isInPlace) yield* copyChunks(session, old, prefix, last + 1, Math.ceil(length / CHUNK_BYTES));
   yield* loaded(() => session.beforePut(database, key));
   if (!isInPlace || length !== header.length) session.putHeader(database, key, next);
   if (!isInPlace && header !== null) session.abandonElements(database, key, header);
   return length;
 }
 
-/** The chunks of a string that is being replaced. */
-class OldChunks {
-  private readonly session: Session;
-  private readonly header: ValueHeader | null;
-  private readonly prefix: ByteString;
-  private readonly keyBytes: number;
-
-  constructor(session: Session, database: number, key: ByteString, header: ValueHeader | null) {
-    this.session = session;
-    this.header = header;
-    this.prefix = header === null ? "" : elementsOf(database, key, header);
-    this.keyBytes = key.length;
+/** Stages copies of the chunks [from, to) of a string under a prefix that no header names yet. */
+function* copyChunks(
+  session: Session,
+  { database, key, header }: ValuePlace,
+  target: ByteString,
+  from: number,
+  to: number,
+): Steps {
+  if (header === null || from >= to) return;
+  if (header.encoding === ValueEncoding.inline) {
+    if (from === 0 && header.length > 0) session.put(target + u32String(0), header.rest);
+    return;
   }
-
-  /** The bytes of one chunk, without trailing zeros that were never written. */
-  read(number: number): ByteString | NotReady {
-    const { header } = this;
-    if (header === null) return "";
-    if (header.encoding === ValueEncoding.inline) return number === 0 ? header.rest : "";
-    const row = this.session.get(this.prefix + u32String(number));
-    return row === notReady ? notReady : (row ?? "");
-  }
-
-  /** Stages copies of the chunks [from, to) under a prefix that no header names yet. */
-  *copy(target: ByteString, from: number, to: number): Steps {
-    const { header, session, prefix } = this;
-    if (header === null || from >= to) return;
-    if (header.encoding === ValueEncoding.inline) {
-      if (from === 0 && header.length > 0) session.put(target + u32String(0), header.rest);
-      return;
-    }
-    const upper = prefix + u32String(to);
-    let lower: ByteString | undefined = prefix + u32String(from);
-    while (lower !== undefined) {
-      const bound: ByteString = lower;
-      const page = yield* loaded(() => session.scan(bound, upper, CHUNK_PAGE));
-      for (let i = 0; i < page.keys.length; i++) {
-        session.put(target + u32String(chunkNumber(page.keys[i]!, this.keyBytes)), page.values[i]!);
-      }
-      yield "stage";
-      lower = page.next;
-    }
-  }
+  const prefix = elementsOf(database, key, header);
+  yield* copyRows(session, session, prefix, target, {
+    lower: prefix + u32String(from),
+    upper: prefix + u32String(to),
+  });
+  yield "stage";
 }
 
 /** A header for a new incarnation in chunks. */

@@ -6,14 +6,13 @@ import type { ReplyWriter } from "../../../../resp/index";
 import { ValueEncoding, u32String } from "../../../../storage/index";
 import { Pace } from "../pace";
 import type { StoredValue } from "../types/stored-value";
-import { CHUNK_BYTES, CHUNK_PAGE, chunkNumber, elementsOf } from "./string-values";
+import { CHUNK_BYTES, CHUNK_PAGE, ZEROS, chunkNumber, elementsOf } from "./string-values";
 
 /** A command that needs more bytes than this of a string takes several turns. */
 export const LONG_STRING_BYTES = 1024 * 1024;
 
 /** Up to this many chunks are read as single rows, which stay in the hot rows. */
 const FEW_CHUNKS = LONG_STRING_BYTES / CHUNK_BYTES;
-const ZEROS = "\0".repeat(CHUNK_BYTES);
 
 /**
  * Receives the chunk that begins at byte `start`. It may be short: zeros follow up to the next chunk. Returning false

@@ -7,7 +7,8 @@ import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Session } from "../../../../kv/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import { CHUNK_BYTES, elementsOf } from "./string-values";
+import { nextHeader } from "../types/stored-value";
+import { CHUNK_BYTES, chunkOf, elementsOf } from "./string-values";
 
 interface Chunk {
   bytes: Buffer;
@@ -23,24 +24,15 @@ function lengthened(bytes: Buffer, length: number): Buffer {
 }
 
 export class StringPatch {
-  private readonly reader: Reader;
-  private readonly database: number;
-  private readonly key: ByteString;
-  private header: ValueHeader | null;
   private readonly chunks = new Map<number, Chunk>();
 
   /** `header` must be that of a string, or null for an absent key. */
-  constructor(reader: Reader, database: number, key: ByteString, header: ValueHeader | null) {
-    this.reader = reader;
-    this.database = database;
-    this.key = key;
-    this.header = header;
-  }
-
-  /** The number of chunks in memory. */
-  get chunkCount(): number {
-    return this.chunks.size;
-  }
+  constructor(
+    private readonly reader: Reader,
+    private readonly database: number,
+    private readonly key: ByteString,
+    private header: ValueHeader | null,
+  ) {}
 
   /**
    * Reads the chunks of the bytes [from, to), so that these can be read and changed. They may lie beyond the end of the
@@ -52,7 +44,11 @@ export class StringPatch {
       const needed = Math.min(CHUNK_BYTES, to - number * CHUNK_BYTES);
       let chunk = this.chunks.get(number);
       if (chunk === undefined) {
-        const text = this.read(number);
+        const text = chunkOf(
+          this.reader,
+          { database: this.database, key: this.key, header: this.header },
+          number,
+        );
         if (text === notReady) {
           ready = false;
           continue;
@@ -95,16 +91,9 @@ export class StringPatch {
     }
     const isChunked = newLength > INLINE_STRING_MAX_BYTES;
     const wasInline = header === null || header.encoding === ValueEncoding.inline;
-    const { versionMs, versionCounter } = header ?? session.newVersion();
-    const next: ValueHeader = {
-      type: ValueType.string,
-      encoding: isChunked ? ValueEncoding.chunked : ValueEncoding.inline,
-      expiryMs: header === null ? 0 : header.expiryMs,
-      versionMs,
-      versionCounter,
-      length: newLength,
-      rest: isChunked ? "" : this.inlineText(newLength),
-    };
+    const encoding = isChunked ? ValueEncoding.chunked : ValueEncoding.inline;
+    const rest = isChunked ? "" : this.inlineText(newLength);
+    const next = nextHeader(session, header, ValueType.string, encoding, newLength, rest);
     if (wasInline || newLength !== oldLength) session.putHeader(database, key, next);
     if (isChunked) {
       const prefix = elementsOf(database, key, next);
@@ -117,14 +106,6 @@ export class StringPatch {
     }
     this.header = next;
     this.chunks.clear();
-  }
-
-  private read(number: number): ByteString | NotReady {
-    const { header } = this;
-    if (header === null) return "";
-    if (header.encoding === ValueEncoding.inline) return number === 0 ? header.rest : "";
-    const row = this.reader.get(elementsOf(this.database, this.key, header) + u32String(number));
-    return row === notReady ? notReady : (row ?? "");
   }
 
   private inlineText(length: number): ByteString {

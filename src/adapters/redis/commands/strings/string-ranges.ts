@@ -1,13 +1,13 @@
-// APPEND, STRLEN, GETRANGE (also called SUBSTR) and SETRANGE. On a long string they touch only the chunks that they
+// APPEND,  GETRANGE (also called SUBSTR) and SETRANGE. On a long string they touch only the chunks that they
 // need.
-import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Steps } from "../../../../kv/index";
+import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_OFFSET, ERR_STRING_TOO_LONG } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { integerWithin } from "../integer-arguments";
-import { countLookup, isWrongType } from "../lookup";
+import { lookUpOr, placeToChange } from "../lookup";
 import { STEP_BYTES } from "../pace";
 import { writeArgument } from "./long-strings";
 import { replyWithString } from "./string-chunks";
@@ -19,12 +19,11 @@ function isTooLong({ server }: DataContext, bytes: number): boolean {
 }
 
 export function* append(context: DataContext): Steps {
-  const { args, connection, reply, session } = context;
+  const { args, reply, session } = context;
   const valueBytes = args.length(2);
-  const database = session.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => session.header(database, key));
-  if (isWrongType(context, header, ValueType.string)) return;
+  const place = yield* loaded(() => placeToChange(context, ValueType.string));
+  if (place === undefined) return;
+  const { database, key, header } = place;
   const offset = header === null ? 0 : header.length;
   if (isTooLong(context, offset + valueBytes)) return reply.error(ERR_STRING_TOO_LONG);
   if (valueBytes > STEP_BYTES) {
@@ -41,24 +40,15 @@ export function* append(context: DataContext): Steps {
   reply.integer(offset + valueBytes);
 }
 
-export function strlen(context: DataContext): void | NotReady {
-  const { args, reader, reply } = context;
-  const header = reader.header(reader.database(context.connection.database), args.string(1));
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null);
-  if (!isWrongType(context, header, ValueType.string)) reply.integer(header === null ? 0 : header.length);
-}
-
 export function* setrange(context: DataContext): Steps {
-  const { args, connection, reply, session } = context;
+  const { args, reply, session } = context;
   const offset = integerWithin(args, 2);
   if (offset === undefined) return reply.error(ERR_NOT_INTEGER);
   if (offset < 0) return reply.error(ERR_OFFSET);
   const valueBytes = args.length(3);
-  const database = session.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => session.header(database, key));
-  if (isWrongType(context, header, ValueType.string)) return;
+  const place = yield* loaded(() => placeToChange(context, ValueType.string));
+  if (place === undefined) return;
+  const { database, key, header } = place;
   if (valueBytes === 0) return reply.integer(header === null ? 0 : header.length);
   if (isTooLong(context, offset + valueBytes)) return reply.error(ERR_STRING_TOO_LONG);
   const length =
@@ -70,18 +60,15 @@ export function* setrange(context: DataContext): Steps {
 }
 
 export function* getrange(context: DataContext): Steps {
-  const { args, connection, reader, reply } = context;
+  const { args, reader, reply } = context;
   const start = integerWithin(args, 2);
   const end = integerWithin(args, 3);
   if (start === undefined || end === undefined) return reply.error(ERR_NOT_INTEGER);
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => reader.header(database, key));
-  countLookup(context, header !== null);
-  if (isWrongType(context, header, ValueType.string)) return;
-  const { from, to } = rangeOf(start, end, header === null ? 0 : header.length);
-  if (header === null || from === to) return reply.bulk("");
-  yield* replyWithString(reader, reply, { database, key, header }, from, to);
+  const string = yield* loaded(() => lookUpOr(context, ValueType.string, (to) => to.bulk("")));
+  if (string === undefined) return;
+  const { from, to } = rangeOf(start, end, string.header.length);
+  if (from === to) return reply.bulk("");
+  yield* replyWithString(reader, reply, string, from, to);
 }
 
 /**

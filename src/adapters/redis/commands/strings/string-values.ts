@@ -15,7 +15,7 @@
 // Long values are processed chunk by chunk, because V8 has no strings of 512 MiB.
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
-import type { NotReady, Session } from "../../../../kv/index";
+import type { NotReady, Reader, Session } from "../../../../kv/index";
 import {
   ELEMENT_KEY_PREFIX_BYTES,
   INLINE_STRING_MAX_BYTES,
@@ -28,6 +28,8 @@ import {
   versionBytes,
 } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
+import { nextHeader } from "../types/stored-value";
+import type { ValuePlace } from "../types/stored-value";
 
 /**
  * **Never change this.** It is part of the format on disk: with another size, the long strings that are already stored
@@ -37,7 +39,7 @@ export const CHUNK_BYTES = 64 * 1024;
 /** The limits of one read of a long command. */
 export const CHUNK_PAGE = { maxRows: 64, maxBytes: 1024 * 1024 } as const;
 
-const ZEROS = "\0".repeat(CHUNK_BYTES);
+export const ZEROS = "\0".repeat(CHUNK_BYTES);
 
 /** The prefix that `elementsOf` has returned last. Many commands in a row often use the same collection. */
 const last = { database: -1, key: "", versionMs: 0, versionCounter: 0, prefix: "" };
@@ -103,6 +105,32 @@ export function putString(
   }
 }
 
+/** Puts a string that fits into its header. The time to live and the incarnation stay. `header` is null for a new string. */
+export function putText(
+  session: Session,
+  database: number,
+  key: ByteString,
+  header: ValueHeader | null,
+  text: ByteString,
+): void {
+  session.putHeader(
+    database,
+    key,
+    nextHeader(session, header, ValueType.string, ValueEncoding.inline, text.length, text),
+  );
+}
+
+/** The bytes of one chunk, without trailing zeros that were never written. */
+export function chunkOf(
+  reader: Reader,
+  { database, key, header }: ValuePlace,
+  number: number,
+): ByteString | NotReady {
+  if (header === null) return "";
+  if (header.encoding === ValueEncoding.inline) return number === 0 ? header.rest : "";
+  return reader.get(elementsOf(database, key, header) + u32String(number)) ?? "";
+}
+
 /**
  * Writes `value`, which is not empty, into a string at `offset`. `header` is null for a new string. A gap before
  * `offset` becomes zeros. The time to live and the incarnation stay. Returns the new length.
@@ -118,13 +146,8 @@ export function writeString(
   const end = offset + value.length;
   const oldLength = header === null ? 0 : header.length;
   const length = Math.max(oldLength, end);
-  const type = ValueType.string;
-  const expiryMs = header === null ? 0 : header.expiryMs;
   if (length <= INLINE_STRING_MAX_BYTES) {
-    const { versionMs, versionCounter } = header ?? session.newVersion();
-    const rest = spliced(header === null ? "" : header.rest, offset, value);
-    const encoding = ValueEncoding.inline;
-    session.putHeader(database, key, { type, encoding, expiryMs, versionMs, versionCounter, length, rest });
+    putText(session, database, key, header, spliced(header === null ? "" : header.rest, offset, value));
     return length;
   }
 
@@ -145,23 +168,11 @@ export function writeString(
     firstOld = header.rest;
   }
 
-  const { versionMs, versionCounter } = header ?? session.newVersion();
-  const prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
-  if (!wasChunked) {
-    if (header !== null && first > 0 && header.length > 0) session.put(prefix + u32String(0), header.rest);
-  }
-  if (!wasChunked || length !== oldLength) {
-    const encoding = ValueEncoding.chunked;
-    session.putHeader(database, key, {
-      type,
-      encoding,
-      expiryMs,
-      versionMs,
-      versionCounter,
-      length,
-      rest: "",
-    });
-  }
+  const next = nextHeader(session, header, ValueType.string, ValueEncoding.chunked, length, "");
+  const prefix = elementsOf(database, key, next);
+  if (!wasChunked && header !== null && first > 0 && header.length > 0)
+    session.put(prefix + u32String(0), header.rest);
+  if (!wasChunked || length !== oldLength) session.putHeader(database, key, next);
   for (let chunk = first; chunk <= last; chunk++) {
     const start = chunk * CHUNK_BYTES;
     const from = Math.max(offset, start);

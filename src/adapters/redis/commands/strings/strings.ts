@@ -10,14 +10,13 @@ import type { UseSteps } from "../../table/command";
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify, tellsEvents } from "../key-events";
 import { expiryTime } from "../keys/expiry-time";
-import { areHeadersReady, countLookup, isWrongType } from "../lookup";
+import { areHeadersReady, countLookup, isWrongType, lookUpOr, placeToChange } from "../lookup";
 import { Pace } from "../pace";
 import type { StoredValue } from "../types/stored-value";
 import { putArgument, putShortArgument } from "./long-strings";
 import { LARGE_REPLY_BYTES, replyWithLarge } from "./large-reply";
-import { LONG_STRING_BYTES, eachChunk, hotChunks, replyWithString } from "./string-chunks";
+import { LONG_STRING_BYTES, eachWholeChunk, hotChunks, replyWithString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
-import type { StringOptions } from "./string-options";
 import { CHUNK_BYTES } from "./string-values";
 
 /** The headers of this many keys are read together. */
@@ -53,14 +52,9 @@ export function getShort(context: DataContext): void | NotReady | UseSteps {
 
 /** GET, and GETEX without options. */
 export function* get(context: DataContext): Steps {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => reader.header(database, key));
-  countLookup(context, header !== null);
-  if (header === null) return reply.null();
-  if (isWrongType(context, header, ValueType.string)) return;
-  yield* replyWithString(reader, reply, { database, key, header }, 0, header.length);
+  const string = yield* loaded(() => lookUpOr(context, ValueType.string, (to) => to.null()));
+  if (string === undefined) return;
+  yield* replyWithString(context.reader, context.reply, string, 0, string.header.length);
 }
 
 export function* mget(context: DataContext): Steps {
@@ -122,7 +116,7 @@ export function* set(context: DataContext): Steps {
 
   const { wantsOld, keepsExpiry, onlyIfAbsent, onlyIfPresent, expectedAt, timeAt } = options;
   const database = session.database(connection.database);
-  if (readsOld(options)) {
+  if (wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent || expectedAt > 0) {
     const key = args.string(1);
     const header = yield* loaded(() => session.header(database, key));
     if ((wantsOld || expectedAt > 0) && isWrongType(context, header, ValueType.string)) return;
@@ -148,27 +142,13 @@ export function* set(context: DataContext): Steps {
   if (!wantsOld) reply.ok();
 }
 
-/** Whether SET depends on the old value. */
-function readsOld({
-  wantsOld,
-  keepsExpiry,
-  onlyIfAbsent,
-  onlyIfPresent,
-  expectedAt,
-}: StringOptions): boolean {
-  return wantsOld || keepsExpiry || onlyIfAbsent || onlyIfPresent || expectedAt > 0;
-}
-
 /** Whether a string has the bytes of argument `at`. */
 function* isEqual({ args, session }: DataContext, string: StoredValue, at: number): Steps<boolean> {
-  const { length } = string.header;
-  let isSame = length === args.length(at);
+  let isSame = string.header.length === args.length(at);
   if (!isSame) return false;
-  const offset = args.start(at);
-  yield* eachChunk(session, string, 0, length, (start, bytes) => {
-    const end = Math.min(start + CHUNK_BYTES, length);
-    const stored = bytes.padEnd(end - start, "\0").slice(0, end - start);
-    return (isSame = stored === args.buffer.toString("latin1", offset + start, offset + end));
+  yield* eachWholeChunk(session, string, (bytes, start) => {
+    const from = args.start(at) + start;
+    return (isSame = bytes === args.buffer.toString("latin1", from, from + bytes.length));
   });
   return isSame;
 }
@@ -217,11 +197,10 @@ export function setWithTime(command: string, unitMs: number): DataFunction {
 }
 
 export function* getset(context: DataContext): Steps {
-  const { args, connection, reply, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => session.header(database, key));
-  if (isWrongType(context, header, ValueType.string)) return;
+  const { args, reply, session } = context;
+  const place = yield* loaded(() => placeToChange(context, ValueType.string));
+  if (place === undefined) return;
+  const { database, key, header } = place;
   if (header === null) reply.null();
   else yield* replyWithOld(session, reply, { database, key, header });
   countLookup(context, header !== null);

@@ -1,10 +1,12 @@
 // The table of commands for strings.
+import { ValueType } from "../../../../storage/index";
 import type { DataCommand } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyRange } from "../../table/rows";
+import { lengthCommand } from "../lookup";
 import { get, getShort, getset, mget, set, setShort, setWithTime, setnx } from "./strings";
 import { COUNTED_PAIRS, mset, msetex, msetnx } from "./string-pairs";
 import { getdel, getex } from "./string-endings";
-import { append, getrange, setrange, strlen } from "./string-ranges";
+import { append, getrange, setrange } from "./string-ranges";
 import { lcs } from "./lcs";
 import { decr, decrby, incr, incrby, incrbyfloat } from "./counters";
 
@@ -39,7 +41,7 @@ export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
     keyNotes: "RW and UPDATE because it changes the TTL",
   }),
   evaluated("append", 3, Flags.fastAdd, key(Access.insert), append),
-  evaluated("strlen", 2, Flags.fastRead, key(Access.inspect), strlen),
+  evaluated("strlen", 2, Flags.fastRead, key(Access.inspect), lengthCommand(ValueType.string)),
   evaluated("getrange", 4, Flags.read, key(Access.read), getrange),
   evaluated("substr", 4, Flags.read, key(Access.read), getrange),
   evaluated("setrange", 4, Flags.add, key(Access.update), setrange),

@@ -2,6 +2,7 @@
 import type { ByteString } from "../../../../base/index";
 import { u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
+import type { Session } from "../../../../kv/index";
 
 /** A value and its place. */
 export interface StoredValue {
@@ -9,6 +10,32 @@ export interface StoredValue {
   readonly database: number;
   readonly key: ByteString;
   readonly header: ValueHeader;
+}
+
+/** The same for a key that may not exist. */
+export interface ValuePlace extends Omit<StoredValue, "header"> {
+  readonly header: ValueHeader | null;
+}
+
+/** The header after a change within one incarnation: the version and the time to live stay. `old` is null for a new key. */
+export function nextHeader(
+  session: Session,
+  old: ValueHeader | null,
+  type: number,
+  encoding: number,
+  length: number,
+  rest: ByteString,
+): ValueHeader {
+  const { versionMs, versionCounter } = old ?? session.newVersion();
+  return {
+    type,
+    encoding,
+    expiryMs: old === null ? 0 : old.expiryMs,
+    versionMs,
+    versionCounter,
+    length,
+    rest,
+  };
 }
 
 /** Rows of a value that have about the same size. */

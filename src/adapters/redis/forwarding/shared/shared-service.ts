@@ -17,11 +17,11 @@ import { whenCommitted } from "../../../../kv/index";
 import type { Evaluator } from "../../../../kv/index";
 import { CommandParser, ParseStatus } from "../../../../resp/index";
 import type { ClientList } from "../../client-list";
-import { isDatabase } from "../../commands/database-index";
 import { refusalOf } from "../../connection/admission";
 import type { Connection } from "../../connection/connection";
 import { ERR_REPLY_LOST } from "../../dispatch-errors";
 import type { Command } from "../../table/context";
+import { isDatabase } from "../../commands/integer-arguments";
 import { FORMAT, MAX_COMMANDS, RECORD_HEAD_BYTES, beginRecord, endRecord } from "./messages";
 
 /** When an answer has this size, the remaining commands are declined. */

@@ -82,14 +82,14 @@ export const MAX_HEAVY_ROWS = 64;
 export type Sliceable = Pick<CountedTree, "slice" | "isLight">;
 
 export class CountedTree {
-  protected readonly rows: Pick<Reader, "get">;
-  protected readonly prefix: ByteString;
   protected readonly root: TreeRoot;
 
   /** `prefix` begins the keys of all rows of this tree. `root` comes from the header. */
-  constructor(rows: Pick<Reader, "get">, prefix: ByteString, root: ByteString) {
-    this.rows = rows;
-    this.prefix = prefix;
+  constructor(
+    protected readonly rows: Pick<Reader, "get">,
+    protected readonly prefix: ByteString,
+    root: ByteString,
+  ) {
     this.root = decodeRoot(root);
   }
 

@@ -9,9 +9,6 @@ import { ROOT, encodeChildren, encodeCounts, encodeRoot, separatorBetween } from
 import type { Child } from "./tree-nodes";
 
 export class TreeBuilder {
-  private readonly session: TreeRows;
-  private readonly prefix: ByteString;
-  private readonly isOrdered: boolean;
   /** The children of the unfinished node on each level. Level 0 is that above the leaves. */
   private readonly levels: Child[][] = [[]];
   private nextNode = ROOT + 1;
@@ -22,11 +19,11 @@ export class TreeBuilder {
   /** The number of elements so far. */
   length = 0;
 
-  constructor(session: TreeRows, prefix: ByteString, isOrdered: boolean) {
-    this.session = session;
-    this.prefix = prefix;
-    this.isOrdered = isOrdered;
-  }
+  constructor(
+    private readonly session: TreeRows,
+    private readonly prefix: ByteString,
+    private readonly isOrdered: boolean,
+  ) {}
 
   add(element: ByteString): void {
     const text = packString(element);

@@ -70,15 +70,12 @@ export function encodeCount(count: number): ByteString {
 
 /** Reads counts one after another. */
 export class CountCursor {
-  private readonly counts: ByteString;
   /** The present count lies in the bytes [start, end). */
   start = 0;
   end = 0;
   count = 0;
 
-  constructor(counts: ByteString) {
-    this.counts = counts;
-  }
+  constructor(private readonly counts: ByteString) {}
 
   /** Moves to the next count. Returns false behind the last one. */
   next(): boolean {
@@ -94,10 +91,6 @@ export class CountCursor {
     this.end = at;
     this.count = count;
     return true;
-  }
-
-  get isLast(): boolean {
-    return this.end === this.counts.length;
   }
 }
 

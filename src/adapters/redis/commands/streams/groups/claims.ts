@@ -14,9 +14,8 @@ import {
 } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
-import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
-import { LookupPace } from "../../pace";
+import { ELEMENTS_A_TURN, LookupPace } from "../../pace";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf } from "../stream-view";

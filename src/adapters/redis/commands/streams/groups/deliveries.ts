@@ -12,10 +12,9 @@ import {
 } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
 import { awaitData, isPassedOver } from "../../blocking";
-import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { loadHeaders, pauseForHeaders } from "../../lookup";
-import { eachInSteps, isPauseDue } from "../../many-arguments";
-import { LookupPace } from "../../pace";
+import { eachInSteps, isPauseDue, wordsOf } from "../../many-arguments";
+import { ELEMENTS_A_TURN, LookupPace } from "../../pace";
 import { rankBehind } from "../ranges";
 import { readOptionsOf } from "../read-options";
 import type { ReadOptions } from "../read-options";
@@ -115,7 +114,7 @@ export function* xreadgroup(context: DataContext): Steps {
 
 function awaitEntries(context: DataContext, { keysAt, streams, timeoutMs, group }: ReadOptions): void {
   const { args, reply } = context;
-  const keys = Array.from({ length: streams }, (_, i) => args.string(keysAt + i));
+  const keys = wordsOf(args, keysAt, keysAt + streams);
   const wait = { type: ValueType.stream, keys, timeoutMs: timeoutMs ?? 0, consumerGroup: group };
   if (timeoutMs === undefined || !awaitData(context, wait)) reply.nullArray();
 }

@@ -6,12 +6,11 @@ import type { NotReady, Reader, Steps } from "../../../../../kv/index";
 import { ValueEncoding } from "../../../../../storage/index";
 import { CountedTree } from "../../collections/counted-tree/counted-tree";
 import type { StoredValue } from "../../types/stored-value";
+import { ROW_PAGE } from "../../pages";
 import type { StreamId } from "../stream-ids";
 import { GroupKeys, decodeConsumer, decodeGroup, nameOfConsumer } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
 import { PendingEntries } from "./pending-entries";
-
-const PAGE = { maxRows: 1000, maxBytes: 256 * 1024 } as const;
 
 export class GroupView {
   readonly pending: PendingEntries;
@@ -37,7 +36,7 @@ export class GroupView {
   /** Visits all consumers, in the order of their names. */
   *eachConsumer(visit: (name: ByteString, consumer: Consumer) => void): Steps {
     const prefix = this.keys.consumer(this.state.number, "");
-    yield* eachPage(this.reader, prefix, prefixEnd(prefix)!, PAGE, ({ keys, values }) => {
+    yield* eachPage(this.reader, prefix, prefixEnd(prefix)!, ROW_PAGE, ({ keys, values }) => {
       keys.forEach((key, at) => visit(key.slice(prefix.length), decodeConsumer(values[at]!)));
     });
   }
@@ -64,7 +63,7 @@ export function* groupsOf(reader: Reader, stream: StoredValue): Steps<GroupView[
   if (stream.header.encoding !== ValueEncoding.elements) return groups;
   const keys = GroupKeys.of(stream);
   const prefix = keys.group("");
-  yield* eachPage(reader, prefix, prefixEnd(prefix)!, PAGE, (page) => {
+  yield* eachPage(reader, prefix, prefixEnd(prefix)!, ROW_PAGE, (page) => {
     page.keys.forEach((key, at) => {
       groups.push(new GroupView(reader, keys, key.slice(prefix.length), decodeGroup(page.values[at]!)));
     });

@@ -1,6 +1,6 @@
 // XINFO describes a stream, its consumer groups and their consumers.
 import type { ByteString } from "../../../../../base/index";
-import { loaded, notReady } from "../../../../../kv/index";
+import { loaded } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
 import type { ReplyWriter } from "../../../../../resp/index";
 import { ValueType } from "../../../../../storage/index";
@@ -10,8 +10,9 @@ import { Access, Flags, Tips, evaluated, key } from "../../../table/rows";
 import type { Row } from "../../../table/rows";
 import { integerWithin } from "../../integer-arguments";
 import { container } from "../../introspection/containers";
-import { countLookup, isWrongType } from "../../lookup";
+import { lookUp } from "../../lookup";
 import type { StoredValue } from "../../types/stored-value";
+import { writeReply } from "../../nested-replies";
 import { replyEntries } from "../ranges";
 import { idText } from "../stream-ids";
 import { StreamView, replyEntry } from "../stream-view";
@@ -19,7 +20,6 @@ import { extentOf } from "./deliveries";
 import { GroupKeys, groupOf } from "./group-rows";
 import type { Consumer } from "./group-rows";
 import { GroupView, groupsOf } from "./group-view";
-import type { Delivery } from "./pending-entries";
 import { lagOf } from "./progress";
 import type { StreamExtent } from "./progress";
 
@@ -27,16 +27,9 @@ const DEFAULT_COUNT = 10;
 
 /** The stream in argument 2. Returns undefined after replying with an error. */
 function namedStream(context: DataContext): StoredValue | undefined | NotReady {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(2);
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
-  countLookup(context, header !== null, 2);
-  if (header !== null)
-    return isWrongType(context, header, ValueType.stream) ? undefined : { database, key, header };
-  reply.error(ERR_NO_SUCH_KEY);
-  return undefined;
+  const stream = lookUp(context, ValueType.stream, 2);
+  if (stream === null) context.reply.error(ERR_NO_SUCH_KEY);
+  return stream ?? undefined;
 }
 
 /** XINFO STREAM key [FULL [COUNT count]] */
@@ -156,7 +149,7 @@ function* describeFully(context: DataContext, group: GroupView, extent: StreamEx
   reply.array(deliveries.length);
   for (const delivery of deliveries) {
     const name = yield* loaded(() => group.nameOf(delivery.consumer));
-    replyDelivery(reply, delivery, name);
+    writeReply(reply, [idText(delivery.id), name, delivery.atMs, delivery.count]);
   }
   reply.bulk("consumers");
   reply.array(consumers.length);
@@ -170,28 +163,16 @@ function* describeFully(context: DataContext, group: GroupView, extent: StreamEx
     field(reply, "pel-count", total);
     reply.bulk("pending");
     reply.array(ids.length);
-    for (const id of ids) replyDelivery(reply, (yield* loaded(() => pending.of(id)))!, undefined);
+    for (const id of ids) {
+      const delivery = (yield* loaded(() => pending.of(id)))!;
+      writeReply(reply, [idText(id), delivery.atMs, delivery.count]);
+    }
   }
-}
-
-/** The name of the consumer is left out in its own list. */
-function replyDelivery(
-  reply: ReplyWriter,
-  { id, atMs, count }: Delivery,
-  consumer: ByteString | undefined,
-): void {
-  reply.array(consumer === undefined ? 3 : 4);
-  reply.bulk(idText(id));
-  if (consumer !== undefined) reply.bulk(consumer);
-  reply.integer(atMs);
-  reply.integer(count);
 }
 
 function field(reply: ReplyWriter, name: string, value: ByteString | number | bigint | undefined): void {
   reply.bulk(name);
-  if (value === undefined) reply.null();
-  else if (typeof value === "string") reply.bulk(value);
-  else reply.integer(value);
+  writeReply(reply, value ?? null);
 }
 
 export const XINFO: Row<DataContext> = container("xinfo", [

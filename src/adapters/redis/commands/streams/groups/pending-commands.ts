@@ -6,9 +6,10 @@ import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
-import { ELEMENTS_A_TURN } from "../../lists/list-view";
 import { isWrongType } from "../../lookup";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
+import { writeReply } from "../../nested-replies";
+import { ELEMENTS_A_TURN } from "../../pace";
 import { idRangeOf } from "../ranges";
 import { idsFrom } from "../removals";
 import { idAfter, idText } from "../stream-ids";
@@ -79,11 +80,7 @@ export function* xpending(context: DataContext): Steps {
   const found = yield* consumer === undefined ? ofAll(group, limits) : ofOne(group, consumer, limits);
   reply.array(found.length);
   yield* eachInSteps(found, ([name, { id, atMs, count: deliveries }]) => {
-    reply.array(4);
-    reply.bulk(idText(id));
-    reply.bulk(name);
-    reply.integer(Math.max(0, context.reader.nowMs - atMs));
-    reply.integer(deliveries);
+    writeReply(reply, [idText(id), name, Math.max(0, context.reader.nowMs - atMs), deliveries]);
   });
 }
 
@@ -164,9 +161,5 @@ function* summary(context: DataContext): Steps {
     if (count > 0) shown.push([name, count]);
   }
   reply.array(shown.length);
-  for (const [name, count] of shown) {
-    reply.array(2);
-    reply.bulk(name);
-    reply.bulk(String(count));
-  }
+  for (const [name, count] of shown) writeReply(reply, [name, String(count)]);
 }

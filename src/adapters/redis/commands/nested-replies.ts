@@ -1,0 +1,51 @@
+// Writes a reply from a value of the same shape. For replies that are short and have many parts.
+import type { ByteString } from "../../../base/index";
+import type { ReplyWriter } from "../../../resp/index";
+
+/**
+ * A string is a bulk string, and a number an integer. An object is a map, without its undefined properties. A function writes
+ * the kinds that have no such form.
+ */
+export type NestedReply =
+  | ByteString
+  | number
+  | bigint
+  | null
+  | readonly NestedReply[]
+  | { readonly [name: string]: NestedReply | undefined }
+  | ((reply: ReplyWriter) => void);
+
+export function writeReply(reply: ReplyWriter, value: NestedReply): void {
+  if (value === null) reply.null();
+  else if (typeof value === "string") reply.bulk(value);
+  else if (typeof value === "function") value(reply);
+  else if (typeof value !== "object") reply.integer(value);
+  else if (isList(value)) {
+    reply.array(value.length);
+    for (const item of value) writeReply(reply, item);
+  } else {
+    const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+    reply.map(fields.length);
+    for (const [name, field] of fields) {
+      reply.bulk(name);
+      writeReply(reply, field!);
+    }
+  }
+}
+
+function isList(value: NestedReply): value is readonly NestedReply[] {
+  return Array.isArray(value);
+}
+
+/** A set in RESP3. */
+export function setOf(items: readonly NestedReply[]): NestedReply {
+  return (reply) => {
+    reply.set(items.length);
+    for (const item of items) writeReply(reply, item);
+  };
+}
+
+/** A set of simple strings. */
+export function wordSet(words: readonly string[]): NestedReply {
+  return setOf(words.map((word) => (reply) => reply.simple(word)));
+}
