@@ -39,6 +39,7 @@ export interface ClusterScope extends Surroundings {
   /** Whether the catalog has the first groups, and all slots that groups have given up below the level of moves. */
   readonly isSettled: () => boolean;
   readonly ask: Ask;
+  /** A call that may be for this node needs `here`. */
   readonly calls: PeerCalls;
   /** Sends a message to one other node, or to all. */
   readonly tell: (node: number, message: Buffer) => void;

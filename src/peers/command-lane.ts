@@ -1,9 +1,9 @@
 // Carries forwarded commands, their answers and releases to and from one node.
 import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import { encodeEvents, lengthOf } from "../proto/index";
-import type { CommandEvent } from "../proto/index";
+import type { CommandEvent, Frame } from "../proto/index";
 import type { LaneStatistics } from "./lane";
-import type { LaneStream, PeerFrame } from "./lane-stream";
+import type { LaneStream } from "./lane-stream";
 import { RequestLane } from "./request-lane";
 import type { Timers } from "./wires";
 
@@ -21,11 +21,17 @@ const EVENT_BYTES = 200;
 
 type Done = (outcome: ForwardAnswer) => void;
 
-export interface CommandLaneOptions {
-  readonly timers: Timers;
+export interface CommandListener {
+  /** A client of another node has sent a command: call `StandIns.run`. */
   readonly forwarded: (request: ForwardedRequest, done: Done) => void;
+  /** A stand-in is no longer needed: call `StandIns.release`. */
   readonly released: (client: ClientName) => void;
+  /** Another node has sent a message to all, or to this one. */
   readonly heard: (message: Buffer) => void;
+}
+
+export interface CommandLaneOptions extends CommandListener {
+  readonly timers: Timers;
   /** For tests. */
   readonly maxUnansweredBytes?: number | undefined;
 }
@@ -74,7 +80,7 @@ export class CommandLane extends RequestLane<CommandEvent, ForwardAnswer> {
     return EVENT_BYTES + lengthOf(event);
   }
 
-  received({ events }: PeerFrame, stream: LaneStream): void {
+  received({ events }: Frame, stream: LaneStream): void {
     this.statistics.received += events.length;
     for (const event of events) {
       switch (event.kind) {

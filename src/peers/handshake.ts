@@ -1,7 +1,7 @@
 // The first frame on each stream, from both sides. It proves that both nodes belong to the same cluster and that each is
 // the node that the other expects.
 import { FORMAT_VERSION, decodeFrame, encodeHello } from "../proto/index";
-import type { GroupLog, Hello, LaneName } from "../proto/index";
+import type { Hello, LaneName } from "../proto/index";
 import { isSameSecret } from "./admin/cluster-secret";
 
 /** Both sides give up if there is no hello by then. */
@@ -9,28 +9,24 @@ export const HANDSHAKE_TIMEOUT_MS = 3000;
 
 export interface Identity {
   readonly nodeId: number;
-  /** "" while the node belongs to no cluster yet. */
-  readonly clusterId: string;
+  /** Nodes refuse connections from another cluster. "" until this node belongs to one: then it accepts only introductions. */
+  readonly clusterId: () => string;
   readonly secret: string;
-  readonly incarnation: number;
-  readonly start?: Hello["start"];
-  /** This node's addresses for other nodes and for Redis clients, as "host:port". */
-  readonly address: string;
-  readonly redisAddress: string;
-  /** The last entry in this node's log of group 1. */
-  readonly lastIndex: number;
-  /** The same for the other groups. */
-  readonly otherLogs: readonly GroupLog[];
+  /** What a hello says about this node at the moment. */
+  readonly place: () => Pick<
+    Hello,
+    "incarnation" | "start" | "address" | "redisAddress" | "lastIndex" | "otherLogs"
+  >;
+  /** The highest level that this release can run, and the level of the cluster. */
   readonly levels: () => Pick<Hello, "highestLevel" | "clusterLevel">;
-  /** Returns a sentence if this node of the cluster may not connect. */
+  /** Returns a sentence if this node of the cluster may not connect, for example because its incarnation is wrong. */
   readonly greeted: (hello: Hello) => string | undefined;
 }
 
 export function helloTo(to: number, lane: LaneName, identity: Identity): Buffer {
-  const { nodeId: from, clusterId, secret, incarnation, address, redisAddress } = identity;
-  const { lastIndex, otherLogs, start } = identity;
-  const place = { incarnation, address, redisAddress, lastIndex, otherLogs, start, ...identity.levels() };
-  return encodeHello({ formatVersion: FORMAT_VERSION, clusterId, from, to, lane, secret, ...place });
+  const { nodeId: from, clusterId, secret, place, levels } = identity;
+  const named = { formatVersion: FORMAT_VERSION, clusterId: clusterId(), from, to, lane, secret };
+  return encodeHello({ ...named, ...place(), ...levels() });
 }
 
 /** The other side of a stream that was accepted. */
@@ -50,7 +46,7 @@ export function greetingOf(frame: Buffer, identity: Identity): Greeting | string
   const { from, to, lane } = hello;
   const stranger = whyStranger(hello, identity);
   if (stranger !== undefined) return stranger;
-  const { nodeId, clusterId } = identity;
+  const [nodeId, clusterId] = [identity.nodeId, identity.clusterId()];
   if (hello.clusterId === "" || clusterId === "") {
     return `Node ${clusterId === "" ? nodeId : from} is still waiting for the other first members of its cluster.`;
   }

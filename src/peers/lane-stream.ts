@@ -16,13 +16,11 @@ const MAX_REUSED_BYTES = 512 * 1024;
 
 const SIGN_OF_LIFE = Buffer.alloc(0);
 
-export type PeerFrame = Frame;
-
 /** The lane, as its stream sees it. */
 export interface StreamUser {
   /** The next frame to send, or undefined if there is none. */
   next(): Buffer | undefined;
-  received(frame: PeerFrame, stream: LaneStream): void;
+  received(frame: Frame, stream: LaneStream): void;
   /** The stream has ended, from either side. Called once. */
   ended(stream: LaneStream): void;
 }
@@ -100,7 +98,7 @@ export class LaneStream {
 
   private take(bytes: Buffer): void {
     if (bytes.length === 0) return;
-    let frame: PeerFrame | undefined;
+    let frame: Frame | undefined;
     try {
       frame = this.joined(decodeFrame(bytes));
     } catch (error) {
@@ -111,7 +109,7 @@ export class LaneStream {
   }
 
   /** Returns the frame itself, or the frame that its parts make up, or undefined if parts are missing. */
-  private joined(frame: PeerFrame): PeerFrame | undefined {
+  private joined(frame: Frame): Frame | undefined {
     const part = frame.part ?? frame.lastPart;
     if (part === undefined) return frame;
     // Each part keeps its whole message in memory, so short ones could hold far more than their sum.

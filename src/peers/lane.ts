@@ -1,7 +1,7 @@
 // A lane to one other node. It outlives the streams that serve it, one at a time.
-import type { LaneName } from "../proto/index";
+import type { Frame, LaneName } from "../proto/index";
 import { LaneStream } from "./lane-stream";
-import type { PeerFrame, StreamUser } from "./lane-stream";
+import type { StreamUser } from "./lane-stream";
 import type { LaneCall } from "./lane-call";
 
 /** Plain counters. A Raft batch, a request, an answer and a release each count as one item. */
@@ -61,7 +61,7 @@ export abstract class Lane implements StreamUser {
   }
 
   abstract next(): Buffer | undefined;
-  abstract received(frame: PeerFrame, stream: LaneStream): void;
+  abstract received(frame: Frame, stream: LaneStream): void;
   /** The stream has ended. Nothing that was queued may be sent on the next one. */
   protected abstract lost(): void;
 }

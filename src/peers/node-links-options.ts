@@ -1,9 +1,10 @@
 // The options of `NodeLinks`, and its statistics.
 import type { Clock, Scheduler } from "../base/index";
-import type { ClientName, ForwardAnswer, ForwardedRequest } from "../dispatch/index";
 import type { Logger } from "../observability/index";
-import type { GroupLog, Hello, LaneName } from "../proto/index";
+import type { LaneName } from "../proto/index";
 import type { PortService } from "./admin/port-service";
+import type { CommandListener } from "./command-lane";
+import type { Identity } from "./handshake";
 import type { Introduced } from "./introductions";
 import type { PeerBatch } from "../raft/host/index";
 import type { LaneStatistics } from "./lane";
@@ -11,30 +12,12 @@ import type { StrangerLimits } from "./strangers";
 import type { ServeTransaction } from "./transaction-lane";
 import type { TlsFiles } from "../config/index";
 
-export interface NodeLinksOptions {
-  readonly nodeId: number;
+export interface NodeLinksOptions extends Omit<Identity, "secret">, CommandListener {
   /** The address to listen on. Port 0 chooses a free one. */
   readonly host: string;
   readonly port: number;
   /** The other nodes and their addresses, as "host:port". */
   readonly addresses: ReadonlyMap<number, string>;
-  /** Nodes refuse connections from another cluster. "" until this node belongs to one: then it accepts only introductions. */
-  readonly clusterId: () => string;
-  /** The incarnation of this node's data directory. */
-  readonly incarnation: number;
-  /** Tells that directory from its copies. */
-  readonly start?: Hello["start"];
-  /** The addresses that other nodes and Redis clients are given, as "host:port". */
-  readonly address: () => string;
-  readonly redisAddress: () => string;
-  /** The last entry in this node's log of group 1. */
-  readonly lastIndex: () => number;
-  /** The same for the other groups. */
-  readonly otherLogs: () => readonly GroupLog[];
-  /** The highest level that this release can run, and the level of the cluster. */
-  readonly levels: () => Pick<Hello, "highestLevel" | "clusterLevel">;
-  /** Returns a sentence if this node of the cluster may not connect, for example because its incarnation is wrong. */
-  readonly greeted: (hello: Hello) => string | undefined;
   /** Another node introduces itself. Answers it, or throws a BasaltError that tells it why not. */
   readonly introduced: Introduced;
   /** Known to all nodes of the cluster. The caller requires one if the node listens beyond loopback. */
@@ -54,14 +37,8 @@ export interface NodeLinksOptions {
   readonly unreachable: (node: number) => void;
   /** This node lives, but cannot answer at the moment: call `NodeHost.reportBusy`. */
   readonly busy: (node: number) => void;
-  /** A client of another node has sent a command: call `StandIns.run`. */
-  readonly forwarded: (request: ForwardedRequest, done: (outcome: ForwardAnswer) => void) => void;
-  /** A stand-in is no longer needed: call `StandIns.release`. */
-  readonly released: (client: ClientName) => void;
   /** The coordinator of a transaction asks a group of this node: call `TransactionRouter.serve`. */
   readonly transactionRequested: ServeTransaction;
-  /** The Redis server of another node has sent a message: call `RedisServer.receive`. */
-  readonly heard: (message: Buffer) => void;
   /** Tests set lower limits. */
   readonly limits?: LinkLimits;
 }

@@ -40,31 +40,8 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
     private readonly wires: Wires = socketWires(options),
     openPort: OpenPort = openGrpcPort,
   ) {
-    const { nodeId, secret = "", incarnation, logger, clock } = options;
-    this.identity = {
-      nodeId,
-      get clusterId() {
-        return options.clusterId();
-      },
-      secret,
-      incarnation,
-      start: options.start,
-      get address() {
-        return options.address();
-      },
-      get redisAddress() {
-        return options.redisAddress();
-      },
-      get lastIndex() {
-        return options.lastIndex();
-      },
-      get otherLogs() {
-        return options.otherLogs();
-      },
-      levels: options.levels,
-      greeted: options.greeted,
-    };
-    const { identity } = this;
+    const { secret = "", logger, clock } = options;
+    const identity = (this.identity = { ...options, secret });
     const strangerLog = new LinkLog(undefined, logger, clock, () => false);
     const admission = (this.admission = new Admission({
       ...{ identity, wires, strangerLog },

@@ -4,10 +4,10 @@
 // Parts of snapshots wait in a queue of their own. They leave only when no log entries are waiting.
 import { RingQueue } from "../base/index";
 import { encodeRaftBatch } from "../proto/index";
+import type { Frame } from "../proto/index";
 import type { GroupMessage, PeerBatch } from "../raft/host/index";
 import { Lane } from "./lane";
 import type { LaneStatistics } from "./lane";
-import type { PeerFrame } from "./lane-stream";
 import { RAFT_FRAME_BYTES } from "./peer-service";
 
 const MIB = 1024 * 1024;
@@ -90,7 +90,7 @@ export class RaftLane extends Lane {
     return frame;
   }
 
-  received({ sentMs, echoMs, wallMs, messages, snapshot, pulse, pulseAnswer }: PeerFrame): void {
+  received({ sentMs, echoMs, wallMs, messages, snapshot, pulse, pulseAnswer }: Frame): void {
     this.statistics.received++;
     const { name: lane, node: from, options } = this;
     const to = options.nodeId;

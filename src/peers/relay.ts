@@ -20,7 +20,7 @@ type Caller = Pick<Identity, "nodeId" | "clusterId" | "secret" | "levels">;
 
 /** The first bytes of a connection that is to be relayed to the node `to`. */
 export function relayRequest(to: number, { nodeId: from, clusterId, secret, levels }: Caller): Buffer {
-  const named = { formatVersion: FORMAT_VERSION, clusterId, from, to, secret, lane: undefined };
+  const named = { formatVersion: FORMAT_VERSION, clusterId: clusterId(), from, to, secret, lane: undefined };
   const hello = encodeHello({ ...named, ...UNUSED, ...levels() });
   const request = Buffer.concat([RELAY_PREFACE, Buffer.alloc(4), hello]);
   putU32(request, RELAY_PREFACE.length, hello.length);
@@ -68,7 +68,7 @@ export class Relays {
   private targetOf(hello: Hello | undefined): string | undefined {
     const { identity, addressOf } = this.options;
     if (hello === undefined || whyStranger(hello, identity) !== undefined) return undefined;
-    return hello.clusterId === identity.clusterId && addressOf(hello.from) !== undefined
+    return hello.clusterId === identity.clusterId() && addressOf(hello.from) !== undefined
       ? addressOf(hello.to)
       : undefined;
   }

@@ -4,9 +4,9 @@
 // else waits. Transactions limit what they read and write instead, and a client has one at a time.
 import type { TransactionAnswer, TransactionOutcome, TransactionRequest } from "../transactions/index";
 import { encodeTransactions } from "../proto/index";
-import type { SentTransactionEvent } from "../proto/index";
+import type { Frame, SentTransactionEvent } from "../proto/index";
 import type { LaneStatistics } from "./lane";
-import type { LaneStream, PeerFrame } from "./lane-stream";
+import type { LaneStream } from "./lane-stream";
 import { RequestLane } from "./request-lane";
 import type { Timers } from "./wires";
 
@@ -36,7 +36,7 @@ export class TransactionLane extends RequestLane<SentTransactionEvent, Transacti
     else this.refuse(done);
   }
 
-  received({ transactions }: PeerFrame, stream: LaneStream): void {
+  received({ transactions }: Frame, stream: LaneStream): void {
     this.statistics.received += transactions.length;
     for (const event of transactions) {
       if (event.kind === "answer") {

@@ -3,6 +3,7 @@ import type { Reader, Writer } from "protobufjs/minimal";
 import type { ClientName, ForwardAnswer, ForwardedRequest, Ticket } from "../dispatch/index";
 import {
   bytes,
+  nameOfValue,
   putInteger,
   readBytes,
   readInteger,
@@ -257,7 +258,7 @@ function readRequest(reader: Reader): ForwardedRequest {
         protocol = readInteger(reader);
         break;
       case REQUEST.watched:
-        request.watched = named(WATCHED, readInteger(reader));
+        request.watched = nameOfValue(WATCHED, readInteger(reader));
         break;
       case REQUEST.prelude:
         request.prelude = readBytes(reader);
@@ -339,12 +340,6 @@ function readAnswer(reader: Reader): ForwardAnswer {
         reader.skipType(tag & 7);
     }
   }
-  const kind = named(OUTCOMES, outcome);
+  const kind = nameOfValue(OUTCOMES, outcome);
   return kind === "answered" ? { kind, reply, replies, database, index } : { kind };
-}
-
-function named<T>(names: readonly T[], number: number): T {
-  const name = names[number];
-  if (name === undefined) throw new RangeError(`an enum has no value ${number}`);
-  return name;
 }

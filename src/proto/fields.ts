@@ -131,3 +131,9 @@ export function skipField(reader: Reader, tag: number): void {
   if (wireType === bytes(0)) reader.skip(readInteger(reader));
   else reader.skipType(wireType);
 }
+
+export function nameOfValue<T>(names: readonly T[], number: number): T {
+  const name = names[number];
+  if (name === undefined) throw new RangeError(`an enum has no value ${number}`);
+  return name;
+}

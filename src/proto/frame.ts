@@ -1,7 +1,7 @@
 // Frames: everything that nodes send each other. peer.proto is the schema. The code writes and reads the fields directly,
 // because generated classes would cost another copy of every message. A test compares it with the schema.
 import { Reader, Writer } from "protobufjs/minimal";
-import type { Pulse, PulseAnswer, SnapshotMessage } from "../raft/host/index";
+import type { GroupMessage, PeerBatch, Pulse, PulseAnswer, SnapshotMessage } from "../raft/host/index";
 import { lengthOf, readEvent, writeEvent } from "./command-event";
 import type { CommandEvent } from "./command-event";
 import { bytes, double, putDouble, readBytes, readNested, readTime } from "./fields";
@@ -10,27 +10,17 @@ import { HELLO } from "./hello";
 import { PULSE_ANSWER, SNAPSHOT_PART, pulseField } from "./host-messages";
 import { nested } from "./message-format";
 import { readMessage, writeMessage } from "./raft-message";
-import type { GroupedMessage } from "./raft-message";
 import { readTransactionEvent, writeTransactionEvent } from "./transaction-event";
 import type { SentTransactionEvent, TransactionEvent } from "./transaction-event";
 
-export interface RaftBatch {
-  readonly sentMs: number;
-  readonly echoMs: number;
-  readonly wallMs: number;
-  readonly messages: readonly GroupedMessage[];
-  /** Part of the transfer of a snapshot. */
-  readonly snapshot?: SnapshotMessage | undefined;
-  readonly pulse?: Pulse | undefined;
-  readonly pulseAnswer?: PulseAnswer | undefined;
-}
+export type RaftBatch = Omit<PeerBatch, "from" | "to" | "lane">;
 
 /** A received frame. Which fields it has depends on the lane; the others are empty. */
 export class Frame implements RaftBatch {
   sentMs = 0;
   echoMs = 0;
   wallMs = 0;
-  readonly messages: GroupedMessage[] = [];
+  readonly messages: GroupMessage[] = [];
   readonly events: CommandEvent[] = [];
   readonly transactions: TransactionEvent[] = [];
   snapshot: SnapshotMessage | undefined;
@@ -65,7 +55,7 @@ const RARE = {
 
 export function encodeHello(hello: Hello): Buffer {
   const writer = writerOf(MESSAGE_BYTES);
-  RARE.hello.write(writer, hello);
+  RARE.hello.write(writer, { start: undefined, ...hello });
   return finished(writer);
 }
 

@@ -1,63 +1,49 @@
 // The first frame on each stream: the node that connects, and the purpose of the stream.
 import { MessageFormat, integer, maybe, nested, openChoice, repeated, utf8 } from "./message-format";
-import { PROCESS_START } from "./process-start";
-import type { ProcessStart } from "./process-start";
+import type { Decoded } from "./message-format";
 
 /** Nodes with different versions refuse each other, so it stays as it is. New messages need a level instead (base/level.ts). */
 export const FORMAT_VERSION = 3;
 
 export type LaneName = "urgent" | "bulk" | "commands" | "transactions";
 
-export interface Hello {
-  readonly formatVersion: number;
-  readonly clusterId: string;
-  readonly from: number;
-  readonly to: number;
-  /** undefined: a lane that this version does not know. */
-  readonly lane: LaneName | undefined;
-  readonly secret: string;
-  /** The incarnation of the sender's data directory. */
-  readonly incarnation: number;
-  /** The sender's addresses for other nodes and for Redis clients, as "host:port". */
-  readonly address: string;
-  readonly redisAddress: string;
-  /** The last entry in the sender's log of group 1. */
-  readonly lastIndex: number;
-  /** The same for the other groups. */
-  readonly otherLogs: readonly GroupLog[];
-  /** The highest level that the sender's release can run, and the level of its cluster. 0 if the release knows no levels. */
-  readonly highestLevel: number;
-  readonly clusterLevel: number;
-  /** Earlier releases tell none. */
-  readonly start?: ProcessStart | undefined;
-}
-
-export interface GroupLog {
-  readonly group: number;
-  readonly lastIndex: number;
-  /** Of the sender's replica. If it has retired that, the next one. */
-  readonly generation: number;
-}
-
-const GROUP_LOG = new MessageFormat<GroupLog>({
+const GROUP_LOG = new MessageFormat({
   group: integer(1),
   lastIndex: integer(2),
+  /** Of the sender's replica. If it has retired that, the next one. */
   generation: integer(3),
 });
+export type GroupLog = Decoded<typeof GROUP_LOG>;
 
-export const HELLO = new MessageFormat<Hello>({
+/** Names one process of a node, and the earlier starts on its data directory. peer.proto explains the fields. */
+export const PROCESS_START = new MessageFormat({
+  number: integer(1),
+  count: integer(2),
+  marks: repeated(integer(3)),
+});
+export type ProcessStart = Decoded<typeof PROCESS_START>;
+
+export const HELLO = new MessageFormat({
   formatVersion: integer(1),
   clusterId: utf8(2),
   from: integer(3),
   to: integer(4),
-  lane: openChoice(5, ["urgent", "bulk", "commands", "transactions"]),
+  /** undefined: a lane that this version does not know. */
+  lane: openChoice<LaneName>(5, ["urgent", "bulk", "commands", "transactions"]),
   secret: utf8(6),
+  /** The incarnation of the sender's data directory. */
   incarnation: integer(7),
+  /** The sender's addresses for other nodes and for Redis clients, as "host:port". */
   address: utf8(8),
   redisAddress: utf8(9),
+  /** The last entry in the sender's log of group 1. */
   lastIndex: integer(10),
+  /** The highest level that the sender's release can run, and the level of its cluster. 0 if the release knows no levels. */
   highestLevel: integer(12),
   clusterLevel: integer(13),
+  /** The last entries of the other groups. */
   otherLogs: repeated(nested(11, GROUP_LOG)),
   start: maybe(20, PROCESS_START),
 });
+/** Earlier releases tell no start. */
+export type Hello = Omit<Decoded<typeof HELLO>, "start"> & { readonly start?: ProcessStart | undefined };

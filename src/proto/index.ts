@@ -9,10 +9,9 @@ export {
 } from "./frame";
 export type { Frame, RaftBatch } from "./frame";
 export { FORMAT_VERSION } from "./hello";
-export type { ProcessStart } from "./process-start";
-export type { GroupLog, Hello, LaneName } from "./hello";
+export type { GroupLog, Hello, LaneName, ProcessStart } from "./hello";
 export { decodeIntroduction, encodeIntroduction } from "./introduction";
-export type { IntroductionMessage, Member } from "./introduction";
+export type { IntroductionMessage } from "./introduction";
 export { lengthOf } from "./command-event";
 export type { CommandEvent } from "./command-event";
 export type { SentTransactionEvent, TransactionEvent } from "./transaction-event";

@@ -1,5 +1,5 @@
 // Introductions: nodes exchange them before they belong to the same cluster. peer.proto explains the fields.
-import { FORMAT_VERSION } from "./hello";
+import { FORMAT_VERSION, PROCESS_START } from "./hello";
 import {
   MessageFormat,
   converted,
@@ -11,41 +11,16 @@ import {
   repeated,
   utf8,
 } from "./message-format";
-import { PROCESS_START } from "./process-start";
-import type { ProcessStart } from "./process-start";
+import type { Decoded } from "./message-format";
 
-export interface Member {
-  readonly node: number;
-  readonly incarnation: number;
-  readonly address: string;
-  readonly redisAddress: string;
-}
-
-export interface IntroductionMessage {
-  readonly formatVersion: number;
-  readonly secret: string;
-  readonly node: number;
-  readonly incarnation: number;
-  readonly clusterId: string;
-  readonly isFounded: boolean;
-  readonly shards: number;
-  /** As in a hello. */
-  readonly highestLevel: number;
-  readonly clusterLevel: number;
-  readonly members: readonly Member[];
-  readonly nodes: readonly Member[];
-  readonly start?: ProcessStart | undefined;
-  readonly repair?: "release" | "return" | undefined;
-}
-
-const MEMBER = new MessageFormat<Member>({
+const MEMBER = new MessageFormat({
   node: integer(1),
   incarnation: integer(2),
   address: utf8(3),
   redisAddress: utf8(4),
 });
 
-const INTRODUCTION = new MessageFormat<IntroductionMessage>({
+const INTRODUCTION = new MessageFormat({
   formatVersion: integer(1),
   secret: utf8(2),
   node: integer(3),
@@ -55,16 +30,20 @@ const INTRODUCTION = new MessageFormat<IntroductionMessage>({
   // Earlier releases know only one shard, and do not send the number.
   shards: converted(
     integer(9),
-    (shards) => (shards === 1 ? 0 : shards),
+    (shards: number) => (shards === 1 ? 0 : shards),
     (shards) => Math.max(1, shards),
   ),
   highestLevel: integer(10),
   clusterLevel: integer(11),
-  repair: openChoice(21, ["release", "return"]),
+  repair: openChoice(21, ["release", "return"] as const),
   members: repeated(nested(7, MEMBER)),
   nodes: repeated(nested(8, MEMBER)),
   start: maybe(20, PROCESS_START),
 });
+
+type Fields = Decoded<typeof INTRODUCTION>;
+export type IntroductionMessage = Omit<Fields, "start" | "repair"> &
+  Partial<Pick<Fields, "start" | "repair">>;
 
 export function encodeIntroduction(message: Omit<IntroductionMessage, "formatVersion">): Buffer {
   return Buffer.from(INTRODUCTION.encode({ ...message, formatVersion: FORMAT_VERSION }));

@@ -7,21 +7,11 @@ export const KV_SCHEMA = "kv.proto";
 /** Decoding stops beyond this many. A request of a few megabytes could otherwise make millions of objects. */
 const MAX_LISTED_KEYS = 65_536;
 
-interface Pair {
-  readonly key: string;
-  readonly value: string;
-}
-
-interface KeyError {
-  /** ASCII. */
-  readonly message: string;
-  readonly retryable: boolean;
-}
-
-const PAIR = new MessageFormat<Pair>({ key: text(1), value: text(2) });
-const KV = new MessageFormat<Pair>({ key: text(2), value: text(3) });
+const PAIR = new MessageFormat({ key: text(1), value: text(2) });
+const KV = new MessageFormat({ key: text(2), value: text(3) });
 const MUTATION = new MessageFormat({ key: text(2), value: text(3), delete: flag(100) });
-const KEY_ERROR = new MessageFormat<KeyError>({ message: text(1), retryable: flag(2) });
+/** The message is ASCII. */
+const KEY_ERROR = new MessageFormat({ message: text(1), retryable: flag(2) });
 
 export const KvMessages = {
   keyRequest: new MessageFormat({ key: text(1) }),

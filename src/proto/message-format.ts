@@ -6,6 +6,7 @@ import { Reader, Writer } from "protobufjs/minimal";
 import {
   bytes,
   double,
+  nameOfValue,
   readBytes,
   readInteger,
   readNested,
@@ -28,6 +29,11 @@ export interface Field<T> {
   /** `before` is the value so far. A repeated field adds to it. */
   read(this: void, reader: Reader, before: T): T;
 }
+
+/** The type of a format's messages. */
+export type Decoded<Format extends { decode(bytes: Buffer): unknown }> = Readonly<
+  ReturnType<Format["decode"]>
+>;
 
 type Fields<T> = { readonly [Name in keyof Required<T>]: Field<T[Name]> };
 
@@ -77,67 +83,39 @@ export class MessageFormat<T extends object> {
   }
 }
 
+function scalar<T>(tag: number, absent: T, write: Field<T>["write"], read: (reader: Reader) => T): Field<T> {
+  return { tag, absent, isAbsent: (value) => value === absent, write, read };
+}
+
 export function integer(number: number): Field<number> {
   const tag = varint(number);
-  return {
-    tag,
-    absent: 0,
-    isAbsent: (value) => value === 0,
-    write: (writer, value) => writeInteger(writer.uint32(tag), value),
-    read: readInteger,
-  };
+  return scalar(tag, 0, (writer, value) => writeInteger(writer.uint32(tag), value), readInteger);
 }
 
 /** An integer that needs all its 64 bits, such as a timestamp. */
 export function unsigned64(number: number): Field<bigint> {
   const tag = varint(number);
-  return {
-    tag,
-    absent: 0n,
-    isAbsent: (value) => value === 0n,
-    write: (writer, value) => writeUnsigned64(writer.uint32(tag), value),
-    read: readUnsigned64,
-  };
+  return scalar(tag, 0n, (writer, value) => writeUnsigned64(writer.uint32(tag), value), readUnsigned64);
 }
 
 /** A number with a fraction. */
 export function decimal(number: number): Field<number> {
   const tag = double(number);
-  return {
-    tag,
-    absent: 0,
-    isAbsent: (value) => value === 0,
-    write: (writer, value) => void writer.uint32(tag).double(value),
-    read: (reader) => reader.double(),
-  };
+  const read = (reader: Reader): number => reader.double();
+  return scalar(tag, 0, (writer, value) => void writer.uint32(tag).double(value), read);
 }
 
 export function flag(number: number): Field<boolean> {
   const { tag, write } = integer(number);
-  return {
-    tag,
-    absent: false,
-    isAbsent: (value) => !value,
-    write: (writer, value) => write(writer, value ? 1 : 0),
-    read: (reader) => readInteger(reader) !== 0,
-  };
+  const read = (reader: Reader): boolean => readInteger(reader) !== 0;
+  return scalar(tag, false, (writer, value) => write(writer, value ? 1 : 0), read);
 }
 
 /** An enum, with its names in the order of their numbers. The first one stands for an absent field. */
 export function choice<T extends string>(number: number, names: readonly [T, ...T[]]): Field<T> {
   const { tag, write } = integer(number);
-  return {
-    tag,
-    absent: names[0],
-    isAbsent: (value) => value === names[0],
-    write: (writer, value) => write(writer, names.indexOf(value)),
-    read(reader) {
-      const value = readInteger(reader);
-      const name = names[value];
-      if (name === undefined) throw new RangeError(`an enum has no value ${value}`);
-      return name;
-    },
-  };
+  const read = (reader: Reader): T => nameOfValue(names, readInteger(reader));
+  return scalar(tag, names[0], (writer, value) => write(writer, names.indexOf(value)), read);
 }
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
@@ -156,13 +134,7 @@ export function binary(number: number): Field<Buffer> {
 /** Bytes as a string, in which each character stands for one byte. */
 export function text(number: number): Field<string> {
   const tag = bytes(number);
-  return {
-    tag,
-    absent: "",
-    isAbsent: (value) => value === "",
-    write: (writer, value) => writeTextField(writer, tag, value),
-    read: readText,
-  };
+  return scalar(tag, "", (writer, value) => writeTextField(writer, tag, value), readText);
 }
 
 export function utf8(number: number): Field<string> {

@@ -2,6 +2,7 @@
 import type { Reader, Writer } from "protobufjs/minimal";
 import { Message, MessageType } from "../raft/core/index";
 import type { Entry, EntryType } from "../raft/core/index";
+import type { GroupMessage } from "../raft/host/index";
 import {
   DOUBLE_LENGTH,
   bytes,
@@ -16,11 +17,6 @@ import {
   readReplicaId,
   varint,
 } from "./fields";
-
-export interface GroupedMessage {
-  readonly group: number;
-  readonly message: Message;
-}
 
 const MESSAGE = {
   group: varint(1),
@@ -89,7 +85,7 @@ function entryLength({ term, index, type, data }: Entry): number {
 }
 
 /** Reads a message into the object that `create` returns. Its fields must be zero, empty or null. */
-export function readMessage(reader: Reader): GroupedMessage {
+export function readMessage(reader: Reader): GroupMessage {
   const message = new Message(MessageType.hup, 0);
   return { group: readFields(reader, message), message };
 }

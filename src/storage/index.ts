@@ -77,6 +77,7 @@ export {
   nameSubKey,
   namedValue,
 } from "./named-rows";
+export type { RowRange } from "./row-kinds";
 export { MAX_ROW_KEY_BYTES, mayBeRowKey, rowBound } from "./row-limits";
 export { EXPIRING_ITEM, EXPIRY_KINDS, LAST_EXPIRY_MS, itemExpiryOf } from "./tallies";
 export type { Expiring, ExpiringPage, ExpiringRequest, RowCount, Tally, TallyName } from "./tallies";

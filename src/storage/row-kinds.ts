@@ -103,3 +103,9 @@ export const USER_ROWS = {
   inEveryGroup: [MetaField.library, MetaField.script, MetaField.table].map(metaKey),
   inFirstGroup: [MetaField.user, MetaField.settings].map(metaKey),
 } as const;
+
+/** Rows from `lower` up to, but without, `upper`. */
+export interface RowRange {
+  readonly lower: ByteString;
+  readonly upper: ByteString;
+}

@@ -4,9 +4,9 @@
 // The array begins with a placeholder for the entry before the first one. It holds the term that the log-matching check
 // needs.
 import { assert } from "../../src/base/index";
+import { encodedSize } from "../../src/raft/core/log/entry-size";
 import { EMPTY_CONF_STATE, EMPTY_HARD_STATE, EMPTY_SNAPSHOT, EntryType } from "../../src/raft/core/types";
 import type { ConfState, Entry, HardState, LogIndex, Snapshot, Term } from "../../src/raft/core/types";
-import { countWithin } from "../../src/raft/core/log/entry-size";
 import type { LogGap, RaftStorage } from "../../src/raft/core/log/storage";
 
 export class MemoryRaftStorage implements RaftStorage {
@@ -96,4 +96,14 @@ export class MemoryRaftStorage implements RaftStorage {
 
 function placeholder(index: LogIndex, term: Term): Entry {
   return { term, index, type: EntryType.normal, data: null };
+}
+
+/** Returns how many of the first entries fit into `maxBytes`. At least one, unless there are none. */
+export function countWithin(entries: readonly Entry[], maxBytes: number): number {
+  let size = 0;
+  for (let at = 0; at < entries.length; at++) {
+    size += encodedSize(entries[at]!);
+    if (size > maxBytes && at > 0) return at;
+  }
+  return entries.length;
 }

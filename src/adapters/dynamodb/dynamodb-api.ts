@@ -4,7 +4,7 @@ import type { NamedAction } from "./actions/all-actions";
 import { Call, StaleTable } from "./actions/call";
 import type { CallScope, Caller } from "./actions/call";
 import { Sizes } from "./actions/sizes";
-import { slotOfStatement } from "./actions/statements/statement-slots";
+import { slotOfStatement } from "./actions/statements/key-plans";
 import { statementsIn } from "./actions/statements/statements";
 import type { Json } from "./requests/shapes";
 import { DynamoError, belowLevel, outcomeUnknown, unavailable } from "./store/index";

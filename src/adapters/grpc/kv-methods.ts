@@ -14,7 +14,7 @@ import type {
   RefusalReason,
   ScanRequest,
 } from "./ordered/index";
-import { decoded } from "./server/method";
+import { decodingMethod } from "./server/method";
 import type { Call, Method, StatusName } from "./server/method";
 
 /** The longest value, with room for keys. */
@@ -167,16 +167,8 @@ function method<Request extends object>(
   format: FieldTable<Request>,
   serve: (call: Call, request: Request) => void,
 ): Method {
-  return {
-    path,
-    maxRequestBytes: MAX_REQUEST_BYTES,
-    requestStreams: false,
-    responseStreams: false,
-    serve(call, bytes) {
-      const request = decoded(call, format, bytes);
-      if (request !== undefined) serve(call, request);
-    },
-  };
+  const shape = { path, maxRequestBytes: MAX_REQUEST_BYTES, requestStreams: false, responseStreams: false };
+  return decodingMethod(shape, format, serve);
 }
 
 function isDeniedToWrite(call: Call, { key, value }: Mutation): boolean {

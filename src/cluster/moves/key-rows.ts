@@ -20,15 +20,9 @@ import {
   spaceRange,
   u16String,
 } from "../../storage/index";
-import type { ScanPage } from "../../storage/index";
+import type { RowRange, ScanPage } from "../../storage/index";
 import { rowInDatabase } from "../../transactions/index";
 import { pagesFrom } from "../group-rows";
-
-/** Rows from `lower` up to, but without, `upper`. */
-export interface RowRange {
-  readonly lower: ByteString;
-  readonly upper: ByteString;
-}
 
 /** The applied rows of a group, or a pinned view of them. */
 export interface RowSource {

@@ -3,9 +3,9 @@
 import { answerOf } from "../../kv/index";
 import type { PinnedView, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
+import type { RowRange } from "../../storage/index";
 import type { OfAttempt } from "../backups/backup-calls";
 import { isScattered, pagesIn, rangesOf } from "./key-rows";
-import type { RowRange } from "./key-rows";
 import { rowsOfView } from "./move-scope";
 import type { MoveScope } from "./move-scope";
 

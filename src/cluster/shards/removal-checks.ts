@@ -45,15 +45,21 @@ export class RemovalChecks {
 
   private async ask(asked: number, emptied: number): Promise<Need> {
     const leader = this.options.sites.find(({ group }) => group === asked)?.leader ?? 0;
-    const call = { service: REMOVAL_SERVICE, input: { asked, emptied }, timeoutMs: ANSWER_TIMEOUT_MS };
-    const reached = await this.options.calls.ask(leader, call);
+    const reached = await this.options.calls.ask(leader, {
+      service: REMOVAL_SERVICE,
+      input: { asked, emptied },
+      timeoutMs: ANSWER_TIMEOUT_MS,
+      here: this.answer,
+    });
     return typeof reached === "string" ? "noAnswer" : reached.output;
   }
 
-  readonly serve: CallHandler<Question, Need> = ({ asked, emptied }, answer) => {
+  readonly serve: CallHandler<Question, Need> = (question, done) => void this.answer(question).then(done);
+
+  private readonly answer = async ({ asked, emptied }: Question): Promise<Need | undefined> => {
     const replica = this.options.replicas.find(({ group }) => group === asked);
-    if (replica === undefined) return answer(undefined);
-    void this.needAt(replica, emptied).then((need) => answer(need === "noAnswer" ? undefined : need));
+    const need = replica && (await this.needAt(replica, emptied));
+    return need === "noAnswer" ? undefined : need;
   };
 
   /** Storage must show everything that was committed when the question arrived. */

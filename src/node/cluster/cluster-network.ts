@@ -29,7 +29,7 @@ export interface ClusterNetworkOptions extends ClusterScope {
   readonly release: Release;
   readonly memberLogs: Pick<MemberLogs, "forgotten">;
   /** The last entries of this node's logs, except that of group 1. */
-  readonly otherLogs: LinksOptions["otherLogs"];
+  readonly otherLogs: () => Hello["otherLogs"];
   readonly administered: AdministeredNode;
   readonly peerLevels: PeerLevels;
   /** Each returns false for a message of another kind. */
@@ -61,7 +61,7 @@ export class ClusterNetwork {
   readonly starts: NodeStarts;
 
   constructor(private readonly options: ClusterNetworkOptions) {
-    const { config, port, start, storage, clock, logger, host } = options;
+    const { config, port, start, clock, logger, host } = options;
     this.record = start.kind === "member" ? start.record : undefined;
     this.meeting = new FirstMeeting(options);
     this.starts = new NodeStarts({ ...options, isConnected: (node) => this.links.isConnected(node) });
@@ -72,12 +72,12 @@ export class ClusterNetwork {
       ioThreads: config.socketLayer === "net" ? undefined : Math.min(1, ioThreadsOf(config)),
       addresses: new Map(),
       clusterId: () => this.clusterId,
-      incarnation: storage.incarnation,
-      start: this.starts.own,
-      address: () => this.address,
-      redisAddress: () => this.redisAddress,
-      lastIndex: () => options.group.status.lastIndex,
-      otherLogs: options.otherLogs,
+      place: () => ({
+        ...this.row,
+        start: this.starts.own,
+        lastIndex: options.group.status.lastIndex,
+        otherLogs: options.otherLogs(),
+      }),
       levels: () => toldLevels(options.level),
       greeted: (hello) => this.greeted(hello),
       introduced: (introduction, purpose) =>

@@ -21,7 +21,7 @@ export function signRoutes(
     ":path": PEER_SERVICE.busy.path,
     "content-type": "application/grpc+proto",
     te: "trailers",
-    [CLUSTER_HEADER]: clusterId,
+    [CLUSTER_HEADER]: clusterId(),
     [NODE_HEADER]: String(nodeId),
     ...(secret !== "" && { [SECRET_HEADER]: secret }),
   };
@@ -36,7 +36,7 @@ export function signRoutes(
 
 export function busyHandler(identity: Identity, busy: (node: number) => void) {
   return ({ metadata }: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>): void => {
-    if (!isAuthorized(metadata, identity.secret) || metadata.get(CLUSTER_HEADER)[0] !== identity.clusterId)
+    if (!isAuthorized(metadata, identity.secret) || metadata.get(CLUSTER_HEADER)[0] !== identity.clusterId())
       return answer({ code: Status.PERMISSION_DENIED, details: "The caller is no node of this cluster." });
     busy(Number(metadata.get(NODE_HEADER)[0]));
     answer(null, Buffer.alloc(0));

@@ -26,7 +26,6 @@ export {
   NO_NODE,
   STATE_NAMES,
   StateType,
-  hardStatesEqual,
   isEmptyHardState,
   isEmptySnapshot,
 } from "./types";
@@ -42,7 +41,7 @@ export type {
   Term,
 } from "./types";
 export type { LogGap, RaftStorage } from "./log/storage";
-export { countWithin, encodedSize, encodedSizeOf, payloadSizeOf } from "./log/entry-size";
+export { encodedSize, encodedSizeOf, payloadSizeOf } from "./log/entry-size";
 export {
   ConfChangeTransition,
   ConfChangeType,

@@ -7,15 +7,12 @@ import type { ConfState, LogIndex, NodeId, Term } from "./types";
 
 export interface ProgressStatus {
   readonly match: LogIndex;
-  readonly next: LogIndex;
   readonly state: "probe" | "replicate" | "snapshot";
   readonly isLearner: boolean;
-  readonly paused: boolean;
   /** Heard from since the last quorum check. Right after a check, this is false for all followers. */
   readonly recentActive: boolean;
   /** Heard from since the check before that one. This stays true while the follower is well. */
   readonly isAnswering: boolean;
-  readonly inflightMessages: number;
   /** The text that etcd prints. */
   readonly text: string;
 }
@@ -64,13 +61,10 @@ function progressOf(raft: Raft): ReadonlyMap<NodeId, ProgressStatus> {
     const progress = raft.tracker.progress.get(id)!;
     copy.set(id, {
       match: progress.match,
-      next: progress.next,
       state: STATES[progress.state],
       isLearner: progress.isLearner,
-      paused: progress.paused,
       recentActive: progress.recentActive,
       isAnswering: progress.recentActive || progress.wasActive,
-      inflightMessages: progress.inflights.count,
       text: progress.toString(),
     });
   }

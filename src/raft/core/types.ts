@@ -41,10 +41,6 @@ export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === NO_NODE && state.commit === 0;
 }
 
-export function hardStatesEqual(one: HardState, other: HardState): boolean {
-  return one.term === other.term && one.vote === other.vote && one.commit === other.commit;
-}
-
 export const StateType = { follower: 0, candidate: 1, leader: 2, preCandidate: 3 } as const;
 export type StateType = (typeof StateType)[keyof typeof StateType];
 

@@ -1,16 +1,14 @@
 // The interfaces of a Raft group: to its users, and to its node.
 import type { Clock } from "../../base/index";
-import type { HardStateRecord, Storage } from "../../storage/index";
-import type { Entry, Message, NodeId, RaftStatus, RandomSource, Snapshot } from "../core/index";
+import type { Storage } from "../../storage/index";
+import type { Entry, Message, NodeId, RaftStatus, RandomSource } from "../core/index";
 import type { CompactionLimits } from "./log/compaction";
-import type { StoredConfiguration } from "./configuration-record";
 import type { LogWriter } from "./log/log-work";
+import type { IncomingSnapshots } from "./snapshots/incoming-snapshots";
+import type { OutgoingScope } from "./snapshots/outgoing-snapshots";
 import type { NodeTime } from "./time/node-time";
 import type { PeerClocks } from "./time/peer-clocks";
 import type { NodePulses } from "./pulses/node-pulses";
-import type { SnapshotObserver } from "./snapshots/snapshot-events";
-import type { SendBudget, SnapshotLimits } from "./snapshots/snapshot-limits";
-import type { SnapshotMessage } from "./snapshots/snapshot-message";
 
 /**
  * Receives the events of a group. The evaluator implements it. Events come from the host's own work, never from inside
@@ -151,17 +149,10 @@ export interface GroupSurroundings {
 }
 
 /** The services that send and restore snapshots. */
-export interface SnapshotSurroundings {
-  readonly limits: SnapshotLimits;
-  readonly budget: SendBudget;
-  readonly observer: SnapshotObserver;
-  takesSnapshot(node: NodeId): boolean;
-  send(to: NodeId, message: SnapshotMessage): void;
+export interface SnapshotSurroundings extends Pick<
+  OutgoingScope,
+  "limits" | "budget" | "observer" | "takesSnapshot" | "send"
+> {
   /** Replaces the group by the snapshot that its core has accepted. `done` is never called from inside this call. */
-  restore(
-    group: number,
-    snapshot: Snapshot,
-    hardState: HardStateRecord,
-    done: (configuration: StoredConfiguration) => void,
-  ): void;
+  restore: IncomingSnapshots["restore"];
 }

@@ -31,10 +31,8 @@ import { SpareFollowers } from "./messages/spare-followers";
 import { isExpected } from "./messages/transport";
 
 export class GroupWork implements ReceivingGroup, WorkingGroup {
-  readonly id: number;
   readonly log: LogStore;
   readonly elections = new ElectionCounter();
-  readonly surroundings: GroupSurroundings;
   readonly node: RawNode;
   private readonly logWork: LogWork;
   readonly applyWork: ApplyWork;
@@ -49,14 +47,12 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   isClosed = false;
 
   constructor(
-    id: number,
+    readonly id: number,
     readonly replicaId: NodeId,
-    surroundings: GroupSurroundings,
+    readonly surroundings: GroupSurroundings,
     initialConfiguration: StoredConfiguration | undefined,
   ) {
     const { storage } = surroundings;
-    this.id = id;
-    this.surroundings = surroundings;
     this.log = new LogStore(storage, id, initialConfiguration, {
       snapshot: () => this.outgoing.exports.newest(),
       sizeStepBytes: surroundings.compaction.keepBytes / 16,

@@ -82,14 +82,7 @@ export class RaftGroup implements GroupHandle {
     return this.work.configuration;
   }
 
-  get status(): {
-    leading: boolean;
-    term: number;
-    commitIndex: number;
-    appliedIndex: number;
-    persistedIndex: number;
-    lastIndex: number;
-  } {
+  get status() {
     const { persistedIndex, applyWork } = this.work;
     const { commitIndex, appliedIndex } = applyWork;
     const { isAnnounced, term } = this.leadership;

@@ -70,7 +70,6 @@ const DEFAULT_TIMING: GroupTiming = { electionTicks: 10, heartbeatTicks: 2, leas
 const DEFAULT_MAX_LOG_BYTES = 256 * 1024 * 1024;
 
 export class NodeHost implements StorageListener {
-  private readonly options: NodeHostOptions;
   private readonly storage: Storage;
   private readonly groups = new Map<number, GroupWork>();
   /** Groups that are being removed. */
@@ -98,8 +97,7 @@ export class NodeHost implements StorageListener {
   private isAlone: boolean | undefined;
   private cancelTick: (() => void) | undefined;
 
-  constructor(options: NodeHostOptions) {
-    this.options = options;
+  constructor(private readonly options: NodeHostOptions) {
     this.storage = options.storage;
     const { nodeId, storage, clock, scheduler, random, transport } = options;
     this.log = new LogBatches(storage, clock);

@@ -14,13 +14,15 @@ afterEach(stopNodes);
 
 const SELF: Identity = {
   nodeId: 1,
-  clusterId: "c",
+  clusterId: () => "c",
   secret: "s",
-  incarnation: 100,
-  address: "one:7379",
-  redisAddress: "one:6379",
-  lastIndex: 7,
-  otherLogs: [],
+  place: () => ({
+    incarnation: 100,
+    address: "one:7379",
+    redisAddress: "one:6379",
+    lastIndex: 7,
+    otherLogs: [],
+  }),
   levels: () => ({ highestLevel: 2, clusterLevel: 1 }),
   greeted: () => undefined,
 };

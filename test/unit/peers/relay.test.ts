@@ -14,7 +14,7 @@ const TLS = readTlsFiles(
   Date.UTC(2027, 0),
 );
 const levels = () => ({ highestLevel: 5, clusterLevel: 5 });
-const CALLER = { nodeId: 2, clusterId: "cluster-1", secret: "s", levels };
+const CALLER = { nodeId: 2, clusterId: () => "cluster-1", secret: "s", levels };
 
 afterEach(stopNodes);
 
@@ -72,7 +72,7 @@ test("a node relays only with the secret, for its cluster, and between members",
   const requests = [
     relayRequest(1, CALLER),
     relayRequest(1, { ...CALLER, secret: "" }),
-    relayRequest(1, { ...CALLER, clusterId: "other" }),
+    relayRequest(1, { ...CALLER, clusterId: () => "other" }),
     relayRequest(1, { ...CALLER, nodeId: 9 }),
     relayRequest(9, CALLER),
     Buffer.from("RELAY\0\0\x01\xff\xff\xff\xff", "latin1"),
@@ -82,7 +82,7 @@ test("a node relays only with the secret, for its cluster, and between members",
 
 test("the request for a relay is as in its vector", () => {
   const hello = "0803" + "120163" + "1802" + "2001" + "320173" + "6005" + "6805";
-  expect(relayRequest(1, { ...CALLER, clusterId: "c" }).toString("hex")).toBe(
+  expect(relayRequest(1, { ...CALLER, clusterId: () => "c" }).toString("hex")).toBe(
     `52454c415900000100000012` + `0a10${hello}`,
   );
 });

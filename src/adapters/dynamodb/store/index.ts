@@ -1,5 +1,4 @@
 // The door of adapters/dynamodb/store/: tables and items, without their protocol.
-export { isBackfilling } from "./backfilling";
 export { belowLevel, changeTable } from "./change-table";
 export {
   DynamoError,

@@ -3,16 +3,16 @@ import { ONE_ERA } from "../../../base/index";
 import type { ByteString, Eras } from "../../../base/index";
 import type { GroupState, Protocol } from "../../../database/index";
 import type { Operation, OperationRunner } from "../../../dispatch/index";
-import { notReady } from "../../../kv/index";
+import { presentGroups } from "../../../routing/index";
 import type { Catalog } from "../../../routing/index";
 import { isTableRow } from "../../../storage/index";
-import { isBackfilling } from "./backfilling";
 import { backfillJob } from "./jobs/backfill-job";
 import { garbageJob, tokenJob } from "./jobs/cleanup-jobs";
 import { dueItemsJob, expiryJob, trimJob } from "./jobs/expiry-jobs";
 import { Jobs } from "./jobs/jobs";
 import type { JobsOptions } from "./jobs/jobs";
 import { tableOperations } from "./operations/all-operations";
+import { mayRelease } from "./operations/backfill";
 import { routesVersionBy } from "./operations/routes-version";
 import { isValidTableRow } from "./rows/table-rows";
 import { isValidItemRow } from "./rows/valid-rows";
@@ -27,12 +27,7 @@ export interface TableStoreOptions extends JobsOptions, Pick<TaskScope, "level" 
 const JOBS = [backfillJob, garbageJob, tokenJob, dueItemsJob, expiryJob, trimJob];
 
 export class TableStore implements Protocol {
-  readonly groupState: Partial<GroupState> = {
-    mayRelease(session) {
-      const waits = isBackfilling(session);
-      return waits === notReady ? notReady : !waits;
-    },
-  };
+  readonly groupState: Partial<GroupState> = { mayRelease };
   /** For the tasks of requests. */
   readonly scope: TaskScope;
   private readonly jobs: Jobs;
@@ -44,15 +39,13 @@ export class TableStore implements Protocol {
     for (const operation of Object.values(operations)) runner.register(operation);
     let known: SlotOwners | undefined;
     const owners = (): SlotOwners => {
-      const { version, routes, groups: listed } = catalog();
+      const { version, routes } = catalog();
       if (known?.version === version) return known;
       const groups = [...new Set(routes.map(({ group }) => group))];
       return (known = {
         version,
         groups,
-        allGroups: [
-          ...new Set([...groups, ...listed.filter(({ isRemoved }) => !isRemoved).map(({ id }) => id)]),
-        ],
+        allGroups: [...new Set([...groups, ...presentGroups(catalog())])],
         layout: routes.map(({ start, group }) => `${start} ${group}`).join(),
       });
     };

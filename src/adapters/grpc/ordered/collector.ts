@@ -1,19 +1,14 @@
 // Deletes the garbage of ordered keys in the groups that this node leads. A pass visits each group's older versions and the states
 // of its transactions. Passes are a quarter of the retention apart, so a version is examined about five times in its life.
 import { Level } from "../../../base/index";
-import type { Clock, ClusterLevel, Scheduler } from "../../../base/index";
-import type { OperationRunner } from "../../../dispatch/index";
+import type { Clock } from "../../../base/index";
 import { Call } from "./call";
 import type { Cancellable } from "./call";
-import type { OrderedOperations } from "./operations/all-operations";
 import type { FoundGarbage, GarbagePlace } from "./operations/garbage";
+import type { OrderedKeysOptions } from "./ordered-keys";
 
-export interface CollectorOptions {
-  readonly runner: OperationRunner;
-  readonly operations: OrderedOperations;
-  readonly level: ClusterLevel;
+export interface CollectorOptions extends Omit<OrderedKeysOptions, "routes"> {
   readonly clock: Clock;
-  readonly scheduler: Scheduler;
   readonly retentionMs: number;
   /** Counts only rows that stay. Otherwise writers could make garbage faster than it goes. */
   readonly rowsPerSecond: number;

@@ -10,4 +10,3 @@ export type { KeyRange, OrderedRoutes } from "./ranges";
 export type { KeyError } from "./refusals";
 export { checkOrderedRow } from "./row-formats";
 export type { ScanRequest } from "./scan";
-export { adoptHorizon, horizonOf } from "./moved-horizon";

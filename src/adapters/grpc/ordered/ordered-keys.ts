@@ -3,17 +3,15 @@
 // Each method checks its request, and calls `done` exactly once unless it is cancelled. It may do so before it returns. Keys and
 // values are byte strings, and timestamps have all their 64 bits. The caller checks rights.
 import { Level } from "../../../base/index";
-import type { ByteString, ClusterLevel, Scheduler } from "../../../base/index";
+import type { ByteString, ClusterLevel } from "../../../base/index";
 import type { OperationRunner } from "../../../dispatch/index";
 import { Call, refusal } from "./call";
 import type { Cancellable, Done, Refusal } from "./call";
 import { DEFAULT_LOCK_TTL_MS, TRANSACTION_LIFE_MS } from "./limits";
-import type { OrderedOperations } from "./operations/all-operations";
 import { fitsTransaction } from "./operations/client-transactions";
 import type { Verdict } from "./operations/client-transactions";
 import type { Entry } from "./operations/scan-page";
 import type { Mutation } from "./operations/single-keys";
-import type { OrderedRoutes } from "./ranges";
 import {
   BELOW_LEVEL,
   LOCKED,
@@ -30,16 +28,13 @@ import {
 } from "./refusals";
 import type { KeyError } from "./refusals";
 import { Scan } from "./scan";
-import type { ScanRequest } from "./scan";
+import type { ScanRequest, ScanSurroundings } from "./scan";
 import { latestClock, uniqueTimestamp } from "./snapshots";
 import { ZERO_TIME, numberOf, timestampOf } from "./timestamps";
 
-export interface OrderedKeysOptions {
+export interface OrderedKeysOptions extends ScanSurroundings {
   readonly runner: OperationRunner;
-  readonly operations: OrderedOperations;
-  readonly routes: () => OrderedRoutes;
   readonly level: ClusterLevel;
-  readonly scheduler: Scheduler;
 }
 
 export interface GetRequest {

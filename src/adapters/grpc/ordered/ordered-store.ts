@@ -1,29 +1,23 @@
 // Puts the parts of ordered keys together, for one node.
-import type { ByteString, Clock, ClusterLevel, Scheduler } from "../../../base/index";
+import type { ByteString } from "../../../base/index";
 import type { GroupState, Protocol } from "../../../database/index";
 import type { Operation, OperationRunner } from "../../../dispatch/index";
+import { notReady } from "../../../kv/index";
+import type { NotReady, Session } from "../../../kv/index";
 import { Collector } from "./collector";
+import type { CollectorOptions } from "./collector";
 import { TRANSACTION_LIFE_MS } from "./limits";
-import { adoptHorizon, horizonOf } from "./moved-horizon";
 import { orderedOperations } from "./operations/all-operations";
 import { OrderedKeys } from "./ordered-keys";
+import type { OrderedKeysOptions } from "./ordered-keys";
 import { ownersOf } from "./ranges";
-import type { OrderedRoutes } from "./ranges";
-import { checkOrderedRow } from "./row-formats";
+import { HORIZON, checkOrderedRow, horizonKey } from "./row-formats";
 import { SpaceReturn } from "./space-return";
 import type { SpaceReturnOptions } from "./space-return";
 
-export interface OrderedStoreOptions {
+export interface OrderedStoreOptions extends Omit<CollectorOptions & OrderedKeysOptions, "operations"> {
   readonly runner: OperationRunner & { register(operation: Operation<unknown, unknown>): void };
-  readonly routes: () => OrderedRoutes;
-  readonly ledGroups: () => readonly number[];
-  readonly level: ClusterLevel;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
   readonly storage: SpaceReturnOptions["storage"];
-  readonly retentionMs: number;
-  /** For the collector. */
-  readonly rowsPerSecond: number;
   /** Only tests change it, and then on all nodes. */
   readonly transactionLifeMs?: number | undefined;
 }
@@ -64,4 +58,23 @@ export class OrderedStore implements Protocol {
     this.collector.stop();
     this.spaceReturn.stop();
   }
+}
+
+// Keys that move take the horizon of their group along. Otherwise their new owner would answer a read at a time whose versions are deleted.
+
+/** The time of the group's horizon. Empty if it has none. */
+function horizonOf(session: Session, group: number): ByteString | NotReady {
+  const row = session.get(horizonKey(group));
+  if (row === notReady) return notReady;
+  return row === null ? "" : HORIZON.decode(row).time;
+}
+
+function adoptHorizon(session: Session, group: number, time: ByteString): void | NotReady {
+  const key = horizonKey(group);
+  const row = session.get(key);
+  if (row === notReady) return notReady;
+  const before = row === null ? undefined : HORIZON.decode(row);
+  if (before !== undefined && before.time >= time) return;
+  if (session.beforeRowChange(key) === notReady) return notReady;
+  session.put(key, HORIZON.encode({ time, collectedBytes: before?.collectedBytes ?? 0 }));
 }

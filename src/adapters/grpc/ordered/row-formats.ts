@@ -1,6 +1,6 @@
 // Builds and parses the rows of ordered keys. README.md, "Formats", describes them. They are frozen; test/vectors/ordered.json has
 // golden vectors.
-import { BasaltError, SLOT_COUNT, keyHashOfString } from "../../../base/index";
+import { BasaltError, Layout, SLOT_COUNT, StoredFormat, keyHashOfString } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
 import {
   Space,
@@ -11,6 +11,7 @@ import {
   u32String,
   unpackStrings,
 } from "../../../storage/index";
+import type { RowRange } from "../../../storage/index";
 import { TIMESTAMP_BYTES, inverted } from "./timestamps";
 import type { Timestamp } from "./timestamps";
 
@@ -21,20 +22,6 @@ const INTENT = String.fromCharCode(Space.intent);
 const TRANSACTION = String.fromCharCode(Space.clientTransaction);
 const LONG_VALUE = String.fromCharCode(Space.orderedValue);
 const KEY_END = "\x00\x01";
-
-export interface RowRange {
-  readonly lower: ByteString;
-  readonly upper: ByteString;
-}
-
-export const ALL_VERSIONS: RowRange = {
-  lower: VERSION,
-  upper: String.fromCharCode(Space.orderedVersion + 1),
-};
-export const ALL_TRANSACTIONS: RowRange = {
-  lower: TRANSACTION,
-  upper: String.fromCharCode(Space.clientTransaction + 1),
-};
 
 // ── Keys ──────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -193,24 +180,13 @@ export function decodeState(row: ByteString): TransactionState {
   return { phase: phaseOf(row), user, keys };
 }
 
-export interface Horizon {
+const HORIZON_FIELDS = Layout.of({
   /** Values that were replaced before this time may be gone. */
-  readonly time: Timestamp;
+  time: Layout.bytes(TIMESTAMP_BYTES),
   /** The size of all garbage that the group has deleted so far. */
-  readonly collectedBytes: number;
-}
-
-export function encodeHorizon({ time, collectedBytes }: Horizon): ByteString {
-  return (
-    FORMAT + time + u32String(Math.floor(collectedBytes / 2 ** 32)) + u32String(collectedBytes % 2 ** 32)
-  );
-}
-
-export function decodeHorizon(row: ByteString): Horizon {
-  if (row[0] !== FORMAT || row.length !== 1 + TIMESTAMP_BYTES + 8) throw corrupt();
-  const collectedBytes = getU32String(row, 9) * 2 ** 32 + getU32String(row, 13);
-  return { time: row.slice(1, 1 + TIMESTAMP_BYTES), collectedBytes };
-}
+  collectedBytes: Layout.u64,
+});
+export const HORIZON = new StoredFormat(HORIZON_FIELDS.format(1), "A stored row of an ordered key");
 
 export function encodeLastTimestamp(time: Timestamp): ByteString {
   return FORMAT + time;

@@ -2,16 +2,16 @@
 //
 // Without a timestamp, it first reads one page of current values. Most scans end there. Any other scan drops that page, takes a
 // time from the groups' clocks, and begins again.
-import type { Scheduler } from "../../../base/index";
 import type { Call } from "./call";
 import { MAX_SCAN_BYTES } from "./limits";
 import type { OrderedOperations } from "./operations/all-operations";
 import { MAX_PAGE_HEADS } from "./operations/scan-page";
 import type { Entry, PageOutput } from "./operations/scan-page";
 import { firstPart, isEmpty, restAfter } from "./ranges";
-import type { KeyRange, OrderedRoutes } from "./ranges";
+import type { KeyRange } from "./ranges";
 import { READ_REFUSALS, SCAN_TOO_LARGE } from "./refusals";
 import { latestClock } from "./snapshots";
+import type { ClockSurroundings } from "./snapshots";
 import { ZERO_TIME, timestampOf } from "./timestamps";
 import type { Timestamp } from "./timestamps";
 
@@ -27,10 +27,8 @@ export interface ScanRequest extends KeyRange {
   readonly mayKeep?: (bytes: number) => boolean;
 }
 
-export interface ScanSurroundings {
+export interface ScanSurroundings extends ClockSurroundings {
   readonly operations: OrderedOperations;
-  readonly routes: () => OrderedRoutes;
-  readonly scheduler: Scheduler;
 }
 
 /** The first page examines this many heads beyond the limit, because some keys may be deleted. */

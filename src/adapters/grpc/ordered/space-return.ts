@@ -6,7 +6,7 @@ import { Periodic } from "../../../base/index";
 import type { Scheduler } from "../../../base/index";
 import { notInMemory } from "../../../storage/index";
 import type { Storage } from "../../../storage/index";
-import { decodeHorizon, horizonKey } from "./row-formats";
+import { HORIZON, horizonKey } from "./row-formats";
 
 export interface SpaceReturnOptions {
   readonly storage: Pick<Storage, "get" | "statistics" | "reclaimSpace">;
@@ -59,7 +59,7 @@ export class SpaceReturn extends Periodic {
     for (const group of groups()) {
       const row = storage.get(group, horizonKey(group), "anywhere");
       if (row === null || row === notInMemory) continue;
-      const { collectedBytes } = decodeHorizon(row);
+      const { collectedBytes } = HORIZON.decode(row);
       this.garbageBytes += collectedBytes - (this.counts.get(group) ?? 0);
       this.counts.set(group, collectedBytes);
     }

@@ -37,13 +37,21 @@ export interface Call {
   owns(work: { cancel(): void }): void;
 }
 
-/** Returns undefined, and fails the call, if the request is malformed. */
-export function decoded<T>(call: Call, format: { decode(bytes: Buffer): T }, request: Buffer): T | undefined {
-  try {
-    return format.decode(request);
-  } catch (error) {
-    if (!(error instanceof Error)) throw error;
-    call.fail("INVALID_ARGUMENT", `The request cannot be decoded: ${error.message}.`);
-    return undefined;
-  }
+/** Fails the call if its request is malformed. */
+export function decodingMethod<Request>(
+  { path, maxRequestBytes, requestStreams, responseStreams }: Omit<Method, "serve">,
+  format: { decode(bytes: Buffer): Request },
+  serveRequest: (call: Call, request: Request) => void,
+): Method {
+  const serve = (call: Call, bytes: Buffer): void => {
+    let request: Request;
+    try {
+      request = format.decode(bytes);
+    } catch (error) {
+      if (!(error instanceof Error)) throw error;
+      return call.fail("INVALID_ARGUMENT", `The request cannot be decoded: ${error.message}.`);
+    }
+    serveRequest(call, request);
+  };
+  return { path, maxRequestBytes, requestStreams, responseStreams, serve };
 }

@@ -2,7 +2,7 @@
 import type { DeniedCall, User } from "../../../access/index";
 import type { Answer } from "../../../peers/index";
 import type { ServiceMethod } from "../../../proto/index";
-import { decoded } from "./method";
+import { decodingMethod } from "./method";
 import type { Call, Method } from "./method";
 
 /** Room for a key of any length. */
@@ -13,17 +13,9 @@ export function schemaMethod<Request>(
   method: ServiceMethod,
   serve: (call: Call, request: Request) => void,
 ): Method {
-  return {
-    path: method.path,
-    maxRequestBytes: MAX_REQUEST_BYTES,
-    requestStreams: method.requestStreams,
-    responseStreams: method.responseStreams,
-    serve(call, bytes) {
-      const request = decoded(call, method.request, bytes);
-      // The schema has decoded the request, so it has the method's type.
-      if (request !== undefined) serve(call, request as Request);
-    },
-  };
+  // The schema decodes the request, so it has the method's type.
+  const format = method.request as { decode(bytes: Buffer): Request };
+  return decodingMethod({ ...method, maxRequestBytes: MAX_REQUEST_BYTES }, format, serve);
 }
 
 /** A method with one answer. Any user may call it, unless `denialOf` objects. A method that changes the control plane names its audit entry. */

@@ -27,13 +27,3 @@ export function payloadSizeOf(entries: readonly Entry[]): number {
   }
   return size;
 }
-
-/** Returns how many of the first entries fit into `maxBytes`. At least one, unless there are none. */
-export function countWithin(entries: readonly Entry[], maxBytes: number): number {
-  let size = 0;
-  for (let at = 0; at < entries.length; at++) {
-    size += encodedSize(entries[at]!);
-    if (size > maxBytes && at > 0) return at;
-  }
-  return entries.length;
-}

@@ -23,8 +23,6 @@ export interface LogStoreOptions {
 }
 
 export class LogStore implements RaftStorage {
-  private readonly storage: Storage;
-  private readonly group: number;
   private readonly hardState: HardState;
   /** The newest stored configuration, with which the group starts. */
   readonly configuration: StoredConfiguration;
@@ -47,13 +45,11 @@ export class LogStore implements RaftStorage {
    * - GROUP_UNKNOWN if there is no configuration.
    */
   constructor(
-    storage: Storage,
-    group: number,
+    private readonly storage: Storage,
+    private readonly group: number,
     initialConfiguration: StoredConfiguration | undefined,
     private readonly options: LogStoreOptions = {},
   ) {
-    this.storage = storage;
-    this.group = group;
     this.sizes = new LogSizes(options.sizeStepBytes ?? DEFAULT_SIZE_STEP_BYTES);
     const state = storage.readLogState(group);
     const applied = storage.readApplied(group);

@@ -218,15 +218,8 @@ export class IncomingSnapshots {
     const { group, offer, startedMs } = transfer;
     const { index } = offer.description.applied;
     const ms = clock.monotonicMs() - startedMs;
-    observer.tell({
-      kind,
-      group,
-      node: offer.from,
-      index,
-      bytes,
-      ms,
-      ...(reason !== undefined && { reason }),
-    });
+    const node = offer.from;
+    observer.tell({ kind, group, node, index, bytes, ms, ...(reason !== undefined && { reason }) });
   }
 }
 

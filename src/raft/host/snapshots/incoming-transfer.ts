@@ -106,18 +106,14 @@ export class IncomingTransfer {
   /** Tells the leader where to continue. */
   private answer(): void {
     const { id, group, round } = this;
-    const position = this.written;
-    const { from } = this.offer;
-    const bytes = NO_BYTES;
-    this.scope.send(from, {
+    const empty = { term: 0, configuration: NO_BYTES, bytes: NO_BYTES };
+    this.scope.send(this.offer.from, {
       kind: "position",
       group,
       id,
       round,
-      term: 0,
-      position,
-      configuration: bytes,
-      bytes,
+      position: this.written,
+      ...empty,
     });
   }
 

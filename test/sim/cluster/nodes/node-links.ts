@@ -121,30 +121,7 @@ export class NodeLinks implements Links {
     protected readonly path: ForwardingPath,
     protected readonly surroundings: LinksSurroundings,
   ) {
-    const { nodeId, incarnation, greeted } = options;
-    this.identity = {
-      nodeId,
-      secret: "",
-      incarnation,
-      start: options.start,
-      levels: options.levels,
-      greeted,
-      get clusterId() {
-        return options.clusterId();
-      },
-      get address() {
-        return options.address();
-      },
-      get redisAddress() {
-        return options.redisAddress();
-      },
-      get lastIndex() {
-        return options.lastIndex();
-      },
-      get otherLogs() {
-        return options.otherLogs();
-      },
-    };
+    this.identity = { ...options, secret: "" };
   }
 
   get nodeId(): number {
@@ -152,7 +129,7 @@ export class NodeLinks implements Links {
   }
 
   get incarnation(): number {
-    return this.options.incarnation;
+    return this.options.place().incarnation;
   }
 
   get relayedNodes(): readonly number[] {

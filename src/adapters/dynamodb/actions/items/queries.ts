@@ -1,4 +1,5 @@
 // Query and Scan. `Limit` and the 1 MB count the items that are read. The filter comes afterwards.
+import type { RowRange } from "../../../../storage/index";
 import { LEGACY_PARAMETERS, PARAMETERS, compile } from "../../expressions/compile";
 import type { Compiled } from "../../expressions/compile";
 import { EncodedJson } from "../../requests/body";
@@ -23,7 +24,6 @@ import type { Condition, Flow, Image, Index, RangeItems, Table } from "../../sto
 import { unlessStale } from "../call";
 import type { Call } from "../call";
 import { keyTestsOf, queryRange, rangeAfter, segmentRange } from "./ranges";
-import type { RowRange } from "./ranges";
 import { ConsumedCapacity, RETURN_CAPACITY, readUnits } from "./reports";
 
 export const MAX_PAGE_BYTES = 1024 * 1024;

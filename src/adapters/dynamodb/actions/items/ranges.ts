@@ -4,6 +4,7 @@
 // [end of the prefix P‖S, end of the prefix P).
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
+import type { RowRange } from "../../../../storage/index";
 import {
   attributeOf,
   attributesOf,
@@ -29,11 +30,6 @@ import type {
   Table,
   Test,
 } from "../../store/index";
-
-export interface RowRange {
-  readonly lower: ByteString;
-  readonly upper: ByteString;
-}
 
 /** A test of one attribute against values. */
 export interface KeyTest {

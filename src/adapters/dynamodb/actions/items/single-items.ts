@@ -68,23 +68,15 @@ export function* getItem(call: Call, body: Json): Flow<Json> {
 export function putItem(call: Call, body: Json): Flow<Json> {
   const name = tableNameOf(body);
   const request = checked(PUT, body);
-  return write(
-    call,
-    name,
-    request,
-    wantedWrite("put", request.Item, compile(request, "ConditionExpression")),
-  );
+  const compiled = compile(request, "ConditionExpression");
+  return write(call, name, request, wantedWrite("put", request.Item, compiled));
 }
 
 export function deleteItem(call: Call, body: Json): Flow<Json> {
   const name = tableNameOf(body);
   const request = checked(DELETE, body);
-  return write(
-    call,
-    name,
-    request,
-    wantedWrite("delete", request.Key, compile(request, "ConditionExpression")),
-  );
+  const compiled = compile(request, "ConditionExpression");
+  return write(call, name, request, wantedWrite("delete", request.Key, compiled));
 }
 
 export function updateItem(call: Call, body: Json): Flow<Json> {

@@ -1,10 +1,13 @@
 // Finds the keys in the WHERE clause of a statement. They narrow the rows that are read. The whole clause is still tested on each item.
 //
 // Example: `pk IN ['a', 'b'] AND sk > 5 AND color = 'red'` reads two ranges. `pk = 'a' OR color = 'red'` reads the whole table.
-import { attributesOf, compareValues, invalid, keyFault, setAttribute } from "../../store/index";
+import { slotOfRow } from "../../../../storage/index";
+import type { RowRange } from "../../../../storage/index";
+import type { Statement } from "../../partiql/statement";
+import { attributeOf, attributesOf, compareValues, invalid, keyFault, setAttribute } from "../../store/index";
 import type { AttributeValue, Condition, Index, Item, KeyAttribute, Table } from "../../store/index";
 import { queryRange } from "../items/ranges";
-import type { KeyTest, RowRange } from "../items/ranges";
+import type { KeyTest } from "../items/ranges";
 
 const MAX_PARTITIONS = 100;
 const RANGES: readonly string[] = ["=", "<", "<=", ">", ">=", "BETWEEN", "begins_with"];
@@ -80,4 +83,21 @@ export function singleKeyOf(
     setAttribute(key, name, testOn(name, others.splice(at, 1)[0]!)!.values[0]!);
   }
   return { key, others };
+}
+
+/** The slot of the first partition that a statement names. The HTTP router shows its shard. undefined if the statement names no partition of the table itself. */
+export function slotOfStatement(statement: Statement, table: Table): number | undefined {
+  if (statement.kind === "SELECT" && statement.index !== undefined) return undefined;
+  const row = partitionRanges(table, conditionOf(statement, table))?.[0]?.lower;
+  return row === undefined ? undefined : slotOfRow(row);
+}
+
+function conditionOf(statement: Statement, table: Table): Condition | undefined {
+  if (statement.kind !== "INSERT") return statement.where;
+  const conditions = table.key.partition.flatMap(({ name }): Condition[] => {
+    const value = attributeOf(statement.item, name);
+    const subject = { kind: "path", path: [name] } as const;
+    return value === undefined ? [] : [{ kind: "=", operands: [subject, { kind: "value", value }] }];
+  });
+  return { kind: "AND", conditions };
 }

@@ -1,6 +1,7 @@
 // Runs a SELECT as a Query, as several of them, or as a Scan. As there, `Limit` and the 1 MB count the items that are read.
 import { createHash } from "node:crypto";
 import type { ByteString } from "../../../../base/index";
+import type { RowRange } from "../../../../storage/index";
 import type { Select } from "../../partiql/statement";
 import type { Json } from "../../requests/shapes";
 import {
@@ -22,7 +23,6 @@ import { unlessStale } from "../call";
 import type { Call } from "../call";
 import { MAX_PAGE_BYTES, filtered, readableIndex, unprojected } from "../items/queries";
 import { segmentRange } from "../items/ranges";
-import type { RowRange } from "../items/ranges";
 import { readUnits } from "../items/reports";
 import type { ConsumedCapacity } from "../items/reports";
 import { partitionRanges } from "./key-plans";

@@ -13,13 +13,10 @@ export const garbageJob: Job = {
   intervalMs: 60 * 60_000,
   *run(run) {
     const { task, group } = run;
+    const { deleteGarbage } = task.operations;
     for (const prefix of prefixesOfIds(group)) {
       for (let from: ByteString | null = prefix + u32String(TOKENS_ID + 1); from !== null;) {
-        const next: ByteString | null = yield* task.run(task.operations.deleteGarbage, {
-          group,
-          prefix,
-          from,
-        });
+        const next: ByteString | null = yield* task.run(deleteGarbage, { group, prefix, from });
         if (next === from) yield* task.pause(MOVE_POLL_MS);
         from = next;
         yield* run.throttle(1);

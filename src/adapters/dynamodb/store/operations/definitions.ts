@@ -1,15 +1,24 @@
 // Finds the definitions of tables within an operation. Every operation on items does that first, in its own group's copy. So it waits for
 // a change of the table that is under way, and never relies on what the client's node believes.
-import type { ByteString } from "../../../../base/index";
+import type { ByteString, ClusterLevel, Eras } from "../../../../base/index";
 import type { Rows } from "../../../../dispatch/index";
 import { allReady, notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
 import type { Table, TableName } from "../rows/table";
 import { decodeTable, definitionRow } from "../rows/table-rows";
+import type { RoutesVersion } from "./routes-version";
 
 /** The output of an operation whose table or index is gone. It has changed nothing. */
 export const STALE = "stale";
 export type Stale = typeof STALE;
+
+/** What the operations on one node share. */
+export interface OperationScope {
+  readonly definitions: Definitions;
+  readonly routesVersion: RoutesVersion;
+  readonly eras: Eras;
+  readonly level: ClusterLevel;
+}
 
 const MAX_DECODED = 4096;
 

@@ -5,14 +5,14 @@
 // corrects the hints of items that are older than the table's time to live, or than the cluster's level.
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { jsonCodec } from "../../../../dispatch/index";
-import type { Operation } from "../../../../dispatch/index";
+import type { Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { itemExpiryOf } from "../../../../storage/index";
 import { Image, sourcePrefix } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
 import { changeItem, expiryOf } from "./change-item";
-import type { Definitions } from "./definitions";
+import type { OperationScope } from "./definitions";
 import { ITEMS_PER_LOAD } from "./read-page";
 
 export interface ExpiryRequest {
@@ -37,69 +37,57 @@ export interface ItemsToReview extends Omit<ExpiryRequest, "from"> {
 export const EXPIRY_PAGE = { maxRows: 200, maxBytes: 256 * 1024 } as const;
 
 /** Searches one page of a table. */
-export function expireItems(definitions: Definitions): Operation<ExpiryRequest, ExpiryPage> {
-  return {
-    name: "dynamodb.expireItems",
-    kind: "remove",
-    codec: jsonCodec(),
-    targets: ({ group }) => [{ group }],
-    *run(rows, request) {
-      const table = yield* loaded(() => definitions.of(rows, request.table));
-      if (table?.ttlAttribute === undefined) return { next: null, keptRows: 0 };
-      const prefix = sourcePrefix(table);
-      const lower = request.from ?? prefix;
-      // An item that a transaction has locked is left for the next search.
-      rows.passLaterLocks();
-      const { keys, values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, EXPIRY_PAGE));
-      let keptRows = 0;
-      const outdated: ByteString[] = [];
-      keys.forEach((row, at) => {
-        const before = Image.decode(values[at]!);
-        const ms = expiryOf(table, before, rows.nowMs);
-        const isDue = ms !== 0 && ms <= rows.nowMs && rows.groupOf(row) === request.group;
-        if (isDue && !rows.isRowLocked(row))
-          return changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
-        keptRows++;
-        if (ms !== itemExpiryOf(before.value)) outdated.push(row);
-      });
-      return { next: next ?? null, keptRows, outdated };
-    },
-  };
+export function* expireItems(
+  rows: Rows,
+  request: ExpiryRequest,
+  { definitions }: OperationScope,
+): Steps<ExpiryPage> {
+  const table = yield* loaded(() => definitions.of(rows, request.table));
+  if (table?.ttlAttribute === undefined) return { next: null, keptRows: 0 };
+  const prefix = sourcePrefix(table);
+  const lower = request.from ?? prefix;
+  // An item that a transaction has locked is left for the next search.
+  rows.passLaterLocks();
+  const { keys, values, next } = yield* loaded(() => rows.scan(lower, prefixEnd(prefix)!, EXPIRY_PAGE));
+  let keptRows = 0;
+  const outdated: ByteString[] = [];
+  keys.forEach((row, at) => {
+    const before = Image.decode(values[at]!);
+    const ms = expiryOf(table, before, rows.nowMs);
+    const isDue = ms !== 0 && ms <= rows.nowMs && rows.groupOf(row) === request.group;
+    if (isDue && !rows.isRowLocked(row))
+      return changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
+    keptRows++;
+    if (ms !== itemExpiryOf(before.value)) outdated.push(row);
+  });
+  return { next: next ?? null, keptRows, outdated };
 }
 
 /** Deletes those of the items that have expired, and corrects the hints of the others. Stops after a page, and returns the number of keys that it has dealt with. */
-export function reviewItems(
-  definitions: Definitions,
-  name: string,
-  kind: "write" | "remove",
-): Operation<ItemsToReview, number> {
-  return {
-    name,
-    kind,
-    codec: jsonCodec(),
-    targets: ({ group }) => [{ group }],
-    *run(rows, { group, keys, table: tableName }) {
-      const table = yield* loaded(() => definitions.of(rows, tableName));
-      if (table === null) return keys.length;
-      const isFree = (row: ByteString): boolean =>
-        rows.groupOf(row) === group && rows.ownedKeys?.hasRow(row) !== false && !rows.isRowLocked(row);
-      let bytes = 0;
-      for (let at = 0; at < keys.length;) {
-        const some = keys.slice(at, at + ITEMS_PER_LOAD);
-        for (const value of yield* loaded(() =>
-          allReady(some.map((row) => (isFree(row) ? rows.get(row) : null))),
-        )) {
-          const row = keys[at++]!;
-          if (value === null) continue;
-          const before = Image.decode(value);
-          const ms = expiryOf(table, before, rows.nowMs);
-          if (ms !== 0 && ms <= rows.nowMs)
-            changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
-          else if (ms !== itemExpiryOf(value)) rows.put(row, before.valueWithExpiry(ms));
-          if ((bytes += value.length) >= EXPIRY_PAGE.maxBytes) return at;
-        }
-      }
-      return keys.length;
-    },
-  };
+export function* reviewItems(
+  rows: Rows,
+  { group, keys, table: tableName }: ItemsToReview,
+  { definitions }: OperationScope,
+): Steps<number> {
+  const table = yield* loaded(() => definitions.of(rows, tableName));
+  if (table === null) return keys.length;
+  const isFree = (row: ByteString): boolean =>
+    rows.groupOf(row) === group && rows.ownedKeys?.hasRow(row) !== false && !rows.isRowLocked(row);
+  let bytes = 0;
+  for (let at = 0; at < keys.length;) {
+    const some = keys.slice(at, at + ITEMS_PER_LOAD);
+    for (const value of yield* loaded(() =>
+      allReady(some.map((row) => (isFree(row) ? rows.get(row) : null))),
+    )) {
+      const row = keys[at++]!;
+      if (value === null) continue;
+      const before = Image.decode(value);
+      const ms = expiryOf(table, before, rows.nowMs);
+      if (ms !== 0 && ms <= rows.nowMs)
+        changeItem(rows, { table, row, before, after: null, isExpiry: true }, at);
+      else if (ms !== itemExpiryOf(value)) rows.put(row, before.valueWithExpiry(ms));
+      if ((bytes += value.length) >= EXPIRY_PAGE.maxBytes) return at;
+    }
+  }
+  return keys.length;
 }

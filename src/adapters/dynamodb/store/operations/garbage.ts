@@ -2,12 +2,12 @@
 // of a range removes them, however many they are.
 import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import type { Operation } from "../../../../dispatch/index";
+import type { Rows } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { getU32String, spacesWhere, u32String } from "../../../../storage/index";
 import { idRow } from "../rows/table-rows";
 import { cursorPrefix } from "./backfill";
-import { jsonCodec } from "../../../../dispatch/index";
 
 const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 
@@ -21,23 +21,16 @@ export function prefixesOfIds(group: number): readonly ByteString[] {
  * Finds the first id with rows at or after `from`, and deletes them if no table uses it. The output is the next `from`, or null at the end.
  * It is the same `from` while a move keeps the group from deleting.
  */
-export const deleteGarbage: Operation<
-  { readonly group: number; readonly prefix: ByteString; readonly from: ByteString },
-  ByteString | null
-> = {
-  name: "dynamodb.deleteGarbage",
-  kind: "remove",
-  codec: jsonCodec(),
-  targets: ({ group }) => [{ group }],
-  *run(rows, { prefix, from }) {
-    if (!rows.mayDeleteGarbage) return from;
-    rows.passLaterLocks();
-    const { keys, next } = yield* loaded(() => rows.scan(from, prefixEnd(prefix)!, ONE_KEY));
-    if (keys[0] === undefined) return next ?? null;
-    const id = getU32String(keys[0], prefix.length);
-    const upper = prefix + u32String(id + 1);
-    if ((yield* loaded(() => rows.get(idRow(id)))) === null)
-      rows.deleteGarbage(prefix + u32String(id), upper);
-    return upper;
-  },
-};
+export function* deleteGarbage(
+  rows: Rows,
+  { prefix, from }: { group: number; prefix: ByteString; from: ByteString },
+): Steps<ByteString | null> {
+  if (!rows.mayDeleteGarbage) return from;
+  rows.passLaterLocks();
+  const { keys, next } = yield* loaded(() => rows.scan(from, prefixEnd(prefix)!, ONE_KEY));
+  if (keys[0] === undefined) return next ?? null;
+  const id = getU32String(keys[0], prefix.length);
+  const upper = prefix + u32String(id + 1);
+  if ((yield* loaded(() => rows.get(idRow(id)))) === null) rows.deleteGarbage(prefix + u32String(id), upper);
+  return upper;
+}

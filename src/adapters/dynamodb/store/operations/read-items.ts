@@ -1,12 +1,12 @@
 // Reads items by their keys. Several items are read at one moment.
 import type { ByteString } from "../../../../base/index";
-import type { Operation } from "../../../../dispatch/index";
+import type { Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
+import type { Steps } from "../../../../kv/index";
 import { Image, MAX_JSON_BYTES } from "../rows/item-rows";
 import type { TableName } from "../rows/table";
 import { STALE } from "./definitions";
-import type { Definitions, Stale } from "./definitions";
-import { jsonCodec } from "../../../../dispatch/index";
+import type { OperationScope, Stale } from "./definitions";
 
 export const MAX_TRANSACTION_BYTES = 4 * 1024 * 1024;
 export const TRANSACTION_TOO_LARGE = "Transaction request cannot be larger than 4 MB";
@@ -19,23 +19,17 @@ export interface ItemRead {
 }
 
 /** The output has the value of each row. */
-export function readItems(
-  definitions: Definitions,
-): Operation<readonly ItemRead[], readonly (ByteString | null)[] | Stale | typeof TOO_LARGE> {
-  return {
-    name: "dynamodb.readItems",
-    kind: "read",
-    codec: jsonCodec(),
-    targets: (reads) => reads,
-    *run(rows, reads) {
-      if ((yield* loaded(() => definitions.ofAll(rows, reads))) === null) return STALE;
-      const values = yield* loaded(() => allReady(reads.map(({ row }) => rows.get(row))));
-      let [size, jsonBytes] = [0, 0];
-      for (const value of values) {
-        size += value === null ? 0 : Image.decode(value).size;
-        jsonBytes += value?.length ?? 0;
-      }
-      return size > MAX_TRANSACTION_BYTES || jsonBytes > MAX_JSON_BYTES ? TOO_LARGE : values;
-    },
-  };
+export function* readItems(
+  rows: Rows,
+  reads: readonly ItemRead[],
+  { definitions }: OperationScope,
+): Steps<readonly (ByteString | null)[] | Stale | typeof TOO_LARGE> {
+  if ((yield* loaded(() => definitions.ofAll(rows, reads))) === null) return STALE;
+  const values = yield* loaded(() => allReady(reads.map(({ row }) => rows.get(row))));
+  let [size, jsonBytes] = [0, 0];
+  for (const value of values) {
+    size += value === null ? 0 : Image.decode(value).size;
+    jsonBytes += value?.length ?? 0;
+  }
+  return size > MAX_TRANSACTION_BYTES || jsonBytes > MAX_JSON_BYTES ? TOO_LARGE : values;
 }

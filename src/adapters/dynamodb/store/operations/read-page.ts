@@ -1,16 +1,16 @@
 // Reads one page of a table or an index, in one group. Entries of indexes are empty: their items lie in the same group, and are read here.
 import { assert } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import type { Operation, Rows } from "../../../../dispatch/index";
+import type { Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
+import type { RowCount, TallyName } from "../../../../storage/index";
 import { Image, itemRowOfEntry } from "../rows/item-rows";
 import { projectedItem } from "../rows/table";
 import type { Index, Table, TableName } from "../rows/table";
 import { STALE } from "./definitions";
-import type { Definitions, Stale } from "./definitions";
-import { jsonCodec } from "../../../../dispatch/index";
-import type { RoutesVersion } from "./routes-version";
+import type { OperationScope, Stale } from "./definitions";
+import { NO_VERSION } from "./routes-version";
 
 /** The rows [lower, upper) of a table, or of one of its indexes. */
 export interface Range {
@@ -44,35 +44,28 @@ export interface ItemPage {
 /** So many items are loaded together. They may have 400 KB each. */
 export const ITEMS_PER_LOAD = 32;
 
-export function readPage(
-  definitions: Definitions,
-  routesVersion: RoutesVersion,
-): Operation<PageRequest, ItemPage | Stale> {
-  return {
-    name: "dynamodb.readPage",
-    kind: "read",
-    codec: jsonCodec(),
-    targets: ({ group, lower }) => [group === null ? { row: lower } : { group }],
-    *run(rows, request) {
-      const { group, indexId, lower, upper, maxRows, maxBytes, isReversed } = request;
-      const table = yield* loaded(() => definitions.of(rows, request.table));
-      const index = table?.indexes.find(({ id }) => id === indexId);
-      if (table === null || (indexId !== null && index === undefined)) return STALE;
-      rows.passLaterLocks();
-      const page = yield* loaded(() => rows.scan(lower, upper, { maxRows, maxBytes, reverse: isReversed }));
-      const isOwned = page.keys.map((key) => group === null || rows.groupOf(key) === group);
-      let keys = page.keys.filter((_, at) => isOwned[at]);
-      let next = page.next ?? null;
-      const values = index
-        ? yield* itemsOf(rows, table, index, keys, request)
-        : page.values.filter((_, at) => isOwned[at]);
-      if (values.length < keys.length) {
-        keys = keys.slice(0, values.length);
-        next = isReversed ? keys.at(-1)! : `${keys.at(-1)!}\0`;
-      }
-      return { keys, values, next, routesVersion: routesVersion(rows, group) };
-    },
-  };
+export function* readPage(
+  rows: Rows,
+  request: PageRequest,
+  { definitions, routesVersion }: OperationScope,
+): Steps<ItemPage | Stale> {
+  const { group, indexId, lower, upper, maxRows, maxBytes, isReversed } = request;
+  const table = yield* loaded(() => definitions.of(rows, request.table));
+  const index = table?.indexes.find(({ id }) => id === indexId);
+  if (table === null || (indexId !== null && index === undefined)) return STALE;
+  rows.passLaterLocks();
+  const page = yield* loaded(() => rows.scan(lower, upper, { maxRows, maxBytes, reverse: isReversed }));
+  const isOwned = page.keys.map((key) => group === null || rows.groupOf(key) === group);
+  let keys = page.keys.filter((_, at) => isOwned[at]);
+  let next = page.next ?? null;
+  const values = index
+    ? yield* itemsOf(rows, table, index, keys, request)
+    : page.values.filter((_, at) => isOwned[at]);
+  if (values.length < keys.length) {
+    keys = keys.slice(0, values.length);
+    next = isReversed ? keys.at(-1)! : `${keys.at(-1)!}\0`;
+  }
+  return { keys, values, next, routesVersion: routesVersion(rows, group) };
 }
 
 /** The items of the first entries, until they have `maxBytes`. */
@@ -107,19 +100,24 @@ export interface MeasuredPage extends Pick<ItemPage, "next" | "routesVersion"> {
 }
 
 /** Reads a page, and returns only its size. */
-export function measurePage(
-  read: Operation<PageRequest, ItemPage | Stale>,
-): Operation<PageRequest, MeasuredPage | Stale> {
-  return {
-    name: "dynamodb.measurePage",
-    kind: "read",
-    codec: jsonCodec(),
-    targets: (request) => read.targets(request),
-    *run(rows, request) {
-      const page = yield* read.run(rows, request);
-      if (page === STALE) return STALE;
-      const bytes = page.values.reduce((sum, value) => sum + Image.decode(value).size, 0);
-      return { items: page.values.length, bytes, next: page.next, routesVersion: page.routesVersion };
-    },
-  };
+export function* measurePage(
+  rows: Rows,
+  request: PageRequest,
+  scope: OperationScope,
+): Steps<MeasuredPage | Stale> {
+  const page = yield* readPage(rows, request, scope);
+  if (page === STALE) return STALE;
+  const bytes = page.values.reduce((sum, value) => sum + Image.decode(value).size, 0);
+  return { items: page.values.length, bytes, next: page.next, routesVersion: page.routesVersion };
+}
+
+/** Counts the items of a table and the entries of its indexes in one group, from storage's tallies. */
+export function* countItems(
+  rows: Rows,
+  { group, tallies }: { group: number; tallies: readonly TallyName[] },
+  { routesVersion }: OperationScope,
+): Steps<{ counts: readonly RowCount[]; routesVersion: number }> {
+  const { counts, ownedKeys } = yield* rows.count(tallies);
+  const hasSameSlots = ownedKeys?.slots.join() === rows.ownedKeys?.slots.join();
+  return { counts, routesVersion: hasSameSlots ? routesVersion(rows, group) : NO_VERSION };
 }

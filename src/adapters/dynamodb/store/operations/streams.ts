@@ -1,9 +1,9 @@
 // Reads and trims one group's part of a stream's shard. stream-reader.ts merges the parts.
 import { prefixEnd } from "../../../../base/index";
-import type { ByteString, Eras } from "../../../../base/index";
-import type { Operation } from "../../../../dispatch/index";
+import type { ByteString } from "../../../../base/index";
+import type { Rows } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
-import type { Moment } from "../../../../kv/index";
+import type { Moment, Steps } from "../../../../kv/index";
 import { COMMIT_TIME } from "../../../../storage/index";
 import {
   RETENTION_MS,
@@ -14,9 +14,7 @@ import {
   shardPrefix,
 } from "../rows/stream-rows";
 import type { TableName } from "../rows/table";
-import type { Definitions } from "./definitions";
-import { jsonCodec } from "../../../../dispatch/index";
-import type { RoutesVersion } from "./routes-version";
+import type { OperationScope } from "./definitions";
 
 export interface ShardPart {
   readonly group: number;
@@ -55,91 +53,73 @@ export interface RecordPage {
 const ONE_KEY = { maxRows: 1, maxBytes: 1, valuePrefixBytes: 1 } as const;
 
 /** Logs nothing, so a consumer that waits for records costs only reads. */
-export function readShardEnd(
-  definitions: Definitions,
-  routesVersion: RoutesVersion,
-): Operation<ShardPart, ShardEnd> {
+export function* readShardEnd(
+  rows: Rows,
+  { group, table: name, streamId, shard }: ShardPart,
+  { definitions, routesVersion }: OperationScope,
+): Steps<ShardEnd> {
+  const table = yield* loaded(() => definitions.of(rows, name));
+  const stream = table?.streams?.find(({ id }) => id === streamId);
+  const prefix = shardPrefix(streamId, shard);
+  let newest: ByteString | undefined;
+  let upper: ByteString | undefined = prefix + COMMIT_TIME;
+  while (newest === undefined && upper !== undefined) {
+    const below: ByteString = upper;
+    const page = yield* loaded(() => rows.scan(prefix, below, { ...ONE_KEY, reverse: true }));
+    // A record that is hidden here exists in another group. Taking it saves a walk over all such records.
+    const isHidden = page.next !== undefined && rows.groupOf(page.next) !== group;
+    newest = page.keys[0] ?? (isHidden ? page.next : undefined);
+    upper = page.next;
+  }
   return {
-    name: "dynamodb.readShardEnd",
-    kind: "read",
-    codec: jsonCodec(),
-    targets: ({ group }) => [{ group }],
-    *run(rows, { group, table: name, streamId, shard }) {
-      const table = yield* loaded(() => definitions.of(rows, name));
-      const stream = table?.streams?.find(({ id }) => id === streamId);
-      const prefix = shardPrefix(streamId, shard);
-      let newest: ByteString | undefined;
-      let upper: ByteString | undefined = prefix + COMMIT_TIME;
-      while (newest === undefined && upper !== undefined) {
-        const below: ByteString = upper;
-        const page = yield* loaded(() => rows.scan(prefix, below, { ...ONE_KEY, reverse: true }));
-        // A record that is hidden here exists in another group. Taking it saves a walk over all such records.
-        const isHidden = page.next !== undefined && rows.groupOf(page.next) !== group;
-        newest = page.keys[0] ?? (isHidden ? page.next : undefined);
-        upper = page.next;
-      }
-      return {
-        newest: newest?.slice(prefix.length) ?? null,
-        hasEnded: stream === undefined || stream.endedMs !== undefined,
-        clock: rows.clock,
-        routesVersion: routesVersion(rows, group),
-      };
-    },
+    newest: newest?.slice(prefix.length) ?? null,
+    hasEnded: stream === undefined || stream.endedMs !== undefined,
+    clock: rows.clock,
+    routesVersion: routesVersion(rows, group),
   };
 }
 
-export function readRecords(
-  definitions: Definitions,
-  routesVersion: RoutesVersion,
-): Operation<RecordsRequest, RecordPage> {
+export function* readRecords(
+  rows: Rows,
+  { group, table: name, streamId, shard, from, until, maxRows, maxBytes }: RecordsRequest,
+  { definitions, routesVersion }: OperationScope,
+): Steps<RecordPage> {
+  const prefix = shardPrefix(streamId, shard);
+  yield* rows.closeTime(until);
+  // Prepared transactions have locked their records under the keys without a time. This waits for those that may commit by `until`.
+  yield* loaded(() => rows.scan(prefix + COMMIT_TIME, prefixEnd(prefix)!, ONE_KEY));
+  const table = yield* loaded(() => definitions.of(rows, name));
+  const isKnown = table?.streams?.some(({ id }) => id === streamId) === true;
+  const upper = positionAfter(until);
+  if (!isKnown || from >= upper)
+    return { records: [], next: null, isKnown, routesVersion: routesVersion(rows, group) };
+  const { keys, values, next } = yield* loaded(() =>
+    rows.scan(prefix + from, prefix + upper, { maxRows, maxBytes }),
+  );
   return {
-    name: "dynamodb.readRecords",
-    kind: "read",
-    codec: jsonCodec(),
-    targets: ({ group }) => [{ group }],
-    *run(rows, { group, table: name, streamId, shard, from, until, maxRows, maxBytes }) {
-      const prefix = shardPrefix(streamId, shard);
-      yield* rows.closeTime(until);
-      // Prepared transactions have locked their records under the keys without a time. This waits for those that may commit by `until`.
-      yield* loaded(() => rows.scan(prefix + COMMIT_TIME, prefixEnd(prefix)!, ONE_KEY));
-      const table = yield* loaded(() => definitions.of(rows, name));
-      const isKnown = table?.streams?.some(({ id }) => id === streamId) === true;
-      const upper = positionAfter(until);
-      if (!isKnown || from >= upper)
-        return { records: [], next: null, isKnown, routesVersion: routesVersion(rows, group) };
-      const { keys, values, next } = yield* loaded(() =>
-        rows.scan(prefix + from, prefix + upper, { maxRows, maxBytes }),
-      );
-      return {
-        records: keys.flatMap((key, at) =>
-          rows.groupOf(key) === group ? [[key.slice(prefix.length), values[at]!] as const] : [],
-        ),
-        next: next?.slice(prefix.length) ?? null,
-        isKnown,
-        routesVersion: routesVersion(rows, group),
-      };
-    },
+    records: keys.flatMap((key, at) =>
+      rows.groupOf(key) === group ? [[key.slice(prefix.length), values[at]!] as const] : [],
+    ),
+    next: next?.slice(prefix.length) ?? null,
+    isKnown,
+    routesVersion: routesVersion(rows, group),
   };
 }
 
 /** Deletes the records that are too old, in all shards of a stream. During a move, that may be left to the next run. */
-export function trimStream(eras: Eras): Operation<Pick<ShardPart, "group" | "streamId">, null> {
-  return {
-    name: "dynamodb.trimStream",
-    kind: "remove",
-    codec: jsonCodec(),
-    targets: ({ group }) => [{ group }],
-    *run(rows, { streamId }) {
-      if (!rows.mayDeleteGarbage) return null;
-      const horizon = positionAt(eras.stampAt(rows.nowMs - RETENTION_MS - TRIM_DELAY_MS));
-      const stale: ByteString[] = [];
-      for (let shard = 0; shard < STREAM_SHARDS; shard++) {
-        const prefix = shardPrefix(streamId, shard);
-        const { keys, next } = yield* loaded(() => rows.scan(prefix, prefix + horizon, ONE_KEY));
-        if (keys.length > 0 || next !== undefined) stale.push(prefix);
-      }
-      for (const prefix of stale) rows.deleteGarbage(prefix, prefix + horizon);
-      return null;
-    },
-  };
+export function* trimStream(
+  rows: Rows,
+  { streamId }: Pick<ShardPart, "group" | "streamId">,
+  { eras }: OperationScope,
+): Steps<null> {
+  if (!rows.mayDeleteGarbage) return null;
+  const horizon = positionAt(eras.stampAt(rows.nowMs - RETENTION_MS - TRIM_DELAY_MS));
+  const stale: ByteString[] = [];
+  for (let shard = 0; shard < STREAM_SHARDS; shard++) {
+    const prefix = shardPrefix(streamId, shard);
+    const { keys, next } = yield* loaded(() => rows.scan(prefix, prefix + horizon, ONE_KEY));
+    if (keys.length > 0 || next !== undefined) stale.push(prefix);
+  }
+  for (const prefix of stale) rows.deleteGarbage(prefix, prefix + horizon);
+  return null;
 }

@@ -1,13 +1,12 @@
 // The idempotency tokens of transactions. A token's row is written with the transaction's effects, so neither exists without the other.
 import { bytesOf, prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import type { Operation, Rows } from "../../../../dispatch/index";
+import type { Rows } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { u16String, u32String } from "../../../../storage/index";
 import { TOKENS_ID, sourcePrefix } from "../rows/item-rows";
 import { FORMAT, checkFormat } from "../rows/table-rows";
-import { jsonCodec } from "../../../../dispatch/index";
 
 export const TOKEN_LIFE_MS = 10 * 60_000;
 
@@ -40,23 +39,16 @@ export function keepToken(rows: Rows, { row, digest }: Token): void {
 }
 
 /** Deletes the expired tokens in one page. `from` and `next` are null at the start and at the end. */
-export const deleteExpiredTokens: Operation<
-  { readonly group: number; readonly from: ByteString | null },
-  { readonly next: ByteString | null; readonly keptRows: number }
-> = {
-  name: "dynamodb.deleteExpiredTokens",
-  kind: "remove",
-  codec: jsonCodec(),
-  targets: ({ group }) => [{ group }],
-  *run(rows, { group, from }) {
-    rows.passLaterLocks();
-    const prefix = sourcePrefix({ id: TOKENS_ID });
-    const { keys, values, next } = yield* loaded(() => rows.scan(from ?? prefix, prefixEnd(prefix)!, PAGE));
-    const expired = keys.filter(
-      (key, at) =>
-        hasExpired(values[at]!, rows.nowMs) && rows.groupOf(key) === group && !rows.isRowLocked(key),
-    );
-    for (const key of expired) rows.delete(key);
-    return { next: next ?? null, keptRows: keys.length - expired.length };
-  },
-};
+export function* deleteExpiredTokens(
+  rows: Rows,
+  { group, from }: { group: number; from: ByteString | null },
+): Steps<{ next: ByteString | null; keptRows: number }> {
+  rows.passLaterLocks();
+  const prefix = sourcePrefix({ id: TOKENS_ID });
+  const { keys, values, next } = yield* loaded(() => rows.scan(from ?? prefix, prefixEnd(prefix)!, PAGE));
+  const expired = keys.filter(
+    (key, at) => hasExpired(values[at]!, rows.nowMs) && rows.groupOf(key) === group && !rows.isRowLocked(key),
+  );
+  for (const key of expired) rows.delete(key);
+  return { next: next ?? null, keptRows: keys.length - expired.length };
+}

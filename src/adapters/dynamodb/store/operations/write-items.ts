@@ -1,7 +1,7 @@
 // Writes one item, or several atomically. First every write is judged against its item. Only if all of them pass, the items change.
 import { Level } from "../../../../base/index";
-import type { ByteString, ClusterLevel } from "../../../../base/index";
-import type { Operation, Rows } from "../../../../dispatch/index";
+import type { ByteString } from "../../../../base/index";
+import type { Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { DynamoError, invalid } from "../errors";
@@ -16,8 +16,7 @@ import { Work } from "../values/work";
 import { changeItem, needsOldImage } from "./change-item";
 import type { ItemChange } from "./change-item";
 import { STALE } from "./definitions";
-import type { Definitions, Stale } from "./definitions";
-import { jsonCodec } from "../../../../dispatch/index";
+import type { OperationScope, Stale } from "./definitions";
 import { TRANSACTION_TOO_LARGE } from "./read-items";
 import { judgeToken, keepToken } from "./tokens";
 import type { Token } from "./tokens";
@@ -69,32 +68,10 @@ export type WritesResult =
   /** Another request has used the token. */
   | { readonly kind: "mismatch" };
 
-export type WriteOperation = Operation<Writes, WritesResult | Stale>;
-
-export function writeItems(
-  definitions: Definitions,
-  level: ClusterLevel,
-  name: string,
-  kind: "write" | "remove",
-): WriteOperation {
-  return {
-    name,
-    kind,
-    isClientWrite: true,
-    codec: jsonCodec(),
-    targets: ({ writes, token }) => (token === undefined ? writes : [...writes, token]),
-    run: (rows, input) => run(definitions, rows, input, level.current >= Level.itemTallies),
-  };
-}
-
-function* run(
-  definitions: Definitions,
-  rows: Rows,
-  input: Writes,
-  hintsExpiry: boolean,
-): Steps<WritesResult | Stale> {
+export function* writeItems(rows: Rows, input: Writes, scope: OperationScope): Steps<WritesResult | Stale> {
+  const hintsExpiry = scope.level.current >= Level.itemTallies;
   const { writes, token, countsUnits } = input;
-  const tables = yield* loaded(() => definitions.ofAll(rows, writes));
+  const tables = yield* loaded(() => scope.definitions.ofAll(rows, writes));
   if (tables === null) return STALE;
   const isRead = (write: ItemWrite, at: number): boolean => countsUnits || needsItem(write, tables[at]!);
   const values = yield* loaded(() =>

@@ -2,6 +2,7 @@
 import type { ByteString } from "../../../../base/index";
 import { Space } from "../../../../storage/index";
 import { MAX_LEVELS } from "../values/attribute-values";
+import type { ValueType } from "../values/attribute-values";
 import { Image, TOKENS_ID, sourcePrefix } from "./item-rows";
 import { POSITION_BYTES, decodeRecord, shardPrefix } from "./stream-rows";
 import type { StreamRecord } from "./stream-rows";
@@ -12,6 +13,24 @@ const TOKENS = sourcePrefix({ id: TOKENS_ID });
 const TOKEN_MIN_BYTES = 7;
 const RECORD_KEY_BYTES = shardPrefix(0, 0).length + POSITION_BYTES;
 const NUMBER = /^-?\d+(?:\.\d+)?$/;
+
+const isText = (json: unknown): boolean => typeof json === "string";
+const isNumber = (json: unknown): boolean => typeof json === "string" && NUMBER.test(json);
+const isFlag = (json: unknown): boolean => typeof json === "boolean";
+
+/** `level` is that of the values inside. */
+const CONTENTS: Readonly<Record<ValueType, (content: unknown, level: number) => boolean>> = {
+  S: isText,
+  B: isText,
+  N: isNumber,
+  BOOL: isFlag,
+  NULL: isFlag,
+  SS: (content) => isListOf(content, isText),
+  BS: (content) => isListOf(content, isText),
+  NS: (content) => isListOf(content, isNumber),
+  L: (content, level) => isListOf(content, (each) => isValue(each, level)),
+  M: isItem,
+};
 
 /** Whether background jobs and requests can work with the row. True for rows of other spaces. Throws if it cannot be decoded. */
 export function isValidItemRow(key: ByteString, value: ByteString): boolean {
@@ -40,25 +59,7 @@ function isValue(value: unknown, level: number): boolean {
   const [field, another] = isObject(value) ? Object.entries(value) : [];
   if (field === undefined || another !== undefined || level > MAX_LEVELS) return false;
   const [type, content] = field;
-  switch (type) {
-    case "S":
-    case "B":
-      return isText(content);
-    case "N":
-      return isNumber(content);
-    case "BOOL":
-    case "NULL":
-      return typeof content === "boolean";
-    case "SS":
-    case "BS":
-      return isListOf(content, isText);
-    case "NS":
-      return isListOf(content, isNumber);
-    case "L":
-      return isListOf(content, (each) => isValue(each, level + 1));
-    default:
-      return type === "M" && isItem(content, level + 1);
-  }
+  return Object.hasOwn(CONTENTS, type) && CONTENTS[type as ValueType](content, level + 1);
 }
 
 function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
@@ -67,12 +68,4 @@ function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
 
 function isListOf(json: unknown, isMember: (member: unknown) => boolean): boolean {
   return Array.isArray(json) && json.every(isMember);
-}
-
-function isText(json: unknown): boolean {
-  return typeof json === "string";
-}
-
-function isNumber(json: unknown): boolean {
-  return typeof json === "string" && NUMBER.test(json);
 }

@@ -6,7 +6,8 @@
 //
 // PreWrite refuses a key that was written after `start`. From then on its intent keeps other writers away, or they remove it, and
 // the commit fails. So of two transactions that overlap and write the same key, one commits at most.
-import type { ByteString } from "../../../../base/index";
+import { Layout } from "../../../../base/index";
+import type { ByteString, LaidOut } from "../../../../base/index";
 import type { Operation, Rows, Target } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
@@ -16,7 +17,7 @@ import { decodeState, encodeIntent, encodeState, headKey, intentKey, transaction
 import type { TransactionState } from "../row-formats";
 import { clockValueOf, timestampAt } from "../timestamps";
 import type { Timestamp } from "../timestamps";
-import { codecOf, integer, list, nullable, oneOf, record, text } from "./payloads";
+import { codecOf, integer, nullable, oneOf, text } from "./payloads";
 import { MUTATION } from "./single-keys";
 import type { Mutation } from "./single-keys";
 import { dropIntent, dropValue, intentOf, isLive, stateOf, storeValue, writeHead } from "./versions";
@@ -42,22 +43,10 @@ const STATUSES = [
   "forgotten",
 ] as const;
 
-const OBSTACLES = ["newer", "locked", "lockLost", "notPrewritten"] as const;
-
-export interface Obstacle {
-  readonly key: ByteString;
-  readonly reason: (typeof OBSTACLES)[number];
-}
-
-export interface Verdict {
-  readonly status: (typeof STATUSES)[number];
-  readonly obstacles: readonly Obstacle[];
-}
-
-const VERDICT = record<Verdict>({
-  status: oneOf(...STATUSES),
-  obstacles: list(record<Obstacle>({ key: text, reason: oneOf(...OBSTACLES) })),
-});
+const OBSTACLE = Layout.of({ key: text, reason: oneOf("newer", "locked", "lockLost", "notPrewritten") });
+const VERDICT = Layout.of({ status: oneOf(...STATUSES), obstacles: OBSTACLE.list(integer) });
+export type Obstacle = LaidOut<typeof OBSTACLE>;
+export type Verdict = LaidOut<typeof VERDICT>;
 
 function verdict(status: Verdict["status"]): Verdict {
   return { status, obstacles: [] };
@@ -66,6 +55,8 @@ function verdict(status: Verdict["status"]): Verdict {
 function obstructed(obstacles: readonly Obstacle[]): Verdict {
   return { status: "obstructed", obstacles: obstacles.slice(0, MAX_OBSTACLES) };
 }
+
+const keysOf = (all: readonly Pick<Mutation, "key">[]): ByteString[] => all.map(({ key }) => key);
 
 function targetsOf(start: Timestamp, keys: readonly ByteString[]): Target[] {
   const rows = keys.flatMap((key) => [headKey(key), intentKey(key)]);
@@ -94,43 +85,33 @@ export function fitsTransaction(keys: readonly ByteString[]): boolean {
   return keys.length <= MAX_TRANSACTION_KEYS && bytes <= MAX_TRANSACTION_KEY_BYTES;
 }
 
-export interface PreWriteInput {
-  readonly start: Timestamp;
-  readonly user: ByteString;
-  readonly lockTtlMs: number;
-  /** Of different keys. */
-  readonly mutations: readonly Mutation[];
-}
+/** The mutations are of different keys. */
+const PRE_WRITE = Layout.of({
+  start: text,
+  user: text,
+  lockTtlMs: integer,
+  mutations: MUTATION.list(integer),
+});
 
 /** `kind` is "remove" for a transaction that only deletes. It may then run while a disk is full. */
 export function preWriteOperation(
   kind: "write" | "remove",
   { retentionMs, transactionLifeMs }: Lifetimes,
-): Operation<PreWriteInput, Verdict> {
+): Operation<LaidOut<typeof PRE_WRITE>, Verdict> {
   return {
     name: kind === "write" ? "ordered.preWrite" : "ordered.preDelete",
     kind,
     isClientWrite: true,
-    codec: codecOf(
-      record<PreWriteInput>({ start: text, user: text, lockTtlMs: integer, mutations: list(MUTATION) }),
-      VERDICT,
-    ),
-    targets: ({ start, mutations }) =>
-      targetsOf(
-        start,
-        mutations.map(({ key }) => key),
-      ),
+    codec: codecOf(PRE_WRITE, VERDICT),
+    targets: ({ start, mutations }) => targetsOf(start, keysOf(mutations)),
     *run(rows, { start, user, lockTtlMs, mutations }) {
       const transaction = yield* transactionOf(rows, start);
-      const states = yield* statesOf(
-        rows,
-        mutations.map(({ key }) => key),
-      );
+      const states = yield* statesOf(rows, keysOf(mutations));
       if (transaction !== null && transaction.user !== user) return verdict("otherUser");
       if (transaction !== null && transaction.phase !== "open") return verdict(transaction.phase);
       if (ageMs(rows, start) < -FUTURE_MS) return verdict("future");
       if (ageMs(rows, start) > Math.min(retentionMs, transactionLifeMs)) return verdict("tooOld");
-      const keys = [...new Set([...(transaction?.keys ?? []), ...states.map(({ key }) => key)])];
+      const keys = [...new Set([...(transaction?.keys ?? []), ...keysOf(states)])];
       if (!fitsTransaction(keys)) return verdict("tooLarge");
       const obstacles = states.flatMap(({ key, head, intent }): Obstacle[] => {
         if (head !== null && head.time > start) return [{ key, reason: "newer" }];
@@ -154,25 +135,21 @@ export function preWriteOperation(
   };
 }
 
-export interface CommitInput {
-  readonly start: Timestamp;
-  readonly user: ByteString;
-  /** The client expects intents on these. Those on other keys are committed, too. */
-  readonly keys: readonly ByteString[];
-}
+/** The client expects intents on `keys`. Those on other keys are committed, too. */
+const COMMIT = Layout.of({ start: text, user: text, keys: text.list(integer) });
 
-export function commitOperation({ transactionLifeMs }: Lifetimes): Operation<CommitInput, Verdict> {
+export function commitOperation(lifetimes: Lifetimes): Operation<LaidOut<typeof COMMIT>, Verdict> {
   return {
     name: "ordered.commit",
     // PreWrite has stored the values already.
     kind: "remove",
     isClientWrite: true,
-    codec: codecOf(record<CommitInput>({ start: text, user: text, keys: list(text) }), VERDICT),
+    codec: codecOf(COMMIT, VERDICT),
     targets: ({ start, keys }) => targetsOf(start, keys),
     *run(rows, { start, user, keys }) {
       const transaction = yield* transactionOf(rows, start);
       if (transaction === null)
-        return verdict(ageMs(rows, start) > transactionLifeMs ? "forgotten" : "notBegun");
+        return verdict(ageMs(rows, start) > lifetimes.transactionLifeMs ? "forgotten" : "notBegun");
       if (transaction.user !== user) return verdict("otherUser");
       if (transaction.phase !== "open")
         return verdict(transaction.phase === "committed" ? "ok" : "rolledBack");
@@ -197,17 +174,15 @@ export function commitOperation({ transactionLifeMs }: Lifetimes): Operation<Com
   };
 }
 
-export interface RollbackInput {
-  readonly start: Timestamp;
-  /** null for the collector, which may end the transaction of any user. */
-  readonly user: ByteString | null;
-}
+/** The user is null for the collector, which may end the transaction of any user. */
+const ROLLBACK = Layout.of({ start: text, user: nullable(text) });
 
-export function rollbackOperation({ transactionLifeMs }: Lifetimes): Operation<RollbackInput, Verdict> {
+export function rollbackOperation(lifetimes: Lifetimes): Operation<LaidOut<typeof ROLLBACK>, Verdict> {
+  const { transactionLifeMs } = lifetimes;
   return {
     name: "ordered.rollback",
     kind: "remove",
-    codec: codecOf(record<RollbackInput>({ start: text, user: nullable(text) }), VERDICT),
+    codec: codecOf(ROLLBACK, VERDICT),
     targets: ({ start }) => targetsOf(start, []),
     *run(rows, { start, user }) {
       const transaction = yield* transactionOf(rows, start);

@@ -1,5 +1,6 @@
 // Operations on the clocks of groups. `OrderedKeys.timestamp` combines them.
-import type { ByteString } from "../../../../base/index";
+import { Layout } from "../../../../base/index";
+import type { ByteString, LaidOut } from "../../../../base/index";
 import type { Operation, Rows } from "../../../../dispatch/index";
 import type { Steps } from "../../../../kv/index";
 import { FIRST_GROUP, KeySet } from "../../../../routing/index";
@@ -7,13 +8,10 @@ import { VERSION_BYTES, packStrings, unpackStrings, versionBytes } from "../../.
 import { encodeLastTimestamp, lastTimestampKey } from "../row-formats";
 import { ZERO_TIME, clockValueOf } from "../timestamps";
 import type { Timestamp } from "../timestamps";
-import { codecOf, integer, record, text } from "./payloads";
+import { codecOf, integer, text } from "./payloads";
 
-export interface ClockInput {
-  readonly group: number;
-  /** The time to close first, or `ZERO_TIME`. */
-  readonly close: Timestamp;
-}
+/** `close` is the time to close first, or `ZERO_TIME`. */
+const CLOCK_INPUT = Layout.of({ group: integer, close: text });
 
 /** A time, followed by the group's ordered keys as packed borders, if it has ever taken part in a move. That needs cluster level 4. */
 export type Reading = ByteString;
@@ -36,10 +34,10 @@ export function keysOf(reading: Reading): KeySet | undefined {
 }
 
 /** A time that is not below any write that the group has acknowledged. */
-export const CLOCK: Operation<ClockInput, Reading> = {
+export const CLOCK: Operation<LaidOut<typeof CLOCK_INPUT>, Reading> = {
   name: "ordered.clock",
   kind: "read",
-  codec: codecOf(record<ClockInput>({ group: integer, close: text }), text),
+  codec: codecOf(CLOCK_INPUT, text),
   targets: ({ group }) => [{ group }],
   *run(rows, { close }): Steps<Reading> {
     if (close !== ZERO_TIME) yield* rows.closeTime(clockValueOf(close));

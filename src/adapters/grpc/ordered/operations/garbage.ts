@@ -3,19 +3,18 @@
 //
 // Finding only reads, and passes all locks. A scan that waited for them would never run while clients keep committing. So what it
 // finds is a hint, and deleting checks each row again.
-import type { ByteString } from "../../../../base/index";
+import { Layout } from "../../../../base/index";
+import type { ByteString, LaidOut } from "../../../../base/index";
 import type { Operation, Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
+import { Space, spaceRange } from "../../../../storage/index";
 import type { Lifetimes } from "../limits";
 import {
-  ALL_TRANSACTIONS,
-  ALL_VERSIONS,
   DELETED,
+  HORIZON,
   ROW_PREFIX_BYTES,
-  decodeHorizon,
   decodeTimed,
-  encodeHorizon,
   headKey,
   horizonKey,
   keyOfVersion,
@@ -25,34 +24,32 @@ import {
 } from "../row-formats";
 import { ZERO_TIME, clockValueOf, later, timestampAt } from "../timestamps";
 import type { Timestamp } from "../timestamps";
-import { codecOf, integer, list, nullable, oneOf, record, text } from "./payloads";
+import { codecOf, integer, nullable, oneOf, text } from "./payloads";
 import { dropValue, headOf } from "./versions";
 
 const PAGE = { maxRows: 500, maxBytes: 1024 * 1024, valuePrefixBytes: ROW_PREFIX_BYTES } as const;
-const RANGES = { versions: ALL_VERSIONS, transactions: ALL_TRANSACTIONS } as const;
+const RANGES = {
+  versions: spaceRange(Space.orderedVersion),
+  transactions: spaceRange(Space.clientTransaction),
+};
 
 /** One kind of rows in one group. */
-export interface GarbagePlace {
-  readonly group: number;
-  readonly kind: keyof typeof RANGES;
-}
+const PLACE = Layout.of({ group: integer, kind: oneOf("versions", "transactions") });
+export type GarbagePlace = LaidOut<typeof PLACE>;
+/** `from` is the row at which to go on; null at the beginning. */
+const FIND = PLACE.and({ from: nullable(text) });
+const DELETE = PLACE.and({ garbage: text.list(integer) });
 
-const PLACE = { group: integer, kind: oneOf("versions", "transactions") } as const;
-
-export interface FindInput extends GarbagePlace {
-  /** The row at which to go on; null at the beginning. */
-  readonly from: ByteString | null;
-}
-
-export interface FoundGarbage {
+const FOUND = Layout.of({
   /** null at the end. */
-  readonly next: ByteString | null;
-  readonly keptRows: number;
+  next: nullable(text),
+  keptRows: integer,
   /** Keys of rows. */
-  readonly garbage: readonly ByteString[];
-  /** Open transactions whose life is over. */
-  readonly abandoned: readonly Timestamp[];
-}
+  garbage: text.list(integer),
+  /** The starts of open transactions whose life is over. */
+  abandoned: text.list(integer),
+});
+export type FoundGarbage = LaidOut<typeof FOUND>;
 
 /** Judges rows at one time. */
 class Ages {
@@ -79,19 +76,11 @@ class Ages {
   }
 }
 
-export function findGarbageOperation(lifetimes: Lifetimes): Operation<FindInput, FoundGarbage> {
+export function findGarbageOperation(lifetimes: Lifetimes): Operation<LaidOut<typeof FIND>, FoundGarbage> {
   return {
     name: "ordered.findGarbage",
     kind: "read",
-    codec: codecOf(
-      record<FindInput>({ ...PLACE, from: nullable(text) }),
-      record<FoundGarbage>({
-        next: nullable(text),
-        keptRows: integer,
-        garbage: list(text),
-        abandoned: list(text),
-      }),
-    ),
+    codec: codecOf(FIND, FOUND),
     targets: ({ group }) => [{ group }],
     *run(rows, { kind, from }) {
       // Every transaction commits after this time, so the scan waits for none.
@@ -102,26 +91,18 @@ export function findGarbageOperation(lifetimes: Lifetimes): Operation<FindInput,
       const garbage = keys.filter((row, index) => ages.isGarbage(kind, row, values[index]!));
       const open =
         kind === "versions" ? [] : keys.filter((row, index) => ages.isAbandoned(row, values[index]!));
-      return {
-        next,
-        keptRows: keys.length - garbage.length,
-        garbage,
-        abandoned: open.map(startOfTransaction),
-      };
+      const keptRows = keys.length - garbage.length;
+      return { next, keptRows, garbage, abandoned: open.map(startOfTransaction) };
     },
   };
 }
 
-export interface DeleteInput extends GarbagePlace {
-  readonly garbage: readonly ByteString[];
-}
-
 /** Returns how many of the rows it has deleted. */
-export function deleteGarbageOperation(lifetimes: Lifetimes): Operation<DeleteInput, number> {
+export function deleteGarbageOperation(lifetimes: Lifetimes): Operation<LaidOut<typeof DELETE>, number> {
   return {
     name: "ordered.deleteGarbage",
     kind: "remove",
-    codec: codecOf(record<DeleteInput>({ ...PLACE, garbage: list(text) }), integer),
+    codec: codecOf(DELETE, integer),
     targets: ({ group }) => [{ group }],
     *run(rows, { group, kind, garbage }) {
       const owned = garbage.filter((row) => rows.groupOf(row) === group);
@@ -153,7 +134,7 @@ function* releaseVersions(
   const markers = versions.filter(({ content }) => content === DELETED);
   const heads = yield* loaded(() => allReady(markers.map(({ key }) => headOf(rows, key))));
   const stored = yield* loaded(() => rows.get(horizonKey(group)));
-  const before = stored === null ? { time: ZERO_TIME, collectedBytes: 0 } : decodeHorizon(stored);
+  const before = stored === null ? { time: ZERO_TIME, collectedBytes: 0 } : HORIZON.decode(stored);
   let { collectedBytes } = before;
   for (const { row, key, content } of versions) {
     dropValue(rows, key, content);
@@ -163,5 +144,5 @@ function* releaseVersions(
   markers.forEach(({ key }, index) => {
     if (heads[index]?.content === DELETED) rows.delete(headKey(key));
   });
-  rows.put(horizonKey(group), encodeHorizon({ time: later(before.time, horizon), collectedBytes }));
+  rows.put(horizonKey(group), HORIZON.encode({ time: later(before.time, horizon), collectedBytes }));
 }

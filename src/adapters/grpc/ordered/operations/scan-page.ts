@@ -1,6 +1,7 @@
 // One page of a scan, from one group. It walks the heads, and looks for an older version only where a head is too new. So the
 // number of versions of a key does not matter to a scan.
-import type { ByteString } from "../../../../base/index";
+import { Layout } from "../../../../base/index";
+import type { ByteString, LaidOut } from "../../../../base/index";
 import type { Operation, Rows } from "../../../../dispatch/index";
 import { allReady, loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
@@ -18,53 +19,31 @@ import {
 } from "../row-formats";
 import type { Content } from "../row-formats";
 import { ZERO_TIME } from "../timestamps";
-import { codecOf, flag, integer, list, nullable, oneOf, record, text } from "./payloads";
+import { codecOf, flag, integer, nullable, oneOf, text } from "./payloads";
 import { READ_STATUSES, admitRead, contentAt, valueOf } from "./versions";
-import type { ReadStatus, ReadTime } from "./versions";
 
 export const MAX_PAGE_HEADS = 512;
 /** A page ends with the entry that reaches this size. */
 const PAGE_BYTES = 1024 * 1024;
 
-export interface Entry {
-  readonly key: ByteString;
-  readonly value: ByteString;
-}
-
 /** The range is not empty. */
-export interface PageInput extends KeyRange, ReadTime {
-  readonly reverse: boolean;
-  readonly keysOnly: boolean;
+const PAGE_INPUT = Layout.of({ start: text, end: text, at: text, isClients: flag }).and({
+  reverse: flag,
+  keysOnly: flag,
   /** The most entries to return. */
-  readonly limit: number;
+  limit: integer,
   /** The most heads to examine. Some may belong to keys that are absent at that time. */
-  readonly heads: number;
-}
-
-export interface PageOutput {
-  readonly status: ReadStatus;
-  readonly entries: readonly Entry[];
+  heads: integer,
+});
+const PAGE_OUTPUT = Layout.of({
+  status: oneOf(...READ_STATUSES),
+  entries: Layout.of({ key: text, value: text }).list(integer),
   /** The part of the range that was not examined. */
-  readonly rest: KeyRange | null;
-}
-
-const CODEC = codecOf(
-  record<PageInput>({
-    start: text,
-    end: text,
-    at: text,
-    isClients: flag,
-    reverse: flag,
-    keysOnly: flag,
-    limit: integer,
-    heads: integer,
-  }),
-  record<PageOutput>({
-    status: oneOf(...READ_STATUSES),
-    entries: list(record<Entry>({ key: text, value: text })),
-    rest: nullable(record<KeyRange>({ start: text, end: text })),
-  }),
-);
+  rest: nullable(Layout.of({ start: text, end: text })),
+});
+type PageInput = LaidOut<typeof PAGE_INPUT>;
+export type PageOutput = LaidOut<typeof PAGE_OUTPUT>;
+export type Entry = PageOutput["entries"][number];
 
 export function scanPageOperation(
   routes: () => OrderedRoutes,
@@ -74,7 +53,7 @@ export function scanPageOperation(
   return {
     name: "ordered.scanPage",
     kind: "read",
-    codec: CODEC,
+    codec: codecOf(PAGE_INPUT, PAGE_OUTPUT),
     targets: (input) => [{ row: headKey(firstKeyOf(routedPart(input), input.reverse)) }],
     *run(rows, input) {
       const part = rows.ownedKeys === undefined ? routedPart(input) : ownedPart(rows.ownedKeys, input);

@@ -1,12 +1,13 @@
 // Operations on one key, outside a client's transaction.
-import type { ByteString } from "../../../../base/index";
+import { Layout } from "../../../../base/index";
+import type { ByteString, LaidOut } from "../../../../base/index";
 import type { Operation } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
 import type { Lifetimes } from "../limits";
 import { DELETED, headKey } from "../row-formats";
 import { ZERO_TIME } from "../timestamps";
 import type { Timestamp } from "../timestamps";
-import { codecOf, flag, integer, nullable, oneOf, record, text } from "./payloads";
+import { codecOf, flag, integer, nullable, oneOf, text } from "./payloads";
 import {
   READ_STATUSES,
   admitRead,
@@ -19,15 +20,10 @@ import {
   valueOf,
   writeHead,
 } from "./versions";
-import type { ReadStatus, ReadTime } from "./versions";
 
-export interface Mutation {
-  readonly key: ByteString;
-  /** null deletes the key. */
-  readonly value: ByteString | null;
-}
-
-export const MUTATION = record<Mutation>({ key: text, value: nullable(text) });
+/** The value null deletes the key. */
+export const MUTATION = Layout.of({ key: text, value: nullable(text) });
+export type Mutation = LaidOut<typeof MUTATION>;
 
 /** `locked`: a client's transaction has a live intent on the key, so nothing was written. */
 type Written = "written" | "locked";
@@ -54,25 +50,15 @@ function writing(name: string, kind: "write" | "remove"): Operation<Mutation, Wr
 export const PUT = writing("ordered.put", "write");
 export const DELETE = writing("ordered.delete", "remove");
 
-export interface GetInput extends ReadTime {
-  readonly key: ByteString;
-  /** If not 0, a key of any other group counts as absent. */
-  readonly group: number;
-}
+/** If `group` is not 0, a key of any other group counts as absent. */
+const GET = Layout.of({ key: text, group: integer, at: text, isClients: flag });
+const GOT = Layout.of({ status: oneOf(...READ_STATUSES), value: nullable(text) });
 
-export interface GetOutput {
-  readonly status: ReadStatus;
-  readonly value: ByteString | null;
-}
-
-export function getOperation(lifetimes: Lifetimes): Operation<GetInput, GetOutput> {
+export function getOperation(lifetimes: Lifetimes): Operation<LaidOut<typeof GET>, LaidOut<typeof GOT>> {
   return {
     name: "ordered.get",
     kind: "read",
-    codec: codecOf(
-      record<GetInput>({ key: text, group: integer, at: text, isClients: flag }),
-      record<GetOutput>({ status: oneOf(...READ_STATUSES), value: nullable(text) }),
-    ),
+    codec: codecOf(GET, GOT),
     targets: ({ key }) => [{ row: headKey(key) }],
     *run(rows, input) {
       const { key, group, at } = input;

@@ -17,8 +17,8 @@ import { COMMIT_TIME, versionBytes } from "../../../../storage/index";
 import type { Lifetimes } from "../limits";
 import {
   DELETED,
+  HORIZON,
   SHORT_VALUE_MAX_BYTES,
-  decodeHorizon,
   decodeIntent,
   decodeTimed,
   encodeTimed,
@@ -153,5 +153,5 @@ export function* admitRead(
   if (isClients && time.ms < rows.stampMs - retentionMs) return "compacted";
   yield* rows.closeTime(time);
   const horizon = yield* loaded(() => rows.get(horizonKey(rows.groupOf(headKey(key)))));
-  return horizon !== null && at < decodeHorizon(horizon).time ? "compacted" : "read";
+  return horizon !== null && at < HORIZON.decode(horizon).time ? "compacted" : "read";
 }

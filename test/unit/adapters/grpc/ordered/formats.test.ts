@@ -72,8 +72,8 @@ test("values; an unknown format and a cut row are refused", () => {
   expectFormat(
     "horizon",
     { time: LATE, collectedBytes: 5 * 2 ** 32 + 9 },
-    rows.encodeHorizon,
-    rows.decodeHorizon,
+    rows.HORIZON.encode.bind(rows.HORIZON),
+    rows.HORIZON.decode.bind(rows.HORIZON),
   );
   expect(rows.encodeLastTimestamp(LATE)).toBe(vector("lastTimestamp"));
 });
