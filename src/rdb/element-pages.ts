@@ -21,40 +21,42 @@ export interface ElementPage {
   readonly expiries: number[];
 }
 
+type Pages = Generator<ElementPage, void, void>;
+
 /** Reads the value behind the byte of its type. Throws BasaltError RDB_DAMAGED, RDB_CUT_SHORT or RDB_UNSUPPORTED. */
-export function* elementPages(input: RdbInput, type: number): Generator<ElementPage, void, void> {
+export function* elementPages(input: RdbInput, type: number): Pages {
   switch (type) {
     case RdbType.list:
     case RdbType.set:
-      return yield* separateStrings(input, 1);
+      return yield* separateElements(input);
     case RdbType.hash:
-      return yield* separateStrings(input, 2);
+      return yield* separateElements(input, (page) => page.add(input.string()));
     case RdbType.sortedSet:
-      return yield* scoredMembers(input, () => input.double());
+      return yield* separateElements(input, (page) => page.scores.push(checkedScore(input.double())));
     case RdbType.sortedSetText:
-      return yield* scoredMembers(input, () => textScore(input));
+      return yield* separateElements(input, (page) => page.scores.push(checkedScore(textScore(input))));
     case RdbType.hashZipmap:
-      return yield* pagesOf(new Zipmap(input.packed()), 2);
+      return yield* packedElements(new Zipmap(input.packed()), addValue);
     case RdbType.listZiplist:
-      return yield* pagesOf(new Ziplist(input.packed()), 1);
+      return yield* packedElements(new Ziplist(input.packed()));
     case RdbType.hashZiplist:
-      return yield* pagesOf(new Ziplist(input.packed()), 2);
+      return yield* packedElements(new Ziplist(input.packed()), addValue);
     case RdbType.hashListpack:
-      return yield* pagesOf(new Listpack(input.packed()), 2);
+      return yield* packedElements(new Listpack(input.packed()), addValue);
     case RdbType.hashWithExpiries:
-      return yield* expiringFields(fieldsOfRedis(input));
+      return yield* fieldsOfRedis(input);
     case RdbType.hashListpackWithExpiries:
-      return yield* expiringFields(packedFields(input));
+      return yield* packedFields(input);
     case RdbType.valkeyHashWithExpiries:
-      return yield* expiringFields(fieldsOfValkey(input));
+      return yield* fieldsOfValkey(input);
     case RdbType.setIntset:
-      return yield* pagesOf(new Intset(input.packed()), 1);
+      return yield* packedElements(new Intset(input.packed()));
     case RdbType.setListpack:
-      return yield* pagesOf(new Listpack(input.packed()), 1);
+      return yield* packedElements(new Listpack(input.packed()));
     case RdbType.sortedSetZiplist:
-      return yield* scoredPagesOf(new Ziplist(input.packed()));
+      return yield* packedElements(new Ziplist(input.packed()), addScore);
     case RdbType.sortedSetListpack:
-      return yield* scoredPagesOf(new Listpack(input.packed()));
+      return yield* packedElements(new Listpack(input.packed()), addScore);
     case RdbType.listQuicklist:
     case RdbType.listQuicklist2:
       return yield* quicklist(input, type === RdbType.listQuicklist2);
@@ -80,11 +82,10 @@ class Page implements ElementPage {
   }
 }
 
-/** Strings one after another. Each element has `width` of them. */
-function* separateStrings(input: RdbInput, width: number): Generator<ElementPage, void, void> {
+/** `addNext` adds one element to the page. It returns false if there is none left. */
+function* paged(addNext: (page: Page) => boolean): Pages {
   let page = new Page();
-  for (let left = input.length(); left > 0; left--) {
-    for (let part = 0; part < width; part++) page.add(input.string());
+  while (addNext(page)) {
     if (!page.isFull) continue;
     yield page;
     page = new Page();
@@ -92,94 +93,75 @@ function* separateStrings(input: RdbInput, width: number): Generator<ElementPage
   yield page;
 }
 
-function* scoredMembers(input: RdbInput, score: () => number): Generator<ElementPage, void, void> {
-  let page = new Page();
-  for (let left = input.length(); left > 0; left--) {
+/** Elements behind their number. Each begins with a string, and `addRest` adds what follows it. */
+function separateElements(input: RdbInput, addRest?: (page: Page) => void): Pages {
+  let left = input.length();
+  return paged((page) => {
+    if (left-- === 0) return false;
     page.add(input.string());
-    page.scores.push(checkedScore(score()));
-    if (!page.isFull) continue;
-    yield page;
-    page = new Page();
-  }
-  yield page;
+    addRest?.(page);
+    return true;
+  });
 }
 
-function* pagesOf(form: PackedForm, width: number): Generator<ElementPage, void, void> {
-  let page = new Page();
-  for (let text = form.next(); text !== undefined; text = form.next()) {
+/** The same for a packed collection. */
+function packedElements(form: PackedForm, addRest?: (page: Page, form: PackedForm) => void): Pages {
+  return paged((page) => {
+    const text = form.next();
+    if (text === undefined) return false;
     page.add(text);
-    if (width === 2) page.add(presentOr(form.next(), "a field of a hash has no value"));
-    if (!page.isFull) continue;
-    yield page;
-    page = new Page();
-  }
-  yield page;
+    addRest?.(page, form);
+    return true;
+  });
 }
 
-function* scoredPagesOf(form: PackedForm): Generator<ElementPage, void, void> {
-  let page = new Page();
-  for (let member = form.next(); member !== undefined; member = form.next()) {
-    page.add(member);
-    page.scores.push(scoreFrom(presentOr(form.next(), "a member of a sorted set has no score")));
-    if (!page.isFull) continue;
-    yield page;
-    page = new Page();
-  }
-  yield page;
+function addValue(page: Page, form: PackedForm): void {
+  page.add(presentOr(form.next(), "a field of a hash has no value"));
 }
 
-type ExpiringField = readonly [field: ByteString, value: ByteString, expiryMs: number];
-
-function* expiringFields(fields: Iterable<ExpiringField>): Generator<ElementPage, void, void> {
-  let page = new Page();
-  for (const [field, value, expiryMs] of fields) {
-    page.add(field);
-    page.add(value);
-    page.expiries.push(expiryMs);
-    if (!page.isFull) continue;
-    yield page;
-    page = new Page();
-  }
-  yield page;
+function addScore(page: Page, form: PackedForm): void {
+  page.scores.push(scoreFrom(presentOr(form.next(), "a member of a sorted set has no score")));
 }
 
 /** earliest time i64 ‖ count ‖ (distance ‖ field ‖ value) …   A distance of 0 means "never", and 1 the earliest time. */
-function* fieldsOfRedis(input: RdbInput): Generator<ExpiringField, void, void> {
+function fieldsOfRedis(input: RdbInput): Pages {
   const earliestMs = input.int64();
-  for (let left = input.length(); left > 0; left--) {
+  let left = input.length();
+  return paged((page) => {
+    if (left-- === 0) return false;
     const distance = input.length();
-    yield [
-      input.string(),
-      input.string(),
-      distance === 0 ? 0 : expiryOf(Math.max(0, earliestMs + distance - 1)),
-    ];
-  }
+    page.add(input.string());
+    page.add(input.string());
+    page.expiries.push(distance === 0 ? 0 : expiryOf(Math.max(0, earliestMs + distance - 1)));
+    return true;
+  });
 }
 
 /** earliest time i64 ‖ a listpack of (field, value, time or 0) … */
-function* packedFields(input: RdbInput): Generator<ExpiringField, void, void> {
+function packedFields(input: RdbInput): Pages {
   input.int64();
-  const form = new Listpack(input.packed());
-  for (let field = form.next(); field !== undefined; field = form.next()) {
-    const value = presentOr(form.next(), "a field of a hash has no value");
+  return packedElements(new Listpack(input.packed()), (page, form) => {
+    addValue(page, form);
     const time = form.next() ?? "";
     if (!/^\d{1,19}$/.test(time)) throw damaged("the expiry of a field is no time");
-    yield [field, value, time === "0" ? 0 : expiryOf(Number(time))];
-  }
+    page.expiries.push(time === "0" ? 0 : expiryOf(Number(time)));
+  });
 }
 
 /** count ‖ (field ‖ value ‖ time i64 or -1) … */
-function* fieldsOfValkey(input: RdbInput): Generator<ExpiringField, void, void> {
-  for (let left = input.length(); left > 0; left--)
-    yield [input.string(), input.string(), expiryOf(input.int64())];
+function fieldsOfValkey(input: RdbInput): Pages {
+  return separateElements(input, (page) => {
+    page.add(input.string());
+    page.expiries.push(expiryOf(input.int64()));
+  });
 }
 
-function* quicklist(input: RdbInput, hasPlainParts: boolean): Generator<ElementPage, void, void> {
+function* quicklist(input: RdbInput, hasPlainParts: boolean): Pages {
   for (let left = input.length(); left > 0; left--) {
     const kind = hasPlainParts ? input.length() : QuicklistPart.packed;
     if (kind === QuicklistPart.plain) yield { strings: [input.string()], scores: [], expiries: [] };
     else if (kind !== QuicklistPart.packed) throw damaged("a part of a list has an unknown form");
-    else yield* pagesOf(hasPlainParts ? new Listpack(input.packed()) : new Ziplist(input.packed()), 1);
+    else yield* packedElements(hasPlainParts ? new Listpack(input.packed()) : new Ziplist(input.packed()));
   }
 }
 

@@ -1,21 +1,24 @@
 // The Redis server of a node. It puts its parts together, and opens and closes its ports. Commands find everything here that
 // they need besides their data: settings, statistics, subscriptions, monitors.
-import type { Allocator } from "../../addon/index";
 import { randomBytes } from "node:crypto";
+import type { Allocator } from "../../addon/index";
 import type {
   AccessControl,
   Broadcasts,
+  BusMessage,
   Confirmations,
+  Database,
+  DiskSpace,
+  LiveSettings,
   ParameterRegistry,
+  Protocol,
   SharedSettings,
 } from "../../database/index";
-import type { BusMessage, Database, DiskSpace, LiveSettings, Protocol } from "../../database/index";
-import type { LeaderWaits } from "../../dispatch/index";
-import type { Receiver } from "../../dispatch/index";
+import type { LeaderWaits, Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import type { Coordinator } from "../../transactions/index";
 import { SinglePlacement } from "../../kv/index";
-import type { Evaluator, Placement, DataLimit } from "../../kv/index";
+import type { DataLimit, Evaluator, Placement } from "../../kv/index";
 import type { OutputBlockPool, ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import { memoryFigures } from "./accounting/memory-figures";
@@ -43,9 +46,7 @@ import type { ConnectionServer } from "./connection/executing-client";
 import type { ClientContext, CommandContext, ShutdownRequest } from "./table/context";
 import { Checkpoints } from "./accounting/checkpoints";
 import { CommandAccounting } from "./accounting/command-accounting";
-import { placeholderCommand } from "./accounting/placeholder-command";
-import { newStatistics, resetStatistics } from "./accounting/server-statistics";
-import { TrafficRates } from "./accounting/traffic-rates";
+import { newStatistics, placeholderCommand, resetStatistics } from "./accounting/server-statistics";
 import type { DocumentedCommand } from "./documentation/documented-command";
 import { documentation } from "./documentation/index";
 import type { Repetition } from "./connection/recovery/repetition";
@@ -70,6 +71,7 @@ import { Tracking } from "./tracking/tracking";
 import type { RedisServerOptions } from "./redis-server-options";
 import { Ports } from "./sockets/ports";
 import type { ClientSocket, Listener, SocketHandler, TlsCertificates } from "./sockets/socket-layer";
+import { TrafficRates } from "./accounting/rate-meter";
 
 /** How long a clean stop waits for commands under way and for clients. */
 const CLOSING_MS = 2000;

@@ -1,5 +1,6 @@
 // Measures how fast a counter grows, as Redis does: the mean of the last 16 samples, taken ten times a second. Each
 // sample is the growth since the previous one, scaled to one second by the time that really passed.
+import type { ServerStatistics } from "../table/data-context";
 
 const SAMPLES = 16;
 
@@ -32,5 +33,29 @@ export class RateMeter {
   reset(): void {
     this.samples.fill(0);
     this.taken = 0;
+  }
+}
+
+/** How many commands and bytes pass per second, over the last 1.6 s. */
+export class TrafficRates {
+  readonly commands: RateMeter;
+  readonly input: RateMeter;
+  readonly output: RateMeter;
+
+  constructor(nowMs: number) {
+    this.commands = new RateMeter(nowMs);
+    this.input = new RateMeter(nowMs);
+    this.output = new RateMeter(nowMs);
+  }
+
+  /** Call this ten times a second. */
+  sample(statistics: ServerStatistics, nowMs: number): void {
+    this.commands.sample(statistics.commandsTotal, nowMs);
+    this.input.sample(statistics.netInputBytesTotal, nowMs);
+    this.output.sample(statistics.netOutputBytesTotal, nowMs);
+  }
+
+  reset(): void {
+    for (const meter of [this.commands, this.input, this.output]) meter.reset();
   }
 }

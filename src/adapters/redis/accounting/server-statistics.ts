@@ -1,8 +1,9 @@
 // The counters of a server, and how CONFIG RESETSTAT clears them.
 import type { Command } from "../table/command";
-import type { ServerContext } from "../table/context";
+import type { CommandContext, ServerContext } from "../table/context";
 import type { ServerStatistics } from "../table/data-context";
-import type { TrafficRates } from "./traffic-rates";
+import { local, unlisted } from "../table/rows";
+import type { TrafficRates } from "./rate-meter";
 
 export function newStatistics(): ServerStatistics {
   return {
@@ -31,4 +32,9 @@ export function resetStatistics(
   evaluator.statistics.expiredTotal = evaluator.statistics.evictedTotal = 0;
   evaluator.statistics.commitUs.reset();
   server.peakMemoryBytes = 0;
+}
+
+/** Counts something in the place of a command: unknown commands, refused commands, protocol errors. */
+export function placeholderCommand(name: string): Command<CommandContext> {
+  return unlisted(local(name, 0, [], () => undefined));
 }

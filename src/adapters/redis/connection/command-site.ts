@@ -7,7 +7,7 @@ import type { Placement, Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_FOREIGN_KEY, ERR_SEVERAL_GROUPS } from "../dispatch-errors";
 import { keyPositions } from "../table/command-keys";
-import type { ClientContext, Command } from "../table/context";
+import type { ClientContext, Command, ContextWith } from "../table/context";
 
 export const severalGroups: unique symbol = Symbol("several groups");
 type SeveralGroups = typeof severalGroups;
@@ -41,12 +41,14 @@ export function siteOf(
  * The command of the client reaches for keys that it has not named, and they may be in other groups. Whatever it does now is taken
  * back, and a transaction runs it again. Returns false if it must fail instead.
  */
-export function reachFar(client: ClientContext): boolean {
-  const { server, transaction } = client;
+export function reachFar({
+  connection,
+  server,
+}: ContextWith<"reachesFar" | "transaction", "coordinator">): boolean {
   const { coordinator, settings } = server;
   const isAllowed = !settings.clusterMode || settings.allowsCrossSlot;
-  client.reachesFar = coordinator !== undefined && isAllowed && !transaction.needsOwnNode;
-  return client.reachesFar;
+  connection.reachesFar = coordinator !== undefined && isAllowed && !connection.transaction.needsOwnNode;
+  return connection.reachesFar;
 }
 
 /** The error for a command of a script, if its keys are in another group than the script runs in. */

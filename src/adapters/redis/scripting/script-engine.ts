@@ -11,7 +11,7 @@ import { LuaState } from "./lua-state";
 import type { ScriptCode } from "./lua-state";
 import { scriptFlagsOf } from "./script-flags";
 import type { ScriptFlags } from "./script-flags";
-import { sha1Of } from "./sha1";
+import { hash } from "node:crypto";
 
 /** Scripts that clients sent with EVAL. Beyond either limit the oldest is forgotten, so that EVALSHA asks for it again. */
 const MAX_SCRIPTS = 5000;
@@ -89,7 +89,7 @@ export class ScriptEngine {
     if (known !== undefined) return known;
     const flags = scriptFlagsOf(code);
     if (typeof flags === "string") return flags;
-    return { name: sha1Of(Buffer.from(code, "latin1")), code, ...flags };
+    return { name: hash("sha1", Buffer.from(code, "latin1")), code, ...flags };
   }
 
   /** Remembers a script that has been compiled. */

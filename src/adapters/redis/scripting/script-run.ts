@@ -17,7 +17,7 @@ import type { Command, CommandContext } from "../table/context";
 import type { LuaState } from "./lua-state";
 import { refusalInScript } from "./script-refusal";
 import type { RunningScript } from "./script-engine";
-import { sha1Of } from "./sha1";
+import { hash } from "node:crypto";
 
 /** After this many calls, other work may go first. */
 const CALLS_AT_ONCE = 16;
@@ -204,7 +204,7 @@ export class ScriptRun {
     if (this.request === ScriptRequest.log) {
       server.scripts.log(words.safeInteger(0) ?? 0, logTextOf(words));
     } else if (this.request === ScriptRequest.sha1) {
-      reply.bulk(sha1Of(words.buffer.subarray(words.start(0), words.end(0))));
+      reply.bulk(hash("sha1", words.buffer.subarray(words.start(0), words.end(0))));
     } else {
       const command = server.table.resolve(words);
       if (command === undefined) reply.error("ERR Invalid command passed to redis.acl_check_cmd()");

@@ -65,6 +65,15 @@ export interface CommandContext extends DataContext {
   readonly connection: ClientContext;
 }
 
+/** The context of a family that needs only these members beyond those of `DataContext`. */
+export interface ContextWith<
+  Client extends keyof ClientContext,
+  Server extends keyof ServerContext,
+> extends DataContext {
+  readonly server: DataServer & Pick<ServerContext, Server>;
+  readonly connection: DataClient & Pick<ClientContext, Client>;
+}
+
 /** The server, as commands see it. */
 export interface ServerContext extends DataServer {
   readonly notifications: Notifications;

@@ -3,15 +3,15 @@ import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueEncoding, ValueType, u32String } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
+import { ValueType } from "../../../../storage/index";
 import { ERR_BIT_ARGUMENT, ERR_BIT_OFFSET, ERR_BIT_VALUE, ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { integerWithin, isAbove } from "../integer-arguments";
 import { countLookup, isWrongType, lookUpOr } from "../lookup";
 import { eachChunk } from "../strings/string-chunks";
-import { CHUNK_BYTES, elementsOf, writeString } from "../strings/string-values";
+import { CHUNK_BYTES, chunkOf, writeString } from "../strings/string-values";
+import type { ValuePlace } from "../types/stored-value";
 import { BitScanner, BitSearch } from "./bit-scanner";
 
 // ── Single bits ─────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -24,19 +24,10 @@ function bitOffset({ args, server }: DataContext, index: number): number | undef
 }
 
 /** The byte at `at`; 0 beyond the end of the string. */
-function byteAt(
-  reader: Reader,
-  database: number,
-  key: ByteString,
-  header: ValueHeader | null,
-  at: number,
-): number | NotReady {
-  if (header === null || at >= header.length) return 0;
-  if (header.encoding === ValueEncoding.inline) return header.rest.charCodeAt(at);
-  const chunk = reader.get(elementsOf(database, key, header) + u32String(Math.floor(at / CHUNK_BYTES)));
-  if (chunk === notReady) return notReady;
-  const within = at % CHUNK_BYTES;
-  return chunk === null || within >= chunk.length ? 0 : chunk.charCodeAt(within);
+function byteAt(reader: Reader, string: ValuePlace, at: number): number | NotReady {
+  if (string.header === null || at >= string.header.length) return 0;
+  const chunk = chunkOf(reader, string, Math.floor(at / CHUNK_BYTES));
+  return chunk === notReady ? notReady : chunk.charCodeAt(at % CHUNK_BYTES) || 0;
 }
 
 export function setbit(context: DataContext): void | NotReady {
@@ -51,7 +42,7 @@ export function setbit(context: DataContext): void | NotReady {
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.string)) return;
   const at = Math.floor(offset / 8);
-  const byte = byteAt(session, database, key, header, at);
+  const byte = byteAt(session, { database, key, header }, at);
   if (byte === notReady) return notReady;
   const mask = 0x80 >> (offset % 8);
   const old = (byte & mask) === 0 ? 0 : 1;
@@ -72,7 +63,7 @@ export function getbit(context: DataContext): void | NotReady {
   const header = reader.header(database, key);
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.string)) return;
-  const byte = byteAt(reader, database, key, header, Math.floor(offset / 8));
+  const byte = byteAt(reader, { database, key, header }, Math.floor(offset / 8));
   if (byte === notReady) return notReady;
   countLookup(context, header !== null);
   reply.integer((byte & (0x80 >> (offset % 8))) === 0 ? 0 : 1);

@@ -2,16 +2,16 @@
 import type { ClusterMember } from "../../../../database/index";
 import type { SlotRange } from "../../cluster/slot-map";
 import type { ClientEnd, Topology } from "../../cluster/topology";
-import type { CommandContext, ServerContext } from "../../table/context";
 import { writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
+import type { ClusterContext, ClusterServer } from "./cluster-context";
 
 /** The members as masters and replicas. */
 class MasterMap {
   readonly ranges: readonly SlotRange[];
   private readonly topology: Topology;
 
-  constructor({ topology, slotMap }: ServerContext) {
+  constructor({ topology, slotMap }: ClusterServer) {
     this.topology = topology;
     this.ranges = slotMap.ranges;
   }
@@ -64,7 +64,7 @@ function holds({ holders }: SlotRange, member: ClusterMember): boolean {
  *     id host:port@port-for-nodes flags master ping-sent pong-received epoch link slots
  */
 function nodeLine(
-  { topology }: ServerContext,
+  { topology }: ClusterServer,
   map: MasterMap,
   member: ClusterMember,
   client: ClientEnd,
@@ -93,7 +93,7 @@ function nodeLine(
   return words.join(" ");
 }
 
-export function nodes({ connection, reply, server }: CommandContext): void {
+export function nodes({ connection, reply, server }: ClusterContext): void {
   const map = new MasterMap(server);
   const lines = server.topology
     .others(0)
@@ -103,7 +103,7 @@ export function nodes({ connection, reply, server }: CommandContext): void {
 
 /** The replicas of a master, as lines of CLUSTER NODES. Undefined if the member is no master. */
 export function replicaLines(
-  server: ServerContext,
+  server: ClusterServer,
   member: ClusterMember,
   client: ClientEnd,
 ): readonly string[] | undefined {
@@ -113,7 +113,7 @@ export function replicaLines(
 }
 
 /** CLUSTER SLOTS: each range with its master, and with the other members that have it and that clients can use. */
-export function slots({ connection, reply, server }: CommandContext): void {
+export function slots({ connection, reply, server }: ClusterContext): void {
   const { topology } = server;
   const map = new MasterMap(server);
   const client = connection.socket;
@@ -134,7 +134,7 @@ export function slots({ connection, reply, server }: CommandContext): void {
 }
 
 /** CLUSTER SHARDS: each master with its slots and replicas. */
-export function shards({ connection, reply, server }: CommandContext): void {
+export function shards({ connection, reply, server }: ClusterContext): void {
   const map = new MasterMap(server);
   const members = server.topology.others(0);
   const masters = members.filter((member) => map.isMaster(member));
@@ -172,7 +172,7 @@ function described(
 }
 
 /** CLUSTER LINKS: the connections on which this node sends to other members. */
-export function links({ reply, server }: CommandContext): void {
+export function links({ reply, server }: ClusterContext): void {
   const { topology } = server;
   const connected = topology.others(topology.view.self).filter(({ isConnected }) => isConnected);
   reply.array(connected.length);

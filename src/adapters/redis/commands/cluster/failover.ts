@@ -13,7 +13,7 @@ import {
   ERR_NO_FAILOVER,
   ERR_SYNTAX,
 } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { ClusterContext } from "./cluster-context";
 
 interface Options {
   host?: string;
@@ -23,7 +23,7 @@ interface Options {
 }
 
 /** FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds] */
-export function failover({ args, connection, reply, server }: CommandContext): void {
+export function failover({ args, connection, reply, server }: ClusterContext): void {
   const { settings, topology } = server;
   if (settings.clusterMode) return reply.error(ERR_FAILOVER_IN_CLUSTER_MODE);
   if (args.count === 2 && args.isWord(1, "ABORT")) {

@@ -2,24 +2,24 @@
 import { coreOf, sharesMachine } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
-import type { CommandContext, ServerContext } from "../../table/context";
 import { writeReply } from "../nested-replies";
+import type { ClusterContext, ClusterServer } from "./cluster-context";
 
 /** Whether the node calls itself a master. Every node accepts writes, so it may always do so. */
-export function isMaster({ evaluator, settings, topology }: ServerContext): boolean {
+export function isMaster({ evaluator, settings, topology }: ClusterServer): boolean {
   const { leader, self } = topology.view;
   return evaluator.available || settings.isAlwaysMaster || sharesMachine(self, [leader]);
 }
 
 /** Only the leader knows how far the other members are. */
-function replicasOf({ evaluator, topology }: ServerContext): readonly ClusterMember[] {
+function replicasOf({ evaluator, topology }: ClusterServer): readonly ClusterMember[] {
   return evaluator.available
     ? topology.others(topology.view.self).filter(({ id, isConnected }) => isConnected && coreOf(id) === 1)
     : [];
 }
 
 /** ROLE: how Sentinel clients make sure that they have found the master. */
-export function role({ connection, reply, server }: CommandContext): void {
+export function role({ connection, reply, server }: ClusterContext): void {
   const { topology } = server;
   const { master, view } = topology;
   if (isMaster(server)) {
@@ -36,7 +36,7 @@ export function role({ connection, reply, server }: CommandContext): void {
 }
 
 /** REPLICAOF and SLAVEOF. Tools send NO ONE to be sure that a server is a master. The leader can confirm that. */
-export function replicaof({ args, reply, server }: CommandContext): void {
+export function replicaof({ args, reply, server }: ClusterContext): void {
   const command = args.string(0).toUpperCase();
   const isNoOne = args.isWord(1, "NO") && args.isWord(2, "ONE");
   if (!isNoOne) {
@@ -46,7 +46,7 @@ export function replicaof({ args, reply, server }: CommandContext): void {
 }
 
 /** The section Replication of INFO. `replicationId` differs each time the server starts. */
-export function replicationLines(server: ServerContext, replicationId: string): readonly string[] {
+export function replicationLines(server: ClusterServer, replicationId: string): readonly string[] {
   const { lastIndex } = server.topology.view;
   const replicas = replicasOf(server);
   return [
@@ -72,7 +72,7 @@ export function replicationLines(server: ServerContext, replicationId: string): 
   ];
 }
 
-function masterLines({ topology }: ServerContext): readonly string[] {
+function masterLines({ topology }: ClusterServer): readonly string[] {
   const { master, view } = topology;
   return [
     `master_host:${master?.host ?? ""}`,
@@ -88,6 +88,6 @@ function masterLines({ topology }: ServerContext): readonly string[] {
 }
 
 /** The section Cluster of INFO. */
-export function clusterLines({ settings }: ServerContext): readonly string[] {
+export function clusterLines({ settings }: ClusterServer): readonly string[] {
   return [`cluster_enabled:${settings.clusterMode ? 1 : 0}`];
 }

@@ -4,11 +4,11 @@ import type { ByteString } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ERR_NO_SUCH_MASTER, noQuorum } from "../../errors";
-import type { CommandContext } from "../../table/context";
 import { local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
 import { writeReply } from "../nested-replies";
+import type { ClusterContext } from "./cluster-context";
 
 type Fields = readonly (readonly [name: string, value: string | number])[];
 
@@ -29,7 +29,7 @@ function writeFields(reply: ReplyWriter, fields: Fields): void {
 }
 
 /** The fields that masters, replicas and Sentinels share. */
-function addressFields({ connection, server }: CommandContext, member: ClusterMember, name?: string): Fields {
+function addressFields({ connection, server }: ClusterContext, member: ClusterMember, name?: string): Fields {
   const { topology } = server;
   const { host, port } = topology.endpointOf(member, connection.socket);
   return [
@@ -40,15 +40,15 @@ function addressFields({ connection, server }: CommandContext, member: ClusterMe
   ];
 }
 
-function voters({ server }: CommandContext): readonly ClusterMember[] {
+function voters({ server }: ClusterContext): readonly ClusterMember[] {
   return server.topology.others(0).filter(({ role }) => role === "voter");
 }
 
-function majority(context: CommandContext): number {
+function majority(context: ClusterContext): number {
   return Math.floor(voters(context).length / 2) + 1;
 }
 
-function masterFields(context: CommandContext, master: ClusterMember, name: ByteString): Fields {
+function masterFields(context: ClusterContext, master: ClusterMember, name: ByteString): Fields {
   const { topology } = context.server;
   return [
     ...addressFields(context, master, name),
@@ -62,7 +62,7 @@ function masterFields(context: CommandContext, master: ClusterMember, name: Byte
 }
 
 /** Whether argument 2 names the master. If not, replies with the error. */
-function isKnown({ args, connection, reply, server }: CommandContext): boolean {
+function isKnown({ args, connection, reply, server }: ClusterContext): boolean {
   const isKnownName =
     server.masterNames.accepts(args.string(2)) && server.topology.masterFor(connection.socket) !== undefined;
   if (!isKnownName) reply.error(ERR_NO_SUCH_MASTER);
@@ -70,7 +70,7 @@ function isKnown({ args, connection, reply, server }: CommandContext): boolean {
 }
 
 /** SENTINEL GET-MASTER-ADDR-BY-NAME name. While no node leads, this is the last leader, as with Redis Sentinel. */
-function getMasterAddress({ args, connection, reply, server }: CommandContext): void {
+function getMasterAddress({ args, connection, reply, server }: ClusterContext): void {
   const { topology } = server;
   const master = topology.masterFor(connection.socket);
   if (!server.masterNames.accepts(args.string(2)) || master === undefined) return reply.nullArray();
@@ -80,14 +80,14 @@ function getMasterAddress({ args, connection, reply, server }: CommandContext): 
   writeReply(reply, [host, String(port)]);
 }
 
-function masters(context: CommandContext): void {
+function masters(context: ClusterContext): void {
   const { connection, reply, server } = context;
   const master = server.topology.masterFor(connection.socket);
   reply.array(master === undefined ? 0 : 1);
   if (master !== undefined) writeFields(reply, masterFields(context, master, server.masterNames.first));
 }
 
-function master(context: CommandContext): void {
+function master(context: ClusterContext): void {
   const { args, reply, server } = context;
   const member = server.topology.master;
   if (isKnown(context) && member !== undefined) {
@@ -95,7 +95,7 @@ function master(context: CommandContext): void {
   }
 }
 
-function replicas(context: CommandContext): void {
+function replicas(context: ClusterContext): void {
   if (!isKnown(context)) return;
   const { connection, reply, server } = context;
   const { topology } = server;
@@ -121,7 +121,7 @@ function replicas(context: CommandContext): void {
 }
 
 /** SENTINEL SENTINELS name: the other voters. */
-function sentinels(context: CommandContext): void {
+function sentinels(context: ClusterContext): void {
   if (!isKnown(context)) return;
   const { connection, reply, server } = context;
   const { topology } = server;
@@ -137,18 +137,18 @@ function sentinels(context: CommandContext): void {
   }
 }
 
-function ckquorum(context: CommandContext): void {
+function ckquorum(context: ClusterContext): void {
   if (!isKnown(context)) return;
   const usable = voters(context).filter(({ isConnected }) => isConnected).length;
   if (usable < majority(context)) return context.reply.error(noQuorum(usable));
   context.reply.simple(`OK ${usable} usable Sentinels. Quorum and failover authorization can be reached`);
 }
 
-function myid({ reply, server }: CommandContext): void {
+function myid({ reply, server }: ClusterContext): void {
   reply.bulk(server.topology.idOf(server.topology.view.self));
 }
 
-export const SENTINEL: Row<CommandContext> = container(
+export const SENTINEL: Row<ClusterContext> = container(
   "sentinel",
   [
     local("get-master-addr-by-name", 3, ["admin"], getMasterAddress),

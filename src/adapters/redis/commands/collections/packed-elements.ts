@@ -4,6 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { PackedCursor, ValueEncoding, ValueType, packString } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
+import type { LeafPart } from "./counted-tree/counted-tree";
 
 /** The elements by name. The content of a set's member is empty. */
 export type Elements = Map<ByteString, ByteString>;
@@ -129,4 +130,13 @@ export function isValidCollection({ encoding, length, rest }: ValueHeader, width
   return encoding === ValueEncoding.packed
     ? isWhole(rest, width * length)
     : encoding === ValueEncoding.elements;
+}
+
+/** Writes a part of packed elements, without a string for each. The first `dropped` bytes of each element are left out. */
+export function replyWithPart(reply: ReplyWriter, { packed, skipped, taken }: LeafPart, dropped = 0): void {
+  const cursor = new PackedCursor(packed);
+  for (let at = 0; at < skipped; at++) cursor.next();
+  const start = cursor.end;
+  for (let at = 0; at < taken; at++) cursor.next();
+  reply.packedBulks(packed, start, cursor.end, taken, dropped);
 }

@@ -6,7 +6,6 @@ import type { Page, Steps } from "../../../../kv/index";
 import { Space, databaseRange, decodeValueHeader, userKeyOfHeader } from "../../../../storage/index";
 import type { SlotSample } from "../../../../storage/index";
 import type { GroupView } from "../../keyspace/group-view";
-import type { CommandContext } from "../../table/context";
 import { partsOf, scanParts } from "./database-parts";
 import type { DatabasePart } from "./database-parts";
 import { HEADER_PAGE } from "./header-page";
@@ -14,6 +13,7 @@ import { HASHES_A_SLOT, RANGE_MAX_KEYS } from "./key-density";
 import type { PlaceRange } from "./key-density";
 import type { KeySampler, KnownDatabase } from "./key-sampler";
 import { CURSOR_END } from "./scan-cursor";
+import type { KeyspaceContext } from "./all-keys-function";
 
 /** After this many tries, the draw reads the whole database. */
 const MAX_TRIES = 1000;
@@ -172,7 +172,7 @@ class Draw {
 }
 
 export function* randomkey(
-  { connection, reply, server }: CommandContext,
+  { connection, reply, server }: KeyspaceContext,
   views: readonly GroupView[],
 ): Steps {
   const key = yield* new Draw(partsOf(views, connection.database), views, server.keySampler).run();

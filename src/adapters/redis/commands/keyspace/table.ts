@@ -1,12 +1,13 @@
 // The table of commands for whole databases.
-import type { CommandSpec } from "../../table/context";
+import type { CommandSpec } from "../../table/command";
 import { Flags, NO_KEYS, Tips, evaluated, inGroup } from "../../table/rows";
 import { overAllKeys } from "./all-keys-function";
+import type { KeyspaceContext } from "./all-keys-function";
 import { dbsize, flushall, flushdb, keys, swapdb } from "./keyspace";
 import { scan } from "./scan";
 import { randomkey } from "./random-key";
 
-export const KEYSPACE_COMMANDS: readonly CommandSpec[] = [
+export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
   ...inGroup("generic", [
     evaluated("keys", 2, Flags.read, NO_KEYS, overAllKeys(keys), {
       tips: ["request_policy:all_shards", "nondeterministic_output_order"],

@@ -10,9 +10,9 @@ import type { ValueHeader } from "../../../../storage/index";
 import { CountedTree, eachSlice } from "../collections/counted-tree/counted-tree";
 import type { LeafPart, PageVisitor } from "../collections/counted-tree/counted-tree";
 import { comparePart, decodeRoot } from "../collections/counted-tree/tree-nodes";
-import { replyWithPart } from "../collections/packed-part";
 import { elementsOf } from "../strings/string-values";
 import type { StoredValue } from "../types/stored-value";
+import { replyWithPart } from "../collections/packed-elements";
 import { EMPTY_RUN, decodeLongList, elementsBetween } from "./list-ends";
 import type { Run } from "./list-ends";
 

@@ -13,10 +13,10 @@ import {
   ERR_SORT_NUMBERS,
   ERR_WRONG_TYPE,
 } from "../../errors";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandSpec, Evaluation } from "../../table/command";
 import { Access, Flags, evaluated, inGroup, key } from "../../table/rows";
 import type { Keys } from "../../table/rows";
-import type { Evaluation } from "../../table/command";
+import type { ContextWith } from "../../table/context";
 import { storeList } from "../lists/list-builder";
 import { countLookup } from "../lookup";
 import { eachTextInSteps } from "../many-arguments";
@@ -32,21 +32,24 @@ import { sortKeys, sortOptionsOf } from "./sort-options";
 import type { DeniedLookups, SortOptions } from "./sort-options";
 import { inOrder } from "./sort-order";
 
+type SortContext = ContextWith<"placement" | "reachesFar" | "transaction" | "user", "coordinator">;
+
 const IN_CLUSTER_MODE = { by: ERR_SORT_BY_IN_CLUSTER, get: ERR_SORT_GET_IN_CLUSTER } as const;
 const WITHOUT_RIGHTS = { by: ERR_SORT_BY_DENIED, get: ERR_SORT_GET_DENIED } as const;
 
 /** BY and GET can name any key. So they need the right to read all of them, and all of them in the same group. */
-function deniedLookups({ connection, server }: CommandContext, name: string): DeniedLookups | undefined {
+function deniedLookups(context: SortContext, name: string): DeniedLookups | undefined {
+  const { connection, server } = context;
   if (server.settings.clusterMode) return IN_CLUSTER_MODE;
   if (connection.placement.only === undefined) {
     // If a transaction can run the command again, this error is taken back.
-    reachFar(connection);
+    reachFar(context);
     return IN_CLUSTER_MODE;
   }
   return mayReadAllKeys(connection.user, name) ? undefined : WITHOUT_RIGHTS;
 }
 
-function sorting(mayStore: boolean): (context: CommandContext) => Steps {
+function sorting(mayStore: boolean): (context: SortContext) => Steps {
   const name = mayStore ? "sort" : "sort_ro";
   return function* (context) {
     const { args, connection, reader, reply } = context;
@@ -70,7 +73,7 @@ function sorting(mayStore: boolean): (context: CommandContext) => Steps {
 
 /** The elements that the result shows, in order. Returns undefined after replying with an error. */
 function* sortedElements(
-  context: CommandContext,
+  context: SortContext,
   value: StoredValue,
   options: SortOptions,
   size: ResultSize,
@@ -109,7 +112,7 @@ function* sortedElements(
   return undefined;
 }
 
-function* show(context: CommandContext, elements: readonly ByteString[], { get }: SortOptions): Steps {
+function* show(context: SortContext, elements: readonly ByteString[], { get }: SortOptions): Steps {
   const { reader, reply } = context;
   const pace = new Pace();
   reply.array(elements.length * Math.max(get.length, 1));
@@ -125,7 +128,7 @@ function* show(context: CommandContext, elements: readonly ByteString[], { get }
 }
 
 function store(
-  context: CommandContext,
+  context: SortContext,
   elements: readonly ByteString[],
   { get }: SortOptions,
   target: ByteString,
@@ -162,13 +165,13 @@ const SORT_KEYS: Keys = {
   keySpecifications: [COLLECTION, LOOKED_UP, TARGET],
 };
 const SORT_RO_KEYS: Keys = { keys: [1, 1, 1], keySpecifications: [COLLECTION, LOOKED_UP] };
-const SORT: Evaluation<CommandContext> = {
+const SORT: Evaluation<SortContext> = {
   run: sorting(true),
   onlyReads: (args) => sortKeys(args, 0).length === 1,
 };
 const EXTRAS = { categories: ["set", "sortedset", "list", "dangerous"] };
 
-export const SORT_COMMANDS: readonly CommandSpec[] = inGroup("generic", [
+export const SORT_COMMANDS: readonly CommandSpec<SortContext>[] = inGroup("generic", [
   evaluated("sort", -2, Flags.add, SORT_KEYS, SORT, EXTRAS),
   evaluated("sort_ro", -2, Flags.read, SORT_RO_KEYS, sorting(false), EXTRAS),
 ]);

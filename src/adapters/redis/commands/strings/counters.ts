@@ -14,7 +14,7 @@ import {
 } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType } from "../lookup";
+import { isWrongType, placeToChange } from "../lookup";
 import { INT64_MAX, INT64_MIN } from "../integer-arguments";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
 import type { LongDouble } from "./long-double";
@@ -103,11 +103,9 @@ function add(context: DataContext, amount: number | bigint): void | NotReady {
 
 export function incrbyfloat(context: DataContext): void | NotReady {
   const { args, reply, session } = context;
-  const database = session.database(context.connection.database);
-  const key = args.string(1);
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.string)) return;
+  const place = placeToChange(context, ValueType.string);
+  if (place === notReady || place === undefined) return place;
+  const { database, key, header } = place;
   const value = header === null ? LONG_DOUBLE_ZERO : floatOf(header);
   const amount = value === undefined ? undefined : longDoubleOf(args.string(2));
   if (value === undefined || amount === undefined) return reply.error(ERR_NOT_FLOAT);

@@ -5,7 +5,7 @@ import type { NotReady, Session } from "../../../../../kv/index";
 import { ValueType } from "../../../../../storage/index";
 import type { DataContext } from "../../../table/data-context";
 import { NotificationClass, notify } from "../../key-events";
-import { isWrongType } from "../../lookup";
+import { placeToChange } from "../../lookup";
 import type { StoredValue } from "../../types/stored-value";
 import type { StreamId } from "../stream-ids";
 import { GroupKeys, decodeConsumer, encodeConsumer, encodeGroup, groupOf } from "./group-rows";
@@ -109,12 +109,9 @@ export function openGroup(
 
 /** The stream in argument `keyAt`; null if the key does not exist. Undefined after replying that it holds another type. */
 export function storedStream(context: DataContext, keyAt: number): StoredValue | null | undefined | NotReady {
-  const { args, connection, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(keyAt);
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.stream)) return undefined;
+  const place = placeToChange(context, ValueType.stream, keyAt);
+  if (place === notReady || place === undefined) return place;
+  const { database, key, header } = place;
   return header === null ? null : { database, key, header };
 }
 

@@ -1,0 +1,8 @@
+// What the commands see that describe the cluster, or hand its leadership over.
+import type { ContextWith } from "../../table/context";
+
+export type ClusterContext = ContextWith<
+  "acceptsStaleReads" | "socket",
+  "clock" | "evaluator" | "failover" | "leaderChanged" | "masterNames" | "slotMap" | "topology"
+>;
+export type ClusterServer = ClusterContext["server"];
