@@ -111,7 +111,7 @@ const TABLE: readonly Line[] = [
       ),
     ],
   },
-  { rooms: [room("cli", "free", "node:*", "@grpc/grpc-js", "csv-parse", "@streamparser/json")] },
+  { rooms: [room("cli", "free", "node:*", "@grpc/grpc-js", "commander", "csv-parse", "@streamparser/json")] },
 ];
 
 export const ROOMS: readonly Room[] = TABLE.flatMap(({ rooms }, line) =>

@@ -17,9 +17,13 @@ import type { ServiceMethod } from "../proto/index";
 export interface AdminClientOptions {
   readonly secret: string;
   readonly tls: TlsFiles | undefined;
+  /** The sentence for a node that lacks a call. */
+  readonly ifOlder?: ((address: string) => string) | undefined;
 }
 
 export type AdminMethods = OperationMethods;
+export type RequestOf<Name extends keyof AdminMethods> = Partial<AdminMethods[Name]["request"]>;
+export type ResponseOf<Name extends keyof AdminMethods> = Promise<AdminMethods[Name]["response"]>;
 
 /** Connections to the nodes of one cluster. */
 export class AdminClient {
@@ -43,9 +47,9 @@ export class AdminClient {
   call<Name extends keyof AdminMethods>(
     address: string,
     name: Name,
-    request: Partial<AdminMethods[Name]["request"]>,
+    request: RequestOf<Name>,
     timeoutMs: number,
-  ): Promise<AdminMethods[Name]["response"]> {
+  ): ResponseOf<Name> {
     const method = this.methods.get(name);
     if (method === undefined) throw new TypeError(`there is no method ${name}`);
     const { path, requestSerialize, responseDeserialize } = definitionOf(method);
@@ -59,7 +63,7 @@ export class AdminClient {
         this.metadata,
         { deadline },
         (error, response) => {
-          if (error !== null) reject(failureOf(error, address));
+          if (error !== null) reject(failureOf(error, address, this.options));
           // The schema has decoded the response, so it has the type that AdminMethods gives it.
           else resolve(response);
         },
@@ -82,13 +86,18 @@ export class AdminClient {
   }
 }
 
-function failureOf({ code, details }: ServiceError, address: string): BasaltError {
+function failureOf(
+  { code, details }: ServiceError,
+  address: string,
+  { ifOlder }: AdminClientOptions,
+): BasaltError {
   const name = Status[code] ?? "UNKNOWN";
   if (code === Status.UNAVAILABLE) {
     const reason = /Last error: (?:Error: )?(.*?)\.? Resolution note/s.exec(details)?.[1] ?? details;
     const advice = "Check the address, and whether the cluster uses TLS.";
     return new BasaltError(name, `No node answers at ${address}: ${reason}. ${advice}`);
   }
+  if (code === Status.UNIMPLEMENTED && ifOlder !== undefined) return new BasaltError(name, ifOlder(address));
   if (code === Status.DEADLINE_EXCEEDED) {
     const sentence = `${address} has not answered in time. A change that was requested may still take effect.`;
     return new BasaltError(name, sentence);

@@ -4,53 +4,32 @@ import type { ChildProcess } from "node:child_process";
 import { createWriteStream, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { BasaltError } from "../base/index";
-import {
-  DEFAULT_DYNAMODB_PORT,
-  DEFAULT_KV_PORT,
-  DEFAULT_MANAGER_METRICS_PORT,
-  DEFAULT_MANAGER_PORT,
-  DEFAULT_ROUTER_PORT,
-  loadOptions,
-  localClusterOptions,
-  optionName,
-  optionsHelp,
-} from "../config/index";
-import type { PortSetting } from "../config/index";
-import { defaultMemory } from "../server/index";
+import { DEFAULT_API_PORTS, localClusterOptions, optionName } from "../config/index";
+import type { PortSetting, ValuesOf } from "../config/index";
 import { isFree } from "./free-ports";
 import { ExitCode } from "./serve";
+import { subcommand } from "./subcommand";
+import type { Terminal } from "./subcommand";
 
-export interface LocalClusterCommandLine {
-  readonly environment: NodeJS.ProcessEnv;
-  print(text: string): void;
-  complain(sentence: string): void;
-}
-
-type Options = Exclude<ReturnType<typeof readOptions>, "help">;
+type Options = ValuesOf<typeof localClusterOptions>;
+type ApiPort = keyof typeof DEFAULT_API_PORTS;
+type Ports = Record<ApiPort | "redisPort" | "grpcPort" | "routerMetricsPort", PortSetting>;
 
 /** The ports of the APIs other than Redis. */
-const API_PORTS = [
-  { key: "kvPort", purpose: "ordered keys", first: DEFAULT_KV_PORT },
-  { key: "dynamodbPort", purpose: "DynamoDB", first: DEFAULT_DYNAMODB_PORT },
-  { key: "routerPort", purpose: "the router", first: DEFAULT_ROUTER_PORT },
-  { key: "managerPort", purpose: "the manager", first: DEFAULT_MANAGER_PORT },
-  { key: "managerMetricsPort", purpose: "the manager's metrics", first: DEFAULT_MANAGER_METRICS_PORT },
-] as const;
+const PURPOSES: Readonly<Record<ApiPort, string>> = {
+  kvPort: "ordered keys",
+  dynamodbPort: "DynamoDB",
+  routerPort: "the router",
+  managerPort: "the manager",
+  managerMetricsPort: "the manager's metrics",
+};
+const API_PORTS = Object.keys(PURPOSES) as ApiPort[];
 
-type ApiPorts = Readonly<Record<(typeof API_PORTS)[number]["key"], PortSetting>>;
-
-interface LocalNode extends ApiPorts {
+interface LocalNode {
   readonly id: number;
-  readonly redisPort: number;
-  readonly grpcPort: number;
-  readonly metricsPort: number;
+  readonly ports: Ports;
   readonly dataDir: string;
   readonly logFile: string;
-  readonly memory: number;
-  readonly shards: number;
-  readonly replicas: number | undefined;
-  readonly clusterMode: "yes" | "no";
 }
 
 const PORT_DISTANCE = 10;
@@ -59,102 +38,57 @@ const PROGRAM = join(__dirname, "main.js");
 /** Finds a text such as "node 1 leads shard 2; node 3 leads shards 1, 3" in a line of the log. */
 const NEW_LEADERS = /"leaders":"([^"]*)".*"msg":"new leaders"/;
 
-/** Runs until all nodes have ended, and returns the exit code. */
-export async function runLocalCluster(
-  flags: readonly string[],
-  line: LocalClusterCommandLine,
-): Promise<number> {
-  let options: Options | "help";
-  try {
-    options = readOptions(flags, line);
-  } catch (error) {
-    if (!(error instanceof BasaltError)) throw error;
-    line.complain(error.message);
-    return ExitCode.cannotStart;
-  }
-  if (options === "help") {
-    line.print(help());
-    return ExitCode.stopped;
-  }
-  mkdirSync(options.dataDir, { recursive: true });
-  let nodes = nodesOf(options);
-  for (const api of API_PORTS)
-    if (options[api.key] === undefined) nodes = await withFreePorts(nodes, api, line);
-  line.print(introduction(nodes));
-  return new LocalCluster(nodes, line).run();
-}
-
-function readOptions(flags: readonly string[], line: LocalClusterCommandLine) {
-  return loadOptions(localClusterOptions, flags, line, "cluster");
-}
-
-function help(): string {
-  return `Usage: basalt cluster [OPTIONS]
-
-Runs a cluster on this machine until Ctrl-C. Clients can connect to any node.
-
-${optionsHelp(localClusterOptions)}`;
-}
+export const LOCAL_CLUSTER = subcommand({
+  usage: "[OPTIONS]",
+  description: "Runs a cluster on this machine until Ctrl-C. Clients can connect to any node.",
+  options: localClusterOptions,
+  async run(line) {
+    const { options } = line;
+    const memory = options.memory ?? (await import("../server/index.js")).defaultMemory(options.nodes);
+    mkdirSync(options.dataDir, { recursive: true });
+    const nodes = nodesOf(options);
+    for (const key of API_PORTS) if (options[key] === undefined) await closeTakenPorts(nodes, key, line);
+    line.print(introduction(nodes));
+    return new LocalCluster(nodes, { ...options, memory }, line).run();
+  },
+});
 
 function nodesOf(options: Options): LocalNode[] {
-  const { nodes, shards = nodes, clusterMode, dataDir, redisPort, grpcPort, routerMetricsPort } = options;
-  const { memory = defaultMemory(nodes) } = options;
-  const apiPortsOf = (at: number): ApiPorts =>
-    Object.fromEntries(
-      API_PORTS.map(({ key, first }) => {
-        const port = options[key] ?? first;
-        return [key, port === "off" ? port : port + at * PORT_DISTANCE];
-      }),
-    ) as ApiPorts;
+  const { nodes, dataDir, redisPort, grpcPort, routerMetricsPort } = options;
+  const firstPorts = [
+    ...Object.entries({ redisPort, grpcPort, routerMetricsPort }),
+    ...API_PORTS.map((key) => [key, options[key] ?? DEFAULT_API_PORTS[key]] as const),
+  ];
   return Array.from({ length: nodes }, (_, at) => ({
     id: at + 1,
-    redisPort: redisPort + at * PORT_DISTANCE,
-    grpcPort: grpcPort + at * PORT_DISTANCE,
-    ...apiPortsOf(at),
-    metricsPort: routerMetricsPort + at * PORT_DISTANCE,
+    ports: Object.fromEntries(
+      firstPorts.map(([key, port]) => [key, port === "off" ? port : port + at * PORT_DISTANCE]),
+    ) as Ports,
     dataDir: join(dataDir, `n${at + 1}`),
     logFile: join(dataDir, `n${at + 1}.log`),
-    memory,
-    shards,
-    replicas: options.replicas,
-    clusterMode,
   }));
 }
 
 /** The user has not asked for these ports, so one that is taken must not stop its node. */
-async function withFreePorts(
-  nodes: readonly LocalNode[],
-  { key, purpose }: (typeof API_PORTS)[number],
-  line: LocalClusterCommandLine,
-): Promise<LocalNode[]> {
-  const given = new Set(
-    nodes.flatMap((node) => [
-      ...[node.redisPort, node.grpcPort, node.metricsPort],
-      ...API_PORTS.flatMap((other) => (other.key === key ? [] : [node[other.key]])),
-    ]),
-  );
-  const checked: LocalNode[] = [];
-  for (const node of nodes) {
-    const { id, [key]: port } = node;
-    const isTaken = port !== "off" && (given.has(port) || !(await isFree(HOST, port)));
-    if (isTaken)
-      line.complain(
-        `Node ${id} has no port for ${purpose}, because ${port} is taken. Use --${optionName(key)}.`,
-      );
-    checked.push(isTaken ? { ...node, [key]: "off" } : node);
+async function closeTakenPorts(nodes: readonly LocalNode[], key: ApiPort, line: Terminal): Promise<void> {
+  const given = new Set(nodes.flatMap(({ ports }) => Object.values({ ...ports, [key]: "off" })));
+  for (const { id, ports } of nodes) {
+    const port = ports[key];
+    if (port === "off" || (!given.has(port) && (await isFree(HOST, port)))) continue;
+    line.complain(
+      `Node ${id} has no port for ${PURPOSES[key]}, because ${port} is taken. Use --${optionName(key)}.`,
+    );
+    ports[key] = "off";
   }
-  return checked;
 }
 
 function introduction(nodes: readonly LocalNode[]): string {
   const address = (port: PortSetting): string => (port === "off" ? port : `${HOST}:${port}`).padEnd(16);
   const rows = nodes.map(
-    ({ id, redisPort, grpcPort, kvPort, dynamodbPort, routerPort, managerPort, logFile }) =>
-      [
-        String(id).padEnd(5),
-        ...[redisPort, grpcPort, kvPort, dynamodbPort, routerPort, managerPort].map(address),
-        logFile,
-      ].join(" "),
+    ({ id, ports: { redisPort, grpcPort, kvPort, dynamodbPort, routerPort, managerPort }, logFile }) => {
+      const addresses = [redisPort, grpcPort, kvPort, dynamodbPort, routerPort, managerPort].map(address);
+      return [String(id).padEnd(5), ...addresses, logFile].join(" ");
+    },
   );
   return `node  Redis            gRPC             ordered keys     DynamoDB         router           manager          log\n${rows.join("\n")}\n\n`;
 }
@@ -166,9 +100,11 @@ class LocalCluster {
 
   constructor(
     private readonly nodes: readonly LocalNode[],
-    private readonly line: LocalClusterCommandLine,
+    private readonly options: Options,
+    private readonly line: Terminal,
   ) {}
 
+  /** Runs until all nodes have ended, and returns the exit code. */
   async run(): Promise<number> {
     const stop = (signal: NodeJS.Signals): void => this.stop(signal);
     process.on("SIGTERM", stop).on("SIGINT", stop);
@@ -226,30 +162,26 @@ class LocalCluster {
     this.stop("SIGTERM");
   }
 
-  private wordsOf(node: LocalNode): string[] {
-    const { id, redisPort, grpcPort, metricsPort, dataDir, memory, shards, clusterMode } = node;
-    const members = this.nodes.map((node) => `${node.id}=${HOST}:${node.grpcPort}`).join(",");
-    const ports = ["--redis-port", redisPort, "--grpc-port", grpcPort, "--router-metrics-port", metricsPort];
+  private wordsOf({ id, ports, dataDir }: LocalNode): string[] {
+    const { nodes, shards = nodes, replicas, clusterMode, memory } = this.options;
+    const values = {
+      nodeId: id,
+      cluster: this.nodes.map((node) => `${node.id}=${HOST}:${node.ports.grpcPort}`).join(","),
+      ...ports,
+      ...(shards > 1 && { shards }),
+      ...(replicas !== undefined && { replicas }),
+      ...(clusterMode === "yes" && { clusterMode }),
+      memory,
+      dataDir,
+    };
     return [
       "serve",
-      "--node-id",
-      id,
-      "--cluster",
-      members,
-      ...ports,
-      ...API_PORTS.flatMap(({ key }) => [`--${optionName(key)}`, node[key]]),
-      ...(shards > 1 ? ["--shards", shards] : []),
-      ...(node.replicas === undefined ? [] : ["--replicas", node.replicas]),
-      ...(clusterMode === "yes" ? ["--cluster-mode", clusterMode] : []),
-      "--memory",
-      memory,
-      "--data-dir",
-      dataDir,
-    ].map(String);
+      ...Object.entries(values).flatMap(([key, value]) => [`--${optionName(key)}`, String(value)]),
+    ];
   }
 
   /** Reports new leaders, which the nodes' logs name. All nodes log the same ones, so only the first living node counts. */
-  private read({ id, redisPort, managerPort }: LocalNode, text: string): void {
+  private read({ id, ports: { redisPort, managerPort } }: LocalNode, text: string): void {
     const leaders = NEW_LEADERS.exec(text)?.[1];
     if (!this.isIntroduced && (leaders !== undefined || text.includes('"msg":"this node leads"'))) {
       this.isIntroduced = true;

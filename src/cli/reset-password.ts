@@ -4,45 +4,25 @@ import { chownSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, errorText } from "../base/index";
-import {
-  RESET_FORMAT,
-  loadOptions,
-  optionsHelp,
-  publishFile,
-  resetFilesIn,
-  resetOptions,
-} from "../config/index";
+import { RESET_FORMAT, badOption, publishFile, resetFilesIn, resetOptions } from "../config/index";
 import type { ResetAnswer, ResetRequest } from "../config/index";
-import { separateArguments } from "./arguments";
-import type { ClusterCommandLine } from "./cluster-command";
-import { ExitCode } from "./serve";
+import { subcommand } from "./subcommand";
 
 const POLL_MS = 50;
 
-const HELP = `Usage: basalt reset-password USER [OPTIONS]
+export const RESET_PASSWORD = subcommand({
+  usage: "USER [OPTIONS]",
+  description: `Gives a user a new password without asking for any old one, and enables that user. The administrator that always exists is
+\`default\`. Run it on the machine of any node, as the owner of its data directory or as root. All nodes get the change, and
+the audit log records it.
 
-Gives a user a new password without asking for any old one, and enables that user. The administrator that always exists is \`default\`.
-Run it on the machine of any node, as the owner of its data directory or as root. All nodes get the change, and the audit log records it.
-
-The user's other passwords and its tokens end. Without --new-password-file, the command makes a password and prints it.
-
-Options:
-${optionsHelp(resetOptions)}
-
-The exit code is 1 if the password has not been changed. If the node is stopped or has no leader, the request waits for it.
-`;
-
-/** Runs `basalt reset-password WORDS` and returns the exit code. */
-export async function runResetPassword(words: readonly string[], line: ClusterCommandLine): Promise<number> {
-  try {
-    const { given, flags } = separateArguments(words);
-    const options = loadOptions(resetOptions, flags, line, "reset-password");
-    if (options === "help" || given.length !== 1) {
-      line.print(HELP);
-      return options === "help" ? ExitCode.stopped : ExitCode.cannotStart;
-    }
-    const { dataDir, newPassword, wait } = options;
-    const user = given[0]!;
+The user's other passwords and its tokens end. Without --new-password-file, the command makes a password and prints it.`,
+  epilogue:
+    "The exit code is 1 if the password has not been changed. If the node is stopped or has no leader, the request waits for it.",
+  options: resetOptions,
+  argument: "USER",
+  misused: () => undefined,
+  async run({ options: { dataDir, newPassword, wait }, print }, user) {
     const password = newPassword || randomBytes(24).toString("base64url");
     const id = randomUUID();
     const sha256 = createHash("sha256").update(password).digest("hex");
@@ -50,21 +30,16 @@ export async function runResetPassword(words: readonly string[], line: ClusterCo
     const shown = newPassword === "" ? `:\n${password}\n` : " that you have given.\n";
     const answer = await answerTo(id, dataDir, wait);
     if (answer === undefined) {
-      line.print(`The user ${user} will get the password${shown}`);
-      line.complain(
+      print(`The user ${user} will get the password${shown}`);
+      throw new BasaltError(
+        "UNREACHABLE",
         `The node has not answered in ${wait} s. It makes the change as soon as it runs and shard 1 has a leader. To cancel, delete ${resetFilesIn(dataDir).request}.`,
       );
-      return ExitCode.cannotStart;
     }
     if (answer.error !== "") throw new BasaltError("REFUSED", answer.error);
-    line.print(`The user ${user} now has the password${shown}`);
-    return ExitCode.stopped;
-  } catch (error) {
-    if (!(error instanceof BasaltError)) throw error;
-    line.complain(error.message);
-    return ExitCode.cannotStart;
-  }
-}
+    print(`The user ${user} now has the password${shown}`);
+  },
+});
 
 function submit(dataDir: string, request: ResetRequest): void {
   const path = resetFilesIn(dataDir).request;
@@ -81,7 +56,7 @@ function submit(dataDir: string, request: ResetRequest): void {
       (cause as NodeJS.ErrnoException).code === "ENOENT"
         ? `${dataDir} is not the data directory of a node. Check --data-dir.`
         : `No request can be written to ${dataDir}: ${errorText(cause)}. Run the command as the directory's owner or as root.`;
-    throw new BasaltError("BAD_OPTION", sentence, { cause });
+    throw badOption(sentence, cause);
   }
 }
 

@@ -7,7 +7,7 @@ import { BasaltError, errorText } from "../base/index";
 import { startWarnings } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
-import type { RunningServer, StartServer } from "./running-server";
+import type { RunningServer } from "../server/index";
 
 export const ExitCode = { stopped: 0, cannotStart: 1, failed: 70, interrupted: 130 } as const;
 
@@ -36,7 +36,8 @@ interface RunOptions {
 
 export interface ServeOptions extends RunOptions {
   readonly config: ServerConfig;
-  readonly startServer: StartServer;
+  /** Rejects with a BasaltError if the server cannot start. Its message is a sentence for people. */
+  readonly startServer: (config: ServerConfig, logger: Logger) => Promise<RunningServer>;
 }
 
 /** Runs a server until it stops and returns the exit code. */

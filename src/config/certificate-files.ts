@@ -3,8 +3,9 @@
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { BasaltError, errorText } from "../base/index";
+import { errorText } from "../base/index";
 import { utf8Of } from "./file-text";
+import { badOption } from "./sources";
 
 /** The certificate that a server or client shows to the other side, and its key. In PEM. */
 export interface OwnCertificate {
@@ -30,7 +31,7 @@ export interface TlsPaths {
 export function readTlsFiles({ tlsCert, tlsKey, tlsCa }: TlsPaths, nowMs: number): TlsFiles | undefined {
   if (tlsCert === undefined && tlsKey === undefined && tlsCa === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined || tlsCa === undefined) {
-    throw refused("--tls-cert, --tls-key and --tls-ca belong together: give all three.");
+    throw badOption("--tls-cert, --tls-key and --tls-ca belong together: give all three.");
   }
   const own = readOwnCertificate(
     { option: "--tls-cert", path: tlsCert },
@@ -40,7 +41,7 @@ export function readTlsFiles({ tlsCert, tlsKey, tlsCa }: TlsPaths, nowMs: number
   const authority = readAuthority({ option: "--tls-ca", path: tlsCa });
   const chain = certificatesIn("--tls-cert", tlsCert, own.certificate);
   if (!isIssuedBy(chain[0]!, chain, certificatesIn("--tls-ca", tlsCa, authority))) {
-    throw refused(`The certificate ${tlsCert} was not issued by the authority ${tlsCa}.`);
+    throw badOption(`The certificate ${tlsCert} was not issued by the authority ${tlsCa}.`);
   }
   return { ...own, authority };
 }
@@ -56,10 +57,10 @@ export function readOwnCertificate(certificate: NamedFile, key: NamedFile, nowMs
   const files = { certificate: read(certificate), key: read(key) };
   const [own] = certificatesIn(certificate.option, certificate.path, files.certificate);
   if (own?.checkPrivateKey(keyIn(key.path, files.key)) !== true) {
-    throw refused(`The key ${key.path} does not belong to the certificate ${certificate.path}.`);
+    throw badOption(`The key ${key.path} does not belong to the certificate ${certificate.path}.`);
   }
   if (Date.parse(own.validTo) <= nowMs) {
-    throw refused(`The certificate ${certificate.path} has expired: it was valid until ${own.validTo}.`);
+    throw badOption(`The certificate ${certificate.path} has expired: it was valid until ${own.validTo}.`);
   }
   return files;
 }
@@ -75,7 +76,7 @@ function read({ option, path }: NamedFile): Buffer {
   try {
     return utf8Of(readFileSync(path));
   } catch (error) {
-    throw refused(`The file of ${option} cannot be read: ${errorText(error)}.`, error);
+    throw badOption(`The file of ${option} cannot be read: ${errorText(error)}.`, error);
   }
 }
 
@@ -84,16 +85,16 @@ function certificatesIn(option: string, path: string, pem: Buffer): readonly X50
   try {
     if (blocks !== null) return blocks.map((block) => new X509Certificate(block));
   } catch (error) {
-    throw refused(`The file ${path} of ${option} has an invalid certificate: ${errorText(error)}.`, error);
+    throw badOption(`The file ${path} of ${option} has an invalid certificate: ${errorText(error)}.`, error);
   }
-  throw refused(`The file ${path} of ${option} has no certificate in PEM format.`);
+  throw badOption(`The file ${path} of ${option} has no certificate in PEM format.`);
 }
 
 function keyIn(path: string, pem: Buffer): KeyObject {
   try {
     return createPrivateKey(pem);
   } catch (error) {
-    throw refused(`The file ${path} has no private key in PEM format without a passphrase.`, error);
+    throw badOption(`The file ${path} has no private key in PEM format without a passphrase.`, error);
   }
 }
 
@@ -109,8 +110,4 @@ function isIssuedBy(
   const next = chain.find((each) => each !== certificate && signs(each));
   const rest = chain.filter((each) => each !== certificate);
   return next !== undefined && isIssuedBy(next, rest, authorities);
-}
-
-function refused(sentence: string, cause?: unknown): BasaltError {
-  return new BasaltError("BAD_OPTION", sentence, { cause });
 }

@@ -1,5 +1,5 @@
 // The URL of a catalog mirror. It may hold a password, so the whole option counts as a secret.
-import type { OptionKind } from "./option-kinds";
+import { checkedTextKind } from "./option-kinds";
 
 export interface MirrorUrl {
   readonly scheme: string;
@@ -43,11 +43,7 @@ const EXPECTED =
   "etcd://HOST:PORT,…/PREFIX or postgres://USER:PASSWORD@HOST:PORT/DATABASE, with special characters percent-encoded";
 
 /** Without a mirror, the text is empty. */
-export const mirrorKind: OptionKind<string> = {
-  placeholder: "URL",
-  takesNumber: false,
+export const mirrorKind = {
+  ...checkedTextKind("URL", (text) => text === "" || mirrorUrlOf(text) !== undefined, EXPECTED),
   isSecret: true,
-  parse: (text) =>
-    text === "" || mirrorUrlOf(text) !== undefined ? { value: text } : { expected: EXPECTED },
-  show: (value) => value,
 };

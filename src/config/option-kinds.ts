@@ -14,7 +14,9 @@ export interface OptionKind<T> {
   /** The value's name in the help: `PORT`, `DIR`, `always|never`. */
   readonly placeholder: string;
   /** Whether the file may give a TOML number instead of a string. */
-  readonly takesNumber: boolean;
+  readonly takesNumber?: boolean | undefined;
+  /** All valid values, if they are few. A shell offers them. */
+  readonly words?: readonly string[];
   /** Errors and the process list must not show the value. */
   readonly isSecret?: boolean;
   parse(text: string): Parsed<T>;
@@ -39,21 +41,25 @@ export const portKind: OptionKind<PortSetting> = {
   show: String,
 };
 
+/** A text that is its own value. */
+export function checkedTextKind(
+  placeholder: string,
+  isValid: (text: string) => boolean,
+  expected: string,
+): OptionKind<string> {
+  return { placeholder, parse: (text) => (isValid(text) ? { value: text } : { expected }), show: String };
+}
+
 /** A password would show in the process list and in CONFIG, so the URL must have none. */
-export const httpUrlKind: OptionKind<string> = {
-  placeholder: "URL",
-  takesNumber: false,
-  parse: (text) =>
-    /^https?:\/\/[^@]+$/.test(text) && URL.canParse(text)
-      ? { value: text }
-      : { expected: "a URL without a password, such as http://localhost:4318" },
-  show: (value) => value,
-};
+export const httpUrlKind = checkedTextKind(
+  "URL",
+  (text) => /^https?:\/\/[^@]+$/.test(text) && URL.canParse(text),
+  "a URL without a password, such as http://localhost:4318",
+);
 
 /** The origins of web pages, divided by commas. They are kept as browsers send them. */
 export const originsKind: OptionKind<readonly string[]> = {
   placeholder: "ORIGIN,…",
-  takesNumber: false,
   parse(text) {
     const given = text === "" ? [] : text.split(",").map((each) => each.trim());
     return given.every((each) => /^https?:\/\/[^/?#@*]+\/?$/i.test(each) && URL.canParse(each))
@@ -67,73 +73,49 @@ export const originsKind: OptionKind<readonly string[]> = {
 
 /** Any text of at least one character. */
 export function textKind(placeholder: string): OptionKind<string> {
-  return {
-    placeholder,
-    takesNumber: false,
-    parse: (text) => (text.length > 0 ? { value: text } : { expected: "at least one character" }),
-    show: (value) => value,
-  };
+  return checkedTextKind(placeholder, (text) => text.length > 0, "at least one character");
 }
 
+export const fileKind = textKind("FILE");
+
 /** Any text, including an empty one. */
-export const passwordKind: OptionKind<string> = {
-  placeholder: "PASSWORD",
-  takesNumber: false,
-  isSecret: true,
-  parse: (text) => ({ value: text }),
-  show: (value) => value,
-};
+export const passwordKind = { ...checkedTextKind("PASSWORD", () => true, "any text"), isSecret: true };
 
 /** A text that gRPC can send as metadata. Spaces at its ends would get lost. */
-export const secretKind: OptionKind<string> = {
-  placeholder: "TEXT",
-  takesNumber: false,
+export const secretKind = {
+  ...checkedTextKind(
+    "TEXT",
+    (text) => /^([!-~]([ -~]*[!-~])?)?$/.test(text),
+    "printable ASCII characters, without spaces at the ends",
+  ),
   isSecret: true,
-  parse: (text) =>
-    /^([!-~]([ -~]*[!-~])?)?$/.test(text)
-      ? { value: text }
-      : { expected: "printable ASCII characters, without spaces at the ends" },
-  show: (value) => value,
 };
 
 /** A host name or an IP address, without port or brackets. */
-export const hostKind: OptionKind<string> = {
-  placeholder: "HOST",
-  takesNumber: false,
-  parse(text) {
-    const isName = /^[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_])?$/.test(text);
-    const isAddress6 =
-      /^[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9]+)?$/.test(text) && text.split(":").length > 2;
-    if (isName || isAddress6) return { value: text };
-    return { expected: "a host name or an IP address, without a port" };
-  },
-  show: (value) => value,
-};
+export const hostKind = checkedTextKind("HOST", isHost, "a host name or an IP address, without a port");
+
+function isHost(text: string): boolean {
+  if (/^[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_])?$/.test(text)) return true;
+  return /^[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9]+)?$/.test(text) && text.split(":").length > 2;
+}
 
 /** The name of a zone. Without one, the text is empty. */
-export const zoneKind: OptionKind<string> = {
-  placeholder: "NAME",
-  takesNumber: false,
-  parse: (text) =>
-    /^[\w.:/-]{0,64}$/.test(text)
-      ? { value: text }
-      : { expected: "up to 64 letters, digits and characters of _.:/-" },
-  show: (value) => value,
-};
+export const zoneKind = checkedTextKind(
+  "NAME",
+  (text) => /^[\w.:/-]{0,64}$/.test(text),
+  "up to 64 letters, digits and characters of _.:/-",
+);
 
 /** A host and a port. */
-export const addressKind: OptionKind<string> = {
-  placeholder: "HOST:PORT",
-  takesNumber: false,
-  parse: (text) =>
-    ADDRESS.test(text) ? { value: text } : { expected: "a host and a port, such as host1:7379" },
-  show: (value) => value,
-};
+export const addressKind = checkedTextKind(
+  "HOST:PORT",
+  (text) => ADDRESS.test(text),
+  "a host and a port, such as host1:7379",
+);
 
 /** The members of a cluster, as `1=host:7379,2=host:7379`: node ids and their addresses. */
-export const membersKind: OptionKind<ReadonlyMap<number, string> | undefined> = {
+export const membersKind: OptionKind<ReadonlyMap<number, string>> = {
   placeholder: "ID=HOST:PORT,…",
-  takesNumber: false,
   parse(text) {
     const members = new Map<number, string>();
     for (const part of text.split(",")) {
@@ -146,7 +128,7 @@ export const membersKind: OptionKind<ReadonlyMap<number, string> | undefined> = 
     }
     return { value: members };
   },
-  show: (members) => [...(members ?? [])].map(([id, address]) => `${id}=${address}`).join(","),
+  show: (members) => [...members].map(([id, address]) => `${id}=${address}`).join(","),
 };
 
 /** A whole number from `minimum` to `maximum`. */
@@ -233,7 +215,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
 export function wordKind<const Words extends readonly string[]>(...words: Words): OptionKind<Words[number]> {
   return {
     placeholder: words.join("|"),
-    takesNumber: false,
+    words,
     parse(text) {
       const lower = text.toLowerCase();
       const word = words.find((candidate) => candidate === lower || candidate === SYNONYMS.get(lower));
@@ -243,6 +225,8 @@ export function wordKind<const Words extends readonly string[]>(...words: Words)
     show: (value) => value,
   };
 }
+
+export const yesNoKind = wordKind("yes", "no");
 
 /** Formats a size with the largest binary unit that divides it: 2^26 is `64MiB`. */
 function showBytes(value: number): string {

@@ -2,8 +2,14 @@
 import { assert } from "../base/index";
 import type { OptionTable, ValuesOf } from "./option-table";
 import { withSecretFiles } from "./secrets";
-import { badOption, readEnvironment, readFlags } from "./sources";
+import { badOption, readEnvironment } from "./sources";
 import type { GivenValue } from "./sources";
+
+export interface ConfigSources {
+  /** From the command line. For `serve`, the key `config` names the configuration file. */
+  readonly flags: readonly GivenValue[];
+  readonly environment: NodeJS.ProcessEnv;
+}
 
 /** Parses all given values and fills in the defaults. A later value replaces an earlier one. */
 export function resolveOptions(table: OptionTable, given: readonly GivenValue[]): Record<string, unknown> {
@@ -27,22 +33,14 @@ export function resolveOptions(table: OptionTable, given: readonly GivenValue[])
   return Object.fromEntries(Object.keys(table).map((key) => [key, valueOf(key)]));
 }
 
-/**
- * Reads the options of a short command, which has no configuration file. Returns "help" if the flags ask for it.
- * `command` is for errors.
- */
+/** Reads the options of a short command, which has no configuration file. */
 export function loadOptions<Table extends OptionTable>(
   table: Table,
-  flags: readonly string[],
-  line: { readonly environment: NodeJS.ProcessEnv; complain(sentence: string): void },
-  command: string,
-): ValuesOf<Table> | "help" {
-  const given = readFlags(table, flags, command);
-  if (given.wantsHelp) return "help";
-  if (given.file !== undefined)
-    throw badOption(`\`${command}\` reads no configuration file: remove --config.`);
-  const values = [readEnvironment(table, line.environment), given.values].flatMap((source) =>
-    withSecretFiles(table, source, (doubt) => line.complain(`Warning: ${doubt}.`)),
+  { flags, environment }: ConfigSources,
+  warn: (doubt: string) => void,
+): ValuesOf<Table> {
+  const values = [readEnvironment(table, environment), flags].flatMap((source) =>
+    withSecretFiles(table, source, warn),
   );
   // `resolveOptions` has a value of the right type for each key.
   return resolveOptions(table, values) as ValuesOf<Table>;

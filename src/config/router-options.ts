@@ -1,16 +1,15 @@
 // The options of `basalt router`.
-import { addressKind, integerKind, passwordKind, portKind, textKind } from "./option-kinds";
-import type { OptionKind, PortSetting } from "./option-kinds";
-import { option, secretFileOption } from "./option-table";
-import type { Option, ValuesOf } from "./option-table";
-import { DEFAULT_ROUTER_PORT, serverOptions } from "./server-options";
+import { addressKind, fileKind, integerKind, passwordKind, textKind } from "./option-kinds";
+import type { OptionKind } from "./option-kinds";
+import { option, optional, optionalPort, secretFileOption } from "./option-table";
+import type { ValuesOf } from "./option-table";
+import { DEFAULT_API_PORTS, serverOptions } from "./server-options";
 
 export const DEFAULT_METRICS_PORT = 9090;
 
 /** Each address becomes a URL. */
 const routerPortsKind: OptionKind<readonly string[]> = {
   placeholder: "HOST:PORT,…",
-  takesNumber: false,
   parse(text) {
     const urls = text
       .split(",")
@@ -24,40 +23,42 @@ const routerPortsKind: OptionKind<readonly string[]> = {
   show: (urls) => urls.join(","),
 };
 
-function given<T>(kind: OptionKind<T>, value: T, meaning: string): Option<T> {
-  return option<T>({ kind, default: { value }, meaning, owner: "http" });
-}
-
-function file(meaning: string): Option<string | undefined> {
-  return given<string | undefined>(textKind("FILE"), undefined, meaning);
-}
-
 export const routerOptions = {
-  cluster: {
-    ...given(routerPortsKind, [], "router ports of some nodes; the others are found through them"),
-    shownDefault: "none",
-  },
+  cluster: option(
+    routerPortsKind,
+    [],
+    "router ports of some nodes; the others are found through them",
+    "none",
+  ),
   catalogMirror: { ...serverOptions.catalogMirror, meaning: "find the nodes in this etcd or PostgreSQL" },
   catalogMirrorFile: serverOptions.catalogMirrorFile,
-  user: given(textKind("NAME"), "default", "user with which the router reads the routes; it needs no rights"),
-  password: given(passwordKind, "", "that user's password"),
-  passwordFile: secretFileOption("password", "http"),
+  user: option(
+    textKind("NAME"),
+    "default",
+    "user with which the router reads the routes; it needs no rights",
+  ),
+  password: option(passwordKind, "", "that user's password"),
+  passwordFile: secretFileOption("password"),
   host: serverOptions.host,
-  routerPort: given(integerKind(0, 65_535, "PORT"), DEFAULT_ROUTER_PORT, "port for the router's HTTP API"),
-  routerMetricsPort: {
-    ...given<PortSetting | undefined>(portKind, undefined, "port for Prometheus metrics, /health and /ready"),
-    shownDefault: `${DEFAULT_METRICS_PORT}, if it is free`,
-  },
+  routerPort: option(
+    integerKind(0, 65_535, "PORT"),
+    DEFAULT_API_PORTS.routerPort,
+    "port for the router's HTTP API",
+  ),
+  routerMetricsPort: optionalPort(DEFAULT_METRICS_PORT, "port for Prometheus metrics, /health and /ready"),
   metricsTls: serverOptions.metricsTls,
   zone: { ...serverOptions.zone, meaning: "eventual reads prefer replicas in this zone" },
-  poolSize: given(integerKind(1, 10_000), 64, "most connections to a node for each shard"),
-  maxClients: given(integerKind(1, 1_000_000), 10_000, "most connections of clients"),
-  apiTlsCert: file("certificate that the router shows to its clients; with it, the port speaks only TLS"),
-  apiTlsKey: file("private key of that certificate"),
-  apiTlsCa: file("authority whose certificates clients must show"),
-  tlsCa: file("authority that has issued the certificates of nodes at https:// addresses"),
-  tlsCert: file("certificate to show to these nodes"),
-  tlsKey: file("private key of that certificate"),
+  poolSize: option(integerKind(1, 10_000), 64, "most connections to a node for each shard"),
+  maxClients: option(integerKind(1, 1_000_000), 10_000, "most connections of clients"),
+  apiTlsCert: optional(
+    fileKind,
+    "certificate that the router shows to its clients; with it, the port speaks only TLS",
+  ),
+  apiTlsKey: optional(fileKind, "private key of that certificate"),
+  apiTlsCa: optional(fileKind, "authority whose certificates clients must show"),
+  tlsCa: optional(fileKind, "authority that has issued the certificates of nodes at https:// addresses"),
+  tlsCert: optional(fileKind, "certificate to show to these nodes"),
+  tlsKey: optional(fileKind, "private key of that certificate"),
   logLevel: serverOptions.logLevel,
 };
 

@@ -8,9 +8,10 @@ import { advertised } from "./advertised-host";
 import { optionName } from "./option-table";
 import type { OptionTable, ValuesOf } from "./option-table";
 import { resolveOptions } from "./option-values";
+import type { ConfigSources } from "./option-values";
 import { unusedSecretFiles, withSecretFiles } from "./secrets";
 import { serverOptions } from "./server-options";
-import { badOption, readEnvironment, readFile, readFlags } from "./sources";
+import { badOption, readEnvironment, readFile } from "./sources";
 import { unknownVariables } from "./unknown-variables";
 
 /** The value of every option, by key, and the parts of the file that are not options. Frozen. */
@@ -42,20 +43,14 @@ interface CoreConfig {
   readonly redisTlsPort: number;
 }
 
-export interface ConfigSources {
-  /** The command line after `serve`. */
-  readonly flags: readonly string[];
-  readonly environment: NodeJS.ProcessEnv;
-}
-
-/** Returns the configuration, or "help" if the flags ask for it. */
-export function loadServerConfig(sources: ConfigSources): ServerConfig | "help" {
-  const flags = readFlags(serverOptions, sources.flags, "serve");
-  if (flags.wantsHelp) return "help";
-  const environment = sources.environment;
-  const path = flags.file ?? (environment["BASALT_CONFIG"] || undefined);
+export function loadServerConfig({ flags, environment }: ConfigSources): ServerConfig {
+  const path = flags.find(({ key }) => key === "config")?.text ?? (environment["BASALT_CONFIG"] || undefined);
   const file = path === undefined ? undefined : readFile(serverOptions, path);
-  const bySource = [file?.values ?? [], readEnvironment(serverOptions, environment), flags.values];
+  const bySource = [
+    file?.values ?? [],
+    readEnvironment(serverOptions, environment),
+    flags.filter(({ key }) => key !== "config"),
+  ];
   const doubts: string[] = [];
   const given = bySource.flatMap((source) =>
     withSecretFiles(serverOptions, source, (doubt) => doubts.push(doubt)),

@@ -1,5 +1,5 @@
-// Reads options from flags, environment and file. Each source yields the same list of key, text and place.
-// server-config.ts parses the texts afterwards.
+// Reads options from the environment and from a file. Each source yields the same list of key, text and place, as cli/ does for flags.
+// option-values.ts parses the texts afterwards.
 import { readFileSync } from "node:fs";
 import { TomlDate, TomlError, parse } from "smol-toml";
 import { BasaltError, errorText } from "../base/index";
@@ -20,46 +20,6 @@ export interface GivenValue {
 
 export function badOption(sentence: string, cause?: unknown): BasaltError {
   return new BasaltError("BAD_OPTION", sentence, { cause });
-}
-
-export interface GivenFlags {
-  readonly values: GivenValue[];
-  /** The value of `--config`. */
-  readonly file: string | undefined;
-  readonly wantsHelp: boolean;
-}
-
-/** Reads `--name value` and `--name=value`. */
-export function readFlags(table: OptionTable, flags: readonly string[], command: string): GivenFlags {
-  const values = new Map<string, GivenValue>();
-  let file: string | undefined;
-  for (let at = 0; at < flags.length; at++) {
-    const flag = flags[at] ?? "";
-    if (flag === "--help" || flag === "-h") return { values: [], file: undefined, wantsHelp: true };
-    if (!flag.startsWith("--") || flag === "--") {
-      const last = [...values.values()].at(-1);
-      if (last !== undefined && table[last.key]!.kind.isSecret === true)
-        throw badOption(
-          `Unexpected argument after the value of ${last.place}: if that value has spaces, put it in quotes.`,
-        );
-      throw badOption(`Unexpected argument \`${flag}\`: options begin with --. See ${command} --help.`);
-    }
-    const equals = flag.indexOf("=");
-    const name = flag.slice(2, equals === -1 ? undefined : equals);
-    const key = name === "config" ? name : keyNamed(table, name);
-    if (key === undefined)
-      throw badOption(`${unknownName(table, `--${name}`, name, "--")} See ${command} --help.`);
-    if (values.has(key) || (key === "config" && file !== undefined)) {
-      throw badOption(`--${name} is given more than once.`);
-    }
-    const text = equals === -1 ? flags[++at] : flag.slice(equals + 1);
-    if (text === undefined || (equals === -1 && text.startsWith("--"))) {
-      throw badOption(`--${name} needs a value after it.`);
-    }
-    if (key === "config") file = text;
-    else values.set(key, { key, text, place: `--${name}` });
-  }
-  return { values: [...values.values()], file, wantsHelp: false };
 }
 
 /** Reads the variables `BASALT_…`. An empty variable counts as not set. */
@@ -108,27 +68,29 @@ export function readFile(table: OptionTable, path: string): FileContent {
       error,
     );
   }
-  const values: GivenValue[] = [];
-  let redisParameters: ReadonlyMap<string, string> = new Map();
-  let redisUsers: ReadonlyMap<string, string> = new Map();
-  for (const [name, value] of Object.entries(content)) {
+  const { [REDIS_TABLE]: parameters, [USERS_TABLE]: users } = content;
+  const values = Object.entries(content).flatMap(([name, value]) => {
+    if ((name === REDIS_TABLE || name === USERS_TABLE) && isTable(value)) return [];
     const place = `${name} in ${path}`;
-    if (typeof value === "object" && value !== null && !Array.isArray(value)) {
-      if (name === REDIS_TABLE) {
-        redisParameters = readTable(path, name, value, (key) => key.toLowerCase());
-        continue;
-      }
-      if (name === USERS_TABLE) {
-        redisUsers = readTable(path, name, value, (key) => key);
-        continue;
-      }
-    }
-    const key = keyNamed(table, name);
+    const key = Object.keys(table).find((each) => optionName(each) === name);
     if (key === undefined) throw badOption(unknownName(table, place, name, ""));
-    values.push({ key, text: fileText(table[key]!.kind, place, value), place });
-  }
+    return [{ key, text: fileText(table[key]!.kind, place, value), place }];
+  });
+  const textsIn = (name: string, inner: unknown): [string, string][] =>
+    Object.entries(inner ?? {}).map(([key, value]) => [
+      key,
+      fileText(ANY_VALUE, `${name}.${key} in ${path}`, value),
+    ]);
+  const redisParameters = new Map(
+    textsIn(REDIS_TABLE, parameters).map(([key, text]) => [key.toLowerCase(), text]),
+  );
+  const redisUsers = new Map(textsIn(USERS_TABLE, users));
   const guess = `line ${guessedLine} of ${path} is not UTF-8, so its characters may be misread: save the file as UTF-8`;
   return { values, redisParameters, redisUsers, warnings: guessedLine === undefined ? [] : [guess] };
+}
+
+function isTable(value: unknown): boolean {
+  return typeof value === "object" && !Array.isArray(value);
 }
 
 /** `place` is the option that names the file. */
@@ -145,25 +107,8 @@ function mistakeOf({ message, line }: TomlError, text: string): string | undefin
   return mistakeIn(text.split("\n")[line - 1] ?? "");
 }
 
-function readTable(
-  path: string,
-  table: string,
-  content: object,
-  nameOf: (key: string) => string,
-): ReadonlyMap<string, string> {
-  return new Map(
-    Object.entries(content).map(([key, value]: [string, unknown]) => [
-      nameOf(key),
-      fileText(ANY_VALUE, `${table}.${key} in ${path}`, value),
-    ]),
-  );
-}
-
-function keyNamed(table: OptionTable, name: string): string | undefined {
-  return Object.keys(table).find((key) => optionName(key) === name);
-}
-
-function unknownName(table: OptionTable, place: string, name: string, prefix: string): string {
+/** The sentence for a name that no option has. `prefix` stands before the name that it suggests. */
+export function unknownName(table: OptionTable, place: string, name: string, prefix: string): string {
   const names = Object.keys(table).map(optionName);
   const written = name.toLowerCase().replaceAll("_", "-");
   const same = names.find((each) => each === OPTIONS_BY_REDIS_NAME.get(written));
@@ -181,20 +126,13 @@ type FileKind = Pick<OptionKind<unknown>, "takesNumber" | "placeholder">;
 const ANY_VALUE: FileKind = { takesNumber: true, placeholder: "yes|no" };
 
 /** Converts a TOML value to the text that a flag would have. Numbers and booleans are accepted only where they make sense. */
-function fileText({ takesNumber, placeholder }: FileKind, place: string, value: unknown): string {
+function fileText({ takesNumber = false, placeholder }: FileKind, place: string, value: unknown): string {
   if (typeof value === "string") return value;
   if (typeof value === "boolean" && placeholder === "yes|no") return value ? "yes" : "no";
-  if (takesNumber && (typeof value === "bigint" || typeof value === "number")) return String(value);
-  const found =
-    typeof value === "bigint" || typeof value === "number"
-      ? "a number"
-      : typeof value === "boolean"
-        ? "a boolean"
-        : value instanceof TomlDate
-          ? "a date"
-          : Array.isArray(value)
-            ? "an array"
-            : "a table";
+  const isNumber = typeof value === "bigint" || typeof value === "number";
+  if (takesNumber && isNumber) return String(value);
+  const other = value instanceof TomlDate ? "a date" : Array.isArray(value) ? "an array" : "a table";
+  const found = isNumber ? "a number" : typeof value === "boolean" ? "a boolean" : other;
   throw badOption(`${place} is ${found}: expected a string${takesNumber ? " or a number" : ""}.`);
 }
 

@@ -1,24 +1,13 @@
 // The options of `basalt import`, `export`, `access-keys`, `tokens`, `reset-password` and `config`.
-import { integerKind, passwordKind, textKind, wordKind } from "./option-kinds";
+import { fileKind, integerKind, passwordKind, textKind, wordKind, yesNoKind } from "./option-kinds";
 import type { OptionKind } from "./option-kinds";
-import { option, secretFileOption } from "./option-table";
-import type { Option } from "./option-table";
+import { option, optional, secretFileOption } from "./option-table";
 import { serverOptions } from "./server-options";
-
-function certificateOption(meaning: string): Option<string | undefined> {
-  return option<string | undefined>({
-    kind: textKind("FILE"),
-    default: { value: undefined },
-    meaning,
-    owner: "redis",
-  });
-}
 
 const DATABASES = 16;
 
-const databaseMapKind: OptionKind<ReadonlyMap<number, number> | undefined> = {
+const databaseMapKind: OptionKind<ReadonlyMap<number, number>> = {
   placeholder: "FROM:TO,…",
-  takesNumber: false,
   parse(text) {
     const pairs = text.split(",").map((pair) => /^(\d{1,9}):(\d{1,9})$/.exec(pair));
     const value = new Map(pairs.map((pair) => [Number(pair?.[1]), Number(pair?.[2])]));
@@ -28,44 +17,29 @@ const databaseMapKind: OptionKind<ReadonlyMap<number, number> | undefined> = {
       expected: `pairs such as 20:1,21:2, in which no source and no target occurs twice, with targets below ${DATABASES}`,
     };
   },
-  show: (value) => [...(value ?? [])].map((pair) => pair.join(":")).join(","),
+  show: (value) => [...value].map((pair) => pair.join(":")).join(","),
 };
 
-const server = option<string>({
-  kind: textKind("ADDRESS"),
-  default: { value: "127.0.0.1:6379" },
-  meaning: "Redis port of Basalt, as host:port or redis://user:password@host:port",
-  owner: "redis",
-});
+const server = option(
+  textKind("ADDRESS"),
+  "127.0.0.1:6379",
+  "Redis port of Basalt, as host:port or redis://user:password@host:port",
+);
 
 const certificates = {
-  tlsCa: certificateOption(
+  tlsCa: optional(
+    fileKind,
     "authority that has issued the certificates of servers at rediss:// or https:// addresses",
   ),
-  tlsCert: certificateOption("certificate to show to these servers"),
-  tlsKey: certificateOption("private key of that certificate"),
+  tlsCert: optional(fileKind, "certificate to show to these servers"),
+  tlsKey: optional(fileKind, "private key of that certificate"),
 };
 
 const dynamoDbLogin = {
-  endpoint: option<string>({
-    kind: textKind("URL"),
-    default: { value: "http://127.0.0.1:8000" },
-    meaning: "DynamoDB port of any node",
-    owner: "redis",
-  }),
-  user: option<string>({
-    kind: textKind("NAME"),
-    default: { value: "default" },
-    meaning: "user who logs in at that port",
-    owner: "redis",
-  }),
-  password: option<string>({
-    kind: passwordKind,
-    default: { value: "" },
-    meaning: "that user's password",
-    owner: "redis",
-  }),
-  passwordFile: secretFileOption("password", "redis"),
+  endpoint: option(textKind("URL"), "http://127.0.0.1:8000", "DynamoDB port of any node"),
+  user: option(textKind("NAME"), "default", "user who logs in at that port"),
+  password: option(passwordKind, "", "that user's password"),
+  passwordFile: secretFileOption("password"),
 };
 
 export const accessKeyOptions = { ...dynamoDbLogin, ...certificates };
@@ -74,98 +48,52 @@ export const exportOptions = { server, ...certificates };
 
 export const importOptions = {
   server,
-  connections: option<number>({
-    kind: integerKind(1, 64),
-    default: { value: 4 },
-    meaning: "number of connections to Basalt",
-    owner: "redis",
-  }),
-  replaceAll: option<"yes" | "no">({
-    kind: wordKind("yes", "no"),
-    default: { value: "no" },
-    meaning: "with --follow or an append-only file: yes deletes the data that Basalt already has",
-    owner: "redis",
-  }),
-  databaseMap: option<ReadonlyMap<number, number> | undefined>({
-    kind: databaseMapKind,
-    default: { value: undefined },
-    meaning: "gives databases of the source other numbers in Basalt, such as 20:1,21:2",
-    owner: "redis",
-  }),
-  copyBy: option<"auto" | "scan">({
-    kind: wordKind("auto", "scan"),
-    default: { value: "auto" },
-    meaning: "scan copies a live source key by key, even if it would send a dump",
-    owner: "redis",
-  }),
-  masterName: option<string | undefined>({
-    kind: textKind("NAME"),
-    default: { value: undefined },
-    meaning: "the master to copy, if the source is a Sentinel that watches several",
-    owner: "redis",
-  }),
-  masterUser: option<string | undefined>({
-    kind: textKind("NAME"),
-    default: { value: undefined },
-    meaning: "user who logs in at that master, if the login in the address is only the Sentinel's",
-    owner: "redis",
-  }),
-  masterPassword: option<string>({
-    kind: passwordKind,
-    default: { value: "" },
-    meaning: "password at that master",
-    owner: "redis",
-  }),
-  masterPasswordFile: secretFileOption("masterPassword", "redis"),
-  table: option<string | undefined>({
-    kind: textKind("NAME"),
-    default: { value: undefined },
-    meaning: "DynamoDB table that gets the items of an export",
-    owner: "redis",
-  }),
-  key: option<string | undefined>({
-    kind: textKind("KEY"),
-    default: { value: undefined },
-    meaning: "with --table: the table's key, such as id:S,day:N; a missing table is created with it",
-    owner: "redis",
-  }),
+  connections: option(integerKind(1, 64), 4, "number of connections to Basalt"),
+  replaceAll: option(
+    yesNoKind,
+    "no",
+    "with --follow or an append-only file: yes deletes the data that Basalt already has",
+  ),
+  databaseMap: optional(
+    databaseMapKind,
+    "gives databases of the source other numbers in Basalt, such as 20:1,21:2",
+  ),
+  copyBy: option(
+    wordKind("auto", "scan"),
+    "auto",
+    "scan copies a live source key by key, even if it would send a dump",
+  ),
+  masterName: optional(
+    textKind("NAME"),
+    "the master to copy, if the source is a Sentinel that watches several",
+  ),
+  masterUser: optional(
+    textKind("NAME"),
+    "user who logs in at that master, if the login in the address is only the Sentinel's",
+  ),
+  masterPassword: option(passwordKind, "", "password at that master"),
+  masterPasswordFile: secretFileOption("masterPassword"),
+  table: optional(textKind("NAME"), "DynamoDB table that gets the items of an export"),
+  key: optional(
+    textKind("KEY"),
+    "with --table: the table's key, such as id:S,day:N; a missing table is created with it",
+  ),
   ...dynamoDbLogin,
   ...certificates,
 };
 
 export const tokenOptions = {
   ...accessKeyOptions,
-  endpoint: option<string>({
-    kind: textKind("URL"),
-    default: { value: "http://127.0.0.1:8081" },
-    meaning: "the manager's port on any node",
-    owner: "http",
-  }),
+  endpoint: option(textKind("URL"), "http://127.0.0.1:8081", "the manager's port on any node"),
 };
 
 export const conversionOptions = {
-  output: option<string>({
-    kind: textKind("FILE"),
-    default: { value: "basalt.toml" },
-    meaning: "the file to write",
-    owner: "redis",
-  }),
+  output: option(fileKind, "basalt.toml", "the file to write"),
 };
 
 export const resetOptions = {
   dataDir: serverOptions.dataDir,
-  newPassword: option<string>({
-    kind: passwordKind,
-    default: { value: "" },
-    shownDefault: "a random one",
-    meaning: "the new password",
-    owner: "redis",
-  }),
-  newPasswordFile: secretFileOption("newPassword", "redis"),
-  wait: option<number>({
-    kind: integerKind(0, 3600, "SECONDS"),
-    default: { value: 15 },
-    meaning: "how long to wait for the node's answer",
-    owner: "redis",
-  }),
+  newPassword: option(passwordKind, "", "the new password", "a random one"),
+  newPasswordFile: secretFileOption("newPassword"),
+  wait: option(integerKind(0, 3600, "SECONDS"), 15, "how long to wait for the node's answer"),
 };

@@ -6,7 +6,7 @@
 // - CONFIG REWRITE writes changed parameters back to that file.
 import { BasaltError, errorText } from "../base/index";
 import { ioThreadsOf, optionName, rewriteConfigFile, serverOptions } from "../config/index";
-import type { LogLevel, OptionTable, ServerConfig } from "../config/index";
+import type { OptionTable, ServerConfig } from "../config/index";
 import { immutableParameter, settingsWith, shownText, textOfBytes, wordParameter } from "../database/index";
 import type { ChangedParameter, ConfigRewriter, Database, LiveSettings, Parameter } from "../database/index";
 import type { Logger } from "../observability/index";
@@ -28,7 +28,7 @@ export function settingsOf(config: ServerConfig): LiveSettings {
 }
 
 /** Redis's log levels, and the logger's levels that they stand for. */
-const LEVELS: Readonly<Record<string, LogLevel>> = {
+const LEVELS: Readonly<Record<string, ServerConfig["logLevel"]>> = {
   debug: "trace",
   verbose: "debug",
   notice: "info",

@@ -1,7 +1,6 @@
 // Loads `src/peers`, the network between nodes. A node alone does not need it.
-import { BasaltError } from "../base/index";
 import type { Clock } from "../base/index";
-import { readTlsFiles } from "../config/index";
+import { badOption, readTlsFiles } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { NodeNetwork } from "../node/index";
 import type { Logger } from "../observability/index";
@@ -38,8 +37,7 @@ export async function loadNetwork(
 /** Throws a BasaltError if strangers could use the port for nodes. */
 export function checkProtection({ host, clusterSecret, tlsCa }: ServerConfig): void {
   if (isLoopback(host) || clusterSecret !== "" || tlsCa !== undefined) return;
-  throw new BasaltError(
-    "BAD_OPTION",
+  throw badOption(
     `Other machines could reach the port for nodes on ${host}. Protect it: give all nodes the same --cluster-secret, or use TLS (--tls-cert, --tls-key, --tls-ca).`,
   );
 }

@@ -1,7 +1,6 @@
 // The certificates of the port for Redis clients that use TLS. The ports of the other APIs use them, too.
-import { BasaltError } from "../base/index";
 import type { Clock } from "../base/index";
-import { readAuthority, readOwnCertificate } from "../config/index";
+import { badOption, readAuthority, readOwnCertificate } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Logger } from "../observability/index";
 import type { TlsCertificates } from "../adapters/redis/index";
@@ -23,8 +22,7 @@ export function redisCertificates(
   const isOwn = redisTlsCert !== undefined || redisTlsKey !== undefined;
   const [certificate, key] = isOwn ? [redisTlsCert, redisTlsKey] : [tlsCert, tlsKey];
   if (certificate === undefined || key === undefined) {
-    throw new BasaltError(
-      "BAD_OPTION",
+    throw badOption(
       `${redisTlsPort === "off" ? "--api-tls" : "--redis-tls-port"} needs a certificate and its key: give --redis-tls-cert and --redis-tls-key.`,
     );
   }

@@ -2,8 +2,8 @@
 // They count until the database has users of its own.
 import { readFileSync } from "node:fs";
 import * as path from "node:path";
-import { BasaltError, errorText } from "../base/index";
-import { replaceFile, utf8Of } from "../config/index";
+import { errorText } from "../base/index";
+import { badOption, replaceFile, utf8Of } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import type { Database } from "../database/index";
 import type { Logger } from "../observability/index";
@@ -28,10 +28,7 @@ export function configuredUsers(
     return { configuredUsers: { path: configFile, read: () => text } };
   }
   if (hasTable) {
-    throw new BasaltError(
-      "BAD_OPTION",
-      `Define users in ${aclfile} (aclfile) or in the table [users], not in both.`,
-    );
+    throw badOption(`Define users in ${aclfile} (aclfile) or in the table [users], not in both.`);
   }
   return { userFile: userFileAt(path.resolve(aclfile), logger) };
 }

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ACCESS_KEY_PREFIX, USERS_VERSION, USER_PREFIX } from "../../src/access/index";
 import { AdminClient } from "../../src/cli/admin-client";
-import { runBackup, runRestore } from "../../src/cli/backup/backup-commands";
+import { BACKUP, RESTORE } from "../../src/cli/backup/backup-commands";
 import { encodeRestore } from "../../src/cluster/backups/restore-row";
 import type { RestoreRow } from "../../src/cluster/backups/restore-row";
 import { chunkOf } from "../../src/cluster/index";
@@ -14,6 +14,10 @@ import { textOf, vectorsFolder } from "../unit/vectors";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { freePorts } from "./support/free-ports";
 import { RedisClient } from "./support/redis-client";
+import { runnerOf } from "../unit/cli/runner";
+
+const runBackup = runnerOf("backup", BACKUP);
+const runRestore = runnerOf("restore", RESTORE);
 
 type Files = Readonly<Record<string, string | undefined>>;
 

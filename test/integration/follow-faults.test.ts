@@ -5,12 +5,15 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { runExport } from "../../src/cli/transfer/transfer";
+import { EXPORT } from "../../src/cli/transfer/transfer";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { CuttingProxy } from "./support/cutting-proxy";
 import { ImportRun } from "./support/import-run";
+import { runnerOf } from "../unit/cli/runner";
+
+const runExport = runnerOf("export", EXPORT);
 
 const directory = temporaryDirectory("follow-faults");
 const cleanUps: (() => unknown)[] = [];

@@ -2,11 +2,14 @@
 // Basalt has exactly the data of Redis. INCR and RPUSH would show each command that was lost or applied twice.
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/base/index";
-import { runImport } from "../../src/cli/transfer/transfer";
+import { importCommand } from "../../src/cli/transfer/transfer";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient, isError, render } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { CuttingProxy } from "./support/cutting-proxy";
+import { runnerOf } from "../unit/cli/runner";
+
+const runImport = runnerOf("import", importCommand());
 
 const SCRIPT = "redis.call('INCR', KEYS[1]) redis.call('RPUSH', KEYS[2], ARGV[1]) return 1";
 

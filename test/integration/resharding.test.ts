@@ -1,11 +1,15 @@
 // `basalt reshard` and `basalt shards add --move` on a node that is alone, as a real process.
-import { runReshard } from "../../src/cli/scaling/reshard";
-import { runShards } from "../../src/cli/scaling/shards";
+import { RESHARD } from "../../src/cli/scaling/reshard";
+import { SHARDS } from "../../src/cli/scaling/shards";
 import { FIRST_CATALOG, slotsOnRing } from "../../src/routing/index";
 import { readSample, writeSample } from "../upgrade/sample-data";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
 import { freePorts } from "./support/free-ports";
 import { RedisClient } from "./support/redis-client";
+import { runnerOf } from "../unit/cli/runner";
+
+const runReshard = runnerOf("reshard", RESHARD);
+const runShards = runnerOf("shards", SHARDS);
 
 test("data of every kind survive jobs of every kind, and a job survives its node", async () => {
   const directory = temporaryDirectory("resharding");

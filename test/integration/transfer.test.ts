@@ -5,10 +5,14 @@ import { join } from "node:path";
 import { importFile } from "../../src/cli/transfer/files/import-file";
 import { DatabaseMap } from "../../src/cli/transfer/database-map";
 import { redisAddress } from "../../src/cli/transfer/redis-address";
-import { runExport, runImport } from "../../src/cli/transfer/transfer";
+import { EXPORT, importCommand } from "../../src/cli/transfer/transfer";
 import { ReferenceServer } from "../compat/reference-server";
 import { TypedClient, isError, render } from "../compat/typed-client";
 import { BasaltProcess, temporaryDirectory } from "./support/basalt-process";
+import { runnerOf } from "../unit/cli/runner";
+
+const runExport = runnerOf("export", EXPORT);
+const runImport = runnerOf("import", importCommand());
 
 interface Outcome {
   readonly code: number;

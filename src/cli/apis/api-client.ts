@@ -4,6 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { text } from "node:stream/consumers";
 import { BasaltError, errorText } from "../../base/index";
+import { badOption } from "../../config/index";
 import { readCertificates } from "../transfer/redis-address";
 import type { CertificatePaths, Certificates } from "../transfer/redis-address";
 
@@ -32,21 +33,10 @@ export class ApiClient {
   ) {
     const { endpoint, user, password } = options;
     if (!/^https?:\/\/[^@]+$/.test(endpoint) || !URL.canParse(endpoint))
-      throw new BasaltError(
-        "BAD_OPTION",
-        "Invalid --endpoint: expected http://host:port or https://host:port.",
-      );
+      throw badOption("Invalid --endpoint: expected http://host:port or https://host:port.");
     this.url = new URL(endpoint);
     this.certificates = readCertificates(options);
     this.authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
-  }
-
-  /** Returns a field of the manager's reply. Throws BasaltError REFUSED or UNREACHABLE. */
-  async askManager(path: string, body: object, field: string): Promise<unknown> {
-    const { status, reply } = await this.post(path, {}, body);
-    const { [field]: value, error } = reply as Record<string, unknown> & { error?: { message?: string } };
-    if (status === 200 && value !== undefined) return value;
-    throw new BasaltError("REFUSED", error?.message ?? `${this.url.origin} is no manager. Check --endpoint.`);
   }
 
   /** Turns to TLS if the port asks for it. Throws BasaltError UNREACHABLE. */
@@ -75,6 +65,20 @@ export class ApiClient {
       throw new BasaltError("UNREACHABLE", sentence, { cause: error });
     }
   }
+}
+
+/** Returns a field of the manager's reply. Throws BasaltError REFUSED or UNREACHABLE. */
+export async function askManager(
+  options: ApiClientOptions,
+  path: string,
+  body: object,
+  field: string,
+): Promise<unknown> {
+  const client = new ApiClient(options, "manager");
+  const { status, reply } = await client.post(path, {}, body);
+  const { [field]: value, error } = reply as Record<string, unknown> & { error?: { message?: string } };
+  if (status === 200 && value !== undefined) return value;
+  throw new BasaltError("REFUSED", error?.message ?? `${client.url.origin} is no manager. Check --endpoint.`);
 }
 
 function adviceFor(error: unknown, { protocol }: URL): string {

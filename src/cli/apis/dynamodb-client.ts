@@ -3,8 +3,6 @@ import { BasaltError } from "../../base/index";
 import { ApiClient } from "./api-client";
 import type { ApiClientOptions } from "./api-client";
 
-export type DynamoDbClientOptions = ApiClientOptions;
-
 /** An error of the DynamoDB API. */
 export class Refusal extends BasaltError {
   constructor(
@@ -19,7 +17,7 @@ export class Refusal extends BasaltError {
 export class DynamoDbClient {
   private readonly client: ApiClient;
 
-  constructor(options: DynamoDbClientOptions) {
+  constructor(options: ApiClientOptions) {
     this.client = new ApiClient(options, "DynamoDB");
   }
 

@@ -2,11 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
 import type { BackupOperation, Chunk } from "../../cluster/index";
-import type { AdminClient, AdminMethods } from "../admin-client";
+import type { AdminClient, RequestOf, ResponseOf } from "../admin-client";
 import { RaftGroupClient } from "../raft/raft-group";
-
-type Request<Name extends BackupOperation> = Partial<AdminMethods[Name]["request"]>;
-type Response<Name extends BackupOperation> = Promise<AdminMethods[Name]["response"]>;
 
 /** A larger chunk is uploaded in pieces. A node takes one such chunk at a time. */
 export const PIECE_BYTES = 4 * 1024 * 1024;
@@ -47,7 +44,7 @@ export class RestoreClient {
     ];
   }
 
-  call<Name extends BackupOperation>(name: Name, request: Request<Name>): Response<Name> {
+  call<Name extends BackupOperation>(name: Name, request: RequestOf<Name>): ResponseOf<Name> {
     return this.repeat((leader) =>
       this.client.call(leader, name, request, name === "sumRows" ? SUM_TIMEOUT_MS : TIMEOUT_MS),
     );
@@ -55,7 +52,7 @@ export class RestoreClient {
 
   async send<Name extends "loadRows" | "shareRows" | "finishRestore">(
     name: Name,
-    request: Request<Name>,
+    request: RequestOf<Name>,
     chunk: Chunk,
   ): Promise<void> {
     const { operations } = chunk;

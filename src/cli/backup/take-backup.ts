@@ -2,9 +2,8 @@
 import { createHash, randomUUID } from "node:crypto";
 import { mkdir, open, readdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { BasaltError } from "../../base/index";
 import { SHARED_FILE } from "../../cluster/index";
-import { syncFolder } from "../../config/index";
+import { badOption, syncFolder } from "../../config/index";
 import type { KeyBorders } from "../../routing/index";
 import type { AdminClient, AdminMethods } from "../admin-client";
 import { LOST_AND_FOUND } from "../folder-files";
@@ -30,7 +29,7 @@ export async function takeBackup(job: BackupJob): Promise<Manifest> {
   const { client, address, folder } = job;
   await makeFolder(resolve(folder));
   if ((await readdir(folder)).some((name) => name !== LOST_AND_FOUND))
-    throw new BasaltError("BAD_OPTION", `${folder} is not empty. Each backup needs a folder of its own.`);
+    throw badOption(`${folder} is not empty. Each backup needs a folder of its own.`);
   const id = randomUUID();
   const begun = await client.call(address, "beginBackup", { id }, TIMEOUT_MS);
   const { level, clockMs, clockCounter } = begun;

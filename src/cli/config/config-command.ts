@@ -1,56 +1,32 @@
 // `basalt config from-redis`: writes the TOML file that matches a redis.conf, and says what it has left out.
 import { writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { BasaltError, errorText } from "../../base/index";
-import {
-  conversionOptions,
-  loadOptions,
-  optionsHelp,
-  syncFile,
-  syncFolder,
-  tomlText,
-} from "../../config/index";
-import { separateArguments } from "../arguments";
-import type { ClusterCommandLine } from "../cluster-command";
-import { ExitCode } from "../serve";
+import { errorText } from "../../base/index";
+import { badOption, conversionOptions, syncFile, syncFolder, tomlText } from "../../config/index";
+import { subcommand } from "../subcommand";
 import { Conversion } from "./conversion";
 import type { Remark } from "./conversion";
 import { readRedisConf } from "./redis-conf";
 
-const HELP = `Usage: basalt config from-redis FILE [OPTIONS]
-
-Reads the configuration of a Redis or Valkey, and writes the matching file for \`basalt serve --config\`. It lists each setting that has no
-counterpart, with the reason. An existing file is not replaced.
-
-Options:
-${optionsHelp(conversionOptions)}
-
-The exit code is 1 if no file was written.
-`;
-
-/** Runs `basalt config WORDS` and returns the exit code. */
-export function runConfig(words: readonly string[], line: ClusterCommandLine): number {
-  try {
-    const { given, flags } = separateArguments(words);
-    const options = loadOptions(conversionOptions, flags, line, "config");
-    if (options === "help" || given.length === 0) {
-      line.print(HELP);
-      return options === "help" ? ExitCode.stopped : ExitCode.cannotStart;
-    }
-    const [action, file] = given;
-    if (action !== "from-redis" || file === undefined || given.length > 2)
-      throw new BasaltError("BAD_OPTION", "Write: basalt config from-redis FILE");
-    const conversion = new Conversion(readRedisConf(file));
-    const report = reportOf(conversion);
-    write(options.output, `${commented(`Made from ${file}.\n${report}`)}\n${tomlOf(conversion)}`);
-    line.print(`${report}\nStart a node with: basalt serve --config ${options.output}\n`);
-    return ExitCode.stopped;
-  } catch (error) {
-    if (!(error instanceof BasaltError)) throw error;
-    line.complain(error.message);
-    return ExitCode.cannotStart;
-  }
-}
+export const CONFIG = subcommand({
+  usage: "from-redis FILE [OPTIONS]",
+  description: `Reads the configuration of a Redis or Valkey, and writes the matching file for \`basalt serve --config\`. It lists each
+setting that has no counterpart, with the reason. An existing file is not replaced.`,
+  epilogue: "The exit code is 1 if no file was written.",
+  options: conversionOptions,
+  misused: () => "Write: basalt config from-redis FILE",
+  actions: {
+    "from-redis FILE": {
+      meaning: "turn a redis.conf into a configuration file",
+      run({ options: { output }, print }, file) {
+        const conversion = new Conversion(readRedisConf(file));
+        const report = reportOf(conversion);
+        write(output, `${commented(`Made from ${file}.\n${report}`)}\n${tomlOf(conversion)}`);
+        print(`${report}\nStart a node with: basalt serve --config ${output}\n`);
+      },
+    },
+  },
+});
 
 function tomlOf({ options, parameters, users }: Conversion): string {
   const tables = Object.entries({ redis: parameters, users }).filter(([, table]) => table.size > 0);
@@ -95,6 +71,6 @@ function write(file: string, text: string): void {
     const problem = exists
       ? "exists already. Remove it, or give --output another name"
       : `cannot be written: ${errorText(cause)}`;
-    throw new BasaltError("BAD_OPTION", `${file} ${problem}.`, { cause });
+    throw badOption(`${file} ${problem}.`, cause);
   }
 }

@@ -1,9 +1,9 @@
 // Reads a redis.conf as Redis does: one setting on each line, with its quoting and its `include`.
 import { readFileSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { BasaltError, Glob, errorText } from "../../base/index";
+import { Glob, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { utf8Of } from "../../config/index";
+import { badOption, utf8Of } from "../../config/index";
 import { Arguments, splitInline } from "../../resp/index";
 
 export interface Setting {
@@ -18,14 +18,14 @@ const MAX_DEPTH = 10;
 
 /** Throws BasaltError BAD_OPTION. */
 export function readRedisConf(file: string, depth = 0): Setting[] {
-  if (depth > MAX_DEPTH) throw new BasaltError("BAD_OPTION", `${file} includes itself.`);
+  if (depth > MAX_DEPTH) throw badOption(`${file} includes itself.`);
   return linesOf(file).flatMap((line, at) => {
     if (/^\s*(#|$)/.test(line)) return [];
     const place = `${file}:${at + 1}`;
     const [first = "", ...words] = wordsOf(line, place);
     const name = first.toLowerCase();
     if (!/^[a-z][\w.-]*$/.test(name) || words.length === 0 || words[0] === "=")
-      throw new BasaltError("BAD_OPTION", `${place} is no setting of Redis, which has a name and a value.`);
+      throw badOption(`${place} is no setting of Redis, which has a name and a value.`);
     if (name !== "include") return [{ name, words, place }];
     return includedFiles(file, Buffer.from(words[0]!, "latin1").toString()).flatMap((each) =>
       readRedisConf(each, depth + 1),
@@ -43,7 +43,7 @@ function linesOf(file: string): ByteString[] {
 function wordsOf(line: ByteString, place: string): ByteString[] {
   const args = new Arguments();
   if (!splitInline(Buffer.from(line, "latin1"), 0, line.length, args))
-    throw new BasaltError("BAD_OPTION", `${place} has unbalanced quotes.`);
+    throw badOption(`${place} has unbalanced quotes.`);
   return Array.from({ length: args.count }, (_, at) => args.string(at));
 }
 
@@ -62,6 +62,6 @@ function orFail<Result>(file: string, read: () => Result): Result {
   try {
     return read();
   } catch (cause) {
-    throw new BasaltError("BAD_OPTION", `${file} cannot be read: ${errorText(cause)}.`, { cause });
+    throw badOption(`${file} cannot be read: ${errorText(cause)}.`, cause);
   }
 }

@@ -1,22 +1,25 @@
 // The table that `raft status` prints for a cluster with several groups: one line for each node.
 import { BasaltError } from "../../base/index";
-import type { NodeReplicas, PlacementMessage } from "../../cluster/index";
-import type { NodeStatus } from "./raft-cluster";
-import { tableText } from "../table-text";
+import type { MemberMessage, NodeReplicas, PlacementMessage } from "../../cluster/index";
+import { FIRST_GROUP } from "../../routing/index";
+import { listText, tableText } from "../texts";
 
 type ReplicaDescription = NodeReplicas["replicas"][number];
 
 const HEAD = ["node", "address", "role", "leads", "behind"];
-const FIRST_GROUP = 1;
 const SHOWN_GROUPS = 10;
 
-export interface ClusterStatus {
-  readonly text: string;
-  /** Every group has a leader. */
-  readonly isWell: boolean;
+export interface NodeStatus {
+  readonly member: MemberMessage;
+  /** The node's groups, or the reason why it does not answer. */
+  readonly replicas: NodeReplicas["replicas"] | BasaltError;
 }
 
-export function clusterStatus(nodes: readonly NodeStatus[], placement: PlacementMessage): ClusterStatus {
+/** All is well if every group has a leader. */
+export function clusterStatus(
+  nodes: readonly NodeStatus[],
+  placement: PlacementMessage,
+): { text: string; isWell: boolean } {
   const leaders = leadersOf(nodes);
   const groups = new Set(placement.shards.map(({ shard }) => shard));
   const missing = [...groups].filter((group) => !leaders.has(group)).sort((one, other) => one - other);
@@ -24,7 +27,7 @@ export function clusterStatus(nodes: readonly NodeStatus[], placement: Placement
   const lacks = nodes.map((node) => lackLine(node, leaders, placement)).join("");
   const details = "Details of one group: basalt raft status --group ID\n";
   return {
-    text: `${headline(groups.size, missing)}\n${lacks}\n${tableText([HEAD, ...rows])}\n${details}`,
+    text: `${headline(groups.size, missing)}\n${lacks}\n${tableText(HEAD, rows)}\n${details}`,
     isWell: missing.length === 0,
   };
 }
@@ -46,7 +49,7 @@ function leadersOf(nodes: readonly NodeStatus[]): Leaders {
 
 function headline(groups: number, missing: readonly number[]): string {
   if (missing.length === 0) return `All ${groups} groups have a leader.`;
-  return `${missing.length} of ${groups} groups have no leader: ${listOf(missing)}. Are most of the nodes running?`;
+  return `${missing.length} of ${groups} groups have no leader: ${listText(missing, SHOWN_GROUPS)}. Are most of the nodes running?`;
 }
 
 /** The replicas that the catalog wants on a node, and that do not work there. Empty if there are none. */
@@ -62,12 +65,7 @@ function lackLine(node: NodeStatus, leaders: Leaders, { shards }: PlacementMessa
   if (lacking.length === 0) return "";
   const state =
     node.replicas instanceof BasaltError ? "does not answer, and should have" : "is still copying";
-  return `Node ${id} ${state} ${lacking.length === 1 ? "group" : "groups"} ${listOf(lacking)}.\n`;
-}
-
-function listOf(groups: readonly number[]): string {
-  const more = groups.length - SHOWN_GROUPS;
-  return groups.slice(0, SHOWN_GROUPS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return `Node ${id} ${state} ${listText(lacking, SHOWN_GROUPS, "group")}.\n`;
 }
 
 function rowOf(

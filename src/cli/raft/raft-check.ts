@@ -1,5 +1,6 @@
 // `raft check`: compares the replicas of a group while it is in use.
 import { BasaltError } from "../../base/index";
+import { reasonOf } from "./raft-group";
 import type { MemberStatus, RaftGroupClient } from "./raft-group";
 
 /**
@@ -54,15 +55,10 @@ async function replicaOf(
   { member: { id, address }, status }: MemberStatus,
   index: number,
 ): Promise<Replica> {
-  if (status instanceof BasaltError) return { id, text: status.message };
-  try {
-    const { digest, rows } = await group.digest(address, index);
-    const text = Buffer.from(digest).toString("hex");
-    return { id, digest: text, text: `${rows} rows, digest ${text.slice(0, 16)}` };
-  } catch (error) {
-    if (error instanceof BasaltError) return { id, text: error.message };
-    throw error;
-  }
+  const answer = status instanceof BasaltError ? status : await group.digest(address, index).catch(reasonOf);
+  if (answer instanceof BasaltError) return { id, text: answer.message };
+  const digest = Buffer.from(answer.digest).toString("hex");
+  return { id, digest, text: `${answer.rows} rows, digest ${digest.slice(0, 16)}` };
 }
 
 /** Announces an index to all members and returns it. */

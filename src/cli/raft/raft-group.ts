@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError, RaftState } from "../../base/index";
 import type { MemberMessage, StatusResponse } from "../../cluster/index";
-import type { AdminClient, AdminMethods } from "../admin-client";
+import type { AdminClient, RequestOf, ResponseOf } from "../admin-client";
 
 /** A node that answers at all does so at once. */
 const STATUS_TIMEOUT_MS = 2000;
@@ -20,6 +20,12 @@ export interface MemberStatus {
   readonly member: MemberMessage;
   /** The node's answer, or the reason why there is none. */
   readonly status: StatusResponse | BasaltError;
+}
+
+/** For `catch`: a node's failure becomes a value. */
+export function reasonOf(error: unknown): BasaltError {
+  if (error instanceof BasaltError) return error;
+  throw error;
 }
 
 export class RaftGroupClient {
@@ -41,18 +47,21 @@ export class RaftGroupClient {
 
   /** Asks every member. */
   async members(): Promise<readonly MemberStatus[]> {
-    const servers = await this.configuration();
-    return Promise.all(servers.map(async (member) => ({ member, status: await this.askMember(member) })));
+    const answers = await this.askAll((address) => this.statusAt(address));
+    return answers.map(([member, status]) => ({ member, status }));
   }
 
-  private async askMember({ id, address }: MemberMessage): Promise<StatusResponse | BasaltError> {
-    if (address === "") return new BasaltError("NO_ADDRESS", `The address of node ${id} is not known.`);
-    try {
-      return await this.statusAt(address);
-    } catch (error) {
-      if (error instanceof BasaltError) return error;
-      throw error;
-    }
+  /** Each member with its answer, or with the reason why there is none. */
+  async askAll<T>(
+    ask: (address: string) => Promise<T>,
+  ): Promise<(readonly [MemberMessage, T | BasaltError])[]> {
+    const answerOf = ({ id, address }: MemberMessage): Promise<T | BasaltError> | BasaltError =>
+      address === ""
+        ? new BasaltError("NO_ADDRESS", `The address of node ${id} is not known.`)
+        : ask(address).catch(reasonOf);
+    return Promise.all(
+      (await this.configuration()).map(async (member) => [member, await answerOf(member)] as const),
+    );
   }
 
   /** The address of the leader. Waits for an election if there is none. */
@@ -90,15 +99,12 @@ export class RaftGroupClient {
   }
 
   /** The digest of a node's rows at an index that was marked there. */
-  digest(address: string, index: number): Promise<AdminMethods["digestReplica"]["response"]> {
+  digest(address: string, index: number): ResponseOf<"digestReplica"> {
     return this.client.call(address, "digestReplica", { groupId: this.id, index }, DIGEST_TIMEOUT_MS);
   }
 
   /** Sends a change to the leader. */
-  async change<Name extends Change>(
-    name: Name,
-    request: Partial<AdminMethods[Name]["request"]>,
-  ): Promise<AdminMethods[Name]["response"]> {
+  async change<Name extends Change>(name: Name, request: RequestOf<Name>): ResponseOf<Name> {
     const leader = await this.leader();
     return this.client.call(leader, name, { ...request, groupId: this.id }, CHANGE_TIMEOUT_MS);
   }

@@ -2,7 +2,7 @@
 import { BasaltError, RaftState } from "../../base/index";
 import type { StatusResponse } from "../../cluster/index";
 import type { MemberStatus } from "./raft-group";
-import { tableText } from "../table-text";
+import { tableText } from "../texts";
 
 const ROLES: Readonly<Record<number, string>> = {
   [RaftState.follower]: "follower",
@@ -22,7 +22,7 @@ export function statusText(group: number, members: readonly MemberStatus[]): str
   const leader = leaderIn(members);
   const commitIndex = answerOf(leader?.status)?.commitIndex;
   const rows = members.map((each) => rowOf(each, commitIndex));
-  return `${headline(group, members, leader)}\n\n${tableText([HEAD, ...rows])}`;
+  return `${headline(group, members, leader)}\n\n${tableText(HEAD, rows)}`;
 }
 
 function headline(group: number, members: readonly MemberStatus[], leader: MemberStatus | undefined): string {

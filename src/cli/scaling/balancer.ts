@@ -1,41 +1,51 @@
 // `basalt balancer`: says what the balancer does or why it does nothing, and turns it on and off.
 import type { BalancerStatus } from "../../cluster/index";
 import { clusterOptions } from "../../config/index";
-import { BalancerClient, obstacleLines, shardsText, timeText } from "./balancer-client";
-import { JSON_SWITCH, runClusterCommand } from "../cluster-command";
-import type { Action, ClusterCommandLine } from "../cluster-command";
+import { JSON_SWITCH, clusterCommand } from "../cluster-client";
+import type { ClusterSettings } from "../cluster-client";
+import { listText, timeText } from "../texts";
 
+const NAMED_SHARDS = 8;
 const IS_OFF =
   "The balancer is off. It replaces no lost node, and evens out nothing. Drains go on. To turn it on, run: basalt balancer on\n";
 
-function switching(isOn: boolean, meaning: string): Action<BalancerClient> {
-  return {
-    arguments: [],
-    meaning,
-    async run(client, _given, print) {
-      const status = await client.askLeader("setBalancer", { isOn });
-      print(client.shown(status, () => (isOn ? "The balancer is on.\n" : IS_OFF)));
-      return true;
-    },
-  };
-}
+/** Also for `basalt nodes`. */
+export const BALANCER_CALLS: ClusterSettings = {
+  timeoutMs: 15_000,
+  ifOlder: (address) => `An older release runs on the node at ${address}. Upgrade all nodes first.`,
+};
 
-const ACTIONS: Readonly<Record<string, Action<BalancerClient>>> = {
-  status: {
-    arguments: [],
-    meaning: "show what the balancer is doing, or why it does nothing",
-    async run(client, _given, print) {
-      print(client.shown(await client.askLeader("getBalancer", {}), statusText));
-      return true;
+export const BALANCER = clusterCommand({
+  ...BALANCER_CALLS,
+  description: `The balancer gives new nodes their share, rebuilds the copies of lost ones, and splits and merges shards.
+It is on in a new cluster, and off after an upgrade. Any node will do.`,
+  options: clusterOptions,
+  switches: JSON_SWITCH,
+  actions: {
+    status: {
+      meaning: "show what the balancer is doing, or why it does nothing",
+      async run(cluster) {
+        const status = await cluster.askLeader("getBalancer", {});
+        cluster.show(status, statusText(status));
+      },
+    },
+    on: {
+      meaning: "let it replace lost nodes, and even out disks, leaders and shards",
+      run: async (cluster) =>
+        cluster.show(await cluster.askLeader("setBalancer", { isOn: true }), "The balancer is on.\n"),
+    },
+    off: {
+      meaning: "let it start nothing more; changes that have begun go on",
+      run: async (cluster) => cluster.show(await cluster.askLeader("setBalancer", { isOn: false }), IS_OFF),
     },
   },
-  on: switching(true, "let it replace lost nodes, and even out disks, leaders and shards"),
-  off: switching(false, "let it start nothing more; changes that have begun go on"),
-};
+});
 
 function statusText({ isOn, node, hasJob, changingShards, obstacles, latestSteps }: BalancerStatus): string {
   const doing = [
-    changingShards.length > 0 ? `Copies are moving: ${shardsText(changingShards)}.\n` : "",
+    changingShards.length > 0
+      ? `Copies are moving: ${listText(changingShards, NAMED_SHARDS, "shard")}.\n`
+      : "",
     hasJob ? "A job moves keys between shards. See: basalt reshard status\n" : "",
     obstacles.length > 0 ? `It holds back:\n${obstacleLines(obstacles)}` : "",
   ].join("");
@@ -47,20 +57,11 @@ function statusText({ isOn, node, hasJob, changingShards, obstacles, latestSteps
   return `${state}${doing || idle}${steps === "" ? "" : `\nIts latest steps:\n${steps}`}`;
 }
 
-/** Runs `basalt balancer WORDS` and returns the exit code. */
-export function runBalancer(words: readonly string[], line: ClusterCommandLine): Promise<number> {
-  return runClusterCommand(
-    {
-      name: "balancer",
-      options: clusterOptions,
-      switches: JSON_SWITCH,
-      actions: ACTIONS,
-      introduction: `The balancer gives new nodes their share, rebuilds the copies of lost ones, and splits and merges shards.
-It is on in a new cluster, and off after an upgrade. Any node will do.`,
-      failures: "",
-      target: (client, { address }, switches) => new BalancerClient(client, address, switches),
-    },
-    words,
-    line,
-  );
+export function obstacleLines(obstacles: BalancerStatus["obstacles"]): string {
+  return obstacles
+    .map(
+      ({ reason, shards }) =>
+        `  ${shards.length === 0 ? "" : `${listText(shards, NAMED_SHARDS, "shard")}: `}${reason}\n`,
+    )
+    .join("");
 }

@@ -1,21 +1,20 @@
 // Resharding jobs in words and tables.
 import type { JobMessage, KeysMessage, LegMessage } from "../../cluster/index";
-import { tableText } from "../table-text";
-import { count, duration, size } from "../transfer/progress-line";
+import { count, duration, size, tableText } from "../texts";
 
 const NO_SPACE = "waits for disk space";
 const LISTED_RANGES = 3;
 
 export function planText({ remaining, addedShard, removedShard }: JobMessage): string {
   const rows = remaining.map(({ source, target, keys, estimatedBytes }) => [
-    String(source),
-    String(target),
+    source,
+    target,
     size(estimatedBytes),
     keysText(keys),
   ]);
   return [
     addedShard === 0 ? "" : `Shard ${addedShard} would be added.\n`,
-    rows.length === 0 ? "No keys would move.\n" : tableText([["from", "to", "about", "keys"], ...rows]),
+    rows.length === 0 ? "No keys would move.\n" : tableText(["from", "to", "about", "keys"], rows),
     removedShard === 0 ? "" : `Shard ${removedShard} would be removed.\n`,
   ].join("");
 }
@@ -62,7 +61,7 @@ export function jobsText(jobs: readonly JobMessage[]): string {
         : `${listed(legs.map(({ source }) => source))} to ${listed(legs.map(({ target }) => target))}`;
     const name = rolledBackJob === 0 ? kind : `${kind} ${rolledBackJob}`;
     return [
-      String(id),
+      id,
       name,
       origin,
       state,
@@ -72,7 +71,7 @@ export function jobsText(jobs: readonly JobMessage[]): string {
       failure === "" ? way : failure,
     ];
   });
-  return tableText([["job", "kind", "by", "state", "phase", "progress", "moved", "shards"], ...rows]);
+  return tableText(["job", "kind", "by", "state", "phase", "progress", "moved", "shards"], rows);
 }
 
 function slotCountOf({ slots }: KeysMessage): number {

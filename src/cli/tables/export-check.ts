@@ -1,7 +1,8 @@
 // Reads an export once before anything is changed. It must be whole, and no item may replace another.
-import { BasaltError } from "../../base/index";
-import { count } from "../transfer/progress-line";
-import type { ProgressLine } from "../transfer/progress-line";
+import type { BasaltError } from "../../base/index";
+import { badOption } from "../../config/index";
+import { count } from "../texts";
+import type { ProgressLine } from "../progress-line";
 import { itemsOf } from "./export-files";
 import type { Export } from "./export-files";
 import { SeenKeys, keyValuesOf } from "./seen-keys";
@@ -51,5 +52,5 @@ function attributesText(item: object): string {
 }
 
 function refused(sentence: string): BasaltError {
-  return new BasaltError("BAD_OPTION", `${sentence} Nothing was changed.`);
+  return badOption(`${sentence} Nothing was changed.`);
 }

@@ -5,8 +5,9 @@
 //   data/….json.gz
 import { readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { BasaltError, errorText } from "../../base/index";
-import { decodeText } from "../../config/index";
+import { errorText } from "../../base/index";
+import type { BasaltError } from "../../base/index";
+import { badOption, decodeText } from "../../config/index";
 import { filesBelow } from "../folder-files";
 import { csvItems } from "./csv-items";
 import { BadLine, textOf } from "./item-text";
@@ -43,7 +44,7 @@ const JSON_FILE = /\.(json|jsonl|ndjson)(\.gz)?$/i;
 const CSV_FILE = /\.[ct]sv(\.gz)?$/i;
 
 function unreadable(place: string, why: string): BasaltError {
-  return new BasaltError("BAD_OPTION", `${place} cannot be imported: ${why}. Nothing was changed.`);
+  return badOption(`${place} cannot be imported: ${why}. Nothing was changed.`);
 }
 
 /** `path` is one file, or a folder with an export. */

@@ -1,10 +1,12 @@
 // `basalt import PATH --table NAME`: loads items into a table. The files are read twice, so nothing is changed if one is damaged.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../base/index";
+import { badOption } from "../../config/index";
 import { Refusal } from "../apis/dynamodb-client";
 import type { DynamoDbClient } from "../apis/dynamodb-client";
-import { ProgressLine, count, duration } from "../transfer/progress-line";
-import type { Output } from "../transfer/progress-line";
+import { ProgressLine } from "../progress-line";
+import { count, duration } from "../texts";
+import type { Output } from "../progress-line";
 import { checkExport } from "./export-check";
 import { exportAt, itemsOf } from "./export-files";
 import type { Export, ExportLine } from "./export-files";
@@ -41,7 +43,7 @@ export async function importTable(path: string, target: TableTarget, output: Out
   if (key === undefined) {
     const advice =
       "An export does not name its key. Create the table first, or give --key, such as --key id:S,day:N.";
-    throw new BasaltError("BAD_OPTION", `The table ${target.table} does not exist. ${advice}`);
+    throw badOption(`The table ${target.table} does not exist. ${advice}`);
   }
   const progress = new ProgressLine(output);
   const total = await checkExport(found, key, progress);
@@ -69,8 +71,7 @@ export async function importTable(path: string, target: TableTarget, output: Out
     `Imported ${count(stored)} of ${count(total)} items into ${target.table} in ${duration(progress.seconds)}.${others}`,
   );
   if (failure !== undefined) throw failure.reason;
-  if (stored + refused !== total)
-    throw new BasaltError("BAD_OPTION", `${path} has changed during the import.`);
+  if (stored + refused !== total) throw badOption(`${path} has changed during the import.`);
   return refused === 0;
 }
 
@@ -85,8 +86,7 @@ async function keyOfTable(target: TableTarget, mayPass = isPassing): Promise<Tab
   if (reply === undefined) return undefined;
   const key = keyOfDescription(reply.Table);
   if (target.key === undefined || target.key === keyText(key)) return key;
-  throw new BasaltError(
-    "BAD_OPTION",
+  throw badOption(
     `The table ${target.table} has the key ${keyText(key)}, and not ${target.key}. Leave out --key, or name another table. Nothing was changed.`,
   );
 }

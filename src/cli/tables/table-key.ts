@@ -1,5 +1,5 @@
 // The primary key of a table, as `--key` writes it, and as the DynamoDB API does.
-import { BasaltError } from "../../base/index";
+import { badOption } from "../../config/index";
 
 export interface TypedName {
   readonly name: string;
@@ -24,8 +24,7 @@ export interface KeyDescription {
 /** Throws BasaltError BAD_OPTION. */
 export function parseKey(text: string): TableKey {
   if (!/^[^,]+:[SNB](?:,[^,]+:[SNB])?$/.test(text))
-    throw new BasaltError(
-      "BAD_OPTION",
+    throw badOption(
       "Invalid --key: expected one or two attributes with their types, such as id:S or id:S,day:N.",
     );
   const primary = text.split(",").map((part) => ({ name: part.slice(0, -2), type: part.slice(-1) }));

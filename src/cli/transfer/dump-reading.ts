@@ -7,8 +7,8 @@ import type { KeyRecord, RdbRecord } from "../../rdb/index";
 import { KeyLoader } from "./key-loader";
 import type { TargetOptions } from "./key-loader";
 import { LoadReport, perSecond, shownName } from "./load-report";
-import { count } from "./progress-line";
-import type { ProgressLine } from "./progress-line";
+import { count } from "../texts";
+import type { ProgressLine } from "../progress-line";
 import type { SpillQueue } from "./spill-queue";
 
 /**

@@ -5,9 +5,10 @@ import { rm, stat } from "node:fs/promises";
 import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
-import { publishFile } from "../../config/index";
-import { ProgressLine, duration, size } from "./progress-line";
-import type { Output } from "./progress-line";
+import { badOption, publishFile } from "../../config/index";
+import { ProgressLine } from "../progress-line";
+import { duration, size } from "../texts";
+import type { Output } from "../progress-line";
 import { RedisConnection } from "./redis-connection";
 import { shownAddress } from "./redis-address";
 import type { Certificates, RedisAddress } from "./redis-address";
@@ -59,8 +60,7 @@ async function isExistingFile(path: string): Promise<boolean> {
     throw unwritable(path, error);
   });
   if (found === undefined || found.isFile()) return found !== undefined;
-  throw new BasaltError(
-    "BAD_OPTION",
+  throw badOption(
     found.isDirectory()
       ? `${path} is a folder. Name a file, such as ${join(path, "dump.rdb")}.`
       : `${path} is not a regular file, and an export would replace it. Name a file.`,
@@ -72,7 +72,7 @@ function isSystemError(error: unknown): error is NodeJS.ErrnoException {
 }
 
 function unwritable(path: string, error: unknown): BasaltError {
-  return new BasaltError("BAD_OPTION", `The file ${path} cannot be written: ${errorText(error)}.`);
+  return badOption(`The file ${path} cannot be written: ${errorText(error)}.`);
 }
 
 class Transfer {

@@ -1,7 +1,7 @@
 // Prints what an import has not stored, and its result.
 import type { Refusal } from "./key-loader";
-import type { ProgressLine } from "./progress-line";
-import { count, duration } from "./progress-line";
+import type { ProgressLine } from "../progress-line";
+import { count, duration } from "../texts";
 
 export function storedKeys(stored: number): string {
   return stored === 1 ? "1 key is stored" : `${count(stored)} keys are stored`;

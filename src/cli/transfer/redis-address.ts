@@ -1,7 +1,8 @@
 // The address of a Redis server, in the form that redis-cli and client libraries accept.
 import { readFileSync } from "node:fs";
-import { BasaltError, errorText } from "../../base/index";
-import { utf8Of } from "../../config/index";
+import { errorText } from "../../base/index";
+import type { BasaltError } from "../../base/index";
+import { badOption, utf8Of } from "../../config/index";
 
 export interface RedisAddress {
   readonly host: string;
@@ -59,8 +60,7 @@ function badAddress(text: string): BasaltError {
   const advice = /[%/?#].*@/s.test(text.replace(/^\w+:\/\//, ""))
     ? "In a user or password, write % as %25, / as %2F, ? as %3F and # as %23."
     : "All databases are copied, so it names none.";
-  return new BasaltError(
-    "BAD_OPTION",
+  return badOption(
     `Invalid address \`${shown}\`: expected host:port or redis://user:password@host:port. ${advice}`,
   );
 }
@@ -84,6 +84,6 @@ function contentOf(path: string | undefined): Buffer | undefined {
   try {
     return utf8Of(readFileSync(path));
   } catch (error) {
-    throw new BasaltError("BAD_OPTION", `The file ${path} cannot be read: ${errorText(error)}.`);
+    throw badOption(`The file ${path} cannot be read: ${errorText(error)}.`);
   }
 }

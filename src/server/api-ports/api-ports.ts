@@ -5,14 +5,7 @@ import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError, machineOf } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { endpointOf, notLeading } from "../../cluster/index";
-import {
-  DEFAULT_DYNAMODB_PORT,
-  DEFAULT_KV_PORT,
-  DEFAULT_MANAGER_METRICS_PORT,
-  DEFAULT_MANAGER_PORT,
-  DEFAULT_ROUTER_PORT,
-  optionName,
-} from "../../config/index";
+import { DEFAULT_API_PORTS, optionName } from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
@@ -55,7 +48,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     {
       name: "kv",
       port: config.kvPort,
-      defaultPort: DEFAULT_KV_PORT,
+      defaultPort: DEFAULT_API_PORTS.kvPort,
       alpn: ["h2"],
       via: "grpc",
       async load(statistics) {
@@ -70,7 +63,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     {
       name: "dynamodb",
       port: config.dynamodbPort,
-      defaultPort: DEFAULT_DYNAMODB_PORT,
+      defaultPort: DEFAULT_API_PORTS.dynamodbPort,
       via: "dynamodb",
       alpn: ["http/1.1"],
       async load(statistics) {
@@ -87,7 +80,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     {
       name: "router",
       port: config.routerPort,
-      defaultPort: DEFAULT_ROUTER_PORT,
+      defaultPort: DEFAULT_API_PORTS.routerPort,
       via: "http",
       alpn: ["http/1.1"],
       async load(statistics) {
@@ -107,7 +100,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     {
       name: "manager",
       port: config.managerPort,
-      defaultPort: DEFAULT_MANAGER_PORT,
+      defaultPort: DEFAULT_API_PORTS.managerPort,
       via: "http",
       alpn: ["http/1.1"],
       async load() {
@@ -129,7 +122,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     {
       name: "managerMetrics",
       port: config.managerMetricsPort,
-      defaultPort: DEFAULT_MANAGER_METRICS_PORT,
+      defaultPort: DEFAULT_API_PORTS.managerMetricsPort,
       via: "http",
       alpn: ["http/1.1"],
       async load() {

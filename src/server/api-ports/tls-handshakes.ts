@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket } from "node:tls";
 import type { TlsCertificates } from "../../adapters/redis/index";
-import { BasaltError } from "../../base/index";
+import { badOption } from "../../config/index";
 import type { MetricsServerOptions } from "../../observability/index";
 
 /** The first byte of every client of TLS. */
@@ -81,8 +81,5 @@ export function metricsTlsOf(
   if (certificates !== undefined)
     return { handshakes: new TlsHandshakes(certificates, ["http/1.1"]), isRequired };
   if (!isRequired) return undefined;
-  throw new BasaltError(
-    "BAD_OPTION",
-    "--metrics-tls required needs TLS on a port for clients, whose certificate it uses.",
-  );
+  throw badOption("--metrics-tls required needs TLS on a port for clients, whose certificate it uses.");
 }

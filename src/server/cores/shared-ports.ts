@@ -6,7 +6,7 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorText, listenFailure } from "../../base/index";
-import { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, DEFAULT_ROUTER_PORT, optionName } from "../../config/index";
+import { DEFAULT_API_PORTS, optionName } from "../../config/index";
 import type { PortSetting, ServerConfig } from "../../config/index";
 import type { Logger } from "../../observability/index";
 import type { SharedPort } from "./calls";
@@ -15,9 +15,9 @@ import type { CoreProcess } from "./core-process";
 
 const NAMES: readonly SharedPort[] = ["redis", "redisTls", "kv", "dynamodb", "router"];
 const DEFAULTS: Partial<Record<SharedPort, number>> = {
-  kv: DEFAULT_KV_PORT,
-  dynamodb: DEFAULT_DYNAMODB_PORT,
-  router: DEFAULT_ROUTER_PORT,
+  kv: DEFAULT_API_PORTS.kvPort,
+  dynamodb: DEFAULT_API_PORTS.dynamodbPort,
+  router: DEFAULT_API_PORTS.routerPort,
 };
 const SOCKET_OPTIONS = {
   pauseOnConnect: true,

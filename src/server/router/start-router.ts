@@ -3,7 +3,13 @@ import type { ProxyLogin, RouterProxy } from "../../adapters/http/index";
 import { ALL_COMMANDS, CommandTable, ParsedCommand } from "../../adapters/redis/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError, errorText } from "../../base/index";
-import { DEFAULT_METRICS_PORT, mirrorUrlOf, readAuthority, readOwnCertificate } from "../../config/index";
+import {
+  DEFAULT_METRICS_PORT,
+  badOption,
+  mirrorUrlOf,
+  readAuthority,
+  readOwnCertificate,
+} from "../../config/index";
 import type { RouterConfig } from "../../config/index";
 import { startMetricsServer } from "../../observability/index";
 import type { Logger, MetricsServer, MetricsServerOptions } from "../../observability/index";
@@ -25,10 +31,7 @@ export interface RunningRouter {
 export async function startRouter(config: RouterConfig, logger: Logger): Promise<RunningRouter> {
   const { catalogMirror: mirrorUrl, cluster: seeds, user, password } = config;
   if (seeds.length === 0 && mirrorUrl === "")
-    throw new BasaltError(
-      "BAD_OPTION",
-      "Give --cluster with the router ports of some nodes, or --catalog-mirror.",
-    );
+    throw badOption("Give --cluster with the router ports of some nodes, or --catalog-mirror.");
   const [certificates, tls] = [portCertificates(config, logger), nodeTls(config)];
   const table = new CommandTable(ALL_COMMANDS);
   const mirror = mirrorUrl === "" ? undefined : await openMirror(mirrorUrl);
@@ -115,7 +118,7 @@ async function listenForMetrics(
 
 function ownCertificate(prefix: string, certificate: string | undefined, key: string | undefined) {
   if (certificate === undefined || key === undefined)
-    throw new BasaltError("BAD_OPTION", `A certificate needs both ${prefix}-cert and ${prefix}-key.`);
+    throw badOption(`A certificate needs both ${prefix}-cert and ${prefix}-key.`);
   return readOwnCertificate(
     { option: `${prefix}-cert`, path: certificate },
     { option: `${prefix}-key`, path: key },

@@ -4,13 +4,17 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { SeededRandom } from "../../../src/base/index";
-import { runExport, runImport } from "../../../src/cli/transfer/transfer";
+import { EXPORT, importCommand } from "../../../src/cli/transfer/transfer";
 import { ReplyError } from "../../../src/resp/index";
 import type { Reply } from "../../../src/resp/index";
 import type { BasaltProcess } from "../support/basalt-process";
 import { temporaryDirectory } from "../support/basalt-process";
 import { RedisClient } from "../support/redis-client";
 import { IDS, ShardedNodes, persistently } from "../support/sharded-nodes";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runExport = runnerOf("export", EXPORT);
+const runImport = runnerOf("import", importCommand());
 
 const run = promisify(execFile);
 const directory = temporaryDirectory("all-keys");

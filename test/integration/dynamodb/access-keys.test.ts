@@ -6,10 +6,13 @@ import type { DynamoDB, DynamoDBClientConfig } from "@aws-sdk/client-dynamodb";
 import { accessKeyRow, decodeAccessKey, encodeAccessKey } from "../../../src/access/index";
 import type { AccessKey } from "../../../src/access/index";
 import { bytesOf } from "../../../src/base/index";
-import { runAccessKeys } from "../../../src/cli/apis/access-keys";
+import { ACCESS_KEYS } from "../../../src/cli/apis/access-keys";
 import { BasaltProcess, REPOSITORY, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
 import { RawConnection } from "../support/raw-connection";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runAccessKeys = runnerOf("access-keys", ACCESS_KEYS);
 
 const directory = temporaryDirectory("access-keys");
 const userFile = join(directory.path, "users.acl");

@@ -4,9 +4,15 @@ import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { DynamoDB } from "@aws-sdk/client-dynamodb";
 import * as tables from "../../../src/cli/tables/import-table";
-import { runImport } from "../../../src/cli/transfer/transfer";
+import { importCommand } from "../../../src/cli/transfer/transfer";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { dynamoDbAt } from "../support/dynamodb-client";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runImport = runnerOf(
+  "import",
+  importCommand(() => Promise.resolve({ ...tables, default: tables })),
+);
 
 const directory = temporaryDirectory("import-table");
 let server: BasaltProcess;
@@ -49,7 +55,6 @@ async function load(
     isTerminal: true,
     print,
     complain: print,
-    tables: Promise.resolve(tables),
   });
   return { code, text };
 }

@@ -2,13 +2,16 @@
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createHash } from "node:crypto";
-import { runResetPassword } from "../../../src/cli/reset-password";
+import { RESET_PASSWORD } from "../../../src/cli/reset-password";
 import { ReplyError } from "../../../src/resp/index";
 import { eventually } from "../../cluster/deadlines";
 import { withCluster } from "../../cluster/process-cluster";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { RedisClient } from "../support/redis-client";
 import { ManagerClient } from "./manager-client";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runResetPassword = runnerOf("reset-password", RESET_PASSWORD);
 
 const directory = temporaryDirectory("owner");
 const flags = ["--manager-port", "0", "--requirepass", "forgotten"];

@@ -1,11 +1,14 @@
 // Every call of RawKV and TransactionalKV on a real server, through a usual gRPC client.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { runExport } from "../../../src/cli/transfer/transfer";
+import { EXPORT } from "../../../src/cli/transfer/transfer";
 import { eventually } from "../../cluster/deadlines";
 import { BasaltProcess, temporaryDirectory } from "../support/basalt-process";
 import { KvClient } from "../support/kv-client";
 import { RedisClient } from "../support/redis-client";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runExport = runnerOf("export", EXPORT);
 
 const MiB = 1024 * 1024;
 const directory = temporaryDirectory("kv-calls");

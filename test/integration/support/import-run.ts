@@ -1,6 +1,9 @@
 // `basalt import`, run inside of the test's process.
 import { setTimeout as sleep } from "node:timers/promises";
-import { runImport } from "../../../src/cli/transfer/transfer";
+import { importCommand } from "../../../src/cli/transfer/transfer";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runImport = runnerOf("import", importCommand());
 
 export class ImportRun {
   printed = "";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CreateTableInput } from "@aws-sdk/client-dynamodb";
 import { DynamoDBStreams } from "@aws-sdk/client-dynamodb-streams";
 import { AdminClient } from "../../../src/cli/admin-client";
-import { runAccessKeys } from "../../../src/cli/apis/access-keys";
+import { ACCESS_KEYS } from "../../../src/cli/apis/access-keys";
 import { checkedManifest, chunksOf } from "../../../src/cli/backup/backup-files";
 import { restoreBackup } from "../../../src/cli/backup/restore-backup";
 import { RestoreClient } from "../../../src/cli/backup/restore-client";
@@ -16,6 +16,9 @@ import { temporaryDirectory } from "../../integration/support/basalt-process";
 import { dynamoDbAt } from "../../integration/support/dynamodb-client";
 import { KvClient } from "../../integration/support/kv-client";
 import { tableRequest } from "../../unit/adapters/dynamodb/table-cluster";
+import { runnerOf } from "../../unit/cli/runner";
+
+const runAccessKeys = runnerOf("access-keys", ACCESS_KEYS);
 
 const flags = ["--dynamodb-port", "0", "--kv-port", "0"];
 const TableName = "things";

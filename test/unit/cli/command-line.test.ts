@@ -1,6 +1,7 @@
 // Tests the subcommands of `basalt`, its help and version texts, and the sentences with which it refuses a command
 // line.
 import { runCommandLine } from "../../../src/cli/index";
+import { optionName, serverOptions } from "../../../src/config/index";
 import type { ServerConfig } from "../../../src/config/index";
 
 interface Outcome {
@@ -38,14 +39,30 @@ test("`basalt help cluster` prints the usage of that command", async () => {
   expect(await run("help", "cluster")).toMatchObject({ code: 0, printed });
 });
 
-test.each([[["serve", "--help"]], [["serve", "-h"]], [["help", "serve"]]])(
-  "%j prints the options of `serve` and starts no server",
-  async (words) => {
-    const outcome = await run(...words);
-    expect(outcome).toMatchObject({ code: 0, served: [] });
-    expect(outcome.printed).toContain("--redis-port PORT");
-  },
-);
+test.each([
+  [["serve", "--redis-port", "6380", "--help"]],
+  [["serve", "-h", "--nonsense"]],
+  [["help", "serve"]],
+])("%j prints the options of `serve` and starts no server", async (words) => {
+  const outcome = await run(...words);
+  expect(outcome).toMatchObject({ code: 0, served: [] });
+  expect(outcome.printed).toContain("--redis-port PORT");
+});
+
+test("the help of `serve` lists every option with its default", async () => {
+  const { printed: help } = await run("serve", "--help");
+  for (const key of Object.keys(serverOptions)) expect(help).toContain(`--${optionName(key)} `);
+  expect(help).toContain("[6379]");
+  expect(help).toContain("[32MiB]");
+  expect(help).toMatch(/--manager-metrics-port PORT.*\[9091, if it is free\]/);
+  expect(help).toMatch(/--grpc-port PORT.*\[7379 in a cluster, else off\]/);
+  for (const line of help.split("\n")) expect(line.length).toBeLessThanOrEqual(132);
+});
+
+test("a value may look like an option of basalt itself, and begin with -- after an equals sign", async () => {
+  const { served } = await run("serve", "--requirepass", "-v", "--cluster-secret=--help");
+  expect(served).toMatchObject([{ requirepass: "-v", clusterSecret: "--help" }]);
+});
 
 test("a command line without a command prints the usage and exits with 1", async () => {
   expect(await run()).toMatchObject({ code: 1, printed: expect.stringContaining("Usage") as unknown });
@@ -61,8 +78,12 @@ test.each([
   [["srve"], "Unknown command `srve`: did you mean serve?"],
   [
     ["frobnicate"],
-    "Unknown command `frobnicate`: use one of serve, cluster, router, nodes, balancer, raft, shards, replicas, reshard, upgrade, access-keys, tokens, time, reset-password, backup, restore, import, export, config, help, version.",
+    "Unknown command `frobnicate`: use one of serve, cluster, router, nodes, balancer, raft, shards, replicas, reshard, upgrade, access-keys, tokens, time, reset-password, backup, restore, import, export, config, completion, help, version.",
   ],
+  [["--nodes", "3"], expect.stringMatching(/^Unknown command `--nodes`/)],
+  [["cluster", "--config", "a.toml"], "`cluster` reads no configuration file: remove --config."],
+  [["serve", "-p", "1"], "Unexpected argument `-p`: options begin with --. See serve --help."],
+  [["completion", "fish"], "Unknown command `completion fish`: use one of bash, zsh."],
   [["serve", "--hosst", "x"], "Unknown option --hosst: did you mean --host? See serve --help."],
 ])("%j is refused with one sentence", async (words, sentence) => {
   expect(await run(...words)).toEqual({ code: 1, printed: "", complaints: [sentence], served: [] });

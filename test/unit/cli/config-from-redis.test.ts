@@ -2,21 +2,23 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { passwordHash } from "../../../src/access/index";
-import { runConfig } from "../../../src/cli/config/config-command";
-import { loadServerConfig } from "../../../src/config/index";
+import { CONFIG } from "../../../src/cli/config/config-command";
 import type { ServerConfig } from "../../../src/config/index";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { configOf, runnerOf } from "./runner";
+
+const runConfig = runnerOf("config", CONFIG);
 
 const directory = temporaryDirectory("from-redis");
 const [input, output] = [join(directory.path, "redis.conf"), join(directory.path, "basalt.toml")];
 afterAll(() => directory.remove());
 beforeEach(() => rmSync(output, { force: true }));
 
-function convert(text: string | Buffer): string {
+async function convert(text: string | Buffer): Promise<string> {
   writeFileSync(input, text);
   let said = "";
   const print = (more: string): void => void (said += more);
-  const code = runConfig(["from-redis", input, "--output", output], {
+  const code = await runConfig(["from-redis", input, "--output", output], {
     environment: {},
     print,
     complain: print,
@@ -24,16 +26,15 @@ function convert(text: string | Buffer): string {
   return `${code} ${said.replaceAll(`${directory.path}/`, "")}`;
 }
 
-const loaded = (): ServerConfig =>
-  loadServerConfig({ flags: ["--config", output], environment: {} }) as ServerConfig;
+const loaded = (): ServerConfig => configOf(["--config", output]);
 
-test("the memory of a cache becomes the limit of the data", () => {
-  expect(convert("maxmemory 2gb\nmaxmemory-policy allkeys-lfu")).toContain("not by frequency");
+test("the memory of a cache becomes the limit of the data", async () => {
+  expect(await convert("maxmemory 2gb\nmaxmemory-policy allkeys-lfu")).toContain("not by frequency");
   expect(loaded()).toMatchObject({ maxData: 2 ** 31, maxmemoryPolicy: "allkeys-lru" });
 });
 
-test("options, parameters and users keep their meaning", () => {
-  const said = convert(String.raw`# A comment's quote
+test("options, parameters and users keep their meaning", async () => {
+  const said = await convert(String.raw`# A comment's quote
     port 7000
     PORT 7001
     bind -::1 10.0.0.5
@@ -79,8 +80,8 @@ test.each([
   ["port 70000", "redis-port takes a number"],
   ['requirepass "secret\\xff"', "not UTF-8"],
   ["no-such-thing 1", "does not know"],
-])("%s is listed with its reason, and without its value", (line, reason) => {
-  const said = convert(`bind 127.0.0.1\n${line}\n`);
+])("%s is listed with its reason, and without its value", async (line, reason) => {
+  const said = await convert(`bind 127.0.0.1\n${line}\n`);
   expect(said).toMatch(
     new RegExp(`no counterpart:\\s+${line.split(" ")[0]} \\(redis.conf:2\\)\n.*${reason}`),
   );
@@ -88,9 +89,9 @@ test.each([
   expect(loaded()).toMatchObject({ fsync: "always", redisPort: 6379 });
 });
 
-test("a setting that says what Basalt does anyway is not listed", () => {
+test("a setting that says what Basalt does anyway is not listed", async () => {
   expect(
-    convert('bind 127.0.0.1\ndatabases 16\nappendonly yes\nappendfsync always\nsave ""\nmaxmemory 0'),
+    await convert('bind 127.0.0.1\ndatabases 16\nappendonly yes\nappendfsync always\nsave ""\nmaxmemory 0'),
   ).not.toContain("redis.conf:");
 });
 
@@ -98,18 +99,18 @@ test.each([
   ["", { "redis-tls-ca": true, "redis-tls-clients": false }],
   ["tls-auth-clients optional", { "redis-tls-ca": true, "redis-tls-clients": true }],
   ["tls-auth-clients no", { "redis-tls-ca": false, "redis-tls-clients": false }],
-])("clients need certificates as they did: %s", (line, expected) => {
-  convert(`port 0\ntls-port 6380\ntls-cert-file c\ntls-key-file k\ntls-ca-cert-file a\n${line}`);
+])("clients need certificates as they did: %s", async (line, expected) => {
+  await convert(`port 0\ntls-port 6380\ntls-cert-file c\ntls-key-file k\ntls-ca-cert-file a\n${line}`);
   const text = readFileSync(output, "utf8");
   expect(text).toContain('redis-port = "off"');
   for (const [name, isThere] of Object.entries(expected)) expect(text.includes(`${name} =`)).toBe(isThere);
 });
 
-test("included files count in their order, however an editor has saved them", () => {
+test("included files count in their order, however an editor has saved them", async () => {
   mkdirSync(join(directory.path, "parts"));
   writeFileSync(join(directory.path, "parts/1.conf"), "port 1\r\ntimeout 9\r\n");
   writeFileSync(join(directory.path, "parts/2.conf"), Buffer.from("\ufeffport 2\r\n", "utf16le"));
-  convert("\ufeffport 3\ninclude parts/*.conf");
+  await convert("\ufeffport 3\ninclude parts/*.conf");
   expect(loaded().redisPort).toBe(2);
   expect(loaded().redisParameters!.get("timeout")).toBe("9");
 });
@@ -119,14 +120,14 @@ test.each([
   ['port = "1"', "redis.conf:1 is no setting of Redis"],
   ["include redis.conf", "redis.conf includes itself."],
   ["include absent.conf", "absent.conf cannot be read"],
-])("nothing is written for %s", (text, problem) => {
-  expect(convert(text)).toContain(`1 ${problem}`);
+])("nothing is written for %s", async (text, problem) => {
+  expect(await convert(text)).toContain(`1 ${problem}`);
   expect(existsSync(output)).toBe(false);
 });
 
-test("an existing file is kept", () => {
+test("an existing file is kept", async () => {
   writeFileSync(output, "mine");
-  expect(convert("port 1")).toMatch(/^1 basalt.toml exists already/);
+  expect(await convert("port 1")).toMatch(/^1 basalt.toml exists already/);
   expect(readFileSync(output, "utf8")).toBe("mine");
 });
 
@@ -136,5 +137,5 @@ test.each([
   ["--appendonly", "syncs every write"],
   ["--replicaof", "--join"],
 ])("the flag %s of redis-server gets an answer", (flag, answer) => {
-  expect(() => loadServerConfig({ flags: [flag, "x"], environment: {} })).toThrow(answer);
+  expect(() => configOf([flag, "x"])).toThrow(answer);
 });

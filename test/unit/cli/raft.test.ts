@@ -1,10 +1,13 @@
 // `basalt raft` against real gRPC ports. Behind them are fake nodes.
-import { RaftState } from "../../../src/base/raft-state";
-import { runRaft } from "../../../src/cli/raft/raft";
-import type { StatusResponse } from "../../../src/cluster/administration/group-status";
+import { RAFT } from "../../../src/cli/raft/raft";
+import { RaftState } from "../../../src/base/index";
+import type { StatusResponse } from "../../../src/cluster/index";
 import type { Answer } from "../../../src/peers/index";
 import { FakeAdministration, FakeReplicas, startAdminNode } from "../adapters/grpc/admin-node";
 import { stopNodes } from "../peers/linked-node";
+import { runnerOf } from "./runner";
+
+const runRaft = runnerOf("raft", RAFT);
 
 const SECRET = "hush";
 

@@ -2,7 +2,7 @@
 import { EventEmitter } from "node:events";
 import { AssertionFailure, BasaltError } from "../../../src/base/index";
 import { serve } from "../../../src/cli/index";
-import type { RunningServer } from "../../../src/cli/index";
+import type { RunningServer } from "../../../src/server/index";
 import { serverConfigWith } from "../../../src/config/index";
 import { createLogger } from "../../../src/observability/index";
 

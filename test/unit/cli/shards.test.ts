@@ -1,5 +1,5 @@
 // `basalt shards` against a real gRPC port, in front of a catalog in memory.
-import { runShards } from "../../../src/cli/scaling/shards";
+import { SHARDS } from "../../../src/cli/scaling/shards";
 import {
   STATUS,
   FakeAdministration,
@@ -9,6 +9,9 @@ import {
 } from "../adapters/grpc/admin-node";
 import { stopNodes } from "../peers/linked-node";
 import { KvNode } from "../kv/kv-node";
+import { runnerOf } from "./runner";
+
+const runShards = runnerOf("shards", SHARDS);
 
 let address: string;
 let timer: NodeJS.Timeout;

@@ -5,8 +5,12 @@ import { execFileSync } from "node:child_process";
 import { createServer } from "node:net";
 import type { AddressInfo, Server } from "node:net";
 import { join } from "node:path";
-import { runExport, runImport } from "../../../src/cli/transfer/transfer";
+import { EXPORT, importCommand } from "../../../src/cli/transfer/transfer";
 import { temporaryDirectory } from "../../integration/support/basalt-process";
+import { runnerOf } from "./runner";
+
+const runExport = runnerOf("export", EXPORT);
+const runImport = runnerOf("import", importCommand());
 
 const MARK = "a".repeat(40);
 

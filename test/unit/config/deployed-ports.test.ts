@@ -4,13 +4,9 @@ import { join } from "node:path";
 import * as config from "../../../src/config/index";
 import { REPOSITORY } from "../../integration/support/basalt-process";
 
-const { DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, DEFAULT_MANAGER_PORT, DEFAULT_ROUTER_PORT } = config;
-const FOR_CLIENTS = [6379, DEFAULT_DYNAMODB_PORT, DEFAULT_KV_PORT, DEFAULT_ROUTER_PORT, DEFAULT_MANAGER_PORT];
-const ALL = [
-  6379,
-  7379,
-  ...Object.entries(config).flatMap(([name, port]) => (/^DEFAULT_.*PORT$/.test(name) ? [port] : [])),
-];
+const { dynamodbPort, kvPort, managerPort, routerPort } = config.DEFAULT_API_PORTS;
+const FOR_CLIENTS = [6379, dynamodbPort, kvPort, routerPort, managerPort];
+const ALL = [6379, 7379, config.DEFAULT_METRICS_PORT, ...Object.values(config.DEFAULT_API_PORTS)];
 
 function portsIn(file: string, form: RegExp): number[] {
   const text = readFileSync(join(REPOSITORY, "scripts", "deploy", file), "utf8");

@@ -1,4 +1,5 @@
-import { loadServerConfig, mirrorUrlOf } from "../../../src/config/index";
+import { mirrorUrlOf } from "../../../src/config/index";
+import { configOf } from "../cli/runner";
 
 test.each([
   ["etcd://a:2379,[::1]:2379/x", "etcd://a:2379,[::1]:2379/x", ""],
@@ -15,7 +16,7 @@ test.each([
   "etcd://u:secret@",
   "etcd://a?secret",
 ])("%s is refused, and the error does not repeat it", (url) => {
-  const load = () => loadServerConfig({ flags: ["--catalog-mirror", url], environment: {} });
+  const load = () => configOf(["--catalog-mirror", url]);
   expect(load).toThrow(/^Invalid value for --catalog-mirror: expected etcd:/);
   expect(load).not.toThrow(/secret/);
 });

@@ -7,13 +7,13 @@ import { advertised } from "../../../src/config/advertised-host";
 import {
   clusterOptions,
   loadOptions,
-  loadServerConfig,
   rewriteConfigFile,
   serverOptions,
   startWarnings,
   withoutSecrets,
 } from "../../../src/config/index";
 import type { ServerConfig } from "../../../src/config/index";
+import { configOf as load } from "../cli/runner";
 
 const directory = mkdtempSync(join(tmpdir(), "basalt-config-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -21,12 +21,6 @@ afterAll(() => rmSync(directory, { recursive: true }));
 function file(content: string | Buffer, name = "basalt.toml"): string {
   writeFileSync(join(directory, name), content);
   return join(directory, name);
-}
-
-function load(flags: string[], environment: NodeJS.ProcessEnv = {}): ServerConfig {
-  const config = loadServerConfig({ flags, environment });
-  if (config === "help") throw new Error("help was asked for");
-  return config;
 }
 
 const loadFile = (content: string | Buffer): ServerConfig => load(["--config", file(content)]);
@@ -128,9 +122,8 @@ describe("secrets", () => {
     expect(
       loadOptions(
         clusterOptions,
-        ["--cluster-secret-file", path],
-        { environment: {}, complain: jest.fn() },
-        "raft",
+        { flags: [{ key: "clusterSecretFile", text: path, place: "a flag" }], environment: {} },
+        jest.fn(),
       ),
     ).toMatchObject({
       clusterSecret: "from file",

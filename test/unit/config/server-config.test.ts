@@ -5,26 +5,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
   environmentName,
-  loadServerConfig,
   optionName,
   serverConfigWith,
   serverOptions,
-  serverOptionsHelp,
   startWarnings,
 } from "../../../src/config/index";
 import type { OptionTable, ServerConfig } from "../../../src/config/index";
+import { configOf as load } from "../cli/runner";
 
 const table: OptionTable = serverOptions;
 
-function load(flags: string[], environment: NodeJS.ProcessEnv = {}): ServerConfig {
-  const config = loadServerConfig({ flags, environment });
-  if (config === "help") throw new Error("help was asked for");
-  return config;
-}
-
 function refusal(flags: string[], environment: NodeJS.ProcessEnv = {}): string {
   try {
-    loadServerConfig({ flags, environment });
+    load(flags, environment);
   } catch (error) {
     expect(error).toMatchObject({ name: "BasaltError", code: "BAD_OPTION", retryable: false });
     return (error as Error).message;
@@ -139,11 +132,6 @@ describe("flags", () => {
     };
     for (const [text, bytes] of Object.entries(sizes))
       expect(load(["--cache-bytes", text]).cacheBytes).toBe(bytes);
-  });
-
-  test("--help wins over every other flag, even a wrong one", () => {
-    expect(loadServerConfig({ flags: ["--redis-port", "6380", "--help"], environment: {} })).toBe("help");
-    expect(loadServerConfig({ flags: ["-h", "--nonsense"], environment: {} })).toBe("help");
   });
 
   test.each([
@@ -292,19 +280,6 @@ describe("environment and file", () => {
       `The file ${missing} cannot be read (it does not exist). Check --config.`,
     );
     expect(refusal(["--config", directory])).toContain("it is a directory");
-  });
-});
-
-describe("help", () => {
-  test("the help text lists every option with its default and marks the ports that are not served yet", () => {
-    const help = serverOptionsHelp();
-    for (const key of Object.keys(table)) expect(help).toContain(`--${optionName(key)} `);
-    expect(help).toContain("--redis-port PORT");
-    expect(help).toContain("[6379]");
-    expect(help).toContain("[32MiB]");
-    expect(help).toMatch(/--manager-metrics-port PORT.*\[9091, if it is free\]/);
-    expect(help).toMatch(/--grpc-port PORT.*\[7379 in a cluster, else off\]/);
-    for (const line of help.split("\n")) expect(line.length).toBeLessThanOrEqual(132);
   });
 });
 

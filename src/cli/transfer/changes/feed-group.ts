@@ -1,7 +1,7 @@
 // The feeds of all masters of a source, for as long as no slot moves. It keeps them connected, and knows how far Basalt lags.
 import { errorText } from "../../../base/index";
-import { count, size } from "../progress-line";
-import type { ProgressLine } from "../progress-line";
+import { count, size } from "../../texts";
+import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
 import type { Certificates } from "../redis-address";
 import { isPassing } from "../redis-connection";

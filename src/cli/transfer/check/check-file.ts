@@ -1,14 +1,14 @@
 // `basalt import FILE --check`: compares the keys of a dump with those in Basalt. The import of a dump keeps all other keys, so
 // these are no differences.
-import { BasaltError } from "../../../base/index";
+import { badOption } from "../../../config/index";
 import { RdbFileReader } from "../../../rdb/index";
 import type { KeyRecord } from "../../../rdb/index";
 import { eachRecord } from "../dump-reading";
 import { withBackupFiles } from "../files/backup-files";
 import { checkBackup, readBackup } from "../files/backup-reading";
 import type { TargetOptions } from "../key-loader";
-import { ProgressLine } from "../progress-line";
-import type { Output } from "../progress-line";
+import { ProgressLine } from "../../progress-line";
+import type { Output } from "../../progress-line";
 import { BasaltSide } from "./basalt-side";
 import { differenceOf } from "./key-difference";
 
@@ -29,8 +29,7 @@ export function checkFile(path: string, target: TargetOptions, output: Output): 
       return compare(page.splice(0), basalt);
     };
     try {
-      if ((await checkBackup(files, progress)).commands > 0)
-        throw new BasaltError("BAD_OPTION", NO_FINAL_VALUES);
+      if ((await checkBackup(files, progress)).commands > 0) throw badOption(NO_FINAL_VALUES);
       await readBackup(files, {
         commands: () => Promise.resolve(),
         dump: (pieces) =>

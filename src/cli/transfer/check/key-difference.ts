@@ -4,7 +4,7 @@ import type { KeyRecord } from "../../../rdb/index";
 import { ReplyError } from "../../../resp/index";
 import { deferred, real } from "../changes/deferred-expiry";
 import type { FetchedKey } from "../key-scan";
-import { count } from "../progress-line";
+import { count } from "../../texts";
 import { summaryOf } from "./value-summary";
 import type { ValueSummary } from "./value-summary";
 

@@ -10,7 +10,8 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { BasaltError, bytesOf, errorText } from "../../../base/index";
+import { bytesOf, errorText } from "../../../base/index";
+import { badOption } from "../../../config/index";
 import { Arguments, splitInline } from "../../../resp/index";
 import { filesBelow } from "../../folder-files";
 import { FilePieces } from "./file-pieces";
@@ -63,11 +64,9 @@ async function filesInFolder(folder: string): Promise<BackupFile[]> {
   const names = await readdir(folder).catch(failing(folder));
   const manifests = names.filter((name) => MANIFEST.test(name)).map((name) => join(folder, name));
   if (manifests.length === 1) return filesInManifest({ path: manifests[0]!, name: manifests[0]! });
-  if (manifests.length > 1)
-    throw new BasaltError("BAD_OPTION", `Name one of these: ${manifests.join(", ")}.`);
+  if (manifests.length > 1) throw badOption(`Name one of these: ${manifests.join(", ")}.`);
   const other = names.includes("appendonlydir") ? `, or ${join(folder, "appendonlydir")}` : "";
-  throw new BasaltError(
-    "BAD_OPTION",
+  throw badOption(
     `${folder} is a folder. Name a dump file, such as ${join(folder, "dump.rdb")}${other}. ` +
       "A checkpoint is not imported: start a node on a copy of it (docs/backup.md).",
   );
@@ -83,7 +82,7 @@ async function filesInManifest(manifest: BackupFile): Promise<BackupFile[]> {
       words.find((_, at) => at % 2 === 1 && words[at - 1] === key) ?? "";
     const [file, type] = [bytesOf(valueOf("file")).toString("utf8"), valueOf("type")];
     if (file === "" || file !== basename(file) || !/^[bih]$/.test(type))
-      throw new BasaltError("BAD_OPTION", `${manifest.name} is no manifest of append-only files.`);
+      throw badOption(`${manifest.name} is no manifest of append-only files.`);
     return { type, path: join(dirname(manifest.path), file), name: join(dirname(manifest.name), file) };
   });
   return [...entries.filter(({ type }) => type === "b"), ...entries.filter(({ type }) => type === "i")];
@@ -100,7 +99,7 @@ function wordsOf(line: string): string[] {
 async function checkIsWhole(path: string): Promise<void> {
   const manifest = path.replace(/\.\d+\.incr\.aof$/, ".manifest");
   if (manifest === path || (await stat(manifest).catch(() => undefined)) === undefined) return;
-  throw new BasaltError("BAD_OPTION", `${path} is only a part of an append-only file. Name ${manifest}.`);
+  throw badOption(`${path} is only a part of an append-only file. Name ${manifest}.`);
 }
 
 async function isArchive(file: BackupFile): Promise<boolean> {
@@ -131,7 +130,7 @@ async function filesInArchive(archive: BackupFile, folder: string): Promise<Back
     candidates.length === 0
       ? "no dump and no append-only file"
       : "several backups. Unpack it, and name one of them";
-  throw new BasaltError("BAD_OPTION", `The archive ${archive.name} holds ${content}.`);
+  throw badOption(`The archive ${archive.name} holds ${content}.`);
 }
 
 function failing(name: string): (error: unknown) => never {
@@ -141,7 +140,5 @@ function failing(name: string): (error: unknown) => never {
 }
 
 function noRoom(cause: unknown): never {
-  throw new BasaltError("BAD_OPTION", `The input cannot be stored in ${tmpdir()}: ${errorText(cause)}.`, {
-    cause,
-  });
+  throw badOption(`The input cannot be stored in ${tmpdir()}: ${errorText(cause)}.`, cause);
 }

@@ -7,8 +7,8 @@ import { HEAD_BYTES, dumpVersion } from "../../../rdb/index";
 import { ChangeReader } from "../changes/change-reader";
 import { checkDump } from "../dump-reading";
 import type { Pieces } from "../dump-reading";
-import { count } from "../progress-line";
-import type { ProgressLine } from "../progress-line";
+import { count } from "../../texts";
+import type { ProgressLine } from "../../progress-line";
 import type { BackupFile } from "./backup-files";
 import { FilePieces } from "./file-pieces";
 

@@ -6,6 +6,7 @@ import { open } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { BasaltError, errorText } from "../../../base/index";
+import { badOption } from "../../../config/index";
 
 const READ_BYTES = 1024 * 1024;
 const GZIP = /^1f8b/;
@@ -23,10 +24,7 @@ export async function* unpacked(path: string, name: string): AsyncGenerator<Buff
   try {
     const head = await headOf(path);
     if (ZIP.test(head))
-      throw new BasaltError(
-        "BAD_OPTION",
-        `${name} is a ZIP archive. Unpack it, and import the file or folder in it.`,
-      );
+      throw badOption(`${name} is a ZIP archive. Unpack it, and import the file or folder in it.`);
     const program = PROGRAMS.find(([magic]) => magic.test(head))?.[1];
     const file = createReadStream(path, { highWaterMark: READ_BYTES });
     try {
@@ -59,10 +57,7 @@ export async function* through(
     });
     child.once("error", (error) => {
       resolve(
-        new BasaltError(
-          "BAD_OPTION",
-          `${name} needs the program ${program}, which cannot be started: ${errorText(error)}.`,
-        ),
+        badOption(`${name} needs the program ${program}, which cannot be started: ${errorText(error)}.`),
       );
     });
     child.once("close", (code) => resolve(code === 0 ? undefined : notUnpacked(name, program, complaint)));
@@ -80,7 +75,7 @@ export async function* through(
 }
 
 export function unreadable(name: string, cause: unknown): BasaltError {
-  return new BasaltError("BAD_OPTION", `The file ${name} cannot be read: ${errorText(cause)}.`, { cause });
+  return badOption(`The file ${name} cannot be read: ${errorText(cause)}.`, cause);
 }
 
 function notUnpacked(name: string, program: string, complaint: string): BasaltError {

@@ -2,8 +2,8 @@
 // the new master after a failover.
 import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../../base/index";
-import { size } from "../progress-line";
-import type { ProgressLine } from "../progress-line";
+import { size } from "../../texts";
+import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
 import type { Certificates, RedisAddress } from "../redis-address";
 import { SpillQueue, sharedLimits } from "../spill-queue";

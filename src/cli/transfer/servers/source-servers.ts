@@ -1,6 +1,7 @@
 // The servers behind the address of a source: one server, the masters of a Redis Cluster, or the master that a Sentinel names.
 import { BasaltError, bytesOf, slotOf } from "../../../base/index";
 import type { ByteString } from "../../../base/index";
+import { badOption } from "../../../config/index";
 import type { Reply } from "../../../resp/index";
 import { shownAddress } from "../redis-address";
 import type { Certificates, RedisAddress } from "../redis-address";
@@ -41,7 +42,7 @@ export class SourceServers {
     const kind = await ask(options.address, options.certificates, kindOf);
     if (kind !== "sentinel" && (options.masterName ?? options.masterLogin) !== undefined) {
       const place = shownAddress(options.address);
-      throw new BasaltError("BAD_OPTION", `The options --master-… are for a Sentinel, and ${place} is none.`);
+      throw badOption(`The options --master-… are for a Sentinel, and ${place} is none.`);
     }
     const servers = new SourceServers(options, kind);
     await servers.refresh();
@@ -119,7 +120,7 @@ export class SourceServers {
         names.length === 0
           ? "no master."
           : `these masters: ${names.join(", ")}. Choose one with --master-name.`;
-      throw new BasaltError("BAD_OPTION", `The Sentinel ${shownAddress(address)} watches ${advice}`);
+      throw badOption(`The Sentinel ${shownAddress(address)} watches ${advice}`);
     }
     const [host, port] = (await connection.demand("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)) as [
       string,

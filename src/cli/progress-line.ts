@@ -1,12 +1,12 @@
 // Shows how far a long transfer is. A terminal gets one line that changes. Otherwise there is a line every ten seconds.
+import type { Terminal } from "./subcommand";
+import { duration } from "./texts";
+
 const BAR_LENGTH = 30;
 const ON_TERMINAL_MS = 200;
 const IN_LOG_MS = 10_000;
 
-export interface Output {
-  readonly isTerminal: boolean;
-  print(text: string): void;
-}
+export type Output = Pick<Terminal, "isTerminal" | "print">;
 
 export class ProgressLine {
   private startedMs = Date.now();
@@ -26,7 +26,7 @@ export class ProgressLine {
 
   /** Shows the text if the last one is old enough. `share` is from 0 to 1, or undefined if the end is unknown. */
   show(share: number | undefined, text: () => string): void {
-    const { isTerminal } = this.output;
+    const { isTerminal = false } = this.output;
     const now = Date.now();
     if (now - this.shownMs < (isTerminal ? ON_TERMINAL_MS : IN_LOG_MS)) return;
     this.shownMs = now;
@@ -59,23 +59,4 @@ export class ProgressLine {
     const rest = left === undefined ? "" : `, ${duration(left)} left`;
     return `[${"#".repeat(done)}${"-".repeat(BAR_LENGTH - done)}] ${Math.floor(share * 100)} %${rest}  `;
   }
-}
-
-export function duration(seconds: number): string {
-  const whole = Math.round(seconds);
-  if (whole < 60) return `${whole} s`;
-  if (whole < 3600) return `${Math.floor(whole / 60)} min ${whole % 60} s`;
-  return `${Math.floor(whole / 3600)} h ${Math.floor((whole % 3600) / 60)} min`;
-}
-
-/** 1234567 is "1,234,567". */
-export function count(value: number): string {
-  return value.toLocaleString("en-US");
-}
-
-export function size(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let at = 0;
-  for (; bytes >= 1024 && at < units.length - 1; at++) bytes /= 1024;
-  return `${at === 0 ? bytes : bytes.toFixed(1)} ${units[at]}`;
 }

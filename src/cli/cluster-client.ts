@@ -1,0 +1,150 @@
+// Commands that talk to a running cluster through the gRPC port of any node, such as `basalt raft`.
+import { BasaltError } from "../base/index";
+import { readTlsFiles } from "../config/index";
+import type { ValuesOf, clientOptions, clusterOptions, jobOptions } from "../config/index";
+import type { PlacementMessage } from "../cluster/index";
+import { FIRST_GROUP } from "../routing/index";
+import { AdminClient } from "./admin-client";
+import type { AdminClientOptions, AdminMethods, RequestOf, ResponseOf } from "./admin-client";
+import { RaftGroupClient } from "./raft/raft-group";
+import { epilogueOf, subcommand } from "./subcommand";
+import type { Actions, Described, Invocation, Outcome, Subcommand } from "./subcommand";
+
+type Table = typeof clusterOptions | typeof clientOptions | typeof jobOptions;
+type ClusterCall = Invocation<
+  ValuesOf<typeof clusterOptions> & Partial<ValuesOf<typeof clientOptions & typeof jobOptions>>
+>;
+
+export interface ClusterSettings extends Pick<AdminClientOptions, "ifOlder"> {
+  /** For a call that names no other. */
+  readonly timeoutMs?: number;
+}
+
+export interface ClusterCommand extends Described<Table>, ClusterSettings {
+  /** Continues "The exit code is 1 if the command failed". */
+  readonly failures?: string;
+  /** Throws for switches that do not belong to the action. */
+  readonly check?: (cluster: ClusterClient) => void;
+  readonly actions: Actions<ClusterClient>;
+}
+
+export const JSON_SWITCH = { "--json": "print JSON instead of text" } as const;
+export const LIST_TIMEOUT_MS = 5000;
+const TIMEOUT_MS = 30_000;
+const EVERYWHERE = {
+  address: "",
+  isEverywhere: true,
+  voters: [],
+  learners: [],
+  leaving: [],
+  isChanging: false,
+};
+
+export function clusterCommand(command: ClusterCommand): Subcommand {
+  const actions = Object.entries(command.actions).map(([form, action]) => {
+    const run = (call: ClusterCall, ...given: string[]): Promise<Outcome> =>
+      withCluster(call, command, async (cluster) => {
+        command.check?.(cluster);
+        return action.run(cluster, ...given);
+      });
+    return [form, { meaning: action.meaning, run }] as const;
+  });
+  return subcommand({
+    ...command,
+    epilogue: epilogueOf("clusterSecret", command.failures),
+    actions: Object.fromEntries(actions),
+  });
+}
+
+export async function withCluster(
+  call: ClusterCall,
+  { ifOlder, timeoutMs = TIMEOUT_MS }: ClusterSettings,
+  use: (cluster: ClusterClient) => Promise<Outcome>,
+): Promise<Outcome> {
+  const admin = new AdminClient({
+    secret: call.options.clusterSecret,
+    tls: readTlsFiles(call.options, Date.now()),
+    ifOlder,
+  });
+  try {
+    return await use(new ClusterClient(admin, call, timeoutMs));
+  } catch (error) {
+    if (!(error instanceof BasaltError) || error.code !== "UNAUTHENTICATED") throw error;
+    throw new BasaltError(error.code, "The cluster secret is missing or wrong: check --cluster-secret.");
+  } finally {
+    admin.close();
+  }
+}
+
+export class ClusterClient {
+  /** Any node of the cluster. */
+  readonly address: string;
+  readonly wantsJson: boolean;
+
+  constructor(
+    readonly admin: AdminClient,
+    readonly call: ClusterCall,
+    private readonly timeoutMs: number,
+  ) {
+    this.address = call.options.address;
+    this.wantsJson = call.switches.has("--json");
+  }
+
+  ask<Name extends keyof AdminMethods>(
+    name: Name,
+    request: RequestOf<Name>,
+    timeoutMs = this.timeoutMs,
+  ): ResponseOf<Name> {
+    return this.admin.call(this.address, name, request, timeoutMs);
+  }
+
+  /** Asks the leader of group 1, which stores the catalog. */
+  async askLeader<Name extends keyof AdminMethods>(
+    name: Name,
+    request: RequestOf<Name>,
+    timeoutMs = this.timeoutMs,
+  ): ResponseOf<Name> {
+    return this.admin.call(await this.group().leader(), name, request, timeoutMs);
+  }
+
+  /** The members of group 1 are those of the cluster. */
+  group(id: number = FIRST_GROUP, address = this.address): RaftGroupClient {
+    return new RaftGroupClient(this.admin, address, id);
+  }
+
+  /** Which nodes have which shards. */
+  async placement(): Promise<PlacementMessage> {
+    try {
+      return await this.ask("getPlacement", {}, LIST_TIMEOUT_MS);
+    } catch (error) {
+      if (!(error instanceof BasaltError) || error.code !== "UNIMPLEMENTED") throw error;
+    }
+    // A node of an earlier release has every shard.
+    const { replicas } = await this.ask("listReplicas", {}, LIST_TIMEOUT_MS);
+    const shards = replicas.map(({ groupId, leader }) => ({ shard: groupId, leader, ...EVERYWHERE }));
+    return { factor: 0, votingNodes: [], shards };
+  }
+
+  /** An argument from 1 to `maximum`. `otherwise` continues "`TEXT` is". */
+  numberOf(text: string, otherwise: string, maximum = 999_999_999): number {
+    if (/^[1-9]\d*$/.test(text) && Number(text) <= maximum) return Number(text);
+    throw this.call.misuse(`\`${text}\` is ${otherwise}`);
+  }
+
+  /** Prints the answer as JSON, if the user has asked for it, or else the text. */
+  show(answer: object, text: string): void {
+    this.call.print(this.wantsJson ? `${JSON.stringify(answer, readable, 2)}\n` : text);
+  }
+
+  /** Prints a text that has no place in JSON. */
+  readonly say = (text: string): void => {
+    if (!this.wantsJson) this.call.print(text);
+  };
+}
+
+/** Ordered keys appear as text in UTF-8. A node that does not answer has the reason in place of its answer. */
+function readable(this: Record<string, unknown>, name: string, field: unknown): unknown {
+  const raw = this[name];
+  if (raw instanceof Uint8Array) return Buffer.from(raw).toString();
+  return raw instanceof BasaltError ? { error: raw.message } : field;
+}
