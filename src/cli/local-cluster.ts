@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { DEFAULT_API_PORTS, localClusterOptions, optionName } from "../config/index";
 import type { PortSetting, ValuesOf } from "../config/index";
-import { isFree } from "./free-ports";
+import { whyTaken } from "../ports/index";
 import { ExitCode } from "./serve";
 import { subcommand } from "./subcommand";
 import type { Terminal } from "./subcommand";
@@ -74,7 +74,7 @@ async function closeTakenPorts(nodes: readonly LocalNode[], key: ApiPort, line: 
   const given = new Set(nodes.flatMap(({ ports }) => Object.values({ ...ports, [key]: "off" })));
   for (const { id, ports } of nodes) {
     const port = ports[key];
-    if (port === "off" || (!given.has(port) && (await isFree(HOST, port)))) continue;
+    if (port === "off" || (!given.has(port) && (await whyTaken(HOST, port)) === undefined)) continue;
     line.complain(
       `Node ${id} has no port for ${PURPOSES[key]}, because ${port} is taken. Use --${optionName(key)}.`,
     );

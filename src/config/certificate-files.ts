@@ -16,6 +16,13 @@ export interface OwnCertificate {
   readonly whenRenewed?: (listener: () => void) => void;
 }
 
+/** Of a port for clients. */
+export interface TlsCertificates extends OwnCertificate {
+  /** The authority of client certificates. Without it, clients are not asked for one. */
+  readonly clientAuthority: Buffer | undefined;
+  readonly needsClientCertificate: boolean;
+}
+
 export interface TlsFiles extends OwnCertificate {
   readonly authority: Buffer;
 }

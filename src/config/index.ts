@@ -2,7 +2,7 @@
 export { loadServerConfig, serverConfigWith, startWarnings } from "./server-config";
 export type { ServerConfig } from "./server-config";
 export { readAuthority, readOwnCertificate, readTlsFiles } from "./certificate-files";
-export type { OwnCertificate, TlsFiles, TlsPaths } from "./certificate-files";
+export type { OwnCertificate, TlsCertificates, TlsFiles, TlsPaths } from "./certificate-files";
 export { rewriteConfigFile, tomlText } from "./file-rewrite";
 export type { FileChange } from "./file-rewrite";
 export { badOption, unknownName } from "./sources";

@@ -2,10 +2,6 @@
 //
 // Only powers of two of the recorded unit are shown as bucket edges. They are also edges of the LatencyHistogram's
 // finer buckets, so the counts are exact for integers below the edge.
-//
-// prom-client asks a metric for its values through `getForPromString`, which its type declarations omit. The version
-// is pinned, and a test fails if that method changes.
-import { Histogram } from "prom-client";
 import type { LatencyHistogram } from "../base/index";
 
 /** The recorded unit. Microseconds are shown as seconds, the others as they are. */
@@ -26,59 +22,36 @@ const UNITS: Readonly<Record<HistogramUnit, UnitExport>> = {
   operations: { scale: 1, lowestEdgeExponent: 0, highestEdgeExponent: 20 },
 };
 
-interface ExportedValue {
-  readonly labels: Record<string, string | number>;
-  readonly sharedLabels: Record<string, string>;
+/** One line of a scrape. */
+export interface Sample {
+  readonly labels: Readonly<Record<string, string | number>>;
   readonly value: number;
-  readonly metricName: string;
+  /** Default: the name of its family. */
+  readonly metricName?: string;
 }
 
-export class HistogramExport extends Histogram {
-  private readonly family: { readonly name: string; readonly help: string };
-  private readonly unit: UnitExport;
-  private readonly series: { readonly labels: Labels; readonly histogram: LatencyHistogram }[] = [];
-  private readonly read: () => Iterable<readonly [Labels, LatencyHistogram]>;
-
-  /** `read` returns further series at each scrape, for series that appear while the server runs. */
-  constructor(
-    name: string,
-    help: string,
-    unit: HistogramUnit,
-    read: () => Iterable<readonly [Labels, LatencyHistogram]> = () => [],
-  ) {
-    super({ name, help, registers: [] });
-    this.read = read;
-    this.family = { name, help };
-    this.unit = UNITS[unit];
-  }
-
-  addSeries(labels: Labels, histogram: LatencyHistogram): void {
-    this.series.push({ labels, histogram });
-  }
-
-  async getForPromString(): Promise<object> {
-    const values = this.series.flatMap(({ labels, histogram }) => this.valuesOf(labels, histogram));
-    for (const [labels, histogram] of this.read()) values.push(...this.valuesOf(labels, histogram));
-    return { ...this.family, type: "histogram", aggregator: "sum", values };
-  }
-
-  private valuesOf(labels: Labels, histogram: LatencyHistogram): ExportedValue[] {
-    const { scale, lowestEdgeExponent, highestEdgeExponent } = this.unit;
-    const values: ExportedValue[] = [];
-    const push = (suffix: string, value: number, own: Record<string, string | number>) =>
-      values.push({
-        labels: own,
-        sharedLabels: { ...labels },
-        value,
-        metricName: `${this.family.name}${suffix}`,
-      });
-    for (let exponent = lowestEdgeExponent; exponent <= highestEdgeExponent; exponent++) {
-      const edge = 2 ** exponent;
-      push("_bucket", histogram.countAtOrBelow(edge - 1), { le: Number((edge * scale).toPrecision(12)) });
-    }
-    push("_bucket", histogram.count, { le: "+Inf" });
-    push("_sum", histogram.sum * scale, {});
-    push("_count", histogram.count, {});
-    return values;
-  }
+export function samplesOf(
+  name: string,
+  unit: HistogramUnit,
+  labels: Labels,
+  histogram: LatencyHistogram,
+): Sample[] {
+  const { scale, lowestEdgeExponent, highestEdgeExponent } = UNITS[unit];
+  const bucket = (le: number | string, value: number): Sample => ({
+    metricName: `${name}_bucket`,
+    labels: { le, ...labels },
+    value,
+  });
+  const edges = Array.from(
+    { length: highestEdgeExponent - lowestEdgeExponent + 1 },
+    (_, at) => 2 ** (lowestEdgeExponent + at),
+  );
+  return [
+    ...edges.map((edge) =>
+      bucket(Number((edge * scale).toPrecision(12)), histogram.countAtOrBelow(edge - 1)),
+    ),
+    bucket("+Inf", histogram.count),
+    { metricName: `${name}_sum`, labels, value: histogram.sum * scale },
+    { metricName: `${name}_count`, labels, value: histogram.count },
+  ];
 }

@@ -2,16 +2,11 @@
 //
 // Counting and recording only change a number or a typed array. prom-client reads them when Prometheus scrapes. Names
 // follow Prometheus: counters end in `_total`, and units are part of the name (`_seconds`, `_bytes`).
-import {
-  Counter as ExportedCounter,
-  Gauge as ExportedGauge,
-  Registry,
-  collectDefaultMetrics,
-} from "prom-client";
-import { LatencyHistogram, assert } from "../base/index";
-import { Counter } from "./counter";
-import { HistogramExport } from "./histogram-export";
-import type { HistogramUnit, Labels } from "./histogram-export";
+import { Registry, collectDefaultMetrics } from "prom-client";
+import type { Metric } from "prom-client";
+import { LatencyHistogram } from "../base/index";
+import { samplesOf } from "./histogram-export";
+import type { HistogramUnit, Labels, Sample } from "./histogram-export";
 
 /**
  * Default metrics that list all open handles. With 10,000 connections, they would block the event loop for
@@ -30,18 +25,32 @@ const COSTLY_DEFAULTS = [
 /** Interval at which the event loop's delay is sampled. */
 const DELAY_SAMPLE_MS = 20;
 
-/** Returns the series that exist at a scrape. For families whose labels are not known in advance. */
-export type SeriesReader<T> = () => Iterable<readonly [labels: Labels, value: T]>;
+/** The series of a family that exist at a scrape. */
+export type Series<T = number | boolean> = Iterable<readonly [labels: Labels, value: T]>;
 
-interface ReadSeries {
-  readonly labels: Labels;
-  readonly read: () => number;
+/** Metrics by their names. `read` is called at each scrape. true counts as 1. */
+export type MetricTable = Readonly<
+  Record<string, readonly [help: string, read: () => number | boolean | Series]>
+>;
+
+/** One series for each entry, whose key is the value of the label. */
+export function byLabel(label: string, values: Readonly<Record<string, number>>): Series {
+  return Object.entries(values).map(([key, value]) => [{ [label]: key }, value]);
+}
+
+/** How often each of the `known` values of a label occurs in `found`. No series if that is not known. */
+export function countsBy<Value extends string>(
+  label: string,
+  known: readonly Value[],
+  found: readonly Value[] | undefined,
+): Series {
+  return found === undefined
+    ? []
+    : known.map((value) => [{ [label]: value }, found.filter((each) => each === value).length]);
 }
 
 export class Metrics {
   private readonly registry = new Registry();
-  private readonly histogramFamilies = new Map<string, HistogramExport>();
-  private readonly readFamilies = new Map<string, ReadSeries[]>();
   private scrapes = 0;
 
   /**
@@ -52,117 +61,29 @@ export class Metrics {
     for (const name of COSTLY_DEFAULTS) this.registry.removeSingleMetric(name);
   }
 
-  /** Returns a new counter. Call it again with the same name and other label values to add a series to the family. */
-  counter(name: string, help: string, labels: Labels = {}): Counter {
-    const counter = new Counter();
-    this.total(name, help, () => counter.value, labels);
-    return counter;
-  }
-
-  /** Exports a total that is counted elsewhere. */
-  total(name: string, help: string, read: () => number, labels: Labels = {}): void {
-    assert(name.endsWith("_total"), "the name of a counter ends in _total");
-    this.addRead(name, { labels, read }, (series) => {
-      const collect = (metric: ExportedCounter) => {
-        metric.reset();
-        for (const { labels: own, read: value } of series) metric.inc({ ...own }, value());
-      };
-      return new ExportedCounter({
-        name,
-        help,
-        labelNames: Object.keys(labels),
-        registers: [],
-        collect() {
-          collect(this);
-        },
+  /** A name that ends in `_total` makes a counter, and any other a gauge. `labels` are those of the metrics that have one series. */
+  add(prefix: string, table: MetricTable, labels: Labels = {}): void {
+    for (const [name, [help, read]] of Object.entries(table)) {
+      this.register(prefix + name, help, name.endsWith("_total") ? "counter" : "gauge", () => {
+        const reading = read();
+        const series: Series = typeof reading === "object" ? reading : [[labels, reading]];
+        return Array.from(series, ([own, value]) => ({ labels: own, value: Number(value) }));
       });
-    });
+    }
   }
 
-  /** Exports a current value, which `read` returns at each scrape. */
-  gauge(name: string, help: string, read: () => number, labels: Labels = {}): void {
-    this.addRead(name, { labels, read }, (series) => {
-      const collect = (metric: ExportedGauge) => {
-        for (const { labels: own, read: value } of series) metric.set({ ...own }, value());
-      };
-      return new ExportedGauge({
-        name,
-        help,
-        labelNames: Object.keys(labels),
-        registers: [],
-        collect() {
-          collect(this);
-        },
-      });
-    });
-  }
-
-  /**
-   * Exports a histogram and returns it. Pass `histogram` if another room records it. `unit` is the recorded unit;
-   * microseconds are shown as seconds.
-   */
-  histogram(
+  /** `unit` is the recorded unit; microseconds are shown as seconds. */
+  addHistogram(
     name: string,
     help: string,
     unit: HistogramUnit,
-    labels: Labels = {},
-    histogram: LatencyHistogram = new LatencyHistogram(),
-  ): LatencyHistogram {
-    let family = this.histogramFamilies.get(name);
-    if (family === undefined) {
-      family = new HistogramExport(name, help, unit);
-      this.registry.registerMetric(family);
-      this.histogramFamilies.set(name, family);
-    }
-    family.addSeries(labels, histogram);
-    return histogram;
-  }
-
-  /** Exports a family of counters whose series are known only at a scrape, such as errors by code. */
-  totals(name: string, help: string, labelNames: readonly string[], read: SeriesReader<number>): void {
-    assert(name.endsWith("_total"), "the name of a counter ends in _total");
-    const collect = (metric: ExportedCounter) => {
-      metric.reset();
-      for (const [labels, value] of read()) metric.inc({ ...labels }, value);
-    };
-    this.registry.registerMetric(
-      new ExportedCounter({
-        name,
-        help,
-        labelNames: [...labelNames],
-        registers: [],
-        collect() {
-          collect(this);
-        },
-      }),
+    source: LatencyHistogram | (() => Series<LatencyHistogram>),
+  ): void {
+    this.register(name, help, "histogram", () =>
+      source instanceof LatencyHistogram
+        ? samplesOf(name, unit, {}, source)
+        : [...source()].flatMap(([labels, histogram]) => samplesOf(name, unit, labels, histogram)),
     );
-  }
-
-  /** Exports a family of gauges that are all read in one call. */
-  gauges(name: string, help: string, labelNames: readonly string[], read: SeriesReader<number>): void {
-    const collect = (metric: ExportedGauge) => {
-      metric.reset();
-      for (const [labels, value] of read()) metric.set({ ...labels }, value);
-    };
-    this.registry.registerMetric(
-      new ExportedGauge({
-        name,
-        help,
-        labelNames: [...labelNames],
-        registers: [],
-        collect() {
-          collect(this);
-        },
-      }),
-    );
-  }
-
-  /** Exports a family of histograms whose series are known only at a scrape. */
-  histograms(name: string, help: string, unit: HistogramUnit, read: SeriesReader<LatencyHistogram>): void {
-    assert(!this.histogramFamilies.has(name), "a histogram family is registered only once");
-    const family = new HistogramExport(name, help, unit, read);
-    this.registry.registerMetric(family);
-    this.histogramFamilies.set(name, family);
   }
 
   /**
@@ -183,8 +104,7 @@ export class Metrics {
     };
     for (const name of Object.keys(latest)) {
       const exported = prefix + name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-      if (exported.endsWith("_total")) this.total(exported, `${help}: ${name}`, figure(name));
-      else this.gauge(exported, `${help}: ${name}`, figure(name));
+      this.add("", { [exported]: [`${help}: ${name}`, figure(name)] });
     }
   }
 
@@ -198,18 +118,9 @@ export class Metrics {
     return this.registry.metrics();
   }
 
-  private addRead(
-    name: string,
-    added: ReadSeries,
-    create: (series: readonly ReadSeries[]) => ExportedCounter | ExportedGauge,
-  ): void {
-    const known = this.readFamilies.get(name);
-    if (known !== undefined) {
-      known.push(added);
-      return;
-    }
-    const series = [added];
-    this.readFamilies.set(name, series);
-    this.registry.registerMetric(create(series));
+  /** The registry needs only `name` and `get` of a metric. prom-client's own classes would keep a second copy of each value. */
+  private register(name: string, help: string, type: string, read: () => readonly Sample[]): void {
+    const get = (): object => ({ name, help, type, values: read() });
+    this.registry.registerMetric({ name, get } as unknown as Metric);
   }
 }

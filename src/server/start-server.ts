@@ -14,15 +14,13 @@ import { mirrorUrlOf } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
 import type { DiskReading, NodeDisk } from "../node/index";
-import { startMetricsServer } from "../observability/index";
-import type { Logger, MetricsServer, MetricsServerOptions, Metrics } from "../observability/index";
+import type { Logger, Metrics } from "../observability/index";
 import type { FullNode } from "../protocols/index";
 import { allProtocols } from "../protocols/index";
 import { OutputBlockPool } from "../resp/index";
 import { openNativeStorage } from "../storage/index";
 import type { NativeStorageOptions, Storage } from "../storage/index";
 import { ApiPorts } from "./api-ports/api-ports";
-import { metricsTlsOf } from "./api-ports/tls-handshakes";
 import { LOOPBACK, withPrivatePeers } from "./cores/core-config";
 import { coresForRedis, metricsOfCores, whyCoresAreNotReady } from "./cores/one-server";
 import type { AskCores } from "./cores/one-server";
@@ -34,15 +32,13 @@ import { EventLoopScheduler, SystemClock } from "./event-loop";
 import { loadIntroduce, loadNetwork } from "./grpc-network";
 import { checkBeforeJoining } from "./join-check";
 import { memoryShares } from "./memory-budget";
-import { addApiMetrics } from "./metrics/api-metrics";
-import { addDamageMetrics } from "./metrics/damage-metrics";
-import { addMoveMetrics } from "./metrics/move-metrics";
+import { startMetricsServer } from "./metrics/metrics-server";
+import type { MetricsServer, MetricsServerOptions } from "./metrics/metrics-server";
 import { nodeMetrics } from "./metrics/node-metrics";
 import { TrafficSampler } from "./metrics/traffic-sampler";
 import { warnOfMisplacedCheckpoints } from "./misplaced-checkpoints";
 import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
-import { addMirrorMetrics } from "./metrics/router-metrics";
 import { CatalogMirror } from "./mirror/catalog-mirror";
 import { openMirror } from "./mirror/open-mirror";
 import { PasswordResets } from "./password-resets";
@@ -155,13 +151,10 @@ export async function startServer(
     await node.start();
     warnOfUnusedAccess(config, node.database, logger);
     if ((config.core?.server ?? config).routerMetricsPort !== "off")
-      metrics = metricsOf(node, { apis, mirror, scrubber });
+      metrics = nodeMetrics(node, { apis, mirror, scrubber });
     if (config.routerMetricsPort !== "off") {
-      metricsServer = await listenForMetrics(node, metrics!, askCores, {
-        host: config.host,
-        port: config.routerMetricsPort,
-        tls: metricsTlsOf(certificates, config.metricsTls),
-      });
+      const listener = { ...config, port: config.routerMetricsPort, certificates, logger };
+      metricsServer = await startMetricsServer({ ...listener, ...monitored(node, metrics!, askCores) });
       ports["routerMetrics"] = metricsServer.port;
     }
     // Only in cluster mode do clients connect to a core's own port.
@@ -319,36 +312,19 @@ export async function readDisk(directory: string): Promise<DiskReading> {
   return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }
 
-function metricsOf(
-  node: FullNode,
-  { apis, mirror, scrubber }: { apis: ApiPorts; mirror: CatalogMirror | undefined; scrubber: TableScrubber },
-): Metrics {
-  const { shards, redis, cluster } = node;
-  const { raft: group, evaluator, sweeper } = shards.first;
-  const parts = { storage: redis.storage, host: shards.host, shards: shards.groups.all, redis, cluster };
-  const metrics = nodeMetrics({ ...parts, group, evaluator, sweeper, operations: node.operations });
-  if (cluster !== undefined) addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
-  addMirrorMetrics(metrics, mirror);
-  addDamageMetrics(metrics, scrubber.statistics, () => node.isDamaged);
-  addApiMetrics(metrics, apis, node.ordered);
-  return metrics;
-}
-
-function listenForMetrics(
+function monitored(
   node: FullNode,
   metrics: Metrics,
   askCores: AskCores | undefined,
-  listener: Pick<MetricsServerOptions, "host" | "port" | "tls">,
-): Promise<MetricsServer> {
-  return startMetricsServer({
-    ...listener,
+): Pick<MetricsServerOptions, "metrics" | "probes" | "pages"> {
+  return {
     metrics: askCores ? { contentType: metrics.contentType, text: () => metricsOfCores(askCores) } : metrics,
     probes: {
       whyUnhealthy: () => node.storageFailure?.message,
       whyNotReady: () => (askCores ? whyCoresAreNotReady(askCores) : node.whyNotReady()),
     },
     pages: { "/routes": () => routesPage(node.shards.catalog.routes.catalog) },
-  });
+  };
 }
 
 /** Lowers the number of clients to fit the limit on open files, as Redis does. */

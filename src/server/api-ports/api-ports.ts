@@ -6,27 +6,22 @@ import { BasaltError, machineOf } from "../../base/index";
 import type { Clock } from "../../base/index";
 import { endpointOf, notLeading } from "../../cluster/index";
 import { DEFAULT_API_PORTS, optionName } from "../../config/index";
-import type { PortSetting, ServerConfig } from "../../config/index";
+import type { ServerConfig } from "../../config/index";
 import { CallStatistics } from "../../observability/index";
 import type { Logger } from "../../observability/index";
+import { ApiPort, STRANGER_LIMITS } from "../../ports/index";
+import type { ApiProtocol } from "../../ports/index";
 import type { FullNode } from "../../protocols/index";
 import { LOOPBACK } from "../cores/core-config";
 import { managerMetrics } from "../metrics/manager-metrics";
 import type { NodeRouter } from "../router/node-router";
-import { ApiPort } from "./api-port";
-import type { ApiProtocol } from "./api-port";
-import { STRANGER_LIMITS } from "./strangers";
 
 interface Api {
   /** In the log, and in metrics. */
   readonly name: "kv" | "dynamodb" | "router" | "manager" | "managerMetrics";
-  /** undefined: the user has not chosen one. */
-  readonly port: PortSetting | undefined;
-  readonly defaultPort: number;
-  readonly alpn: readonly string[];
   /** In the audit log. */
   readonly via: AuditEvent["via"];
-  readonly load: (statistics: CallStatistics) => Promise<ApiProtocol>;
+  readonly load: (statistics: CallStatistics) => Promise<ApiProtocol<ApiLogin>>;
 }
 
 export interface ApiPortsOptions {
@@ -47,9 +42,6 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
   return [
     {
       name: "kv",
-      port: config.kvPort,
-      defaultPort: DEFAULT_API_PORTS.kvPort,
-      alpn: ["h2"],
       via: "grpc",
       async load(statistics) {
         const { kvServer } = await import("../../adapters/grpc/index.js");
@@ -62,10 +54,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     },
     {
       name: "dynamodb",
-      port: config.dynamodbPort,
-      defaultPort: DEFAULT_API_PORTS.dynamodbPort,
       via: "dynamodb",
-      alpn: ["http/1.1"],
       async load(statistics) {
         const { DynamoDbServer } = await import("../../adapters/dynamodb/index.js");
         return new DynamoDbServer({
@@ -79,10 +68,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     },
     {
       name: "router",
-      port: config.routerPort,
-      defaultPort: DEFAULT_API_PORTS.routerPort,
       via: "http",
-      alpn: ["http/1.1"],
       async load(statistics) {
         const { loginRoute, routerServer } = await import("../../adapters/http/index.js");
         return routerServer({
@@ -99,10 +85,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     },
     {
       name: "manager",
-      port: config.managerPort,
-      defaultPort: DEFAULT_API_PORTS.managerPort,
       via: "http",
-      alpn: ["http/1.1"],
       async load() {
         const { managerServer } = await import("../../adapters/http/index.js");
         const dataRoutes = await router.routes(accessOf(node, clock, "http"));
@@ -121,10 +104,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
     },
     {
       name: "managerMetrics",
-      port: config.managerMetricsPort,
-      defaultPort: DEFAULT_API_PORTS.managerMetricsPort,
       via: "http",
-      alpn: ["http/1.1"],
       async load() {
         const { managerMetricsServer } = await import("../../adapters/http/index.js");
         return managerMetricsServer(managerMetrics(node, managerCalls), { whyUnhealthy, logger });
@@ -137,7 +117,7 @@ export class ApiPorts {
   /** Of all ports but the manager's. */
   readonly statistics = new CallStatistics();
   /** By name. */
-  readonly open = new Map<string, ApiPort>();
+  readonly open = new Map<string, ApiPort<ApiLogin>>();
   private closed: Promise<unknown> | undefined;
 
   constructor(
@@ -150,26 +130,29 @@ export class ApiPorts {
     const { config, logger, certificates, maxConnections } = this.options;
     const ports: Record<string, number> = {};
     const limits = { ...STRANGER_LIMITS, connections: maxConnections };
+    // undefined: the user has not chosen one.
+    const given = ({ name }: Api) => config[`${name}Port`];
     // A default must not take a number that the user has given to another API.
     const apis = apisOf(this.node, this.options).toSorted(
-      (a, b) => Number(a.port === undefined) - Number(b.port === undefined),
+      (a, b) => Number(given(a) === undefined) - Number(given(b) === undefined),
     );
     for (const api of apis) {
-      const { name, port = api.defaultPort, alpn } = api;
+      const { name } = api;
+      const port = given(api) ?? DEFAULT_API_PORTS[`${name}Port`];
       if (port === "off") continue;
       const warn = (why: string): void =>
         logger.warn(
           `The ${name} port stays closed. ${why} Set --${optionName(`${name}Port`)} to another number, or to off.`,
         );
       if (
-        api.port === undefined &&
+        given(api) === undefined &&
         [...(config.cluster?.values() ?? [])].some((each) => each.endsWith(`:${port}`))
       ) {
         warn(`A member of --cluster uses its default, ${port}.`);
         continue;
       }
       // Such nodes often have 9090, 9091 and 9092 for their metrics. One that found its port taken would not start.
-      if (api.port === undefined && name === "managerMetrics" && sharesItsHost(this.node, config)) {
+      if (given(api) === undefined && name === "managerMetrics" && sharesItsHost(this.node, config)) {
         warn(`Another node on this host may use its default, ${port}.`);
         continue;
       }
@@ -177,7 +160,7 @@ export class ApiPorts {
       const opened = new ApiPort({
         newLogin: (address, known) => new ApiLogin(access, address, known),
         certificates,
-        alpn,
+        alpn: [api.via === "grpc" ? "h2" : "http/1.1"],
         limits,
         logger,
         load: () => api.load(this.statistics),
@@ -188,7 +171,7 @@ export class ApiPorts {
         ports[name] = await (isShared ? opened.listen(LOOPBACK, 0) : opened.listen(config.host, port));
         this.open.set(name, opened);
       } catch (error) {
-        if (api.port !== undefined || !(error instanceof BasaltError)) throw error;
+        if (given(api) !== undefined || !(error instanceof BasaltError)) throw error;
         warn(error.message);
       }
     }

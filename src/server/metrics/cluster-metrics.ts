@@ -1,7 +1,10 @@
-// Prometheus metrics of a node as a member of its cluster: elections, lag, connections and forwarded commands.
+// Prometheus metrics of a node as a member of its cluster: elections, lag, connections, forwarded commands, placement and moves.
 import type { ClusterView } from "../../database/index";
 import type { NodeLinks } from "../../peers/index";
-import type { Metrics } from "../../observability/index";
+import { problemsOf } from "../../cluster/index";
+import type { Balancing, Job, Jobs, MoveStatistics } from "../../cluster/index";
+import { byLabel, countsBy } from "../../observability/index";
+import type { Metrics, Series } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { RedisServer } from "../../adapters/redis/index";
 import type { Forwarder } from "../../dispatch/index";
@@ -20,33 +23,37 @@ type MeasuredGroup = Pick<RaftGroup, "id" | "status" | "elections" | "report">;
 const ROLES = ["follower", "candidate", "leader", "candidate"] as const;
 const LANES = ["urgent", "bulk", "commands", "transactions"] as const;
 
+export function jobsByState(jobs: readonly Job[]): Series {
+  return countsBy(
+    "state",
+    ["pending", "running", "done", "cancelled", "failed"],
+    jobs.map(({ state }) => state),
+  );
+}
+
 /** Every node has these, also one that is alone. */
 export function addElectionMetrics(metrics: Metrics, group: MeasuredGroup): void {
   const labels = { group: String(group.id) };
-  metrics.gauges("basalt_raft_role", "1 for the present role of this node", ["group", "role"], () => {
+  const roles = (): Series => {
     const { id, state, configuration } = group.report();
-    const role = configuration.learners.includes(id) ? "learner" : ROLES[state];
-    return ["leader", "follower", "candidate", "learner"].map((each) => {
-      return [{ ...labels, role: each }, each === role ? 1 : 0] as const;
-    });
-  });
-  metrics.gauge(
-    "basalt_raft_leader_id",
-    "Id of the leader that this node knows, 0 if it knows none",
-    () => group.report().leader,
-    labels,
-  );
-  metrics.gauge("basalt_raft_last_index", "Last entry of the log", () => group.status.lastIndex, labels);
-  metrics.total(
-    "basalt_raft_campaigns_total",
-    "Times that this node asked the others for their votes",
-    () => group.elections.campaignsTotal,
-    labels,
-  );
-  metrics.total(
-    "basalt_raft_leader_changes_total",
-    "Elections of a leader that this node has seen",
-    () => group.elections.leadersTotal,
+    const own = configuration.learners.includes(id) ? "learner" : ROLES[state];
+    return ["leader", "follower", "candidate", "learner"].map((role) => [{ ...labels, role }, role === own]);
+  };
+  metrics.add(
+    "basalt_raft_",
+    {
+      role: ["1 for the present role of this node", roles],
+      leader_id: ["Id of the leader that this node knows, 0 if it knows none", () => group.report().leader],
+      last_index: ["Last entry of the log", () => group.status.lastIndex],
+      campaigns_total: [
+        "Times that this node asked the others for their votes",
+        () => group.elections.campaignsTotal,
+      ],
+      leader_changes_total: [
+        "Elections of a leader that this node has seen",
+        () => group.elections.leadersTotal,
+      ],
+    },
     labels,
   );
 }
@@ -57,87 +64,125 @@ export function addClusterMetrics(
   cluster: MeasuredCluster,
   broadcasts: RedisServer["broadcasts"]["statistics"],
 ): void {
-  metrics.gauge("basalt_cluster_founded", "1 once this node belongs to a cluster", () => {
-    return cluster.view.clusterId === "" ? 0 : 1;
-  });
-  addMemberMetrics(metrics, group, cluster);
-  addLaneMetrics(metrics, cluster.links);
-  metrics.total(
-    "basalt_cluster_recovered_requests_total",
-    "Forwarded requests whose answer was lost, and whose outcome a leader found in its receipts",
-    () => cluster.forwarder.statistics.recovered,
-  );
-  metrics.totals(
-    "basalt_cluster_forwarded_commands_total",
-    "Commands and transactions for the leader, by outcome",
-    ["outcome"],
-    () => {
-      const { answered, notSent, severalGroups, stateLost, unknown } = cluster.forwarder.statistics;
-      return [
-        [{ outcome: "answered" }, answered + severalGroups],
-        [{ outcome: "not_sent" }, notSent],
-        [{ outcome: "state_lost" }, stateLost],
-        [{ outcome: "unknown" }, unknown],
-      ];
-    },
-  );
-  metrics.totals(
-    "basalt_cluster_broadcasts_total",
-    "Messages between the Redis servers of the nodes, such as published ones",
-    ["outcome"],
-    () => [
-      [{ outcome: "sent" }, broadcasts.sentTotal],
-      [{ outcome: "received" }, broadcasts.receivedTotal],
-      [{ outcome: "dropped" }, broadcasts.droppedTotal],
-    ],
-  );
-}
-
-/**
- * Only the leader knows how far the other members have synced the log, so only it has the metrics of their lag. A new leader
- * does not know it of a member that has not answered yet.
- */
-function addMemberMetrics(metrics: Metrics, group: MeasuredGroup, cluster: MeasuredCluster): void {
-  const { view } = cluster;
+  const { view, links, forwarder } = cluster;
+  const ofLanes = (field: "sent" | "received" | "dropped" | "connections") => (): Series =>
+    LANES.map((lane) => [{ lane }, links.statistics[lane][field]]);
+  const forwarded = (): Series => {
+    const { answered, notSent, severalGroups, stateLost, unknown } = forwarder.statistics;
+    return byLabel("outcome", {
+      answered: answered + severalGroups,
+      not_sent: notSent,
+      state_lost: stateLost,
+      unknown,
+    });
+  };
+  const broadcast = (): Series => {
+    const { sentTotal: sent, receivedTotal: received, droppedTotal: dropped } = broadcasts;
+    return byLabel("outcome", { sent, received, dropped });
+  };
   const others = () => view.members.filter(({ id }) => id !== view.self);
-  const followers = () =>
-    view.leader === view.self ? others().filter(({ syncedIndex }) => syncedIndex > 0) : [];
-  metrics.gauges(
-    "basalt_cluster_member_connected",
-    "1 if this node is connected to the member",
-    ["member"],
-    () => others().map(({ id, isConnected }) => [{ member: String(id) }, isConnected ? 1 : 0] as const),
-  );
-  const labels = ["group", "member"];
-  const labelsOf = (id: number) => ({ group: String(group.id), member: String(id) });
-  metrics.gauges("basalt_raft_member_lag_entries", "Entries that the member has not synced yet", labels, () =>
-    followers().map(({ id, syncedIndex }) => [labelsOf(id), view.lastIndex - syncedIndex] as const),
-  );
-  metrics.gauges(
-    "basalt_raft_member_lag_seconds",
-    "Age of the oldest entry that the member has not synced yet, to half a second",
-    labels,
-    () =>
-      followers().map(({ id, syncedIndex }) => [labelsOf(id), cluster.secondsBehind(syncedIndex)] as const),
-  );
+  const connected = (): Series =>
+    others().map(({ id, isConnected }) => [{ member: String(id) }, isConnected]);
+  metrics.add("basalt_cluster_", {
+    founded: ["1 once this node belongs to a cluster", () => view.clusterId !== ""],
+    member_connected: ["1 if this node is connected to the member", connected],
+    messages_sent_total: ["Messages sent to other nodes", ofLanes("sent")],
+    messages_received_total: ["Messages received from other nodes", ofLanes("received")],
+    messages_dropped_total: ["Messages that could not be sent to other nodes", ofLanes("dropped")],
+    connections_total: ["Connections opened to or by other nodes", ofLanes("connections")],
+    queued_messages: [
+      "Messages that wait for the network",
+      () => LANES.map((lane) => [{ lane }, links.queueLength(lane)] as const),
+    ],
+    recovered_requests_total: [
+      "Forwarded requests whose answer was lost, and whose outcome a leader found in its receipts",
+      () => forwarder.statistics.recovered,
+    ],
+    forwarded_commands_total: ["Commands and transactions for the leader, by outcome", forwarded],
+    broadcasts_total: ["Messages between the Redis servers of the nodes, such as published ones", broadcast],
+  });
+  // Only the leader knows how far the other members have synced the log, so only it has the metrics of their lag. A new leader
+  // does not know it of a member that has not answered yet.
+  const lag = (read: (syncedIndex: number) => number) => (): Series =>
+    others()
+      .filter(({ syncedIndex }) => view.leader === view.self && syncedIndex > 0)
+      .map(({ id, syncedIndex }) => [{ group: String(group.id), member: String(id) }, read(syncedIndex)]);
+  metrics.add("basalt_raft_member_", {
+    lag_entries: ["Entries that the member has not synced yet", lag((index) => view.lastIndex - index)],
+    lag_seconds: [
+      "Age of the oldest entry that the member has not synced yet, to half a second",
+      lag((index) => cluster.secondsBehind(index)),
+    ],
+  });
 }
 
-function addLaneMetrics(metrics: Metrics, links: MeasuredCluster["links"]): void {
-  for (const lane of LANES) {
-    const labels = { lane };
-    const statistics = links.statistics[lane];
-    const total = (name: string, help: string, read: () => number): void => {
-      metrics.total(`basalt_cluster_${name}_total`, help, read, labels);
-    };
-    total("messages_sent", "Messages sent to other nodes", () => statistics.sent);
-    total("messages_received", "Messages received from other nodes", () => statistics.received);
-    total("messages_dropped", "Messages that could not be sent to other nodes", () => statistics.dropped);
-    total("connections", "Connections opened to or by other nodes", () => statistics.connections);
-    metrics.gauge(
-      "basalt_cluster_queued_messages",
-      "Messages that wait for the network",
-      () => links.queueLength(lane),
-      labels,
+/** Placement and repair. Every node knows the health of all shards, so any node's figures describe the cluster. */
+export function addBalancerMetrics(
+  metrics: Metrics,
+  balancing: () => Pick<Balancing, "picture" | "statistics"> | undefined,
+): void {
+  const picture = () => balancing()?.picture();
+  const statistics = () => balancing()?.statistics;
+  const shards = (): Series =>
+    countsBy(
+      "health",
+      ["healthy", "degraded", "unhealthy"],
+      picture()?.shards.map(({ shownHealth }) => shownHealth.state),
     );
-  }
+  const problems = (): Series => {
+    const found = picture();
+    return countsBy(
+      "health",
+      ["degraded", "unhealthy"],
+      found && problemsOf(found).map(({ state }) => state),
+    );
+  };
+  const nodes = (): Series =>
+    countsBy(
+      "state",
+      ["up", "silent", "lost"],
+      picture()?.nodes.map(({ state }) => state),
+    );
+  metrics.add("basalt_", {
+    cluster_shards: ["Shards of the cluster by their health", shards],
+    cluster_problems: ["Problems of the cluster. Clients can be refused if one is unhealthy", problems],
+    cluster_nodes: ["Nodes that are up, silent, or lost after --replace-after", nodes],
+    cluster_changing_shards: [
+      "Shards whose copies are moving between nodes",
+      () => picture()?.shards.filter(({ isChanging }) => isChanging).length ?? 0,
+    ],
+    cluster_failovers_total: [
+      "Leaders of any shard that were elected without a handover",
+      () => statistics()?.failoversTotal ?? 0,
+    ],
+    node_replicas: ["Shards of which this node has a copy", () => statistics()?.replicas ?? 0],
+    node_data_bytes: ["Estimated size of these shards", () => statistics()?.dataBytes ?? 0],
+    balancer_on: ["1 while the balancer is on", () => statistics()?.isOn ?? false],
+    balancer_steps_total: [
+      "Changes that the balancer has started on this node",
+      () => byLabel("cause", statistics()?.stepsTotal ?? {}),
+    ],
+  });
+}
+
+/** Jobs that move keys, and the moves whose source this node leads. */
+export function addMoveMetrics(metrics: Metrics, jobs: Pick<Jobs, "list">, moves: MoveStatistics): void {
+  metrics.add("basalt_", {
+    cluster_jobs: [
+      "Resharding jobs by their state; the last 100 finished ones count",
+      () => jobsByState(jobs.list()),
+    ],
+    move_sent_bytes_total: ["Rows that this node has sent to other shards", () => moves.sentBytesTotal],
+    move_attempts_total: ["Copies of moving keys that this node has begun", () => moves.attemptsTotal],
+    move_cutovers_total: ["Moves that this node has decided", () => moves.releasesTotal],
+    move_cutover_seconds_total: [
+      "Time for which their writers had to wait",
+      () => moves.cutoverMsTotal / 1000,
+    ],
+    move_thaws_total: ["Cutovers that took too long, and were tried again", () => moves.thawsTotal],
+    move_mismatches_total: [
+      "Copies whose digest differed from that of their source",
+      () => moves.mismatchesTotal,
+    ],
+  });
 }

@@ -1,178 +1,185 @@
 // Defines the Prometheus metrics of a node. Each component keeps its own figures; they are read here when Prometheus
 // asks.
-import type { Evaluator, Sweeper } from "../../kv/index";
-import { Metrics } from "../../observability/index";
-import type { NodeHost, RaftGroup } from "../../raft/host/index";
 import { groupFigures } from "../../adapters/redis/index";
-import type { GroupFigures, RedisServer } from "../../adapters/redis/index";
-import type { Storage } from "../../storage/index";
-import type { Operations } from "../../dispatch/index";
-import { addBalancerMetrics } from "./balancer-metrics";
-import type { MeasuredBalancing } from "./balancer-metrics";
-import { addClusterMetrics, addElectionMetrics } from "./cluster-metrics";
-import type { MeasuredCluster } from "./cluster-metrics";
+import { Metrics, byLabel } from "../../observability/index";
+import type { Series } from "../../observability/index";
+import type { FullNode } from "../../protocols/index";
+import type { RaftGroup } from "../../raft/host/index";
+import type { ApiPorts } from "../api-ports/api-ports";
+import type { TableScrubber } from "../disks/table-scrubber";
+import type { CatalogMirror } from "../mirror/catalog-mirror";
+import { addBalancerMetrics, addClusterMetrics, addElectionMetrics, addMoveMetrics } from "./cluster-metrics";
 import { addRedisMetrics } from "./redis-metrics";
-import { addShardMetrics } from "./shard-metrics";
-import type { MeasuredShard } from "./shard-metrics";
-import { addSnapshotMetrics } from "./snapshot-metrics";
 
-export interface MeasuredNode {
-  readonly storage: Storage;
-  readonly host: NodeHost;
-  readonly group: RaftGroup;
-  readonly shards: readonly MeasuredShard[];
-  readonly evaluator: Evaluator;
-  readonly sweeper: Sweeper;
-  readonly redis: RedisServer;
-  readonly operations: Operations;
-  /** undefined if the node is alone and listens for no others. */
-  readonly cluster: (MeasuredCluster & { readonly balancing: MeasuredBalancing }) | undefined;
+/** The parts of the process that lie outside of its node. */
+export interface MeasuredParts {
+  readonly apis: ApiPorts;
+  readonly mirror: CatalogMirror | undefined;
+  readonly scrubber: TableScrubber;
 }
 
-export function nodeMetrics(node: MeasuredNode): Metrics {
-  const { storage, host, group, evaluator, sweeper, redis, cluster } = node;
+export function nodeMetrics(node: FullNode, { apis, mirror, scrubber }: MeasuredParts): Metrics {
+  const { shards, redis, cluster } = node;
   const metrics = new Metrics();
   metrics.addProcessMetrics();
-
   addRedisMetrics(metrics, redis);
-  metrics.totals(
-    "basalt_operations_total",
-    "Operations of protocols other than Redis, by their outcome",
-    ["operation", "outcome"],
-    function* () {
-      for (const [operation, counts] of node.operations.counts)
-        for (const [outcome, count] of counts) yield [{ operation, outcome }, count];
-    },
-  );
+  addApiMetrics(metrics, node, apis);
+  addKvMetrics(metrics, node);
+  addRaftMetrics(metrics, node);
+  if (cluster !== undefined) {
+    addClusterMetrics(metrics, shards.first.raft, cluster, redis.broadcasts.statistics);
+    addBalancerMetrics(metrics, () => cluster.balancing);
+    addMoveMetrics(metrics, cluster.jobs, shards.moves.statistics);
+  }
+  const scrubbed = scrubber.statistics;
+  metrics.add("basalt_", {
+    clock_error_seconds: [
+      "The machine's clock minus the node's time; 0 while they agree",
+      () => shards.host.clockErrorMs / 1000,
+    ],
+    catalog_mirror_version: [
+      "The latest version of the catalog that this node has published to --catalog-mirror",
+      () => mirror?.publishedVersion ?? 0,
+    ],
+    catalog_mirror_failures_total: ["Failed tries to write to that mirror", () => mirror?.failuresTotal ?? 0],
+    storage_damaged: ["1 while this node has damaged files, or copies its data again", () => node.isDamaged],
+    scrub_bytes_total: ["Bytes that the background check has read", () => scrubbed.bytesTotal],
+    scrub_passes_total: ["Complete checks of all table files", () => scrubbed.passesTotal],
+    scrub_damaged_total: ["Checks of a file that found damage", () => scrubbed.damagedTotal],
+  });
+  metrics.figures("basalt_storage_", "Storage", () => ({ ...node.options.disk.storage.statistics() }));
+  return metrics;
+}
 
-  // All groups of the node count together.
-  const { statistics } = evaluator;
-  const figures = (): GroupFigures => groupFigures(redis.placement);
-  metrics.total("basalt_kv_batches_total", "Batches proposed", () => statistics.batchesTotal);
-  metrics.total("basalt_kv_operations_total", "Operations proposed", () => statistics.operationsTotal);
-  metrics.total("basalt_kv_batch_bytes_total", "Payload bytes proposed", () => statistics.bytesTotal);
-  metrics.histogram(
-    "basalt_kv_batch_operations",
-    "Operations in a batch",
-    "operations",
-    {},
-    statistics.batchOperations,
+/** Of the APIs other than Redis. */
+function addApiMetrics(
+  metrics: Metrics,
+  { operations, ordered }: FullNode,
+  { statistics, open }: ApiPorts,
+): void {
+  function* outcomes(): Series {
+    for (const [operation, counts] of operations.counts)
+      for (const [outcome, count] of counts) yield [{ operation, outcome }, count];
+  }
+  metrics.add("basalt_", {
+    operations_total: ["Operations of protocols other than Redis, by their outcome", outcomes],
+    api_calls_total: [
+      "Calls on --kv-port, --dynamodb-port and --router-port, by method and by status or error",
+      () => statistics.totals(),
+    ],
+    api_connections: [
+      "Open connections, by port",
+      () => [...open].map(([port, { connections }]) => [{ port }, connections] as const),
+    ],
+    ordered_collected_rows_total: [
+      "Old versions and ended transactions that this node has deleted as a leader",
+      () => ordered.collector.deletedRowsTotal,
+    ],
+  });
+  metrics.addHistogram(
+    "basalt_api_call_duration_seconds",
+    "From the arrival of a call to its status",
+    "microseconds",
+    () => statistics.durations(),
   );
-  metrics.histogram("basalt_kv_batch_bytes", "Payload bytes of a batch", "bytes", {}, statistics.batchBytes);
-  metrics.histogram(
+}
+
+/** All groups of the node count together. */
+function addKvMetrics(metrics: Metrics, { shards, redis }: FullNode): void {
+  const { evaluator, sweeper } = shards.first;
+  const { statistics } = evaluator;
+  const figures = () => groupFigures(redis.placement);
+  metrics.add("basalt_kv_", {
+    batches_total: ["Batches proposed", () => statistics.batchesTotal],
+    operations_total: ["Operations proposed", () => statistics.operationsTotal],
+    batch_bytes_total: ["Payload bytes proposed", () => statistics.bytesTotal],
+    loads_total: ["Evaluations that waited for rows from disk", () => statistics.loadsTotal],
+    congestions_total: [
+      "Times that the server stopped reading requests at the in-flight limit",
+      () => statistics.congestionsTotal,
+    ],
+    in_flight_bytes: ["Bytes proposed but not applied yet", () => figures().inFlightBytes],
+    expired_keys_total: ["Keys deleted because they had expired", () => statistics.expiredTotal],
+    evicted_keys_total: ["Keys deleted because of max-data", () => statistics.evictedTotal],
+    hot_rows: ["Rows in the hot-row cache", () => figures().hotRows],
+    hot_rows_young_bytes: [
+      "Bytes in the young generation of the hot-row cache",
+      () => figures().hotRowsBytes,
+    ],
+    hot_row_hits_total: ["Reads answered by the hot-row cache", () => figures().hitsTotal],
+    hot_row_misses_total: ["Reads that the hot-row cache could not answer", () => figures().missesTotal],
+  });
+  const { batchOperations, batchBytes, commitUs } = statistics;
+  metrics.addHistogram("basalt_kv_batch_operations", "Operations in a batch", "operations", batchOperations);
+  metrics.addHistogram("basalt_kv_batch_bytes", "Payload bytes of a batch", "bytes", batchBytes);
+  metrics.addHistogram(
     "basalt_kv_commit_duration_seconds",
     "From sealing a batch to its commit",
     "microseconds",
-    {},
-    statistics.commitUs,
+    commitUs,
   );
-  metrics.total(
-    "basalt_kv_loads_total",
-    "Evaluations that waited for rows from disk",
-    () => statistics.loadsTotal,
-  );
-  metrics.total(
-    "basalt_kv_congestions_total",
-    "Times that the server stopped reading requests at the in-flight limit",
-    () => {
-      return statistics.congestionsTotal;
-    },
-  );
-  metrics.gauge(
-    "basalt_kv_in_flight_bytes",
-    "Bytes proposed but not applied yet",
-    () => figures().inFlightBytes,
-  );
-  metrics.total("basalt_kv_expired_keys_total", "Keys deleted because they had expired", () => {
-    return statistics.expiredTotal;
+  const reclaimed = (): Series => {
+    const { expiredTotal: expired, orphansTotal: orphan, databasesTotal: database } = sweeper.statistics;
+    return byLabel("kind", { expired, orphan, database });
+  };
+  metrics.add("basalt_sweeper_", {
+    passes_total: [
+      "Complete passes of the sweeper in search of garbage",
+      () => sweeper.statistics.passesTotal,
+    ],
+    rows_total: ["Rows examined by the sweeper", () => sweeper.statistics.rowsExaminedTotal],
+    reclaimed_total: ["Garbage deleted by the sweeper, by kind", reclaimed],
   });
-  metrics.total(
-    "basalt_kv_evicted_keys_total",
-    "Keys deleted because of max-data",
-    () => statistics.evictedTotal,
-  );
-  metrics.gauge("basalt_kv_hot_rows", "Rows in the hot-row cache", () => figures().hotRows);
-  metrics.gauge(
-    "basalt_kv_hot_rows_young_bytes",
-    "Bytes in the young generation of the hot-row cache",
-    () => {
-      return figures().hotRowsBytes;
-    },
-  );
-  metrics.total("basalt_kv_hot_row_hits_total", "Reads answered by the hot-row cache", () => {
-    return figures().hitsTotal;
-  });
-  metrics.total("basalt_kv_hot_row_misses_total", "Reads that the hot-row cache could not answer", () => {
-    return figures().missesTotal;
-  });
+}
 
-  metrics.total(
-    "basalt_sweeper_passes_total",
-    "Complete passes of the sweeper in search of garbage",
-    () => sweeper.statistics.passesTotal,
-  );
-  metrics.total(
-    "basalt_sweeper_rows_total",
-    "Rows examined by the sweeper",
-    () => sweeper.statistics.rowsExaminedTotal,
-  );
-  metrics.total(
-    "basalt_sweeper_reclaimed_total",
-    "Garbage deleted by the sweeper, by kind",
-    () => sweeper.statistics.expiredTotal,
-    {
-      kind: "expired",
-    },
-  );
-  metrics.total(
-    "basalt_sweeper_reclaimed_total",
-    "Garbage deleted by the sweeper, by kind",
-    () => sweeper.statistics.orphansTotal,
-    {
-      kind: "orphan",
-    },
-  );
-  metrics.total(
-    "basalt_sweeper_reclaimed_total",
-    "Garbage deleted by the sweeper, by kind",
-    () => sweeper.statistics.databasesTotal,
-    {
-      kind: "database",
-    },
-  );
-
-  const labels = { group: String(group.id) };
-  metrics.gauge(
-    "basalt_raft_leading",
-    "1 while this node leads the group and serves commands",
-    () => (group.status.leading ? 1 : 0),
-    labels,
-  );
-  metrics.gauge("basalt_raft_term", "Current term", () => group.report().term, labels);
-  metrics.gauge("basalt_raft_commit_index", "Commit index", () => group.status.commitIndex, labels);
-  metrics.gauge("basalt_raft_applied_index", "Applied index", () => group.status.appliedIndex, labels);
-  metrics.gauge(
-    "basalt_raft_persisted_index",
-    "Applied index that is flushed to disk",
-    () => group.status.persistedIndex,
-    labels,
-  );
-  metrics.gauge(
-    "basalt_raft_apply_lag_entries",
-    "Entries committed but not applied yet",
-    () => group.status.commitIndex - group.status.appliedIndex,
-    labels,
-  );
+/** The metrics `basalt_raft_…` have the most detail, but only for the first shard. */
+function addRaftMetrics(metrics: Metrics, { shards }: FullNode): void {
+  const {
+    host,
+    first: { raft: group },
+  } = shards;
   addElectionMetrics(metrics, group);
-  addShardMetrics(metrics, node.shards);
-  metrics.gauge(
-    "basalt_clock_error_seconds",
-    "The machine's clock minus the node's time; 0 while they agree",
-    () => host.clockErrorMs / 1000,
+  metrics.add(
+    "basalt_raft_",
+    {
+      leading: ["1 while this node leads the group and serves commands", () => group.status.leading],
+      term: ["Current term", () => group.report().term],
+      commit_index: ["Commit index", () => group.status.commitIndex],
+      applied_index: ["Applied index", () => group.status.appliedIndex],
+      persisted_index: ["Applied index that is flushed to disk", () => group.status.persistedIndex],
+      apply_lag_entries: [
+        "Entries committed but not applied yet",
+        () => group.status.commitIndex - group.status.appliedIndex,
+      ],
+    },
+    { group: String(group.id) },
   );
-  addSnapshotMetrics(metrics, host);
-  if (cluster !== undefined) addClusterMetrics(metrics, group, cluster, redis.broadcasts.statistics);
-  if (cluster !== undefined) addBalancerMetrics(metrics, cluster.balancing);
-  metrics.figures("basalt_storage_", "Storage", () => ({ ...storage.statistics() }));
-  return metrics;
+  // Shards come and go, so they are listed at each scrape.
+  const ofShards = (field: keyof RaftGroup["status"]) => (): Series =>
+    shards.groups.all.map(({ raft }) => [{ shard: String(raft.id) }, Number(raft.status[field])]);
+  metrics.add("basalt_shard_", {
+    leading: ["1 while this node leads the shard", ofShards("leading")],
+    commit_index: ["Last entry of the shard that this node knows to be committed", ofShards("commitIndex")],
+    applied_index: ["Last entry of the shard that this node has applied", ofShards("appliedIndex")],
+  });
+  const { snapshotStatistics: snapshots } = host;
+  metrics.add("basalt_snapshot_", {
+    exports_total: ["Snapshots written for members that lack old log entries", () => snapshots.exportsTotal],
+    sent_total: ["Snapshots that a member has received and restored", () => snapshots.sentTotal],
+    restored_total: [
+      "Snapshots that have replaced this node's copy of a group",
+      () => snapshots.restoredTotal,
+    ],
+    stopped_total: ["Transfers of snapshots that ended early", () => snapshots.stoppedTotal],
+    sent_bytes_total: ["Bytes of snapshots sent to other nodes", () => snapshots.sentBytesTotal],
+    received_bytes_total: [
+      "Bytes of snapshots received from other nodes",
+      () => snapshots.receivedBytesTotal,
+    ],
+    unsent_bytes: [
+      "Bytes that running transfers still have to send",
+      () => host.snapshotProgress.unsentBytes,
+    ],
+    missing_bytes: ["Bytes that this node still has to receive", () => host.snapshotProgress.missingBytes],
+  });
 }

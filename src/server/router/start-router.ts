@@ -1,5 +1,5 @@
 // Starts `basalt router`: the router's API without data, and its metrics.
-import type { ProxyLogin, RouterProxy } from "../../adapters/http/index";
+import type { ProxyLogin } from "../../adapters/http/index";
 import { ALL_COMMANDS, CommandTable, ParsedCommand } from "../../adapters/redis/index";
 import type { TlsCertificates } from "../../adapters/redis/index";
 import { BasaltError, errorText } from "../../base/index";
@@ -11,13 +11,12 @@ import {
   readOwnCertificate,
 } from "../../config/index";
 import type { RouterConfig } from "../../config/index";
-import { startMetricsServer } from "../../observability/index";
-import type { Logger, MetricsServer, MetricsServerOptions } from "../../observability/index";
-import { ApiPort } from "../api-ports/api-port";
-import { STRANGER_LIMITS } from "../api-ports/strangers";
-import { metricsTlsOf } from "../api-ports/tls-handshakes";
+import type { Logger } from "../../observability/index";
+import { ApiPort, STRANGER_LIMITS } from "../../ports/index";
 import { renewed } from "../certificate-renewal";
 import { clientsWithin, openFilesLimit } from "../descriptor-limit";
+import { startMetricsServer } from "../metrics/metrics-server";
+import type { MetricsServer } from "../metrics/metrics-server";
 import { routerMetrics } from "../metrics/router-metrics";
 import type { MirrorStore } from "../mirror/mirror-store";
 import { openMirror } from "../mirror/open-mirror";
@@ -68,13 +67,22 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
   try {
     await proxy.routes.start();
     const router = await port.listen(config.host, config.routerPort);
-    metrics = await listenForMetrics(
-      config,
-      proxy,
-      port,
-      metricsTlsOf(certificates, config.metricsTls),
-      logger,
-    );
+    const { routerMetricsPort: given } = config;
+    if (given !== "off")
+      metrics = await startMetricsServer({
+        ...config,
+        port: given ?? DEFAULT_METRICS_PORT,
+        metrics: routerMetrics(proxy, port),
+        probes: { whyUnhealthy: () => undefined, whyNotReady: () => proxy.routes.whyNotReady() },
+        pages: {},
+        certificates,
+        logger,
+      }).catch((error: unknown) => {
+        // If the default number is taken, the router goes on without metrics.
+        if (given !== undefined || !(error instanceof BasaltError) || error.code !== "PORT_UNAVAILABLE")
+          throw error;
+        return void logger.warn(error.message);
+      });
     return { ports: { router, ...(metrics && { routerMetrics: metrics.port }) }, stop };
   } catch (error) {
     await stop();
@@ -88,32 +96,6 @@ async function readMirror(mirror: MirrorStore, name: string): Promise<string> {
   });
   if (routes === undefined) throw new Error(`No node has published its routes to ${name}.`);
   return routes;
-}
-
-/** If the default number is taken, the router goes on without metrics. */
-async function listenForMetrics(
-  { host, routerMetricsPort: given }: RouterConfig,
-  proxy: RouterProxy,
-  port: { readonly connections: number },
-  tls: MetricsServerOptions["tls"],
-  logger: Logger,
-): Promise<MetricsServer | undefined> {
-  if (given === "off") return undefined;
-  const probes = { whyUnhealthy: () => undefined, whyNotReady: () => proxy.routes.whyNotReady() };
-  const metrics = routerMetrics(proxy, port);
-  try {
-    return await startMetricsServer({
-      host,
-      port: given ?? DEFAULT_METRICS_PORT,
-      metrics,
-      probes,
-      pages: {},
-      tls,
-    });
-  } catch (error) {
-    if (given !== undefined || !(error instanceof BasaltError)) throw error;
-    return void logger.warn(error.message);
-  }
 }
 
 function ownCertificate(prefix: string, certificate: string | undefined, key: string | undefined) {

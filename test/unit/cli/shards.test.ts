@@ -1,4 +1,5 @@
 // `basalt shards` against a real gRPC port, in front of a catalog in memory.
+import { RaftState } from "../../../src/base/index";
 import { SHARDS } from "../../../src/cli/scaling/shards";
 import {
   STATUS,
@@ -19,7 +20,7 @@ let timer: NodeJS.Timeout;
 beforeAll(async () => {
   const node = new KvNode();
   const administration = new FakeAdministration();
-  administration.status = () => ({ value: { ...STATUS, role: "leader" } });
+  administration.status = () => ({ value: { ...STATUS, state: RaftState.leader, leaderAddress: address } });
   const distribution = distributionOf(node);
   ({ address } = await startAdminNode(administration, "", {}, new FakeReplicas(), distribution));
   timer = setInterval(() => {

@@ -6,6 +6,7 @@ import { Type } from "@sinclair/typebox";
 import pino from "pino";
 import { HttpServer, exactly, oneOf, route } from "../../../src/adapters/http/index";
 import type { Call, HttpLogin, Route } from "../../../src/adapters/http/index";
+import { HTTP_LIMITS } from "../../../src/ports/index";
 
 interface Guest {
   readonly name: string;
@@ -37,7 +38,7 @@ const options = {
   title: "Test",
   whyUnhealthy: () => undefined,
   logger: pino({ level: "silent" }),
-  limits: { heldBytes: 100_000, stallMs: 400 },
+  limits: { ...HTTP_LIMITS, heldBytes: 100_000, stallMs: 400, requestMs: 400 },
 };
 let server: HttpServer<Guest>;
 const listener = createServer((socket) =>

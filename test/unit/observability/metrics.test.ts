@@ -1,6 +1,6 @@
 // Tests the text that Prometheus reads: counters, gauges, histograms and the storage's figures.
 import { LatencyHistogram } from "../../../src/base/index";
-import { Metrics } from "../../../src/observability/index";
+import { Metrics, byLabel } from "../../../src/observability/index";
 
 function lines(text: string, name: string): string[] {
   return text.split("\n").filter((line) => line.startsWith(name));
@@ -8,18 +8,16 @@ function lines(text: string, name: string): string[] {
 
 test("a counter shows its current total at every scrape", async () => {
   const metrics = new Metrics();
-  const counter = metrics.counter("basalt_commands_total", "Commands.");
-  counter.increment();
-  counter.add(41);
+  let commands = 42;
+  metrics.add("basalt_", { commands_total: ["Commands.", () => commands] });
   expect(await metrics.text()).toContain("# TYPE basalt_commands_total counter\nbasalt_commands_total 42\n");
-  counter.increment();
+  commands++;
   expect(await metrics.text()).toContain("\nbasalt_commands_total 43\n");
 });
 
 test("a metric has one series for each set of labels", async () => {
   const metrics = new Metrics();
-  metrics.counter("basalt_commands_total", "Commands.", { command: "get" }).add(2);
-  metrics.counter("basalt_commands_total", "Commands.", { command: "set" }).add(3);
+  metrics.add("basalt_", { commands_total: ["Commands.", () => byLabel("command", { get: 2, set: 3 })] });
   expect(lines(await metrics.text(), "basalt_commands_total")).toEqual([
     'basalt_commands_total{command="get"} 2',
     'basalt_commands_total{command="set"} 3',
@@ -29,28 +27,19 @@ test("a metric has one series for each set of labels", async () => {
 test("a gauge is read at the time of the scrape", async () => {
   const metrics = new Metrics();
   let connected = 7;
-  metrics.gauge("basalt_clients", "Open connections.", () => connected);
+  metrics.add("basalt_", { clients: ["Open connections.", () => connected] });
   expect(await metrics.text()).toContain("# TYPE basalt_clients gauge\nbasalt_clients 7\n");
   connected = 0;
   expect(await metrics.text()).toContain("\nbasalt_clients 0\n");
 });
 
-test("a counter is refused if its name does not end in _total", () => {
-  expect(() => new Metrics().counter("basalt_commands", "Commands.")).toThrow("ends in _total");
-});
-
 test("a histogram of microseconds is shown in seconds, with cumulative buckets for each set of labels", async () => {
   const metrics = new Metrics();
   const recorded = new LatencyHistogram();
-  const handedBack = metrics.histogram(
-    "basalt_sync_seconds",
-    "Syncs.",
-    "microseconds",
-    { log: "a" },
-    recorded,
-  );
-  expect(handedBack).toBe(recorded);
-  metrics.histogram("basalt_sync_seconds", "Syncs.", "microseconds", { log: "b" });
+  metrics.addHistogram("basalt_sync_seconds", "Syncs.", "microseconds", () => [
+    [{ log: "a" }, recorded],
+    [{ log: "b" }, new LatencyHistogram()],
+  ]);
   for (const value of [1, 15, 16, 100, 1023, 1024, 5_000_000, 60_000_000]) recorded.record(value);
   const text = await metrics.text();
   expect(text).toContain("# TYPE basalt_sync_seconds histogram\n");
@@ -101,8 +90,10 @@ test("process metrics include the event loop's delay but none that would list ev
 test("every line follows Prometheus's text format", async () => {
   const metrics = new Metrics();
   metrics.addProcessMetrics();
-  metrics.counter("basalt_errors_total", 'With "quotes"\nand a break.', { text: 'a"b\\c\nd' }).increment();
-  metrics.histogram("basalt_batch_operations", "Batches.", "operations").record(25);
+  metrics.add("basalt_", { errors_total: ['With "quotes"\nand a break.', () => 1] }, { text: 'a"b\\c\nd' });
+  const batches = new LatencyHistogram();
+  batches.record(25);
+  metrics.addHistogram("basalt_batch_operations", "Batches.", "operations", batches);
   for (const line of (await metrics.text()).split("\n")) {
     expect(line).toMatch(
       /^$|^# (HELP|TYPE) |^[a-z0-9_]+(\{([a-z_]+="(\\.|[^"\\])*",?)+\})? (Nan|[-+0-9.e]+)$/,
@@ -115,11 +106,11 @@ test("series that are computed at the scrape appear and change with their source
   const errors = new Map([["ERR", 2]]);
   const times = new LatencyHistogram();
   times.record(100);
-  metrics.totals("basalt_errors_total", "Errors.", ["code"], () =>
-    [...errors].map(([code, count]) => [{ code }, count] as const),
-  );
-  metrics.gauges("basalt_bytes", "Bytes.", ["owner"], () => [[{ owner: "heap" }, errors.size]]);
-  metrics.histograms("basalt_time_seconds", "Times.", "microseconds", () =>
+  metrics.add("basalt_", {
+    errors_total: ["Errors.", () => byLabel("code", Object.fromEntries(errors))],
+    bytes: ["Bytes.", () => [[{ owner: "heap" }, errors.size]]],
+  });
+  metrics.addHistogram("basalt_time_seconds", "Times.", "microseconds", () =>
     errors.size > 1 ? [[{ command: "get" }, times]] : [],
   );
   let text = await metrics.text();

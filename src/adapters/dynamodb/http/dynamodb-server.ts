@@ -1,12 +1,13 @@
-// The HTTP server of `--dynamodb-port`. It gets its connections from a port (server/api-ports/).
+// The HTTP server of `--dynamodb-port`. It gets its connections from a port (ports/).
 import { randomBytes } from "node:crypto";
-import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiLogin } from "../../../access/index";
 import { BusySet } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
+import { HTTP_LIMITS, HttpConnections, TurnEndReplies, closeIfStranger } from "../../../ports/index";
+import type { HttpConnection } from "../../../ports/index";
 import { ACTIONS } from "../actions/all-actions";
 import { DynamoDbApi } from "../dynamodb-api";
 import { DynamoError } from "../store/index";
@@ -27,11 +28,7 @@ export const EXCHANGE_LIMITS: ExchangeLimits = {
 
 /** A connection is closed after this many requests in a row that have not logged in. */
 const MAX_FAILED_LOGINS = 256;
-/** Until it has logged in, a connection cannot fill the port with requests that wait for their access key. */
-const MAX_STRANGER_REQUESTS = 8;
-/** How long open requests may take when the server stops. */
-const STOP_MS = 2000;
-const STOP_POLL_MS = 10;
+const LAST_REPLIES_MS = 10;
 
 export interface DynamoDbServerOptions {
   readonly store: TaskScope;
@@ -44,21 +41,17 @@ export interface DynamoDbServerOptions {
   readonly limits?: ExchangeLimits;
 }
 
-interface Connection {
-  readonly login: ApiLogin;
-  failedLogins: number;
-  /** Its open requests that came before any had logged in. */
-  strangerRequests: number;
-}
+type Connection = HttpConnection<ApiLogin>;
 
 export class DynamoDbServer {
   private readonly scope: ExchangeScope;
-  private readonly connections = new WeakMap<Socket, Connection>();
   private readonly keys = new KnownKeys();
   private readonly stallChecks: NodeJS.Timeout;
   // Idle connections stay open. Closing one could cross a request, which the SDK would then repeat.
-  private readonly http = createServer({ keepAliveTimeout: 0 }, (request, response) =>
-    this.requested(request, response),
+  // Each exchange checks its own time.
+  private readonly http = new HttpConnections<ApiLogin>(
+    { ...HTTP_LIMITS, idleMs: 0, requestMs: 0 },
+    this.requested.bind(this),
   );
 
   constructor(private readonly options: DynamoDbServerOptions) {
@@ -78,7 +71,7 @@ export class DynamoDbServer {
       statistics,
       open: new BusySet(),
       budget: new ReplyBudget(limits.replyBytes),
-      unsent: [],
+      unsent: new TurnEndReplies(),
       heldBytes: 0,
       strangerBytes: 0,
       isStopping: false,
@@ -92,9 +85,7 @@ export class DynamoDbServer {
   }
 
   serve(socket: Socket, login: ApiLogin): void {
-    this.connections.set(socket, { login, failedLogins: 0, strangerRequests: 0 });
-    this.http.emit("connection", socket);
-    socket.resume();
+    this.http.serve(socket, login);
   }
 
   /** Lets open requests finish for a moment. */
@@ -102,17 +93,15 @@ export class DynamoDbServer {
     const { scope } = this;
     scope.isStopping = true;
     clearInterval(this.stallChecks);
-    const untilMs = scope.clock.monotonicMs() + STOP_MS;
-    while (scope.open.size > 0 && scope.clock.monotonicMs() < untilMs) await sleep(STOP_POLL_MS);
+    await this.http.close(() => scope.open.size > 0);
     for (const exchange of scope.open) exchange.abort();
     // The last replies need a turn to reach the sockets.
-    if (scope.open.size > 0) await sleep(STOP_POLL_MS);
+    if (scope.open.size > 0) await sleep(LAST_REPLIES_MS);
     for (const exchange of scope.open) exchange.abort();
     scope.api.stop();
   }
 
-  private requested(request: IncomingMessage, response: ServerResponse): void {
-    const connection = this.connections.get(request.socket)!;
+  private requested(request: IncomingMessage, response: ServerResponse, connection: Connection): void {
     const { origin } = request.headers;
     const isNamedOrigin = origin !== undefined && this.options.origins.includes(origin);
     if (isNamedOrigin) allowOrigin(response, origin);
@@ -128,7 +117,7 @@ export class DynamoDbServer {
       return exchange.answer(caller);
     }
     if (login.isKnown) connection.failedLogins = 0;
-    else if (!admitsStranger(connection, response)) return void request.socket.destroy();
+    else if (!this.admitsStranger(connection, response)) return void request.socket.destroy();
     if (this.scope.isStopping) return exchange.abort();
     if (action !== undefined) return exchange.serve(action, caller);
     const message =
@@ -144,11 +133,9 @@ export class DynamoDbServer {
     response: ServerResponse,
     isNamedOrigin: boolean,
   ): void {
-    if (!connection.login.isKnown) {
-      if (!admitsStranger(connection, response)) return void request.socket.destroy();
-      // The port closes a stranger's connection after a few seconds, which could cross its next request.
-      response.shouldKeepAlive = false;
-    }
+    if (!connection.login.isKnown && !this.admitsStranger(connection, response))
+      return void request.socket.destroy();
+    closeIfStranger(connection.login, response);
     if (request.method === "OPTIONS") answerPreflight(request, response, isNamedOrigin);
     else
       answerHealthCheck(
@@ -156,12 +143,9 @@ export class DynamoDbServer {
         this.scope.isStopping ? "The node is stopping." : this.options.whyNotReady(),
       );
   }
-}
 
-/** Counts a request of a connection that has not logged in. Returns false if it has sent too many. */
-function admitsStranger(connection: Connection, response: ServerResponse): boolean {
-  response.once("close", () => connection.strangerRequests--);
-  return (
-    ++connection.strangerRequests <= MAX_STRANGER_REQUESTS && ++connection.failedLogins < MAX_FAILED_LOGINS
-  );
+  /** Until it has logged in, a connection cannot fill the port with requests that wait for their access key. */
+  private admitsStranger(connection: Connection, response: ServerResponse): boolean {
+    return this.http.begin(connection, response) && ++connection.failedLogins < MAX_FAILED_LOGINS;
+  }
 }

@@ -8,6 +8,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { JsonReader, spanOfRequest, within } from "../../../base/index";
 import type { BusySet, ByteString, Clock, Span } from "../../../base/index";
 import type { CallStatistics } from "../../../observability/index";
+import type { TurnEndReplies } from "../../../ports/index";
 import type { NamedAction } from "../actions/all-actions";
 import type { Call, Caller } from "../actions/call";
 import type { DynamoDbApi } from "../dynamodb-api";
@@ -39,7 +40,7 @@ export interface ExchangeScope {
   readonly open: BusySet<Exchange>;
   readonly budget: ReplyBudget;
   /** The replies of this turn. */
-  readonly unsent: (() => void)[];
+  readonly unsent: TurnEndReplies;
   heldBytes: number;
   /** The part of them that is held for connections that have not logged in. */
   strangerBytes: number;
@@ -51,10 +52,6 @@ export interface ExchangeScope {
 const STRANGER_SHARE = 1 / 4;
 const SMALL_BYTES = 64 * 1024;
 const SPAN_FACTS = { "db.system.name": "aws.dynamodb" } as const;
-
-function sendAll(unsent: (() => void)[]): void {
-  for (const write of unsent.splice(0)) write();
-}
 
 function tooLarge(): DynamoError {
   return new DynamoError("RequestEntityTooLarge", `A request can have ${MAX_REQUEST_BYTES} bytes.`, {}, 413);
@@ -253,7 +250,7 @@ export class Exchange {
     const write = (): void => void response.writeHead(status, headers).end(body, "latin1");
     // Replies to writes come in bursts anyway. Other replies wait for the end of the turn, so that clients are woken less often.
     if (this.running?.mayHaveWritten === true) write();
-    else if (scope.unsent.push(write) === 1) setImmediate(sendAll, scope.unsent);
+    else scope.unsent.add(write);
   }
 
   private hold(bytes: number): void {

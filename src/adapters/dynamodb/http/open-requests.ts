@@ -1,5 +1,6 @@
 // The requests that need no login: the health check of a load balancer, and a browser's question whether a web page may call (CORS).
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { sendUncached } from "../../../ports/index";
 
 /** SDKs in a browser read these. They correct their clock by the date. */
 const EXPOSED_HEADERS = "x-amzn-RequestId, x-amz-crc32, Date";
@@ -37,11 +38,5 @@ export function answerPreflight(
 }
 
 function sendText(response: ServerResponse, status: number, line: string): void {
-  const body = `${line}\n`;
-  response.writeHead(status, {
-    "Content-Type": "text/plain; charset=utf-8",
-    "Content-Length": Buffer.byteLength(body),
-    "Cache-Control": "no-store",
-  });
-  response.end(body);
+  sendUncached(response, status, "text/plain; charset=utf-8", `${line}\n`);
 }

@@ -1,4 +1,4 @@
-// A gRPC server for clients, directly on Node's `http2`. It gets its connections from a port (server/api-ports/).
+// A gRPC server for clients, directly on Node's `http2`. It gets its connections from a port (ports/).
 //
 // It is not that of @grpc/grpc-js for two reasons. That one adds CPU time to every call (perf-reports/replication.md). And it receives a whole
 // request before anybody can check the caller, and has no limit on the memory of all calls together.

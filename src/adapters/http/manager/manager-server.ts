@@ -1,8 +1,8 @@
 // The servers of `--manager-port` and `--manager-metrics-port`.
-import type { Tracer } from "../../../base/index";
-import type { CallStatistics, Logger, Metrics } from "../../../observability/index";
+import type { User } from "../../../access/index";
+import type { Metrics } from "../../../observability/index";
 import { HttpServer, callbackRoute, loginRoute } from "../server/index";
-import type { Route } from "../server/index";
+import type { HttpServerOptions, Route } from "../server/index";
 import { ACCESS_ROUTES } from "./access-routes";
 import { CLUSTER_ROUTES } from "./cluster-routes";
 import { consoleFiles } from "./console-files";
@@ -14,14 +14,10 @@ import { USER_ROUTES } from "./user-routes";
 
 export const MANAGER_ROUTES = [SHARD_ROUTES, JOB_ROUTES, CLUSTER_ROUTES, USER_ROUTES, ACCESS_ROUTES].flat();
 
-export interface ManagerOptions {
+export interface ManagerOptions extends Omit<HttpServerOptions<User>, "title" | "routes"> {
   readonly scope: ManagerScope;
   /** The router's, for the console. */
   readonly dataRoutes: readonly Route[];
-  readonly whyUnhealthy: () => string | undefined;
-  readonly statistics: CallStatistics;
-  readonly logger: Logger;
-  readonly tracer?: Tracer | undefined;
 }
 
 export function managerServer(options: ManagerOptions): Promise<HttpServer> {

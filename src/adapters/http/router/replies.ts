@@ -1,5 +1,6 @@
 // Sends replies that may be large, and limits the memory of those that clients have not read yet.
 import type { Socket } from "node:net";
+import { TurnEndReplies } from "../../../ports/index";
 import { outcomeUnknown, tooManyRequests } from "../server/index";
 import type { Call } from "../server/index";
 
@@ -31,7 +32,7 @@ function watch(socket: Socket): Set<() => void> {
 
 export class Replies {
   private unreadBytes = 0;
-  private readonly unsent: (() => void)[] = [];
+  private readonly unsent = new TurnEndReplies();
 
   constructor(private readonly maxUnreadBytes = MAX_UNREAD_BYTES) {}
 
@@ -42,7 +43,7 @@ export class Replies {
 
   send(call: AnyCall, json: string | Buffer, isRead: boolean, status = 200): void {
     const { length } = json;
-    if (length <= SMALL_BYTES) return this.sendAtTurnEnd(() => call.send(status, json));
+    if (length <= SMALL_BYTES) return this.unsent.add(() => call.send(status, json));
     if (this.unreadBytes + length > this.maxUnreadBytes) {
       const lost = `${UNREAD} The request has taken effect. Do not send it again.`;
       return call.fail(isRead ? tooManyRequests(UNREAD, RETRY_MS) : outcomeUnknown(lost));
@@ -51,13 +52,4 @@ export class Replies {
     whenEnded(call, () => void (this.unreadBytes -= length));
     call.send(status, json);
   }
-
-  /** Replies that leave together wake their clients less often. */
-  private sendAtTurnEnd(send: () => void): void {
-    if (this.unsent.push(send) === 1) setImmediate(this.sendAll);
-  }
-
-  private readonly sendAll = (): void => {
-    for (const send of this.unsent.splice(0)) send();
-  };
 }

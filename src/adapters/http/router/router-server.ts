@@ -1,9 +1,8 @@
 // The server of `--router-port`.
 import { bytesOf, slotOfString } from "../../../base/index";
-import type { Tracer } from "../../../base/index";
-import type { CallStatistics, Logger } from "../../../observability/index";
+import type { User } from "../../../access/index";
 import { HttpServer, callbackRoute, route, unavailable } from "../server/index";
-import type { Call, Route } from "../server/index";
+import type { Call, HttpServerOptions, Route } from "../server/index";
 import type { Json, RouterBackend, TableRequest } from "./backend";
 import { bytesOfBase64, bytesOfText, jsonOfBytes } from "./bytes";
 import { DESCRIBE_TABLE, EXECUTE, GET_ROUTES, HEALTH, LIST_TABLES } from "./calls";
@@ -11,17 +10,9 @@ import { SCAN_ORDERED, SHARD_FOR_KEY, TRANSACTION } from "./calls";
 import { Queries, callerOf, unlessFailed } from "./queries";
 import { Replies } from "./replies";
 
-export interface RouterOptions {
-  readonly routes: readonly Route[];
-  readonly whyUnhealthy: () => string | undefined;
-  readonly statistics: CallStatistics;
-  readonly logger: Logger;
-  readonly tracer?: Tracer | undefined;
-}
-
 export const ROUTER_TITLE = "Basalt router";
 
-export function routerServer(options: RouterOptions): Promise<HttpServer> {
+export function routerServer(options: Omit<HttpServerOptions<User>, "title">): Promise<HttpServer> {
   return HttpServer.create({ ...options, title: ROUTER_TITLE });
 }
 

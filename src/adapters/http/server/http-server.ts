@@ -1,13 +1,11 @@
-// The HTTP server behind the router's and the manager's port. It gets its connections from a port (server/api-ports/).
+// The HTTP server behind the router's and the manager's port. It gets its connections from a port (ports/).
 //
 //   headers ──▶ route ──▶ caller and right ──▶ room for the body ──▶ body ──▶ schemas ──▶ handler
 //
 // No step waits for a promise, except the first request of a connection with a new token.
-import { createServer } from "node:http";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Type } from "@sinclair/typebox";
 import Fastify from "fastify";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -16,10 +14,10 @@ import type { LoginFailure, User } from "../../../access/index";
 import { assert, spanOfRequest, within } from "../../../base/index";
 import type { Tracer } from "../../../base/index";
 import type { CallStatistics, Logger } from "../../../observability/index";
+import { HTTP_LIMITS, HttpConnections, closeIfStranger, rawReply } from "../../../ports/index";
+import type { HttpLimits } from "../../../ports/index";
 import { Call } from "./call";
 import type { CallListener, HttpLogin } from "./call";
-import { Connections, HTTP_LIMITS } from "./connections";
-import type { HttpLimits } from "./connections";
 import { HttpError, badRequest, forbidden, notFound, tooLarge } from "./http-error";
 import { tooManyRequests, unauthenticated, unavailable } from "./http-error";
 import { noRoom, parseBody } from "./json-body";
@@ -49,11 +47,6 @@ export interface HttpServerOptions<U> {
 type Request<U> = FastifyRequest & { call: Call<U> | null };
 
 const BODY_BYTES = { public: 4096, known: 64 * 1024 } as const;
-/** Longer than the idle time of common load balancers, so that they close first. */
-const KEEP_ALIVE_MS = 620_000;
-/** How long open requests may take when the server stops. */
-const STOP_MS = 2000;
-const STOP_POLL_MS = 10;
 
 export function errorOfLogin({ failure, message, retryAfterMs }: LoginFailure): HttpError {
   if (retryAfterMs !== undefined) return tooManyRequests(message, retryAfterMs);
@@ -62,7 +55,7 @@ export function errorOfLogin({ failure, message, retryAfterMs }: LoginFailure): 
 }
 
 export class HttpServer<U extends object = User> {
-  private readonly connections: Connections<U>;
+  private connections!: HttpConnections<HttpLogin<U>>;
   private readonly app: FastifyInstance;
   private isStopping = false;
 
@@ -70,17 +63,19 @@ export class HttpServer<U extends object = User> {
   static async create<U extends object = User>(options: HttpServerOptions<U>): Promise<HttpServer<U>> {
     const server = new HttpServer(options);
     await server.app.ready();
-    // Node enforces its time limits only from this event on.
-    server.app.server.emit("listening");
     return server;
   }
 
   private constructor(private readonly options: HttpServerOptions<U>) {
     const { limits = HTTP_LIMITS } = options;
-    this.connections = new Connections(limits);
     const unused = () => (): never => assert(false, "Fastify is given no schemas") as never;
     this.app = Fastify({
-      serverFactory: (handle) => this.httpServer(handle, limits),
+      serverFactory: (handle) => {
+        this.connections = new HttpConnections(limits, (request, response, connection) => {
+          if (this.connections.begin(connection, response)) handle(request, response);
+        });
+        return this.connections.server;
+      },
       // `checkerOf` checks the requests. This keeps Fastify from loading compilers of its own.
       schemaController: { compilersFactory: { buildValidator: unused, buildSerializer: unused } },
       routerOptions: { maxParamLength: 1024 },
@@ -102,32 +97,13 @@ export class HttpServer<U extends object = User> {
   }
 
   serve(socket: Socket, login: HttpLogin<U>): void {
-    this.connections.add(socket, login);
-    this.app.server.emit("connection", socket);
-    socket.resume();
+    this.connections.serve(socket, login);
   }
 
   /** Lets open requests finish for a moment. */
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.isStopping = true;
-    this.connections.stop();
-    for (let ms = 0; ms < STOP_MS && !this.connections.areIdle; ms += STOP_POLL_MS) await sleep(STOP_POLL_MS);
-    this.app.server.close();
-  }
-
-  private httpServer(
-    handle: (request: IncomingMessage, response: ServerResponse) => void,
-    { stallMs }: HttpLimits,
-  ): Server {
-    const times = {
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      requestTimeout: stallMs,
-      headersTimeout: stallMs,
-      connectionsCheckingInterval: Math.ceil(stallMs / 4),
-    };
-    return createServer(times, (request, response) => {
-      if (this.connections.begin(request, response)) handle(request, response);
-    });
+    return this.connections.close();
   }
 
   private commonRoutes(all: () => readonly Route<U>[]): Route<U>[] {
@@ -190,7 +166,7 @@ export class HttpServer<U extends object = User> {
         call.query = request.query;
         if (checkBody === undefined) return serve(call, undefined);
         parseBody(request.body as Buffer | undefined, {
-          reserve: (bytes) => this.connections.reserve(call, bytes),
+          reserve: (bytes) => this.connections.reserve(call.request, call.response, bytes),
           parsed: (parsed) => serve(call, parsed),
           failed: (error) => refuse(call, error),
         });
@@ -219,12 +195,12 @@ export class HttpServer<U extends object = User> {
       const { "content-length": length = 0, "transfer-encoding": encoding } = request.headers;
       const bytes = encoding === undefined ? Number(length) : bodyLimit;
       if (bytes > bodyLimit) return refuse(call, bodyTooLarge(bodyLimit));
-      if (this.connections.reserve(call, bytes)) return next();
+      if (this.connections.reserve(call.request, call.response, bytes)) return next();
       refuse(call, noRoom());
     };
     if (this.isStopping) return call.fail(unavailable("This process is stopping."));
     if (right === "public") {
-      closeIfStranger(call);
+      closeIfStranger(call.login, call.response);
       return proceed(undefined);
     }
     const user = login.authorize(request.headers, right);
@@ -249,7 +225,7 @@ export class HttpServer<U extends object = User> {
     const { method, url, raw } = request;
     const call = this.callOf(request, reply, "unknown");
     if (call === undefined) return;
-    closeIfStranger(call);
+    closeIfStranger(call.login, call.response);
     if ((method === "GET" || method === "HEAD") && this.options.files?.(raw, reply.raw) === true) return;
     const methods = [...new Set(routes.map((each) => each.method))];
     const allow = methods.filter((each) => this.app.findRoute({ method: each, url }) !== null).join(", ");
@@ -286,11 +262,6 @@ function serveTraced<U>(tracer: Tracer, route: Route<U>, call: Call<U>): void {
   else within(tracer, call.span, () => route.serve(call));
 }
 
-/** The port closes a stranger's connection after a few seconds, which could cross its next request. */
-function closeIfStranger<U>({ login, response }: Call<U>): void {
-  if (!login.isKnown) response.shouldKeepAlive = false;
-}
-
 function bodyTooLarge(limit: number): HttpError {
   return tooLarge(`The body of this call may have ${limit} bytes at most.`);
 }
@@ -302,8 +273,6 @@ function refuseMalformed({ code }: NodeJS.ErrnoException, socket: Duplex): void 
       : code === "ERR_HTTP_REQUEST_TIMEOUT"
         ? ["408 Request Timeout", "TIMEOUT", "The request has taken too long to arrive."]
         : ["400 Bad Request", "BAD_REQUEST", "The request is not valid HTTP."];
-  const body = JSON.stringify({ error: { code: name, message } });
-  const headers = `connection: close\r\ncontent-type: application/json\r\ncontent-length: ${body.length}`;
-  if (socket.writable) socket.write(`HTTP/1.1 ${status}\r\n${headers}\r\n\r\n${body}`);
+  if (socket.writable) socket.write(rawReply(status, { error: { code: name, message } }));
   socket.destroy();
 }

@@ -1,12 +1,11 @@
 // What the router and the manager share.
 export { Call } from "./call";
 export type { HttpLogin } from "./call";
-export { HTTP_LIMITS } from "./connections";
 export { HttpError, badRequest, conflict, forbidden, notFound, outcomeUnknown } from "./http-error";
-export { tooLarge, tooManyRequests, unauthenticated, unavailable } from "./http-error";
+export { tooLarge, tooManyRequests, unavailable } from "./http-error";
 export { HttpServer, errorOfLogin } from "./http-server";
 export type { HttpServerOptions } from "./http-server";
 export { callbackRoute, route } from "./route";
 export { LOGIN, loginRoute } from "./login-route";
-export type { ReplyOf, Schemas, Route, RouteDescription, RouteRight } from "./route";
+export type { ReplyOf, Schemas, Route } from "./route";
 export { exactly, oneOf, orNull } from "./schemas";

@@ -55,16 +55,7 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** The certificates of a port with TLS, in PEM. */
-export interface TlsCertificates {
-  readonly certificate: Buffer;
-  readonly key: Buffer;
-  /** The authority of client certificates. Without it, clients are not asked for one. */
-  readonly clientAuthority: Buffer | undefined;
-  readonly needsClientCertificate: boolean;
-  /** Calls `listener` whenever these fields have new contents. Missing if they never change. */
-  readonly whenRenewed?: (listener: () => void) => void;
-}
+export type { TlsCertificates } from "../../../config/index";
 
 export type AcceptSocket = (socket: ClientSocket) => SocketHandler;
 

@@ -13,7 +13,7 @@ import { ApiLogin, Users } from "../../../../src/access/index";
 import { GrpcServer } from "../../../../src/adapters/grpc/server/grpc-server";
 import type { Call, Method } from "../../../../src/adapters/grpc/server/method";
 import { CallStatistics, createLogger } from "../../../../src/observability/index";
-import { ApiPort } from "../../../../src/server/api-ports/api-port";
+import { ApiPort } from "../../../../src/ports/index";
 import { SystemClock } from "../../../../src/server/event-loop";
 import { eventually } from "../../peers/linked-node";
 
@@ -22,7 +22,7 @@ const LOGIN = { authorization: `Basic ${Buffer.from("default:secret").toString("
 
 const logger = createLogger("silent");
 
-let port: ApiPort;
+let port: ApiPort<ApiLogin>;
 let number: number;
 let loads: number;
 /** The calls of /Test/Hold, and how many of them were cancelled. */

@@ -2,9 +2,7 @@
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
 import type { Server, TLSSocket } from "node:tls";
-import type { TlsCertificates } from "../../adapters/redis/index";
-import { badOption } from "../../config/index";
-import type { MetricsServerOptions } from "../../observability/index";
+import type { TlsCertificates } from "../config/index";
 
 /** The first byte of every client of TLS. */
 const HANDSHAKE_RECORD = 0x16;
@@ -70,16 +68,4 @@ export class TlsHandshakes {
 
 function nameOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
-}
-
-/** For the metrics port. It has TLS whenever the process has certificates for its clients. Throws BasaltError BAD_OPTION. */
-export function metricsTlsOf(
-  certificates: TlsCertificates | undefined,
-  setting: "optional" | "required",
-): MetricsServerOptions["tls"] {
-  const isRequired = setting === "required";
-  if (certificates !== undefined)
-    return { handshakes: new TlsHandshakes(certificates, ["http/1.1"]), isRequired };
-  if (!isRequired) return undefined;
-  throw badOption("--metrics-tls required needs TLS on a port for clients, whose certificate it uses.");
 }

@@ -6,7 +6,7 @@
 // So hundreds of clients can log in at once, and idle connections delay a real client by no more than `graceMs`. The newest connection of the
 // host with the fewest is served first, because a flood is older or larger.
 import type { Socket } from "node:net";
-import { WaitingRoom } from "../../base/index";
+import { WaitingRoom } from "../base/index";
 
 export interface StrangerLimits {
   /** Served at a time. */
@@ -55,6 +55,11 @@ export class Strangers {
   /** The caller is known, or the connection has ended. */
   leave(socket: Socket): void {
     if (this.forget(socket)) this.serveQueued();
+  }
+
+  /** The connection may stay for as long as no other one needs its place. */
+  tolerate(socket: Socket): void {
+    clearTimeout(this.all.get(socket)?.timeout);
   }
 
   /** Ends one connection, if there is any. */

@@ -2,17 +2,23 @@
 //
 //   accepted ──▶ TLS, if any ──▶ the protocol serves it ──a request logs in──▶ known
 //   └────────────── a stranger: few of them, and not for long ─────────────┘
+import { once } from "node:events";
 import { createServer } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
-import type { ApiLogin } from "../../access/index";
-import type { TlsCertificates } from "../../adapters/redis/index";
-import { errorText, listenFailure } from "../../base/index";
-import type { Logger } from "../../observability/index";
+import type { TlsCertificates } from "../config/index";
+import { errorText, listenFailure } from "../base/index";
+import type { Logger } from "../observability/index";
+import { rawReply } from "./http-replies";
 import { Strangers } from "./strangers";
 import type { StrangerLimits } from "./strangers";
 import { TlsHandshakes } from "./tls-handshakes";
 
-export interface ApiProtocol<Login = ApiLogin> {
+export interface PortLogin {
+  /** Some request of this connection has logged in. */
+  readonly isKnown: boolean;
+}
+
+export interface ApiProtocol<Login> {
   /** Must ask `login` about every request before it reads the request's body. */
   serve(socket: Socket, login: Login): void;
   /** Lets open requests finish for a moment. */
@@ -29,6 +35,8 @@ export interface ApiPortOptions<Login> {
   readonly certificates: TlsCertificates | undefined;
   /** The protocols that TLS offers, such as "h2". */
   readonly alpn: readonly string[];
+  /** The port has no logins. So its connections stay strangers, but need not hurry. It also speaks plain HTTP beside TLS. */
+  readonly isPublic?: boolean;
   readonly limits: ConnectionLimits;
   readonly logger: Logger;
   /** Called for the first connection. So a node whose clients use only Redis never loads the protocol's code. */
@@ -39,12 +47,10 @@ export interface ApiPortOptions<Login> {
 const KEEP_ALIVE_MS = 60_000;
 
 /** The answer to plain HTTP. The router's clients read `error`, and DynamoDB's read `message`. */
-const TLS_REQUIRED = ((message: string): string => {
-  const body = JSON.stringify({ error: { code: "TLS_REQUIRED", message }, message });
-  return `HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
-})("This port needs TLS. Use an address with https://.");
+const message = "This port needs TLS. Use an address with https://.";
+const TLS_REQUIRED = rawReply("400 Bad Request", { error: { code: "TLS_REQUIRED", message }, message });
 
-export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
+export class ApiPort<Login extends PortLogin> {
   readonly server: Server;
   private readonly sockets = new Set<Socket>();
   private readonly strangers: Strangers;
@@ -72,20 +78,15 @@ export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
   }
 
   /** Returns the port. Throws BasaltError LISTEN_FAILED. */
-  listen(host: string, port: number): Promise<number> {
+  async listen(host: string, port: number): Promise<number> {
     const { server, options } = this;
-    return new Promise((resolve, reject) => {
-      server.once("error", (error: NodeJS.ErrnoException) => {
-        reject(listenFailure(host, port, error.code, errorText(error), error));
-      });
-      server.listen({ host, port, backlog: options.limits.queuedStrangers }, () => {
-        server.removeAllListeners("error");
-        server.on("error", (error) =>
-          options.logger.warn({ err: error }, "a connection could not be accepted"),
-        );
-        resolve((server.address() as AddressInfo).port);
-      });
-    });
+    const error = await whyNotListening(
+      server.listen({ host, port, backlog: options.limits.queuedStrangers }),
+    );
+    if (error !== undefined) throw listenFailure(host, port, error.code, errorText(error), error);
+    // If a connection cannot be accepted, for example because file descriptors ran out, only that client is affected.
+    server.on("error", (err) => options.logger.warn({ err }, "a connection could not be accepted"));
+    return (server.address() as AddressInfo).port;
   }
 
   async close(): Promise<void> {
@@ -113,21 +114,39 @@ export class ApiPort<Login extends { readonly isKnown: boolean } = ApiLogin> {
   }
 
   private async serve(socket: Socket, login: Login): Promise<void> {
+    const { isPublic = false } = this.options;
     const protocol = await (this.protocol ??= this.options.load());
     const ready = (stream: Socket): void => {
       if (!this.server.listening) stream.destroy();
       if (stream.destroyed) return;
       if (login.isKnown) this.strangers.leave(socket);
+      if (isPublic) this.strangers.tolerate(socket);
       protocol.serve(stream, login);
       // The socket was accepted paused. Node's HTTP/2 takes it over, but does not start to read.
       stream.read(0);
     };
     if (this.tls === undefined) ready(socket);
-    else if (!socket.destroyed) this.tls.begin(socket, ready, () => this.refusePlain(socket));
+    else if (!socket.destroyed)
+      this.tls.begin(socket, ready, () => (isPublic ? ready(socket) : this.refusePlain(socket)));
   }
 
   private refusePlain(socket: Socket): void {
     if (this.options.alpn.includes("http/1.1")) socket.end(TLS_REQUIRED).resume();
     else socket.destroy();
   }
+}
+
+function whyNotListening(server: Server): Promise<NodeJS.ErrnoException | undefined> {
+  return once(server, "listening").then(
+    () => undefined,
+    (error: Error) => error,
+  );
+}
+
+/** Opens a port for a moment. undefined if it is free. */
+export async function whyTaken(host: string, port: number): Promise<NodeJS.ErrnoException | undefined> {
+  const server = createServer((socket) => socket.destroy());
+  const error = await whyNotListening(server.listen(port, host));
+  if (error === undefined) await once(server.close(), "close");
+  return error;
 }

@@ -1,11 +1,18 @@
 // Tests the HTTP endpoints of the metrics server over a real socket.
 import { connect, createServer } from "node:net";
 import type { AddressInfo } from "node:net";
-import { Metrics, startMetricsServer } from "../../../src/observability/index";
-import type { MetricsServer } from "../../../src/observability/index";
-import { eventually } from "../peers/linked-node";
+import { Metrics, createLogger } from "../../../../src/observability/index";
+import { startMetricsServer } from "../../../../src/server/metrics/metrics-server";
+import type { MetricsServer } from "../../../../src/server/metrics/metrics-server";
+import { eventually } from "../../peers/linked-node";
 
 const pages = { "/routes": () => ({ version: 1 }) };
+const plain = {
+  host: "127.0.0.1",
+  metricsTls: "optional",
+  certificates: undefined,
+  logger: createLogger("silent"),
+} as const;
 let server: MetricsServer;
 let unhealthy: string | undefined;
 let notReady: string | undefined;
@@ -14,9 +21,9 @@ beforeEach(async () => {
   unhealthy = undefined;
   notReady = undefined;
   const metrics = new Metrics();
-  metrics.gauge("basalt_one", "One.", () => 1);
+  metrics.add("basalt_", { one: ["One.", () => 1] });
   const probes = { whyUnhealthy: () => unhealthy, whyNotReady: () => notReady };
-  server = await startMetricsServer({ host: "127.0.0.1", port: 0, metrics, probes, pages });
+  server = await startMetricsServer({ ...plain, port: 0, metrics, probes, pages });
 });
 afterEach(() => server.close());
 
@@ -68,7 +75,7 @@ test("a metrics port that is in use is refused with a sentence that names the op
   const { port } = holder.address() as AddressInfo;
   const probes = { whyUnhealthy: () => undefined, whyNotReady: () => undefined };
   await expect(
-    startMetricsServer({ host: "127.0.0.1", port, metrics: new Metrics(), probes, pages }),
+    startMetricsServer({ ...plain, port, metrics: new Metrics(), probes, pages }),
   ).rejects.toMatchObject({
     code: "PORT_UNAVAILABLE",
     message: `The metrics port ${port} on 127.0.0.1 is in use. Choose another one with --router-metrics-port, or set that option to off.`,

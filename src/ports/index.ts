@@ -1,0 +1,7 @@
+// The public interface of ports/.
+export { ApiPort, whyTaken } from "./api-port";
+export type { ApiProtocol, PortLogin } from "./api-port";
+export { HTTP_LIMITS, HttpConnections, closeIfStranger } from "./http-connections";
+export type { HttpConnection, HttpLimits } from "./http-connections";
+export { TurnEndReplies, rawReply, sendUncached } from "./http-replies";
+export { STRANGER_LIMITS } from "./strangers";
