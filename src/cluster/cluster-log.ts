@@ -3,7 +3,7 @@
 // It compares the state twice a second. Changes of all groups share a line, so a failover of 1,000 groups takes a few lines.
 // peers/link-log.ts logs why a connection fails, and that a node is connected again.
 import type { Clock } from "../base/index";
-import type { Logger } from "../observability/index";
+import type { Needs } from "./cluster-scope";
 
 export interface LoggedGroup {
   readonly id: number;
@@ -12,15 +12,12 @@ export interface LoggedGroup {
   readonly configuration: { readonly voters: readonly number[]; readonly learners: readonly number[] };
 }
 
-export interface ClusterLogOptions {
-  readonly self: number;
+export interface ClusterLogOptions extends Needs<"self" | "isConnected" | "logger"> {
   /** Group 1 comes first. */
   readonly groups: () => readonly LoggedGroup[];
   readonly isFounded: () => boolean;
-  readonly isConnected: (node: number) => boolean;
   readonly addressOf: (node: number) => string | undefined;
   readonly clock: Pick<Clock, "monotonicMs">;
-  readonly logger: Logger;
 }
 
 /** A shorter absence is not worth a line. */

@@ -1,10 +1,20 @@
 // The door of cluster/: the control plane: nodes, membership, the catalog and levels.
 export { addressOf, endpointOf, isLoopback, redisAddressOf, redisEndpointOf } from "./addresses";
 export type { RedisPorts } from "./addresses";
+export type { AdministeredNode } from "./administration/administered-node";
 export { listReplicas } from "./administration/group-status";
 export type { MemberMessage, NodeReplicas, StatusResponse } from "./administration/group-status";
+export { OPERATIONS } from "./administration/operations";
+export type {
+  AdminOperation,
+  BackupOperation,
+  Fields,
+  ManagedName,
+  OperationMethods,
+} from "./administration/operations";
 export { GroupAdministration } from "./administration/raft-administration";
 export { BELOW_LEVEL, notLeading, refused } from "./administration/refusals";
+export type { Refused } from "./administration/refusals";
 export { ReplicaDigests } from "./administration/replica-digests";
 export type { RowSum } from "./backups/backup-calls";
 export { FRAME_HEAD, FRAME_HEAD_BYTES, NO_ROWS, TABLE_ROWS, addRows, rowsOf } from "./backups/backup-rows";
@@ -12,6 +22,11 @@ export { Backups } from "./backups/backups";
 export { SHARED_FILE } from "./backups/pinned-backups";
 export type { RenewRow } from "./backups/restore-target";
 export type { BalancerStatus, HealthList, NodeList, NodeMessage } from "./balancer/balancer-administration";
+export { isEmptied } from "./balancer/balancer-log";
+export { BalancerSettings } from "./balancer/balancer-settings";
+export { Balancing } from "./balancer/balancing";
+export type { BalancerTuning } from "./balancer/balancing";
+export { CatalogCluster } from "./balancer/catalog-cluster";
 export {
   UNKNOWN_SPACE,
   getCatalogCapabilities,
@@ -28,6 +43,7 @@ export {
   KeySpace,
   MAX_BATCH_SIZE,
   mutationsOf,
+  routesPage,
   slotKey,
   slotOfRouteKey,
   snapshotEvent,
@@ -38,30 +54,55 @@ export type {
   RoutesMessage,
   WatchRequest,
 } from "./catalog/distribution-messages";
-export { DISK_REPORT } from "./disk-report";
-export type { LevelStatus } from "./level/upgrade";
-export { chunkOf } from "./moves/chunk";
-export type { Chunk } from "./moves/chunk";
-export { Balancing } from "./balancer/balancing";
-export type { BalancerTuning } from "./balancer/balancing";
-export { CatalogCluster } from "./balancer/catalog-cluster";
-export type { Handovers } from "./balancer/handovers";
 export { RoutePlacement } from "./catalog/route-placement";
 export { ShardCatalog } from "./catalog/shard-catalog";
+export type { ShardFacts } from "./catalog/shard-facts";
 export { SlotOffers } from "./catalog/slot-offers";
 export { ClusterLog } from "./cluster-log";
+export type { ClusterScope, Needs } from "./cluster-scope";
+export { DISK_REPORT } from "./disk-report";
 export type { DiskReport } from "./disk-report";
+export { problemsOf, worstOf } from "./health/problems";
+export { TroubleKind } from "./health/troubles";
+export type { Trouble } from "./health/troubles";
+export { isFinished, readJobs } from "./jobs/job";
 export type { Job, JobRequest } from "./jobs/job";
 export { JobAdministration } from "./jobs/job-administration";
+export type {
+  JobMessage,
+  KeysMessage,
+  LegMessage,
+  ManagedJob,
+  SubmitJobRequest,
+} from "./jobs/job-administration";
 export { Jobs } from "./jobs/jobs";
 export { NodeLevel } from "./level/node-level";
 export { PeerLevels, toldLevels } from "./level/peer-levels";
 export { Upgrade } from "./level/upgrade";
+export type { LevelStatus } from "./level/upgrade";
 export { LogTimes } from "./log-times";
+export { CONTROL_SERVICE } from "./management/control-calls";
+export type { SubmittedRequest } from "./management/control-handlers";
+export { Management } from "./management/management";
+export type {
+  ChangeInput,
+  ChangeName,
+  ChangeOutput,
+  ClusterState,
+  Managed,
+  ManagementOptions,
+} from "./management/management";
+export { ShardChanges } from "./management/shard-changes";
+export { storeUser } from "./management/store-user";
+export type { StoreUserOptions } from "./management/store-user";
+export { TRAFFIC_SECONDS } from "./management/traffic";
+export type { TrafficSample } from "./management/traffic";
 export { leave } from "./membership/leaving";
 export { MemberLogs } from "./membership/member-logs";
-export { MembershipUpkeep } from "./membership/membership-upkeep";
 export { Membership } from "./membership/membership";
+export { MembershipUpkeep } from "./membership/membership-upkeep";
+export { chunkOf } from "./moves/chunk";
+export type { Chunk } from "./moves/chunk";
 export type { MoveStatistics } from "./moves/move-scope";
 export { MOVE_SERVICE, NodeMoves } from "./moves/node-moves";
 export type { MoveNetwork } from "./moves/node-moves";
@@ -73,21 +114,19 @@ export type { NodeRow } from "./nodes/node-row";
 export { NodeStarts } from "./nodes/node-starts";
 export { decodeMemberRecord, encodeMemberRecord } from "./repair/member-record";
 export type { Damage, MemberRecord, RepairStage } from "./repair/member-record";
+export { Release } from "./repair/release";
 export { askForRelease } from "./repair/release-request";
 export type { Introduce, ReleaseAnswer } from "./repair/release-request";
-export { Release } from "./repair/release";
-export type { PlacedShard, PlacementMessage } from "./replicas/replica-administration";
-export { ClusterReports } from "./reports/cluster-reports";
-export { Reporter } from "./reports/reporter";
 export { GroupSites } from "./replicas/group-sites";
 export { JoinPoint } from "./replicas/join-point";
 export { ReplicaAdministration } from "./replicas/replica-administration";
-export { Replication } from "./replicas/replication";
+export type { PlacedShard, PlacementMessage } from "./replicas/replica-administration";
 export type { ReplicaControl } from "./replicas/replica-control";
-export type { ReplicaChange, ReplicaRefusal } from "./replicas/replica-control";
+export { Replication } from "./replicas/replication";
+export { ClusterReports } from "./reports/cluster-reports";
+export { Reporter } from "./reports/reporter";
 export type { Processor, ReportedDisk, ReporterOptions } from "./reports/reporter";
 export { REMOVAL_SERVICE, RemovalChecks } from "./shards/removal-checks";
-export { routesPage } from "./shards/routes-page";
 export { ShardAdministration } from "./shards/shard-administration";
 export type { ShardList, ShardMessage } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";
@@ -96,51 +135,9 @@ export { ShardGroups } from "./shards/shard-groups";
 export type { OpenGroup, Replica, ShardGroupsOptions } from "./shards/shard-groups";
 export { TransactionGroups } from "./shards/transaction-groups";
 export { snapshotLog } from "./snapshot-log";
-export { GroupTimes } from "./time/group-times";
-export { timeLog } from "./time/time-log";
-export { problemsOf, worstOf } from "./health/problems";
-export { TroubleKind } from "./health/troubles";
-export type { Trouble } from "./health/troubles";
 export { closedPort, clusterStart, grpcPortOf } from "./start/cluster-start";
 export type { ClusterStart, StartSurroundings } from "./start/cluster-start";
 export { FirstMeeting, messageOf } from "./start/first-meeting";
 export type { AskToJoin } from "./start/joining";
 export { completeRestoring, refuseIncompleteCheckpoint } from "./start/restoring";
-export { BalancerSettings } from "./balancer/balancer-settings";
-export { isEmptied } from "./balancer/balancer-log";
-export type { ShardFacts } from "./catalog/shard-facts";
-export { isFinished, readJobs } from "./jobs/job";
-export type {
-  JobMessage,
-  KeysMessage,
-  LegMessage,
-  ManagedJob,
-  SubmitJobRequest,
-} from "./jobs/job-administration";
-export { CONTROL_SERVICE } from "./management/control-calls";
-export { Management } from "./management/management";
-export type {
-  ChangeInput,
-  ChangeName,
-  ChangeOutput,
-  ClusterState,
-  Managed,
-  ManagementOptions,
-} from "./management/management";
-export { TRAFFIC_SECONDS } from "./management/traffic";
-export type { TrafficSample } from "./management/traffic";
-export type { SubmittedRequest } from "./management/control-handlers";
-export type {
-  AdminOperation,
-  BackupOperation,
-  Fields,
-  ManagedName,
-  OperationMethods,
-} from "./administration/operations";
-export { OPERATIONS } from "./administration/operations";
-export type { AdministeredNode } from "./administration/administered-node";
-export type { StoreUserOptions } from "./management/store-user";
-export { ShardChanges } from "./management/shard-changes";
-export type { Refused } from "./administration/refusals";
-export { storeUser } from "./management/store-user";
-export type { ClusterScope } from "./cluster-scope";
+export { GroupTimes, timeLog } from "./time/group-times";

@@ -77,10 +77,8 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const database = newDatabase(shards, cluster, { settings, diskSpace, commands, ...dispatch }, options);
     const operations = newOperations(database, dispatch.receiver);
     const access = newAccess(database, operations, shards.times, options);
-    const node = (above.node = new Node(
-      { shards, monitor, cluster, loneControl, database, operations, access },
-      options,
-    ));
+    const parts = { shards, monitor, cluster, database, operations, access };
+    const node = (above.node = new Node(parts, loneControl, options));
     const protocols = Object.fromEntries(made.map(([name, protocol]) => [name, protocol.attach(node)]));
     database.protocols.push(...Object.values(protocols));
     above.protocols = database.protocols;

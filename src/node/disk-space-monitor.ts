@@ -28,10 +28,7 @@ export interface DiskReading {
 }
 
 /** The part of the logger that is used here. */
-export interface DiskSpaceLog {
-  info(figures: object, text: string): void;
-  warn(figures: object, text: string): void;
-}
+export type DiskSpaceLog = Record<"info" | "warn", (figures: object, text: string) => void>;
 
 export interface DiskSpaceMonitorOptions {
   /** `minFreeDiskBytes` may change at any time. */

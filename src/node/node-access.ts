@@ -20,21 +20,14 @@ export function newAccess(
   const { storage, level } = options.disk;
   const { access } = database;
   const first = database.options.evaluator;
-  const shared = { runner, level, clock };
+  const shared = { runner, level, clock, storage };
   runner.register(readSigningKeys);
   runner.register(addSigningKey);
-  const tokens = new Tokens({
-    ...shared,
-    users: access.users,
-    storage,
-    first,
-    lifeSeconds: config.tokenLifetime,
-  });
+  const tokens = new Tokens({ ...shared, users: access.users, first, lifeSeconds: config.tokenLifetime });
   const audit = new AuditLog({
     ...shared,
     node: config.nodeId,
     eras,
-    storage,
     leadsFirstGroup: () => first.available,
     retentionMs: config.auditRetention * 1000,
     scheduler,

@@ -1,10 +1,11 @@
 // The life of an assembled node. Its owner calls `start`, opens the ports for clients, calls `listen`, and at last `stop`.
 import {
   BalancerSettings,
-  isFinished,
-  readJobs,
+  TroubleKind,
   completeRestoring,
   foundShards,
+  isFinished,
+  readJobs,
   refuseIncompleteCheckpoint,
 } from "../cluster/index";
 import type { RedisPorts, TrafficSample, Trouble } from "../cluster/index";
@@ -16,24 +17,15 @@ import type { DiskSpaceMonitor } from "./disk-space-monitor";
 import type { NodeAccess } from "./node-access";
 import type { NodeOptions } from "./node-options";
 import type { NodeShards } from "./node-shards";
-import { troublesOf } from "./node-troubles";
 import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readiness";
 import { loadRedisTable, tellOfStoredSettings } from "./configured-settings";
 
-export interface NodeParts {
-  readonly shards: NodeShards;
-  readonly monitor: DiskSpaceMonitor | undefined;
-  /** Undefined if the node has no network. */
-  readonly cluster: Cluster | undefined;
-  /** Builds the control plane for a node without a network. */
-  readonly loneControl: () => Cluster;
-  readonly access: NodeAccess;
-  readonly database: Database;
-  readonly operations: Operations;
-}
+export type NodeParts = Pick<Node, "shards" | "monitor" | "cluster" | "database" | "operations" | "access">;
 
 export class Node {
   readonly shards: NodeShards;
+  readonly monitor: DiskSpaceMonitor | undefined;
+  /** Undefined if the node has no network. */
   readonly cluster: Cluster | undefined;
   readonly database: Database;
   /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
@@ -48,16 +40,16 @@ export class Node {
   /** Resolves `failed`. */
   fail: (error: Error) => void = () => undefined;
   private readonly crashes: CrashCount;
-  private readonly loneControl: () => Cluster;
   private lone: Cluster | undefined;
   private ports: RedisPorts = { plain: undefined, tls: undefined };
   private isStopping = false;
-  readonly monitor: DiskSpaceMonitor | undefined;
   /** The node is the only member, so it leads without an election. */
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, database, operations, access, loneControl }: NodeParts,
+    { shards, monitor, cluster, database, operations, access }: NodeParts,
+    /** Builds the control plane for a node without a network. */
+    private readonly loneControl: () => Cluster,
     readonly options: NodeOptions,
   ) {
     this.shards = shards;
@@ -66,7 +58,6 @@ export class Node {
     this.database = database;
     this.operations = operations;
     this.access = access;
-    this.loneControl = loneControl;
     this.crashes = new CrashCount(options.disk.storage, options.scheduler);
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;
@@ -157,9 +148,23 @@ export class Node {
     );
   }
 
-  /** For the report of this node. Only its control plane asks. */
+  /** For the report of this node. Only its control plane asks. cluster/health/problems.ts shows them to the operator. */
   get troubles(): readonly Trouble[] {
-    return troublesOf(this.shards, (this.cluster ?? this.lone)!, this.crashes, this.options.disk.damage?.());
+    const { host, times } = this.shards;
+    const cluster = (this.cluster ?? this.lone)!;
+    const damage = this.options.disk.damage?.();
+    const each = (kind: TroubleKind, values: readonly number[]): Trouble[] =>
+      values.map((value) => ({ kind, value }));
+    const unless0 = (kind: TroubleKind, value: number): Trouble[] => each(kind, value === 0 ? [] : [value]);
+    return [
+      ...unless0(TroubleKind.wrongClock, Math.ceil(Math.abs(host.clockErrorMs) / 1000)),
+      ...each(TroubleKind.unconfirmedTime, host.time.isConfirmed ? [] : [0]),
+      ...each(TroubleKind.timeAhead, times.groupsAhead),
+      ...each(TroubleKind.relayed, cluster.links.relayedNodes),
+      ...each(TroubleKind.unreachable, cluster.unreachableNodes),
+      ...unless0(TroubleKind.crashes, this.crashes.ofLoop),
+      ...(damage === undefined ? [] : each(TroubleKind[damage], [0])),
+    ];
   }
 
   /** Why clients should use another node; undefined if this one is ready. */

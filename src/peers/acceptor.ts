@@ -5,13 +5,12 @@ import { Server, status } from "@grpc/grpc-js";
 import { callerAddress } from "../access/index";
 import { BasaltError, errorText } from "../base/index";
 import { SECRET_HEADER, isSameSecret } from "./admin/cluster-secret";
-import type { PortService } from "./admin/port-service";
+import type { PortService } from "./admin/schema-file";
 import type { Admission, Caller } from "./admission";
 import { busyHandler } from "./busy/busy-call";
 import type { Identity } from "./handshake";
 import { introductionHandler } from "./introductions";
 import type { Introduced } from "./introductions";
-import type { OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
 import { CONNECTION_OPTIONS, CONNECT_PATH, PEER_SERVICE } from "./peer-service";
 import { acceptCall, interceptPort, widenWindows } from "./lane-calls";
@@ -19,6 +18,7 @@ import { Strangers, callerOf } from "./strangers";
 import type { StrangerLimits } from "./strangers";
 import { serverCredentials } from "./tls";
 import type { TlsFiles } from "../config/index";
+import type { OpenCall } from "./wires";
 
 export interface AcceptorOptions {
   readonly identity: Identity;

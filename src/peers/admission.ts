@@ -3,12 +3,11 @@ import type { LaneName } from "../proto/index";
 import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
 import type { Identity } from "./handshake";
 import type { Lane } from "./lane";
-import type { OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
 import { RELAY_PREFACE, Relays } from "./relay";
 import type { RelaysOptions } from "./relay";
 import { Trunk } from "./trunk";
-import type { Wire } from "./wires";
+import type { OpenCall, Wire } from "./wires";
 
 export interface AdmissionOptions extends RelaysOptions {
   readonly identity: Identity;

@@ -3,9 +3,8 @@
 import { HANDSHAKE_TIMEOUT_MS, greetingOf, helloTo } from "./handshake";
 import type { Greeting, Identity } from "./handshake";
 import type { Lane } from "./lane";
-import type { LaneCall, OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
-import type { Timers } from "./wires";
+import type { LaneCall, OpenCall, Timers } from "./wires";
 
 const FIRST_DELAY_MS = 25;
 /** Below an election timeout, so that a node that returns is soon part of the cluster again. */

@@ -77,11 +77,14 @@ export function introductionHandler(
   admit: (caller: string) => void,
 ) {
   return (call: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>): void => {
-    const admitted: Introduced = (introduction) => {
+    const reply = async (): Promise<Buffer> => {
+      const introduction = decodeIntroduction(call.request);
+      const stranger = whyStranger(introduction, identity);
+      if (stranger !== undefined) throw new BasaltError("INTRODUCTION_REFUSED", stranger);
       admit(call.getPeer());
-      return introduced(introduction, purpose);
+      return encodeIntroduction({ ...(await introduced(introduction, purpose)), secret: identity.secret });
     };
-    void answerTo(call.request, purpose, identity, admitted).then(
+    void reply().then(
       (bytes) => answer(null, bytes),
       (error: unknown) => {
         const code = error instanceof BasaltError ? STATUS_OF[error.code] : undefined;
@@ -89,16 +92,4 @@ export function introductionHandler(
       },
     );
   };
-}
-
-async function answerTo(
-  request: Buffer,
-  purpose: IntroductionPurpose,
-  identity: Identity,
-  introduced: Introduced,
-): Promise<Buffer> {
-  const introduction = decodeIntroduction(request);
-  const stranger = whyStranger(introduction, identity);
-  if (stranger !== undefined) throw new BasaltError("INTRODUCTION_REFUSED", stranger);
-  return encodeIntroduction({ ...(await introduced(introduction, purpose)), secret: identity.secret });
 }

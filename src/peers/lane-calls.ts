@@ -19,12 +19,12 @@ import { status as Status } from "@grpc/grpc-js";
 import type { Server } from "@grpc/grpc-js";
 import { assert } from "../base/index";
 import type { TlsFiles } from "../config/index";
-import type { MessageListener } from "./lane-call";
 import { MessageStream } from "./message-stream";
 import { CONNECT_PATH, PING_EVERY_MS, RECEIVE_WINDOW_BYTES } from "./peer-service";
 import { RELAY_PREFACE } from "./relay";
 import { connectionOptions } from "./tls";
 import { TRUNK_PREFACE } from "./trunk";
+import type { MessageListener } from "./wires";
 
 const CONTENT_TYPE = "application/grpc+proto";
 /** With HTTP/2's default window of 64 KiB, a command of 40 MB would need 640 round trips. */

@@ -3,8 +3,8 @@
 import { errorText } from "../base/index";
 import { decodeFrame, encodePart } from "../proto/index";
 import type { Frame } from "../proto/index";
-import type { LaneCall } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
+import type { LaneCall } from "./wires";
 
 /** At most this much, plus one frame, waits inside the call. */
 const WINDOW_BYTES = 1024 * 1024;

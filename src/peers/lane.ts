@@ -2,7 +2,7 @@
 import type { Frame, LaneName } from "../proto/index";
 import { LaneStream } from "./lane-stream";
 import type { StreamUser } from "./lane-stream";
-import type { LaneCall } from "./lane-call";
+import type { LaneCall } from "./wires";
 
 /** Plain counters. A Raft batch, a request, an answer and a release each count as one item. */
 export class LaneStatistics {

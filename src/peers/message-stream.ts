@@ -4,8 +4,8 @@
 // (perf-reports/replication.md).
 import type { Duplex } from "node:stream";
 import { getU32, putU32 } from "../base/index";
-import type { LaneCall, MessageListener } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
+import type { LaneCall, MessageListener } from "./wires";
 
 const PREFIX_BYTES = 5;
 /** A short message is copied behind its prefix, which is cheaper than a second write. */

@@ -2,7 +2,7 @@
 import type { Clock, Scheduler } from "../base/index";
 import type { Logger } from "../observability/index";
 import type { LaneName } from "../proto/index";
-import type { PortService } from "./admin/port-service";
+import type { PortService } from "./admin/schema-file";
 import type { CommandListener } from "./command-lane";
 import type { Identity } from "./handshake";
 import type { Introduced } from "./introductions";

@@ -31,7 +31,7 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   private readonly admission: Admission;
   private readonly peerPort: PeerPort;
   private cancelCheck: (() => void) | undefined;
-  private listeningPort = 0;
+  port = 0;
   private isClosed = false;
 
   /** The simulators pass `wires` and `openPort`. */
@@ -65,13 +65,9 @@ export class NodeLinks implements PeerTransport, ForwardingTransport {
   /** Opens the port. Resolves when other nodes can connect. Connections to them are opened in the background. */
   async listen(): Promise<void> {
     const { host, port, addresses } = this.options;
-    this.listeningPort = await this.peerPort.listen(host, port);
+    this.port = await this.peerPort.listen(host, port);
     this.checkLater();
     for (const [node, address] of addresses) this.setAddress(node, address);
-  }
-
-  get port(): number {
-    return this.listeningPort;
   }
 
   /** Introduces this node to the one at `address`. Rejects with a BasaltError. */

@@ -3,11 +3,11 @@ import { Level } from "../base/index";
 import { Dialler } from "./dialler";
 import type { Greeting } from "./handshake";
 import type { Lane } from "./lane";
-import type { OpenCall } from "./lane-call";
 import type { LinkLog } from "./link-log";
 import { Route } from "./route";
 import type { RouteOptions } from "./route";
 import { CHANNELS, Trunk } from "./trunk";
+import type { OpenCall } from "./wires";
 
 export interface PeerDiallingOptions extends RouteOptions {
   readonly urgent: Lane;

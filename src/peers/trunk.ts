@@ -1,9 +1,8 @@
 // A trunk is one connection for the busy lanes of two nodes. All their messages of a turn leave in one write, without HTTP/2.
 // README.md has the format, and perf-reports/replication.md the gain.
 import { RingQueue, getU32, putU32 } from "../base/index";
-import type { LaneCall, MessageListener } from "./lane-call";
 import { MAX_MESSAGE_BYTES } from "./peer-service";
-import type { TrunkWire, TrunkWires, Wire } from "./wires";
+import type { LaneCall, MessageListener, TrunkWire, TrunkWires, Wire } from "./wires";
 
 /** Both sides begin with it. The last byte is the format. HTTP/2 begins with another letter. */
 export const TRUNK_PREFACE = Buffer.from("BASALT\0\x01", "latin1");

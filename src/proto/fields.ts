@@ -1,7 +1,7 @@
 // Fields of protobuf messages. A field begins with its tag: its number and its wire type. Readers compare whole tags, so
 // a known number with an unexpected type is skipped like an unknown field.
 import type { Reader, Writer } from "protobufjs/minimal";
-import { maxReplicaId, textOf, writeText } from "../base/index";
+import { maxReplicaId, textOf, varintLength, writeText } from "../base/index";
 import type { ByteString } from "../base/index";
 
 /** Tags of the wire types in use. Integers, booleans and enums are `varint`; text and messages are `bytes`, too. */
@@ -16,12 +16,6 @@ const MAX_UINT32 = 0xffff_ffff;
 export const DOUBLE_LENGTH = 9;
 export const integerLength = (value: number): number => (value === 0 ? 0 : 1 + varintLength(value));
 export const bytesLength = (count: number): number => 1 + varintLength(count) + count;
-
-function varintLength(value: number): number {
-  let length = 1;
-  for (let limit = 0x80; value >= limit; limit *= 0x80) length++;
-  return length;
-}
 
 /** Proto3 does not write fields that are zero. */
 export function putInteger(writer: Writer, tag: number, value: number): void {

@@ -54,24 +54,13 @@ type TransactionRequestFields = AllFields<TransactionRequest>;
 type TransactionAnswerFields = AllFields<TransactionAnswer>;
 
 /** A request to the leader of `group`, or the answer to the request with this id. */
-export type TransactionEvent =
-  | {
-      readonly kind: "request";
-      readonly id: number;
-      readonly group: number;
-      readonly request: TransactionRequestFields;
-    }
-  | { readonly kind: "answer"; readonly id: number; readonly answer: TransactionAnswerFields };
+type Event<Request, Answer> =
+  | { readonly kind: "request"; readonly id: number; readonly group: number; readonly request: Request }
+  | { readonly kind: "answer"; readonly id: number; readonly answer: Answer };
+export type TransactionEvent = Event<TransactionRequestFields, TransactionAnswerFields>;
 
 /** An event as it is sent: its message has only the fields of its kind. */
-export type SentTransactionEvent =
-  | {
-      readonly kind: "request";
-      readonly id: number;
-      readonly group: number;
-      readonly request: Partial<TransactionRequestFields>;
-    }
-  | { readonly kind: "answer"; readonly id: number; readonly answer: Partial<TransactionAnswerFields> };
+export type SentTransactionEvent = Event<Partial<TransactionRequestFields>, Partial<TransactionAnswerFields>>;
 
 const MOMENT = new MessageFormat<Moment>({ ms: integer(1), counter: integer(2) });
 const ATTEMPT = new MessageFormat<Attempt>({
@@ -114,7 +103,7 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   time: maybe(20, MOMENT),
   isBlind: flag(21),
 });
-const ROW = new MessageFormat<{ value: ByteString | null }>({ value: optional(text(1)) });
+const ROW = new MessageFormat({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });
 const ANSWER = new MessageFormat<TransactionAnswerFields>({
   kind: choice(1, ANSWERS),
@@ -133,9 +122,9 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
 
 /** A row that may be missing. */
 function row(number: number): Field<ByteString | null> {
-  return converted<ByteString | null, { value: ByteString | null }>(
+  return converted(
     nested(number, ROW),
-    (value) => ({ value }),
+    (value: ByteString | null) => ({ value }),
     ({ value }) => value,
   );
 }

@@ -10,7 +10,7 @@ import { FIRST_ORDERED_ROUTE, checkedOrderedRoutes } from "./ordered-routes";
 import type { OrderedRoute } from "./ordered-routes";
 import type { ReplicaSet } from "./replica-set";
 import type { RingOptions } from "./ring";
-import { FIRST_GROUP, NEVER, RouteState, routeAt } from "./route";
+import { FIRST_GROUP, routeAt } from "./route";
 import type { Route } from "./route";
 
 export interface ShardGroup {
@@ -38,12 +38,9 @@ export interface Catalog {
   readonly groups: readonly ShardGroup[];
 }
 
-export interface CatalogChange {
+export interface CatalogChange extends Pick<Catalog, "ring" | "nextRoute" | "nextGroup"> {
   /** The catalog must have this version. Afterwards it has the next one. */
   readonly previousVersion: number;
-  readonly ring: RingOptions;
-  readonly nextRoute: number;
-  readonly nextGroup: number;
   /** New and changed routes and groups. */
   readonly routes: readonly Route[];
   readonly orderedRoutes: readonly OrderedRoute[];
@@ -59,17 +56,7 @@ export const FIRST_CATALOG: Catalog = {
   ring: { hash: "murmur3", virtualNodes: 256 },
   nextRoute: 2,
   nextGroup: 2,
-  routes: [
-    {
-      id: 1,
-      start: 0,
-      end: SLOT_COUNT,
-      group: FIRST_GROUP,
-      state: RouteState.active,
-      parent: 0,
-      splitAt: NEVER,
-    },
-  ],
+  routes: [{ ...FIRST_ORDERED_ROUTE, id: 1, start: 0, end: SLOT_COUNT }],
   orderedRoutes: [FIRST_ORDERED_ROUTE],
   groups: [{ id: FIRST_GROUP, founders: [], isRemoved: false }],
 };

@@ -11,8 +11,21 @@ export {
   routeOf,
 } from "./catalog";
 export type { Catalog, CatalogChange, ShardGroup } from "./catalog";
-export { FIRST_GROUP, NEVER, NO_GROUP, RouteState } from "./route";
-export type { Route, RouteOf, Timestamp } from "./route";
+export {
+  addGroup,
+  addPlacedGroup,
+  distribute,
+  moveRoutes,
+  reassign,
+  removeGroup,
+  split,
+  splitOrdered,
+  withReplicas,
+  withRing,
+} from "./changes";
+export type { Split } from "./changes";
+export { KeySet } from "./key-set";
+export type { KeyBorders } from "./key-set";
 export {
   FIRST_ORDERED_ROUTE,
   MAX_ORDERED_KEY_BYTES,
@@ -20,34 +33,21 @@ export {
   MAX_SPLIT_KEYS_BYTES,
 } from "./ordered-routes";
 export type { OrderedRoute } from "./ordered-routes";
-export { addPlacedGroup, withReplicas } from "./changes";
 export {
   changedSet,
   firstSet,
   isChanging,
   isRetired,
   replicaOn,
+  settledNodesOf,
   settledSet,
   wantedNodesOf,
 } from "./replica-set";
 export type { ReplicaSet, WantedNodes } from "./replica-set";
-export {
-  addGroup,
-  distribute,
-  moveRoutes,
-  reassign,
-  removeGroup,
-  split,
-  splitOrdered,
-  withRing,
-} from "./changes";
-export type { Split } from "./changes";
 export { slotsOnRing } from "./ring";
 export type { RingOptions } from "./ring";
+export { FIRST_GROUP, NO_GROUP, RouteState } from "./route";
+export type { Route, Timestamp } from "./route";
 export { RouteEngine } from "./route-engine";
-export type { RouteWatcher } from "./route-engine";
 export { ownerOfRow } from "./row-owner";
 export type { RowRoutes } from "./row-owner";
-export { KeySet } from "./key-set";
-export type { KeyBorders } from "./key-set";
-export { settledNodesOf } from "./replica-set";

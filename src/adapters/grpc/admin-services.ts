@@ -11,7 +11,7 @@ import type {
   Fields,
   WatchRequest,
 } from "../../cluster/index";
-import { CLIENT_HEADER, SECRET_HEADER, adminSchemas, definitionOf, isAuthorized } from "../../peers/index";
+import { CLIENT_HEADER, SECRET_HEADER, adminSchemas, isAuthorized, portServiceOf } from "../../peers/index";
 import type { PortService, Refusal } from "../../peers/index";
 import type { ServiceMethod } from "../../proto/index";
 import { watchCatalog } from "./distribution/catalog-stream";
@@ -33,7 +33,7 @@ export function adminServices(node: AdministeredNode, secret: string): readonly 
   const serviceOf = (method: ServiceMethod): PortService => {
     const { name } = method;
     const serve = name === "watchCatalog" ? watching(node, secret) : unary(node, secret, operations[name]);
-    return { definition: { [name]: definitionOf(method) }, implementation: { [name]: serve } };
+    return portServiceOf(method, serve);
   };
   const schemas = adminSchemas();
   return [...schemas.flatMap(({ methods }) => methods.map(serviceOf)), ...reflectionServices(schemas)];

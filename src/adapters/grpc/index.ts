@@ -1,4 +1,3 @@
 // The door of adapters/grpc/: the gRPC services that clients call.
 export { adminServices } from "./admin-services";
 export { kvServer } from "./kv-server";
-export type { KvServerOptions } from "./kv-server";

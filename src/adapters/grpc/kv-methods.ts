@@ -8,6 +8,7 @@ import { MAX_VALUE_BYTES } from "./ordered/index";
 import type {
   Done,
   Entry,
+  GetRequest,
   KeyError,
   Mutation,
   OrderedKeys,
@@ -61,34 +62,29 @@ function writeMethods(keys: OrderedKeys): readonly Method[] {
 }
 
 function readMethods(keys: OrderedKeys): readonly Method[] {
+  const get = (call: Call, request: GetRequest, encode: (value: string | null) => Uint8Array): void => {
+    if (call.isDenied(denialOfKey(call.user, "get", request.key))) return;
+    call.owns(keys.get(request, call.deadlineMs, answering(call, "reads", encode)));
+  };
+  const latest = (ts: bigint | null) =>
+    Messages.latestCommitResponse.encode({ ts: ts ?? 0n, exists: ts !== null });
+  const issued = (timestamp: bigint) => Messages.timestampResponse.encode({ timestamp });
+  const raw = (value: string | null) =>
+    Messages.rawGetResponse.encode({ value: value ?? "", exists: value !== null });
   return [
-    method("/RawKV/RawGet", Messages.rawGetRequest, (call, { key, ts, groupId }) => {
-      if (call.isDenied(denialOfKey(call.user, "get", key))) return;
-      const done = answering<string | null>(call, "reads", (value) =>
-        Messages.rawGetResponse.encode({ value: value ?? "", exists: value !== null }),
-      );
-      call.owns(keys.get({ key, at: ts, group: Number(groupId) }, call.deadlineMs, done));
-    }),
-    method("/TransactionalKV/Get", Messages.keyRequest, (call, { key }) => {
-      if (call.isDenied(denialOfKey(call.user, "get", key))) return;
-      const done = answering<string | null>(call, "reads", (value) =>
-        Messages.getResponse.encode({ value: value ?? "" }),
-      );
-      call.owns(keys.get({ key }, call.deadlineMs, done));
-    }),
+    method("/RawKV/RawGet", Messages.rawGetRequest, (call, { key, ts, groupId }) =>
+      get(call, { key, at: ts, group: Number(groupId) }, raw),
+    ),
+    method("/TransactionalKV/Get", Messages.keyRequest, (call, request) =>
+      get(call, request, (value) => Messages.getResponse.encode({ value: value ?? "" })),
+    ),
     method("/RawKV/RawLatestCommitTS", Messages.keyRequest, (call, { key }) => {
       if (call.isDenied(denialOfKey(call.user, "get", key === "" ? undefined : key))) return;
-      const done = answering<bigint | null>(call, "reads", (ts) =>
-        Messages.latestCommitResponse.encode({ ts: ts ?? 0n, exists: ts !== null }),
-      );
-      call.owns(keys.latestCommit(key, call.deadlineMs, done));
+      call.owns(keys.latestCommit(key, call.deadlineMs, answering(call, "reads", latest)));
     }),
-    method("/Distribution/GetTimestamp", Messages.timestampRequest, (call) => {
-      const done = answering<bigint>(call, "reads", (timestamp) =>
-        Messages.timestampResponse.encode({ timestamp }),
-      );
-      call.owns(keys.timestamp(call.deadlineMs, done));
-    }),
+    method("/Distribution/GetTimestamp", Messages.timestampRequest, (call) =>
+      call.owns(keys.timestamp(call.deadlineMs, answering(call, "reads", issued))),
+    ),
   ];
 }
 
@@ -145,13 +141,8 @@ function transactionMethods(keys: OrderedKeys): readonly Method[] {
       const done = answering<readonly KeyError[]>(call, "writes", (errors, commitIndex) =>
         Messages.commitResponse.encode(errors.length === 0 ? { commitIndex, success: true } : { errors }),
       );
-      call.owns(
-        keys.commit(
-          { start: request.startTs, user: call.user.name, keys: request.keys },
-          call.deadlineMs,
-          done,
-        ),
-      );
+      const wanted = { start: request.startTs, user: call.user.name, keys: request.keys };
+      call.owns(keys.commit(wanted, call.deadlineMs, done));
     }),
     method("/TransactionalKV/Rollback", Messages.rollbackRequest, (call, { startTs }) => {
       // It writes a row even if there is no such transaction.

@@ -7,7 +7,7 @@ import type { ServerDuplexStream } from "@grpc/grpc-js";
 import type { PortService } from "../../peers/index";
 import { ServiceSchema } from "../../proto/index";
 import type { ServiceMethod } from "../../proto/index";
-import { definitionOf, schemaText } from "../../peers/index";
+import { portServiceOf, schemaText } from "../../peers/index";
 
 const SCHEMA = "reflection.proto";
 const PACKAGE = "grpc.reflection.v1";
@@ -40,35 +40,27 @@ export function reflectionOf(schemas: readonly ServiceSchema[]): Reflection {
   );
   const described = [...schemas, ...own];
   return {
-    methods: own.flatMap((schema) => schema.serviceNames.flatMap((name) => schema.methodsOf(name))),
-    answer: (request) => answerTo(request, described),
+    methods: own.flatMap((schema) => schema.methods),
+    answer: (request) => ({
+      validHost: request.host,
+      originalRequest: request,
+      ...contentFor(request, described),
+    }),
   };
 }
 
 /** For the port between nodes. */
 export function reflectionServices(schemas: readonly ServiceSchema[]): readonly PortService[] {
   const { methods, answer } = reflectionOf(schemas);
-  return methods.map((method) => serviceOf(method, answer));
-}
-
-function serviceOf(method: ServiceMethod, answer: Reflection["answer"]): PortService {
-  return {
-    definition: { [method.name]: definitionOf(method) },
-    implementation: {
-      [method.name]: (stream: ServerDuplexStream<ReflectionRequest, object>) => {
-        // An answer is far longer than its request, so a caller that does not read has to wait.
-        stream.on("data", (request: ReflectionRequest) => {
-          if (!stream.write(answer(request))) stream.pause();
-        });
-        stream.on("drain", () => stream.resume());
-        stream.on("end", () => stream.end());
-      },
-    },
+  const serve = (stream: ServerDuplexStream<ReflectionRequest, object>): void => {
+    // An answer is far longer than its request, so a caller that does not read has to wait.
+    stream.on("data", (request: ReflectionRequest) => {
+      if (!stream.write(answer(request))) stream.pause();
+    });
+    stream.on("drain", () => stream.resume());
+    stream.on("end", () => stream.end());
   };
-}
-
-function answerTo(request: ReflectionRequest, schemas: readonly ServiceSchema[]): object {
-  return { validHost: request.host, originalRequest: request, ...contentFor(request, schemas) };
+  return methods.map((method) => portServiceOf(method, serve));
 }
 
 function contentFor(request: ReflectionRequest, schemas: readonly ServiceSchema[]): object {

@@ -1,12 +1,12 @@
 // Administration of this node's Raft groups: what the RaftAdmin service does. Every change is logged.
 import { coreOf, machineOf } from "../../base/index";
-import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
-import type { Logger } from "../../observability/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
+import type { Needs } from "../cluster-scope";
 import { nextLeader } from "../membership/leader-choice";
 import type { Transfer } from "../membership/leader-choice";
+import type { Membership } from "../membership/membership";
 import { changeMembers, eventually, refusalOf } from "../membership/membership-change";
 import type { ChangeKind } from "../membership/membership-change";
 import { isMember } from "../membership/membership-upkeep";
@@ -33,29 +33,11 @@ interface Promotion extends Removal {
 }
 
 /** The nodes of the cluster, and the members of the groups besides group 1. The leader of group 1 asks it. */
-export interface MemberDirectory {
-  /** Empty if the address is not known. */
-  addressOf(node: number): string;
-  /** The node is being removed. */
-  isLeaving(node: number): boolean;
-  /**
-   * Adds a node that may not have started yet, or changes the address of a known one. `isVoter` says what a new node will be when
-   * it has caught up. Resolves when that is committed, or with false if it was not done.
-   */
-  expect(node: number, address: string, isVoter: boolean): Promise<boolean>;
-  /** Waits until the other groups have the node as a member, or as a voter. Resolves with a refusal if that takes too long. */
-  followed(node: number, isVoter: boolean): Promise<Refused | undefined>;
-  /** Lets the other groups remove the node, and waits for them. Resolves with a refusal if that takes too long. */
-  leave(node: number): Promise<Refused | undefined>;
-  /** A node has left group 1, and so the cluster. Resolves as `expect` does. */
-  removed(node: number): Promise<boolean>;
-}
+export type MemberDirectory = Omit<Membership, "nodes" | "isSettled" | "join">;
 
-export interface RaftAdministrationOptions {
+export interface RaftAdministrationOptions extends Needs<"scheduler" | "logger"> {
   readonly group: (id: number) => RaftGroup | undefined;
   readonly directory: MemberDirectory;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 /** How long a new voter may take to catch up, if the caller names no index. */

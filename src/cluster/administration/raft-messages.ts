@@ -23,10 +23,7 @@ export interface PromoteRequest extends MemberRequest {
   readonly skipMinAppliedCheck: boolean;
 }
 
-interface TransferTargetMessage {
-  readonly targetId: string;
-  readonly targetAddress: string;
-}
+type TransferTargetMessage = Readonly<Record<"targetId" | "targetAddress", string>>;
 
 export interface TransferRequest extends InGroup, TransferTargetMessage {
   readonly gated: boolean;
@@ -49,26 +46,23 @@ export function add(
 
 export async function transfer(node: GroupAdministration, request: TransferRequest): Promise<Answer<object>> {
   const { groupId, gated, maxLag, targetCandidates } = request;
-  const target = targetOf(request);
-  const candidates = targetCandidates.map(targetOf);
-  for (const each of [target, ...candidates]) {
-    if (typeof each === "string") return refused("INVALID_ARGUMENT", each);
-  }
-  const named = (each: TransferTarget | string | undefined): each is TransferTarget =>
-    typeof each === "object";
-  const answer = await node.transfer(groupOf(groupId), {
-    target: named(target) ? target : undefined,
-    candidates: candidates.filter(named),
+  const bad = [request, ...targetCandidates].find(
+    ({ targetId }) => targetId !== "" && nodeIdOf(targetId) === undefined,
+  );
+  if (bad !== undefined) return refused("INVALID_ARGUMENT", badId(bad.targetId));
+  const [target] = targetsOf(request);
+  const wanted = {
+    target,
+    candidates: targetCandidates.flatMap(targetsOf),
     maxLag: gated ? maxLag : undefined,
-  });
+  };
+  const answer = await node.transfer(groupOf(groupId), wanted);
   return mapped(answer, () => ({}));
 }
 
-/** Returns undefined if the message names nobody, or a sentence if the id is no number. */
-function targetOf({ targetId, targetAddress }: TransferTargetMessage): TransferTarget | string | undefined {
-  if (targetId === "" && targetAddress === "") return undefined;
-  const id = targetId === "" ? 0 : nodeIdOf(targetId);
-  return id === undefined ? badId(targetId) : { id, address: targetAddress };
+/** Empty if the message names nobody. */
+function targetsOf({ targetId, targetAddress: address }: TransferTargetMessage): TransferTarget[] {
+  return targetId === "" && address === "" ? [] : [{ id: nodeIdOf(targetId) ?? 0, address }];
 }
 
 export async function changeOf(

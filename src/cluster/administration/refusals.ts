@@ -18,6 +18,8 @@ export function mapped<From, To>(answer: Answer<From>, map: (value: From) => To)
   return "refusal" in answer ? answer : { value: map(answer.value) };
 }
 
+export const STALE_CATALOG = refused("ABORTED", "The catalog was changed at the same moment. Try again.");
+
 export const BELOW_LEVEL = refused(
   "FAILED_PRECONDITION",
   "The upgrade of this cluster is not finished. When all nodes run this release, run: basalt upgrade finish",

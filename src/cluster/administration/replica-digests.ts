@@ -8,11 +8,11 @@
 import { createHash } from "node:crypto";
 import type { Hash } from "node:crypto";
 import { assert } from "../../base/index";
-import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { Space, u32String } from "../../storage/index";
-import type { ScanPage, Snapshot, Storage } from "../../storage/index";
+import type { ScanPage, Snapshot } from "../../storage/index";
+import type { Needs } from "../cluster-scope";
 import { storedPages } from "../group-rows";
 import { eventually } from "../membership/membership-change";
 import { noGroup, refused } from "./refusals";
@@ -40,10 +40,8 @@ interface Mark {
 
 export type ReplicaDigest = { readonly digest: Uint8Array; readonly rows: number };
 
-export interface ReplicaDigestsOptions {
+export interface ReplicaDigestsOptions extends Needs<"storage" | "scheduler"> {
   readonly group: (id: number) => RaftGroup | undefined;
-  readonly storage: Storage;
-  readonly scheduler: Scheduler;
 }
 
 export class ReplicaDigests {

@@ -24,16 +24,6 @@ const PURPOSES: Readonly<Record<Cause, string>> = {
   load: "because of its load",
 };
 
-const ACTIONS: Readonly<Record<Step["kind"], string>> = {
-  moveReplica: "replica.move",
-  moveLeader: "shard.promote",
-  split: "job.split",
-  merge: "job.merge",
-  addShard: "shard.create",
-  addShards: "job.spread",
-  emptyFirst: "job.evacuate",
-};
-
 export interface BalancerLogOptions extends Needs<"clock">, Partial<Needs<"audit">> {
   readonly logger: Pick<Logger, "info" | "warn">;
 }
@@ -41,10 +31,7 @@ export interface BalancerLogOptions extends Needs<"clock">, Partial<Needs<"audit
 export class BalancerLog {
   /** Oldest first. */
   latest: readonly LoggedStep[] = [];
-  readonly stepsTotal = Object.fromEntries(Object.keys(PURPOSES).map((cause) => [cause, 0])) as Record<
-    Cause,
-    number
-  >;
+  readonly stepsTotal = Object.fromEntries(Object.keys(PURPOSES).map((cause) => [cause, 0]));
   /** The last thing that the log has said about each node. */
   private told = new Map<number, News | undefined>();
 
@@ -54,15 +41,16 @@ export class BalancerLog {
     const { clock, logger } = this.options;
     const text = textOf(step);
     this.audit(step);
-    this.stepsTotal[step.cause]++;
+    this.stepsTotal[step.cause]!++;
     this.latest = [...this.latest.slice(1 - KEPT_STEPS), { atMs: Math.round(clock.wallMs()), text }];
     // The old leader logs a handover itself.
     if (step.kind !== "moveLeader") logger.info({ step: text }, "the balancer starts a change");
   }
 
   audit(step: Step, error?: string): void {
-    const resourceId = "shard" in step && !ACTIONS[step.kind].startsWith("job") ? String(step.shard) : "";
-    const event = { action: ACTIONS[step.kind], resourceId, detail: textOf(step), error };
+    const [action] = describe(step);
+    const resourceId = "shard" in step && !action.startsWith("job") ? String(step.shard) : "";
+    const event = { action, resourceId, detail: textOf(step), error };
     void this.options.audit?.({ user: "(balancer)", via: "balancer", ...event });
   }
 
@@ -115,25 +103,29 @@ export function isEmptied(node: number, { shards }: Surveyed): boolean {
 }
 
 function textOf(step: Step): string {
-  return `${actionText(step)}, ${PURPOSES[step.cause]}`;
+  return `${describe(step)[1]}, ${PURPOSES[step.cause]}`;
 }
 
-function actionText(step: Step): string {
+/** The action for the audit log, and the step in words. */
+function describe(step: Step): readonly [action: string, text: string] {
   switch (step.kind) {
     case "moveReplica":
-      if (step.to === 0) return `drop the copy of shard ${step.shard} on node ${step.from}`;
-      return `move the copy of shard ${step.shard} from node ${step.from} to node ${step.to}`;
+      if (step.to === 0) return ["replica.move", `drop the copy of shard ${step.shard} on node ${step.from}`];
+      return [
+        "replica.move",
+        `move the copy of shard ${step.shard} from node ${step.from} to node ${step.to}`,
+      ];
     case "moveLeader":
-      return `let node ${step.to} lead shard ${step.shard} instead of node ${step.from}`;
+      return ["shard.promote", `let node ${step.to} lead shard ${step.shard} instead of node ${step.from}`];
     case "split":
-      return `split shard ${step.shard}`;
+      return ["job.split", `split shard ${step.shard}`];
     case "merge":
-      return `merge shard ${step.shard} into shard ${step.into}`;
+      return ["job.merge", `merge shard ${step.shard} into shard ${step.into}`];
     case "addShard":
-      return "add a shard";
+      return ["shard.create", "add a shard"];
     case "addShards":
-      return "give each core a shard";
+      return ["job.spread", "give each core a shard"];
     case "emptyFirst":
-      return "move the keys of shard 1 to a new shard";
+      return ["job.evacuate", "move the keys of shard 1 to a new shard"];
   }
 }

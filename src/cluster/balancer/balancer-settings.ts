@@ -1,9 +1,8 @@
 // What operators have told the balancer: whether it is on, and which nodes to drain. Both are one row of group 1.
 import { Layout } from "../../base/index";
-import type { Scheduler } from "../../base/index";
-import type { Evaluator } from "../../kv/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import { eventually } from "../membership/membership-change";
 
@@ -18,11 +17,8 @@ export interface Settings {
   readonly draining: readonly { readonly node: number; readonly incarnation: number }[];
 }
 
-export interface BalancerSettingsOptions {
+export interface BalancerSettingsOptions extends Needs<"evaluator" | "scheduler"> {
   readonly storage: Pick<Storage, "get">;
-  /** That of group 1. */
-  readonly evaluator: Evaluator;
-  readonly scheduler: Scheduler;
 }
 
 const { varint } = Layout;

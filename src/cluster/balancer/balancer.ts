@@ -1,8 +1,7 @@
 // Runs the planner on the leader of group 1, and starts its steps. The catalog and the jobs carry them to their end.
 import { Periodic } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import type { Needs } from "../cluster-scope";
 import { SILENT_MS } from "../reports/cluster-reports";
-import type { ClusterReports } from "../reports/cluster-reports";
 import type { BalancedCluster } from "./balanced-cluster";
 import { BalancerLog } from "./balancer-log";
 import type { BalancerLogOptions } from "./balancer-log";
@@ -12,16 +11,14 @@ import { plan } from "./planner/planner";
 import type { RecentSteps } from "./recent-steps";
 import type { Survey, Surveyed } from "./survey";
 
-export interface BalancerOptions extends BalancerLogOptions {
+export interface BalancerOptions extends BalancerLogOptions, Needs<"reports" | "scheduler"> {
   readonly cluster: BalancedCluster;
   readonly survey: Survey;
-  readonly reports: ClusterReports;
   readonly recent: RecentSteps;
   /** Whether this node leads group 1, and the cluster has the level of reports. */
   readonly isInCharge: () => boolean;
   /** Sends a message to one node, which may be this one. */
   readonly tell: (node: number, message: Buffer) => void;
-  readonly scheduler: Scheduler;
 }
 
 /** A round takes a few microseconds for each shard. With more than 1,000 shards, rounds are a millisecond apart for each. */

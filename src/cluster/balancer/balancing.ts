@@ -27,16 +27,6 @@ export interface BalancingOptions extends ClusterScope {
   readonly balancerTuning?: BalancerTuning | undefined;
 }
 
-export interface BalancingStatistics {
-  readonly isOn: boolean;
-  /** This node's replicas, and their size. */
-  readonly replicas: number;
-  readonly dataBytes: number;
-  readonly failoversTotal: number;
-  /** By their cause. */
-  readonly stepsTotal: Readonly<Record<string, number>>;
-}
-
 const UPKEEP_MS = 1000;
 
 export class Balancing extends Periodic {
@@ -84,7 +74,8 @@ export class Balancing extends Periodic {
     return this.picture()?.nodes.flatMap(({ node, isDraining }) => (isDraining ? [node] : [])) ?? [];
   }
 
-  get statistics(): BalancingStatistics {
+  /** For metrics: this node's replicas and their size, and the steps by their cause. */
+  get statistics() {
     const { replicas, reports } = this.options;
     return {
       isOn: this.isRunning && this.settings.read().mode === "on",

@@ -107,11 +107,7 @@ function requestOf(change: Exclude<Change, { kind: "moveReplica" }>): JobRequest
 }
 
 /** What the jobs, oldest first, tell about each group. */
-function tracesOf(jobs: readonly Job[]): {
-  inJob: Set<number>;
-  endedMs: Map<number, number>;
-  siblings: Map<number, number>;
-} {
+function tracesOf(jobs: readonly Job[]) {
   const traces = {
     inJob: new Set<number>(),
     endedMs: new Map<number, number>(),

@@ -1,28 +1,26 @@
 // Draws the planner's picture from the catalog, the reports, and what the balancer has done lately. Every node can do so.
 import { machineCount, machineOf } from "../../base/index";
-import type { Clock } from "../../base/index";
 import { FIRST_GROUP } from "../../routing/index";
+import type { Needs } from "../cluster-scope";
 import { shownHealthOf } from "../health/problems";
 import type { JudgedNode, JudgedShard, Refusal } from "../health/problems";
 import { MAX_LAG_MS, healthOf } from "../health/shard-health";
 import type { ShardHealth } from "../health/shard-health";
 import { TroubleKind } from "../health/troubles";
 import { SILENT_MS } from "../reports/cluster-reports";
-import type { ClusterReports, ReportedGroup } from "../reports/cluster-reports";
+import type { ReportedGroup } from "../reports/cluster-reports";
 import type { BalancedCluster, Member, Roster, ShardLayout } from "./balanced-cluster";
 import type { BalancerSettings } from "./balancer-settings";
 import type { NodePicture, Picture, ShardPicture } from "./planner/picture";
 import type { RecentSteps } from "./recent-steps";
 
-export interface SurveyOptions {
+export interface SurveyOptions extends Needs<"reports" | "clock"> {
   readonly cluster: Pick<BalancedCluster, "roster" | "layout">;
-  readonly reports: ClusterReports;
   readonly settings: Pick<BalancerSettings, "read">;
   readonly recent: RecentSteps;
   readonly readOnly: { has(shard: number): boolean };
   readonly replaceAfterMs: number;
   readonly splitBytes: number;
-  readonly clock: Clock;
 }
 
 export interface SurveyedNode extends NodePicture, Member, Pick<JudgedNode, "troubles"> {
@@ -125,11 +123,7 @@ export class Survey {
     // A server is drained with all its cores.
     const isDrained = drained.includes(member.node) || drained.includes(machineOf(member.node));
     return {
-      node: member.node,
-      incarnation: member.incarnation,
-      address: member.address,
-      isLeaving: member.isLeaving,
-      mayVote: member.mayVote,
+      ...member,
       zone: report?.zone ?? "",
       state: isUp ? "up" : silentMs < replaceAfterMs ? "silent" : "lost",
       silentMs: isUp ? 0 : Math.round(silentMs),

@@ -1,4 +1,5 @@
 import { bytesOf, getU16, putU16 } from "../../base/index";
+import { KeySet, RouteState, presentGroups } from "../../routing/index";
 import type { Catalog, CatalogChange, OrderedRoute, Route, Timestamp } from "../../routing/index";
 
 // The messages of distribution.proto. The schema explains the fields.
@@ -79,4 +80,22 @@ export function mutationsOf(change: CatalogChange, space: KeySpace): readonly ob
     ...deleted.map((routeId) => ({ op: Operation.delete, routeId })),
     ...routeMessages(change, space).map((route) => ({ op: Operation.upsert, routeId: route.routeId, route })),
   ];
+}
+
+const STATES = new Map(Object.entries(RouteState).map(([name, state]) => [state, name]));
+
+/** The page /routes of the metrics port: which group owns which slots, as JSON. */
+export function routesPage(catalog: Catalog): object {
+  const { version, routes } = catalog;
+  return {
+    version,
+    groups: presentGroups(catalog).map((id) => ({ id, slots: KeySet.ofGroup(catalog, id).slotCount })),
+    routes: routes.map(({ id, start, end, group, state }) => ({
+      id,
+      firstSlot: start,
+      lastSlot: end - 1,
+      group,
+      state: STATES.get(state),
+    })),
+  };
 }

@@ -13,6 +13,7 @@ import {
 import type { Catalog, Split, Timestamp } from "../../routing/index";
 import type { Answer } from "../../peers/index";
 import { refused } from "../administration/refusals";
+import type { Refused } from "../administration/refusals";
 import type { Needs } from "../cluster-scope";
 import {
   CATALOG_PROTOCOL,
@@ -82,7 +83,7 @@ export const UNKNOWN_SPACE = refused(
 );
 
 export async function splitRange(node: Distribution, request: SplitRequest) {
-  const { expectedCatalogVersion: version, routeId } = request;
+  const { expectedCatalogVersion: version } = request;
   let halves: Split | Split<ByteString> | undefined;
   const outcome = await node.catalog.writer.change(version, (catalog, now) => {
     const result = splitOfEitherKind(node, catalog, request, now);
@@ -90,43 +91,32 @@ export async function splitRange(node: Distribution, request: SplitRequest) {
     halves = result;
     return result.change;
   });
-  switch (outcome) {
-    case "changed": {
-      const { left, right } = halves!;
-      return { value: { catalogVersion: version + 1, left: routeMessage(left), right: routeMessage(right) } };
-    }
-    case "stale":
-      return refused(
-        "ABORTED",
-        `The catalog has changed: it does not have version ${version}. List the routes again.`,
-      );
-    case "unknownRoute":
-      return refused("NOT_FOUND", `There is no route ${routeId} in version ${version} of the catalog.`);
-    case "badSlot":
-      return refused(
-        "INVALID_ARGUMENT",
-        "The split key must be a slot inside the route, after its first one, in two big-endian bytes.",
-      );
-    case "badKey":
-      return refused(
-        "INVALID_ARGUMENT",
-        `The split key must lie inside the route, after its start, and have at most ${MAX_ORDERED_KEY_BYTES} bytes.`,
-      );
-    case "tooManyRoutes":
-      return refused(
-        "RESOURCE_EXHAUSTED",
-        `Ordered keys have at most ${MAX_ORDERED_ROUTES} routes, with ${MAX_SPLIT_KEYS_BYTES} bytes of split keys together.`,
-      );
-    case "belowLevel":
-      return refused(
-        "FAILED_PRECONDITION",
-        `Routes of ordered keys need cluster level ${Level.orderedKeys}. Upgrade all nodes, then run 'basalt upgrade finish'.`,
-      );
-    case "notLeading":
-      return node.notLeading();
-    case "unknown":
-      return refused("UNKNOWN", "The leader has changed. The split may still take effect: list the routes.");
-  }
+  if (outcome === "notLeading") return node.notLeading();
+  if (outcome !== "changed") return splitRefusals(request)[outcome];
+  const { left, right } = halves!;
+  return { value: { catalogVersion: version + 1, left: routeMessage(left), right: routeMessage(right) } };
+}
+
+function splitRefusals({ expectedCatalogVersion: version, routeId }: SplitRequest) {
+  const badKey = (rule: string): Refused => refused("INVALID_ARGUMENT", `The split key must ${rule}.`);
+  return {
+    stale: refused(
+      "ABORTED",
+      `The catalog has changed: it does not have version ${version}. List the routes again.`,
+    ),
+    unknownRoute: refused("NOT_FOUND", `There is no route ${routeId} in version ${version} of the catalog.`),
+    badSlot: badKey("be a slot inside the route, after its first one, in two big-endian bytes"),
+    badKey: badKey(`lie inside the route, after its start, and have at most ${MAX_ORDERED_KEY_BYTES} bytes`),
+    tooManyRoutes: refused(
+      "RESOURCE_EXHAUSTED",
+      `Ordered keys have at most ${MAX_ORDERED_ROUTES} routes, with ${MAX_SPLIT_KEYS_BYTES} bytes of split keys together.`,
+    ),
+    belowLevel: refused(
+      "FAILED_PRECONDITION",
+      `Routes of ordered keys need cluster level ${Level.orderedKeys}. Upgrade all nodes, then run 'basalt upgrade finish'.`,
+    ),
+    unknown: refused("UNKNOWN", "The leader has changed. The split may still take effect: list the routes."),
+  };
 }
 
 function splitOfEitherKind(

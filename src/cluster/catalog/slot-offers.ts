@@ -7,25 +7,22 @@
 // Between 2 and 3, nobody serves these slots, and commands wait. Every step follows from what is committed. So if a leader fails, the next one
 // goes on from there.
 import { Level, Periodic, SLOT_COUNT } from "../../base/index";
-import type { Scheduler } from "../../base/index";
 import { loaded } from "../../kv/index";
 import type { Evaluator, Site, Steps } from "../../kv/index";
 import type { SlotSample, Storage } from "../../storage/index";
 import { reassign, slotsOnRing } from "../../routing/index";
 import type { Catalog, Route, RouteEngine } from "../../routing/index";
+import type { Needs } from "../cluster-scope";
 import type { CatalogWriter } from "./catalog-writer";
 import { emptySlots } from "./empty-slots";
 import { OWNERSHIP_KEY, ReleasedSlots, releasedBy } from "./released-slots";
 import { copySharedRows, hasSharedRows } from "./shared-rows";
 import type { SharedRowsSource } from "./shared-rows";
 
-export interface SlotOffersOptions {
-  /** All groups of the cluster. Group 1 comes first. */
-  readonly sites: readonly Site[];
+export interface SlotOffersOptions extends Needs<"sites" | "scheduler"> {
   readonly routes: RouteEngine;
   readonly writer: Pick<CatalogWriter, "change">;
   readonly storage: SharedRowsSource & Pick<Storage, "sampleSlots">;
-  readonly scheduler: Scheduler;
   /** Once a node has promised the level of moves, only jobs hand slots over. */
   readonly level: { readonly promised: number };
   /** A group led by this node has released slots. From now on, this node must not serve them. */

@@ -1,8 +1,7 @@
 // The health of the cluster: a list of its problems, each with the next step. The manager, the console and `basalt nodes health` show it.
 //
 // A problem is `unhealthy` if a client can be refused because of it, and otherwise `degraded`.
-import { CLOCK_ADVICE } from "../time/time-log";
-import { RESET_ADVICE } from "../time/group-times";
+import { CLOCK_ADVICE, RESET_ADVICE } from "../time/group-times";
 import type { HealthState, ShardHealth } from "./shard-health";
 import { TroubleKind } from "./troubles";
 import type { Trouble } from "./troubles";

@@ -2,6 +2,7 @@
 import { HIGHEST_LEVEL, Layout, Level } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
 import type { Storage } from "../../storage/index";
+import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 import type { Levels, NodeLevel } from "./node-level";
 
@@ -27,9 +28,7 @@ export interface ToldLevels {
   readonly clusterLevel: number;
 }
 
-export interface PeerLevelsOptions {
-  readonly self: number;
-  readonly level: NodeLevel;
+export interface PeerLevelsOptions extends Needs<"self" | "level"> {
   readonly storage: Pick<Storage, "get">;
   /** Sends a message to the other nodes. */
   readonly tell: (message: Buffer) => void;

@@ -1,34 +1,24 @@
 // `basalt upgrade`: raises the level of the cluster, on the leader of group 1. README.md in this folder lists the steps.
 import { HIGHEST_LEVEL } from "../../base/index";
-import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
-import type { Evaluator } from "../../kv/index";
 import type { RaftGroup } from "../../raft/host/index";
 import { notLeading, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
+import type { Needs } from "../cluster-scope";
+import type { Membership } from "../membership/membership";
 import { eventually } from "../membership/membership-change";
-import type { Levels, NodeLevel } from "./node-level";
+import type { Levels } from "./node-level";
 import { LEVEL_ROW } from "./peer-levels";
 import type { PeerLevels } from "./peer-levels";
 
 export type LevelStatus = ReturnType<Upgrade["status"]>;
 
-export interface UpgradeOptions {
+export interface UpgradeOptions extends Needs<"self" | "level" | "evaluator" | "isConnected" | "scheduler"> {
   readonly offers: { readonly areSettled: boolean };
-  readonly self: number;
-  readonly level: NodeLevel;
   readonly peers: PeerLevels;
   /** Group 1, and its evaluator. */
   readonly group: Pick<RaftGroup, "report">;
-  readonly evaluator: Evaluator;
-  readonly membership: {
-    /** All nodes that are members, or are about to be. In rising order. */
-    readonly nodes: readonly number[];
-    readonly isSettled: boolean;
-    addressOf(node: number): string;
-  };
-  readonly isConnected: (node: number) => boolean;
-  readonly scheduler: Scheduler;
+  readonly membership: Pick<Membership, "nodes" | "isSettled" | "addressOf">;
 }
 
 /** A node that runs answers within milliseconds. */

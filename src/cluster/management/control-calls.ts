@@ -4,14 +4,10 @@ import type { CallHandler, LeaderWaits, Reached } from "../../dispatch/index";
 import type { Refused } from "../administration/refusals";
 import type { Site } from "../../kv/index";
 import type { ClusterScope } from "../cluster-scope";
+import type { Handlers } from "./control-handlers";
 
-export type ControlHandlers = Readonly<Record<string, (input: never) => unknown>>;
-export type InputOf<H extends ControlHandlers, Name extends keyof H> = Parameters<H[Name]>[0];
-export type OutputOf<H extends ControlHandlers, Name extends keyof H> = Awaited<ReturnType<H[Name]>>;
-
-export interface ControlCallsOptions extends ClusterScope {
-  readonly leaderWaits: LeaderWaits;
-}
+export type InputOf<Name extends keyof Handlers> = Parameters<Handlers[Name]>[0];
+export type OutputOf<Name extends keyof Handlers> = Awaited<ReturnType<Handlers[Name]>>;
 
 interface Envelope {
   readonly name: string;
@@ -24,34 +20,34 @@ export const CONTROL_SERVICE = { name: "control", codec: jsonCodec<Envelope, Ret
 
 type Returned = { readonly output: unknown };
 
-export class ControlCalls<H extends ControlHandlers> {
+export class ControlCalls {
   isStopped = false;
 
   constructor(
-    private readonly options: ControlCallsOptions,
-    private readonly handlers: H,
+    private readonly options: ClusterScope & { readonly leaderWaits: LeaderWaits },
+    private readonly handlers: Readonly<Record<string, (input: never) => unknown>>,
   ) {}
 
   /** With a group, the node runs the call only if it leads that group. */
-  async ask<Name extends keyof H & string>(
+  async ask<Name extends keyof Handlers>(
     node: number,
     name: Name,
-    input: InputOf<H, Name>,
+    input: InputOf<Name>,
     timeoutMs: number,
     group = 0,
-  ): Promise<Reached<OutputOf<H, Name>>> {
+  ): Promise<Reached<OutputOf<Name>>> {
     const call = { service: CONTROL_SERVICE, input: { name, input, group }, timeoutMs, here: this.run };
     const reached = await this.options.calls.ask(node, call);
-    return (typeof reached === "string" ? reached : reached.output) as Reached<OutputOf<H, Name>>;
+    return (typeof reached === "string" ? reached : reached.output) as Reached<OutputOf<Name>>;
   }
 
   /** Waits for a leader as clients do. */
-  async askLeader<Name extends keyof H & string>(
+  async askLeader<Name extends keyof Handlers>(
     group: number,
     name: Name,
-    input: InputOf<H, Name>,
+    input: InputOf<Name>,
     timeoutMs: number,
-  ): Promise<Reached<OutputOf<H, Name>>> {
+  ): Promise<Reached<OutputOf<Name>>> {
     for (;;) {
       const site = this.siteOf(group);
       if (site === undefined || this.isStopped) return "notRun";

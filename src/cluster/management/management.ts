@@ -3,7 +3,7 @@
 // It reads from the node's own copies, so it can say what is wrong while group 1 has no leader. A change goes to that leader, and is answered when
 // all connected nodes have applied it.
 import { Level } from "../../base/index";
-import type { Reached } from "../../dispatch/index";
+import type { LeaderWaits, Reached } from "../../dispatch/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, KeySet } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
@@ -20,7 +20,7 @@ import { eventually } from "../membership/membership-change";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { ClusterReports } from "../reports/cluster-reports";
 import { ControlCalls } from "./control-calls";
-import type { ControlCallsOptions, InputOf, OutputOf } from "./control-calls";
+import type { InputOf, OutputOf } from "./control-calls";
 import { controlHandlers } from "./control-handlers";
 import type { Changed, ControlHandlersOptions, Handlers } from "./control-handlers";
 import { KeyCounts } from "./key-counts";
@@ -28,7 +28,8 @@ import { noShard } from "./shard-changes";
 import { TRAFFIC_SECONDS, sumOfSamples } from "./traffic";
 import type { TrafficSample } from "./traffic";
 
-export interface ManagementOptions extends ControlHandlersOptions, ControlCallsOptions {
+export interface ManagementOptions extends ControlHandlersOptions {
+  readonly leaderWaits: LeaderWaits;
   readonly balancing: Balancing;
   /** Resolves when all connected nodes have applied this entry of group 1. */
   readonly spread: (index: number) => Promise<void>;
@@ -48,11 +49,10 @@ export interface ClusterState {
 }
 
 export type ChangeName = {
-  [Name in keyof Handlers]: OutputOf<Handlers, Name> extends Changed<unknown> ? Name : never;
+  [Name in keyof Handlers]: OutputOf<Name> extends Changed<unknown> ? Name : never;
 }[keyof Handlers];
-export type ChangeInput<Name extends ChangeName> = InputOf<Handlers, Name>;
-export type ChangeOutput<Name extends ChangeName> =
-  OutputOf<Handlers, Name> extends Changed<infer T> ? T : never;
+export type ChangeInput<Name extends ChangeName> = InputOf<Name>;
+export type ChangeOutput<Name extends ChangeName> = OutputOf<Name> extends Changed<infer T> ? T : never;
 
 const NO_ANSWER = refused("UNKNOWN", "The leader has not answered. The request may or may not take effect.");
 /** Adding or removing a shard takes up to 25 s. */
@@ -62,7 +62,7 @@ const CATCH_UP_MS = 2000;
 const RESET_MS = 10_000;
 
 export class Management {
-  readonly calls: ControlCalls<Handlers>;
+  readonly calls: ControlCalls;
   private readonly keyCounts: KeyCounts;
   /** The latest count of each shard. It outlasts a leader that does not answer. */
   private readonly keys = new Map<number, number>();
@@ -111,11 +111,9 @@ export class Management {
   ): Promise<Managed<ChangeOutput<Name>>> {
     const { level, spread } = this.options;
     if (level.isKnown && !level.use(Level.management)) return BELOW_LEVEL;
-    const reached = (await this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS)) as Reached<
-      Changed<ChangeOutput<Name>>
-    >;
+    const reached = await this.calls.askLeader(FIRST_GROUP, name, input, CHANGE_MS);
     if (typeof reached === "string") return reached === "notRun" ? "noLeader" : NO_ANSWER;
-    const { answer, index } = reached.output;
+    const { answer, index } = reached.output as Changed<ChangeOutput<Name>>;
     if (!("refusal" in answer)) await spread(index);
     return answer;
   }
@@ -213,8 +211,8 @@ export class Management {
   /** Asks the leader of group 1, and does not wait for one. */
   read<Name extends Exclude<keyof Handlers, ChangeName>>(
     name: Name,
-    input: InputOf<Handlers, Name>,
-  ): Promise<Reached<OutputOf<Handlers, Name>>> {
+    input: InputOf<Name>,
+  ): Promise<Reached<OutputOf<Name>>> {
     const { leader } = this.options.sites[0]!;
     return this.calls.ask(leader, name, input, READ_MS, FIRST_GROUP);
   }

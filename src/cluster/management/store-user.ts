@@ -1,7 +1,7 @@
 // Creates, changes or deletes a user, on the leader of group 1.
 import { changeUser, textOfUtf8 } from "../../access/index";
-import type { UserChange, UserChanges, Users } from "../../access/index";
-import type { AwaitedBatch } from "../../kv/index";
+import type { UserChange } from "../../access/index";
+import type { AccessControl } from "../../database/index";
 import { notReady } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { refused } from "../administration/refusals";
@@ -9,14 +9,9 @@ import type { ClusterScope } from "../cluster-scope";
 import { Tenure } from "../moves/tenure";
 import { LEADER_CHANGED } from "./shard-changes";
 
-/** The users of this node. */
-export interface UserKeeper {
-  readonly users: Users;
-  changed(changes: UserChanges, awaited: AwaitedBatch | undefined): void;
-}
-
 export interface StoreUserOptions extends ClusterScope {
-  readonly access: () => UserKeeper;
+  /** The users of this node. */
+  readonly access: () => Pick<AccessControl, "users" | "changed">;
 }
 
 export async function storeUser(options: StoreUserOptions, change: UserChange): Promise<Answer<undefined>> {

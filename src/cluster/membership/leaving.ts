@@ -3,6 +3,7 @@ import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
 import type { Logger } from "../../observability/index";
 import type { GroupReport, RaftGroup } from "../../raft/host/index";
+import type { Needs } from "../cluster-scope";
 import { bestAmong } from "./leader-choice";
 import { eventually } from "./membership-change";
 
@@ -13,14 +14,11 @@ const MAX_ATTEMPTS = 3;
 const SILENCE_MS = 200;
 const MAX_SILENCE_LOOKS = 10;
 
-export interface LeavingNode {
-  readonly groups: () => readonly RaftGroup[];
+export interface LeavingNode extends Needs<"groups" | "scheduler" | "logger"> {
   /** The number of requests that other nodes have forwarded to this one. */
   readonly servedRequests: () => number;
   /** Ends the connections of this node's own clients. */
   readonly drain: () => Promise<void>;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 /**

@@ -1,20 +1,15 @@
 // Makes sure that no member takes part with an old copy of its directory. cluster/nodes/log-ends.ts explains it for one group; this file does it for
 // all groups of the node.
 import { Periodic, generationOfReplica, nodeOfReplica } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import type { Needs } from "../cluster-scope";
 import { LogEnds } from "../nodes/log-ends";
 import type { LogEnd } from "../nodes/log-ends";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { RaftGroup } from "../../raft/host/index";
-import type { Storage } from "../../storage/index";
 import type { Replica } from "../shards/shard-groups";
 
-export interface MemberLogsOptions {
-  /** All groups of this node. */
-  readonly replicas: readonly Replica[];
+export interface MemberLogsOptions extends Needs<"replicas" | "storage" | "scheduler"> {
   readonly directory: Pick<NodeDirectory, "nodes">;
-  readonly storage: Storage;
-  readonly scheduler: Scheduler;
 }
 
 /** A member lacks entries that it has acknowledged. */

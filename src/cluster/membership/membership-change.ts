@@ -1,12 +1,12 @@
 // Makes one change to the members of a group and waits until it is committed and applied.
 import type { Scheduler } from "../../base/index";
 import type { Answer } from "../../peers/index";
-import type { Logger } from "../../observability/index";
 import { ConfChangeTransition, ConfChangeType } from "../../raft/core/index";
 import type { ConfState } from "../../raft/core/index";
 import type { ConfChangeOutcome, GroupReport, RaftGroup } from "../../raft/host/index";
 import { notLeading, refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
+import type { Needs } from "../cluster-scope";
 
 const POLL_MS = 10;
 /** A change needs one round trip to a majority, so a longer wait means that the majority is not reachable. */
@@ -45,11 +45,7 @@ const CHANGES: Readonly<Record<ChangeKind, Change>> = {
   },
 };
 
-export interface ChangeContext {
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
-  readonly addressOf: (node: number) => string;
-}
+export type ChangeContext = Needs<"scheduler" | "logger" | "addressOf">;
 
 /** Answers with the index of the change. */
 export async function changeMembers(

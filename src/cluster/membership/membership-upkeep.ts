@@ -10,31 +10,25 @@
 // A group that is on some nodes only follows its replica set instead (`../replicas/`). It is polled here, too, so that the two ways
 // never change one group at the same time.
 import { Periodic, machineOf } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import type { Needs } from "../cluster-scope";
 import { NOT_STARTED, departureRow, isFurtherCore } from "../nodes/node-row";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
-import type { Logger } from "../../observability/index";
 import type { ConfState } from "../../raft/core/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Storage } from "../../storage/index";
+import type { PlacedGroups } from "../replicas/replication";
 import type { Replica } from "../shards/shard-groups";
 import { bestAmong } from "./leader-choice";
 import { changeMembers } from "./membership-change";
 import type { ChangeKind } from "./membership-change";
-import type { PlacedGroups } from "./placed-groups";
 
-export interface UpkeepOptions {
-  readonly self: number;
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
+export interface UpkeepOptions extends Needs<"self" | "replicas" | "scheduler" | "logger"> {
   readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "reaches" | "shownIndex">;
   readonly catalog: Pick<ShardCatalog, "reaches">;
   readonly placed: PlacedGroups;
   readonly storage: Pick<Storage, "get">;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 interface Step {

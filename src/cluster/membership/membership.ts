@@ -1,29 +1,22 @@
 // The nodes of the cluster: lets them join, and carries out what an administrator decides about them. The members of group 1 are those of
 // the cluster. membership-upkeep.ts brings the other groups in line.
 import { BasaltError, machineOf } from "../../base/index";
-import type { Scheduler } from "../../base/index";
+import type { Needs } from "../cluster-scope";
 import { NEW_MEMBER, NOT_STARTED, isFurtherCore } from "../nodes/node-row";
 import type { NodeDirectory } from "../nodes/node-directory";
 import type { NodeRow } from "../nodes/node-row";
-import type { Logger } from "../../observability/index";
 import type { RaftGroup } from "../../raft/host/index";
-import type { Replica } from "../shards/shard-groups";
+import type { PlacedGroups } from "../replicas/replication";
 import { changeMembers, eventually } from "./membership-change";
 import { isMember } from "./membership-upkeep";
 import type { MembershipUpkeep } from "./membership-upkeep";
-import type { PlacedGroups } from "./placed-groups";
-import type { MemberDirectory } from "../administration/raft-administration";
 import { refused } from "../administration/refusals";
 import type { Refused } from "../administration/refusals";
 
-export interface MembershipOptions {
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
+export interface MembershipOptions extends Needs<"replicas" | "scheduler" | "logger"> {
   readonly directory: Pick<NodeDirectory, "nodes" | "tell" | "has" | "reaches">;
   readonly upkeep: Pick<MembershipUpkeep, "hasLeftOthers" | "isPromoting">;
   readonly placed: PlacedGroups;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 const READ_TIMEOUT_MS = 5000;
@@ -33,7 +26,7 @@ const FOLLOW_TIMEOUT_MS = 20_000;
 const SHOWN_GROUPS = 5;
 const STOPPED = refused("UNKNOWN", "This node has stopped. The other nodes may still complete the change.");
 
-export class Membership implements MemberDirectory {
+export class Membership {
   private joinsUnderWay = 0;
 
   constructor(private readonly options: MembershipOptions) {}
@@ -120,6 +113,7 @@ export class Membership implements MemberDirectory {
       );
   }
 
+  /** Empty if the address is not known. */
   addressOf(node: number): string {
     return this.options.directory.nodes.get(node)?.address ?? "";
   }
@@ -128,6 +122,10 @@ export class Membership implements MemberDirectory {
     return this.options.directory.nodes.get(node)?.isLeaving === true;
   }
 
+  /**
+   * Adds a node that may not have started yet, or changes the address of a known one. `isVoter` says what a new node will be when
+   * it has caught up. Resolves when that is committed, or with false if it was not done.
+   */
   expect(node: number, address: string, isVoter: boolean): Promise<boolean> {
     const known = this.options.directory.nodes.get(node);
     if (known?.isRemoved === false) return this.write({ ...known, address });
@@ -135,6 +133,7 @@ export class Membership implements MemberDirectory {
     return this.write({ ...row, becomesVoter: isVoter });
   }
 
+  /** Waits until the other groups have the node as a member, or as a voter. Resolves with a refusal if that takes too long. */
   async followed(node: number, isVoter: boolean): Promise<Refused | undefined> {
     const lacksNode = ({ voters, learners }: RaftGroup["configuration"]): boolean =>
       !voters.includes(node) && (isVoter || !learners.includes(node));
@@ -162,6 +161,7 @@ export class Membership implements MemberDirectory {
     return refusals.find((each) => each !== undefined);
   }
 
+  /** Lets the other groups remove the node, and waits for them. Resolves with a refusal if that takes too long. */
   private async leaveGroups(node: number): Promise<Refused | undefined> {
     const { directory, replicas, upkeep, placed } = this.options;
     // The row of a first member is written after the first election. Written after the removal, it would keep the id taken.
@@ -191,6 +191,7 @@ export class Membership implements MemberDirectory {
     );
   }
 
+  /** A node has left group 1, and so the cluster. Resolves as `expect` does. */
   async removed(node: number): Promise<boolean> {
     const known = this.options.directory.nodes.get(node);
     return known === undefined || this.write({ ...known, isLeaving: false, isRemoved: true });

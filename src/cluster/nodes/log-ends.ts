@@ -11,8 +11,7 @@
 import { Layout, nodeOfReplica } from "../../base/index";
 import type { LaidOut } from "../../base/index";
 import { MetaField, metaKey } from "../../storage/index";
-import type { Storage } from "../../storage/index";
-import type { Evaluator } from "../../kv/index";
+import type { Needs } from "../cluster-scope";
 import { GroupRow } from "../group-rows";
 
 /** A member has synced all entries up to `index`, and they are committed. */
@@ -25,9 +24,7 @@ export const LOG_ENDS = new GroupRow(
   "The stored positions of the cluster's members",
 );
 
-export interface LogEndsOptions {
-  readonly storage: Storage;
-  readonly evaluator: Evaluator;
+export interface LogEndsOptions extends Needs<"storage" | "evaluator"> {
   readonly group: number;
   /** The members as the leader knows them now. */
   readonly present: () => readonly LogEnd[];

@@ -34,16 +34,8 @@ const MANY = 5;
  *
  * Voters that do not answer lose their votes first. A voter is demoted only if a majority of the remaining ones answers.
  */
-export function nextVoterStep({
-  leader,
-  factor,
-  voters,
-  silent,
-  configured,
-  answers,
-  candidates,
-  zoneOf = () => "",
-}: FirstMembers): VoterStep | undefined {
+export function nextVoterStep(members: FirstMembers): VoterStep | undefined {
+  const { leader, factor, voters, silent, configured, answers, candidates, zoneOf = () => "" } = members;
   const healthy = voters.filter((node) => !silent.includes(node));
   const neighboursOf = (node: number): number =>
     healthy.filter((other) => other !== node && zoneOf(node) !== "" && zoneOf(other) === zoneOf(node)).length;

@@ -1,8 +1,7 @@
 // Keeps the replica sets in line with the nodes and the replication factor, on the leader of group 1. It also retires the leaving
 // replicas of groups that have confirmed their members.
 import { Level, Periodic, generationOfReplica } from "../../base/index";
-import type { ClusterLevel, Scheduler } from "../../base/index";
-import type { Logger } from "../../observability/index";
+import type { ClusterLevel } from "../../base/index";
 import {
   FIRST_GROUP,
   changedSet,
@@ -14,15 +13,14 @@ import {
 } from "../../routing/index";
 import type { Catalog, ReplicaSet, ShardGroup, WantedNodes } from "../../routing/index";
 import type { ShardCatalog } from "../catalog/shard-catalog";
+import type { Needs } from "../cluster-scope";
 import type { NodeDirectory } from "../nodes/node-directory";
-import type { Replica } from "../shards/shard-groups";
 import { ReplicaChoice } from "./replica-choice";
 import type { ChoiceFacts } from "./replica-choice";
 import type { ReplicaControl } from "./replica-control";
 
-export interface PlacementUpkeepOptions extends Pick<ChoiceFacts, "isUsable" | "zoneOf"> {
-  /** This node's replicas. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
+export interface PlacementUpkeepOptions
+  extends Pick<ChoiceFacts, "isUsable" | "zoneOf">, Needs<"replicas" | "scheduler" | "logger"> {
   readonly control: ReplicaControl;
   readonly catalog: Pick<ShardCatalog, "routes" | "writer">;
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
@@ -30,8 +28,6 @@ export interface PlacementUpkeepOptions extends Pick<ChoiceFacts, "isUsable" | "
   /** The factor of a new cluster. undefined unless this node has founded it. */
   readonly firstFactor: () => number | undefined;
   readonly drainingNodes: () => readonly number[];
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 const POLL_MS = 200;

@@ -3,7 +3,7 @@ import { nodeOfReplica } from "../../base/index";
 import type { Site } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { FIRST_GROUP, groupOf, isChanging, wantedNodesOf } from "../../routing/index";
-import { refused } from "../administration/refusals";
+import { STALE_CATALOG, refused } from "../administration/refusals";
 import type { ClusterScope } from "../cluster-scope";
 import type { ReplicaControl, ReplicaRefusal } from "./replica-control";
 
@@ -50,22 +50,16 @@ export class ReplicaAdministration {
     const { control, notLeading, logger } = this.options;
     const { shard, from, to } = move;
     const outcome = await control.change(shard, { add: to, drop: from });
-    switch (outcome) {
-      case "changed":
-        logger.info({ group: shard, from, to }, "a replica begins to move, as requested");
-        return this.getPlacement();
-      case "notLeading":
-        return notLeading();
-      case "stale":
-        return refused("ABORTED", "The catalog was changed at the same moment. Try again.");
-      case "unknown":
-        return UNKNOWN;
-      default:
-        return refused(
-          outcome === "unknownGroup" ? "NOT_FOUND" : "FAILED_PRECONDITION",
-          reasonOf(outcome, move),
-        );
-    }
+    if (outcome === "notLeading") return notLeading();
+    if (outcome === "stale") return STALE_CATALOG;
+    if (outcome === "unknown") return UNKNOWN;
+    if (outcome !== "changed")
+      return refused(
+        outcome === "unknownGroup" ? "NOT_FOUND" : "FAILED_PRECONDITION",
+        reasonsOf(move)[outcome],
+      );
+    logger.info({ group: shard, from, to }, "a replica begins to move, as requested");
+    return this.getPlacement();
   }
 
   private shardOf({ group: shard, leader, evaluator }: Site) {
@@ -92,24 +86,19 @@ export class ReplicaAdministration {
   }
 }
 
-function reasonOf(refusal: ReplicaRefusal, { shard, from, to }: Move): string {
-  switch (refusal) {
-    case "unknownGroup":
-      return `There is no shard ${shard}.`;
-    case "everywhere":
-      return shard === FIRST_GROUP
+function reasonsOf({ shard, from, to }: Move): Record<ReplicaRefusal, string> {
+  const noCopy = `Node ${from} has no voting copy of shard ${shard}. See: basalt replicas list`;
+  return {
+    unknownGroup: `There is no shard ${shard}.`,
+    everywhere:
+      shard === FIRST_GROUP
         ? "Shard 1 stores the catalog, so it stays on every node."
-        : `Shard ${shard} is on every node. Copies move only when there are more nodes than copies.`;
-    case "unfitNode":
-      return `Node ${to} cannot take the copy: it has one already, or is no member that may vote. See: basalt replicas list`;
-    case "sameMachine":
-      return `Node ${to} cannot take the copy: another core of its server has one. See: basalt replicas list`;
-    case "noReplica":
-    case "lastReplica":
-      return `Node ${from} has no voting copy of shard ${shard}. See: basalt replicas list`;
-    case "notNow":
-      return `Shard ${shard} is still giving up its surplus copies. Try again in a moment.`;
-    case "exhausted":
-      return `The copies of shard ${shard} have moved too often. Merge it into another shard.`;
-  }
+        : `Shard ${shard} is on every node. Copies move only when there are more nodes than copies.`,
+    unfitNode: `Node ${to} cannot take the copy: it has one already, or is no member that may vote. See: basalt replicas list`,
+    sameMachine: `Node ${to} cannot take the copy: another core of its server has one. See: basalt replicas list`,
+    noReplica: noCopy,
+    lastReplica: noCopy,
+    notNow: `Shard ${shard} is still giving up its surplus copies. Try again in a moment.`,
+    exhausted: `The copies of shard ${shard} have moved too often. Merge it into another shard.`,
+  };
 }

@@ -3,7 +3,6 @@ import { Layout } from "../../base/index";
 import { FIRST_GROUP, groupOf, isChanging, replicaOn } from "../../routing/index";
 import type { ReplicaSet } from "../../routing/index";
 import type { ClusterScope } from "../cluster-scope";
-import type { PlacedGroups } from "../membership/placed-groups";
 import type { Replica } from "../shards/shard-groups";
 import { nextVoterStep } from "./first-voters";
 import type { VoterStep } from "./first-voters";
@@ -21,7 +20,10 @@ export const CONFIRMATION = Layout.of({ group: Layout.u32, epoch: Layout.u32 }).
 /** After this time, a voter of group 1 that does not answer is replaced by a learner. That copies no data, so it need not wait long. */
 const SILENT_MS = 30_000;
 
-export class Replication implements PlacedGroups {
+/** What the membership of the cluster needs to know of groups that are on some nodes only. */
+export type PlacedGroups = Omit<Replication, "control" | "upkeep" | "start" | "stop" | "receive">;
+
+export class Replication {
   readonly control: ReplicaControl;
   readonly upkeep: PlacementUpkeep;
   private readonly changes: MemberChanges;
@@ -37,7 +39,7 @@ export class Replication implements PlacedGroups {
       firstFactor: () => firstFactorOf(config, storage),
       isUsable: (node) =>
         (node === config.nodeId || isConnected(node)) && reports.nodes.get(node)?.isShort !== true,
-      zoneOf: (node) => this.zoneOf(node),
+      zoneOf: this.zoneOf,
     });
     this.changes = new MemberChanges({
       ...options,
@@ -84,20 +86,21 @@ export class Replication implements PlacedGroups {
     return groupOf(this.options.catalog.routes.catalog, group)?.replicas;
   }
 
-  private zoneOf(node: number): string {
-    return this.options.reports.nodes.get(node)?.zone ?? "";
-  }
+  private readonly zoneOf = (node: number): string => this.options.reports.nodes.get(node)?.zone ?? "";
 
   // ── For the membership of the cluster ─────────────────────────────────────────────────────────────────────────────
 
+  /** The nodes outnumber the replication factor, or have done so. */
   get isPlacing(): boolean {
     return this.control.isPlacing;
   }
 
+  /** The cluster was upgraded, and keeps every group on every node until it gets a replication factor. */
   get hasNoFactor(): boolean {
     return (this.control.factor ?? firstFactorOf(this.options.config, this.options.storage)) === undefined;
   }
 
+  /** Whether the group follows its replica set, or is about to. Otherwise it follows the members of group 1. */
   governs(group: number, isPlacing: boolean): boolean {
     const { catalog, storage } = this.options;
     if (group === FIRST_GROUP) return false;
@@ -105,10 +108,12 @@ export class Replication implements PlacedGroups {
     return EPOCH_ROW.read(storage, group) !== undefined;
   }
 
+  /** Changes the members of such a group, which this node leads. */
   advance(replica: Replica): Promise<void> {
     return this.changes.advance(replica);
   }
 
+  /** On the leader of group 1, while `isPlacing`. `caughtUp` are its learners that could vote at once. */
   nextVoterStep(caughtUp: readonly number[]): VoterStep | undefined {
     const { config, replicas, clock, isConnected } = this.options;
     const { configuration, progress, term } = replicas[0]!.raft;
@@ -123,18 +128,12 @@ export class Replication implements PlacedGroups {
     const voters = votingNodes.filter((node) => configuration.voters.includes(node));
     const silent = voters.filter((node) => nowMs - atMs.get(node)! > SILENT_MS);
     const candidates = caughtUp.filter((node) => votingNodes.includes(node) && answers(node));
-    return nextVoterStep({
-      leader,
-      factor,
-      voters,
-      silent,
-      configured: configuration.voters,
-      answers,
-      candidates,
-      zoneOf: (node) => this.zoneOf(node),
-    });
+    const { voters: configured } = configuration;
+    const { zoneOf } = this;
+    return nextVoterStep({ leader, factor, voters, silent, configured, answers, candidates, zoneOf });
   }
 
+  /** The groups that may have a member on the node, except those that are on every node and can be seen here. undefined while the catalog is changing. */
   groupsHolding(node: number): readonly number[] | undefined {
     const { catalog, replicas } = this.options;
     if (!catalog.isCurrent) return undefined;
@@ -148,6 +147,7 @@ export class Replication implements PlacedGroups {
     return holding.map(({ id }) => id);
   }
 
+  /** The groups whose replica on the node is not complete yet. */
   groupsAwaiting(node: number): readonly number[] {
     const { catalog } = this.options.catalog.routes;
     const planned = this.upkeep.plan(catalog);

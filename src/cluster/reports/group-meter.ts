@@ -2,6 +2,7 @@
 import type { Evaluator } from "../../kv/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { Storage } from "../../storage/index";
+import type { Needs } from "../cluster-scope";
 import { LogTimes } from "../log-times";
 import type { LedGroup } from "./report-format";
 
@@ -10,10 +11,8 @@ export interface MeteredGroup {
   readonly evaluator: Pick<Evaluator, "rowsTotal">;
 }
 
-export interface MeterOptions {
-  readonly self: number;
+export interface MeterOptions extends Needs<"self" | "isConnected"> {
   readonly storage: Pick<Storage, "measureGroup">;
-  readonly isConnected: (node: number) => boolean;
 }
 
 /** The size of a group is measured this often while flushes and compactions are likely, and rarely afterwards. */

@@ -1,8 +1,8 @@
 // Broadcasts this node's report every second, and right after it has won an election.
 import { Level, Periodic } from "../../base/index";
-import type { Clock, ClusterLevel, Scheduler } from "../../base/index";
+import type { ClusterLevel } from "../../base/index";
+import type { Needs } from "../cluster-scope";
 import type { Trouble } from "../health/troubles";
-import type { ClusterReports } from "./cluster-reports";
 import { GroupMeter } from "./group-meter";
 import type { MeterOptions, MeteredGroup } from "./group-meter";
 import { encodeReport } from "./report-format";
@@ -19,7 +19,7 @@ export interface Processor {
   spareCores(): number;
 }
 
-export interface ReporterOptions extends MeterOptions {
+export interface ReporterOptions extends MeterOptions, Needs<"reports" | "clock" | "scheduler"> {
   readonly zone: string;
   readonly replicas: readonly MeteredGroup[];
   readonly disk: ReportedDisk;
@@ -27,12 +27,9 @@ export interface ReporterOptions extends MeterOptions {
   /** Counts of Redis commands, which only grow until a client resets them. */
   readonly commandCounts: () => { readonly all: number; readonly multiKey: number };
   readonly troubles: () => readonly Trouble[];
-  readonly reports: ClusterReports;
   readonly level: Pick<ClusterLevel, "current">;
   /** Sends a message to the other nodes. */
   readonly tell: (message: Buffer) => void;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
 }
 
 const REPORT_MS = 1000;

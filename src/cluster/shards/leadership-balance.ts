@@ -7,23 +7,21 @@
 //   node 1 leads 1, 2         node 2 leads 3  node 3 none     node 1 hands group 2 to node 3
 //   each node leads one group                                 balanced
 import { Periodic } from "../../base/index";
-import type { Scheduler } from "../../base/index";
 import type { RaftGroup } from "../../raft/host/index";
 import type { Handovers } from "../balancer/handovers";
+import type { Needs } from "../cluster-scope";
 
 type BalancedGroup = Pick<
   RaftGroup,
   "id" | "leader" | "status" | "progress" | "configuration" | "transferLeadership"
 >;
 
-export interface LeadershipBalanceOptions {
-  readonly self: number;
+export interface LeadershipBalanceOptions extends Needs<"self" | "scheduler"> {
   readonly groups: () => readonly BalancedGroup[];
   /** Whether a node is connected and has disk space. */
   readonly mayLead: (node: number) => boolean;
   readonly isWanted: () => boolean;
   readonly handovers: Handovers;
-  readonly scheduler: Scheduler;
 }
 
 const POLL_MS = 2000;

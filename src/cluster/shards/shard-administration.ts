@@ -1,14 +1,15 @@
 // Adds and removes groups for administrators, on the leader of group 1.
 import { Level } from "../../base/index";
-import type { Clock, Scheduler } from "../../base/index";
+import type { Clock } from "../../base/index";
+import type { Refused } from "../administration/refusals";
+import type { CatalogOutcome } from "../catalog/catalog-writer";
+import type { Needs } from "../cluster-scope";
 import { isFinished } from "../jobs/job";
 import type { Job, NewGroups } from "../jobs/job";
 import type { Jobs } from "../jobs/jobs";
 import type { Answer } from "../../peers/index";
 import { takesPart } from "../../transactions/index";
 import type { NodeDirectory } from "../nodes/node-directory";
-import type { Logger } from "../../observability/index";
-import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { SlotOffers } from "../catalog/slot-offers";
 import type { PlacementUpkeep } from "../replicas/placement-upkeep";
 import { addGroup, addPlacedGroup, presentGroups, removeGroup, slotsOnRing } from "../../routing/index";
@@ -17,13 +18,10 @@ import type { Storage } from "../../storage/index";
 import type { Need, RemovalChecks } from "./removal-checks";
 import type { Replica } from "./shard-groups";
 import { eventually } from "../membership/membership-change";
-import { notLeading, refused } from "../administration/refusals";
+import { STALE_CATALOG, notLeading, refused } from "../administration/refusals";
 
-export interface ShardAdministrationOptions {
-  /** All groups of this node. Group 1 comes first. */
-  readonly replicas: readonly Replica[];
+export interface ShardAdministrationOptions extends Needs<"replicas" | "catalog" | "scheduler" | "logger"> {
   readonly directory: Pick<NodeDirectory, "nodes" | "reaches">;
-  readonly catalog: ShardCatalog;
   /** The number of groups with which the cluster has begun. */
   readonly shards: number;
   readonly offers: Pick<SlotOffers, "areSettled">;
@@ -33,8 +31,6 @@ export interface ShardAdministrationOptions {
   readonly level: { readonly promised: number; readonly current: number };
   readonly storage: Pick<Storage, "scan">;
   readonly clock: Pick<Clock, "monotonicMs">;
-  readonly scheduler: Scheduler;
-  readonly logger: Logger;
 }
 
 /** A majority of the nodes must answer, so more time would not help. */
@@ -143,8 +139,7 @@ export class ShardAdministration {
         this.first.configuration.voters.filter((node) => !isLeaving(node)),
       );
     });
-    const refusal = this.refusalOf(outcome);
-    if (refusal !== undefined) return refusal;
+    if (outcome !== "changed") return this.refusalOf(outcome);
     logger.info({ group: id }, "a group was added");
     return { value: id };
   }
@@ -163,33 +158,12 @@ export class ShardAdministration {
     const outcome = await catalog.writer.change(version, (present) =>
       isNeeded() ? "needed" : removeGroup(present, id),
     );
-    switch (outcome) {
-      case "needed":
-        return refused(
-          "FAILED_PRECONDITION",
-          `A job moves keys from or to group ${id}. \`basalt reshard status\` shows it.`,
-        );
-      case "unknownGroup":
-        return refused("NOT_FOUND", `There is no group ${id}.`);
-      case "firstGroup":
-        return refused("FAILED_PRECONDITION", "Group 1 stores the catalog, so it cannot be removed.");
-      case "ownsSlots":
-        return refused(
-          "FAILED_PRECONDITION",
-          `Group ${id} owns slots. \`basalt reshard merge\` moves them to another group, and removes this one.`,
-        );
-      case "ownsOrderedKeys":
-        return refused(
-          "FAILED_PRECONDITION",
-          `Group ${id} owns ordered keys. \`basalt reshard merge\` moves them to another group, and removes this one.`,
-        );
-      default: {
-        const refusal = this.refusalOf(outcome);
-        if (refusal !== undefined) return refusal;
-        logger.info({ group: id }, "a group was removed");
-        return { value: undefined };
-      }
-    }
+    if (outcome === "unknownGroup") return refused("NOT_FOUND", `There is no group ${id}.`);
+    if (outcome === "stale" || outcome === "notLeading" || outcome === "unknown")
+      return this.refusalOf(outcome);
+    if (outcome !== "changed") return refused("FAILED_PRECONDITION", obstaclesToRemoval(id)[outcome]);
+    logger.info({ group: id }, "a group was removed");
+    return { value: undefined };
   }
 
   /** Transactions end within moments, so this waits for them. */
@@ -216,22 +190,22 @@ export class ShardAdministration {
     return this.options.replicas[0]!.raft;
   }
 
-  private refusalOf(outcome: "changed" | "stale" | "notLeading" | "unknown") {
-    const { directory } = this.options;
-    switch (outcome) {
-      case "changed":
-        return undefined;
-      case "stale":
-        return refused("ABORTED", "The catalog was changed at the same moment. Try again.");
-      case "notLeading":
-        return notLeading(this.first.report(), (node) => directory.nodes.get(node)?.address ?? "");
-      case "unknown":
-        return refused(
-          "UNKNOWN",
-          "The leader has changed. The change may still take effect: list the groups.",
-        );
-    }
+  private refusalOf(outcome: Exclude<CatalogOutcome, "changed">): Refused {
+    const addressOf = (node: number): string => this.options.directory.nodes.get(node)?.address ?? "";
+    if (outcome === "notLeading") return notLeading(this.first.report(), addressOf);
+    if (outcome === "stale") return STALE_CATALOG;
+    return refused("UNKNOWN", "The leader has changed. The change may still take effect: list the groups.");
   }
+}
+
+function obstaclesToRemoval(id: number) {
+  const advice = "`basalt reshard merge` moves them to another group, and removes this one.";
+  return {
+    needed: `A job moves keys from or to group ${id}. \`basalt reshard status\` shows it.`,
+    firstGroup: "Group 1 stores the catalog, so it cannot be removed.",
+    ownsSlots: `Group ${id} owns slots. ${advice}`,
+    ownsOrderedKeys: `Group ${id} owns ordered keys. ${advice}`,
+  };
 }
 
 export type ShardMessage = ReturnType<typeof shardsOf>[number];

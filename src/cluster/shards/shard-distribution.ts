@@ -1,17 +1,14 @@
 // Distributes the slots of a new cluster over its groups. All first members have agreed on the number of groups, and have opened them.
 // The leader of group 1 then decides who owns which slots. Until a node knows that, it runs no command with keys.
 import { Periodic } from "../../base/index";
-import type { Scheduler } from "../../base/index";
-import type { ShardCatalog } from "../catalog/shard-catalog";
 import type { Logger } from "../../observability/index";
+import type { Needs } from "../cluster-scope";
 import { chooseRing, firstDistribution } from "./shard-founding";
 import type { RingConfig } from "./shard-founding";
 
 const POLL_MS = 50;
 
-export interface ShardDistributionOptions {
-  readonly catalog: ShardCatalog;
-  readonly scheduler: Scheduler;
+export interface ShardDistributionOptions extends Needs<"catalog" | "scheduler"> {
   readonly shards: number;
   readonly ring: RingConfig;
   readonly logger: Pick<Logger, "warn">;

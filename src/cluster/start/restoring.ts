@@ -13,15 +13,12 @@ import type { ServerConfig } from "../../config/index";
 import { replicaOn } from "../../routing/index";
 import type { Catalog } from "../../routing/index";
 import { dismissOthers } from "../nodes/node-directory";
-import type { NodeDirectoryOptions } from "../nodes/node-directory";
 import type { ClusterRecord } from "../../raft/host/index";
 import { badOption, syncRecord } from "./cluster-start";
 
-type Replicated = Pick<NodeDirectoryOptions, "storage" | "evaluator" | "group">;
-
 /** Steps 2 and 3. This node leads. */
 export async function completeRestoring(
-  replicated: Replicated,
+  replicated: Parameters<typeof dismissOthers>[0],
   nodeId: number,
   record: ClusterRecord,
 ): Promise<void> {

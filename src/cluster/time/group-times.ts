@@ -2,7 +2,9 @@
 import { ERA_MS, LAST_ERA, Layout, Level, Periodic, eraOf } from "../../base/index";
 import type { ClusterLevel, Eras } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
+import type { Logger } from "../../observability/index";
 import type { Answer } from "../../peers/index";
+import type { TimeEvent } from "../../raft/host/index";
 import { MetaField, metaKey } from "../../storage/index";
 import { refused } from "../administration/refusals";
 import { GroupRow } from "../group-rows";
@@ -100,4 +102,19 @@ export class GroupTimes extends Periodic implements Eras {
     const all = Array.from({ length: era }, (_, at) => Math.min(beginnings[at] ?? nowMs, nowMs));
     return ERAS.write(this.first, all);
   }
+}
+
+export const CLOCK_ADVICE = "Correct the machine's clock, and check its time service (NTP).";
+
+/** Tells the operator when the machine's wall clock is wrong, and when the node's time takes a large step. */
+export function timeLog(logger: Logger): (event: TimeEvent) => void {
+  return ({ kind, offsetMs }) => {
+    if (kind === "clockIsRight") logger.info({}, "the machine's clock agrees with this node's time again");
+    else if (kind === "stepped") logger.warn({ offsetMs }, "this node's time has taken a large step");
+    else
+      logger.warn(
+        { offsetMs, advice: CLOCK_ADVICE },
+        "the machine's clock has jumped; this node keeps its time",
+      );
+  };
 }

@@ -12,14 +12,13 @@
 //
 // A leader whose own disk is short hands leadership over, if the other nodes are a majority with space. All this is judged for each
 // group by its own voters.
-import type { Clock } from "../../base/index";
 import { DISK_REPORT } from "../../cluster/index";
 import type { DiskSpace } from "../../database/index";
 import { jointCommitted } from "../../raft/core/index";
 import type { DiskRoom, RaftGroup } from "../../raft/host/index";
 import { FIRST_GROUP } from "../../routing/index";
 import type { DiskSpaceLog } from "../disk-space-monitor";
-import type { DiskReport } from "../../cluster/index";
+import type { DiskReport, Needs } from "../../cluster/index";
 
 /** A leader whose disk is short still accepts data for this time, while it hands over. So clients notice nothing. */
 const HANDOVER_MS = 3000;
@@ -31,17 +30,14 @@ type SpaceGroup = Pick<
   "id" | "leader" | "status" | "configuration" | "progress" | "transferLeadership"
 >;
 
-export interface ClusterSpaceOptions {
-  readonly self: number;
+export interface ClusterSpaceOptions extends Needs<"self" | "isConnected" | "clock"> {
   /** This node's disk. */
   readonly disk: Pick<DiskSpace, "isShort" | "freeBytes">;
   readonly groups: () => readonly SpaceGroup[];
   /** Without keys, group 1 is tiny. It then needs no space, and a node must follow it to hear that its replicas move away. */
   readonly firstOwnsKeys: () => boolean;
-  readonly isConnected: (node: number) => boolean;
   /** Sends a message to the other nodes. */
   readonly tell: (message: Buffer) => void;
-  readonly clock: Clock;
   readonly logger: DiskSpaceLog;
 }
 

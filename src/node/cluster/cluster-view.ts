@@ -68,9 +68,6 @@ export class ServerClusterView implements ClusterView {
   }
 
   handOver(group: number, to: number): void {
-    this.options
-      .groups()
-      .find(({ id }) => id === group)
-      ?.transferLeadership(to);
+    this.options.replicas.find((replica) => replica.group === group)?.raft.transferLeadership(to);
   }
 }

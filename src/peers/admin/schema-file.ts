@@ -1,7 +1,9 @@
 // Reads a schema from src/proto/. The compiler does not copy schemas to build/, so they are read from the sources.
+import type { MethodDefinition, ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ServiceSchema } from "../../proto/index";
+import type { ServiceMethod } from "../../proto/index";
 
 const SCHEMAS = join(__dirname, "../../../../src/proto");
 const ADMIN_SCHEMAS = [
@@ -25,4 +27,30 @@ export function readSchema(fileName: string): ServiceSchema {
 
 export function schemaText(fileName: string): string {
   return readFileSync(join(SCHEMAS, fileName), "utf8");
+}
+
+/** A service for the gRPC port, next to the streams between nodes. */
+export interface PortService {
+  readonly definition: ServiceDefinition;
+  readonly implementation: UntypedServiceImplementation;
+}
+
+export function portServiceOf(
+  method: ServiceMethod,
+  serve: UntypedServiceImplementation[string],
+): PortService {
+  return { definition: { [method.name]: definitionOf(method) }, implementation: { [method.name]: serve } };
+}
+
+export function definitionOf(method: ServiceMethod): MethodDefinition<object, object> {
+  const { path, requestStreams, responseStreams, request, response } = method;
+  return {
+    path,
+    requestStream: requestStreams,
+    responseStream: responseStreams,
+    requestSerialize: request.encode,
+    requestDeserialize: (bytes) => request.decode(bytes) as object,
+    responseSerialize: response.encode,
+    responseDeserialize: (bytes) => response.decode(bytes) as object,
+  };
 }

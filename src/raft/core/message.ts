@@ -36,32 +36,9 @@ export const MessageType = {
 export type MessageType = (typeof MessageType)[keyof typeof MessageType];
 
 /** The names that etcd prints, indexed by MessageType. */
-export const MESSAGE_TYPE_NAMES: readonly string[] = [
-  "MsgHup",
-  "MsgBeat",
-  "MsgProp",
-  "MsgApp",
-  "MsgAppResp",
-  "MsgVote",
-  "MsgVoteResp",
-  "MsgSnap",
-  "MsgHeartbeat",
-  "MsgHeartbeatResp",
-  "MsgUnreachable",
-  "MsgSnapStatus",
-  "MsgCheckQuorum",
-  "MsgTransferLeader",
-  "MsgTimeoutNow",
-  "MsgReadIndex",
-  "MsgReadIndexResp",
-  "MsgPreVote",
-  "MsgPreVoteResp",
-  "MsgStorageAppend",
-  "MsgStorageAppendResp",
-  "MsgStorageApply",
-  "MsgStorageApplyResp",
-  "MsgForgetLeader",
-];
+export const MESSAGE_TYPE_NAMES: readonly string[] = Object.keys(MessageType).map(
+  (name) => `Msg${name.charAt(0).toUpperCase()}${name.slice(1)}`,
+);
 
 export function messageTypeName(type: MessageType): string {
   return MESSAGE_TYPE_NAMES[type] ?? `unknown message type ${type}`;

@@ -10,8 +10,9 @@ const MAX_INFLIGHT_BYTES = 8 * 1024 * 1024;
 
 export function coreSettings({
   random,
-  timing: { electionTicks, heartbeatTicks },
+  timing,
 }: GroupSurroundings): Omit<RaftConfig, "id" | "storage" | "applied"> {
+  const { electionTicks, heartbeatTicks } = timing;
   return {
     random,
     electionTicks,

@@ -12,7 +12,6 @@ import { ApplyWork } from "./log/apply-work";
 import { mayAwaitBusyLeader } from "./leadership/busy-signs";
 import { Candidacy } from "./leadership/candidacy";
 import { compactionIndex, isWorthCompacting } from "./log/compaction";
-import { isAlone } from "./configuration-change";
 import type { StoredConfiguration } from "./configuration-record";
 import { coreSettings } from "./core-settings";
 import { ElectionCounter } from "./leadership/election-counter";
@@ -26,7 +25,7 @@ import type { ReceivingGroup } from "./snapshots/incoming-snapshots";
 import { OutgoingSnapshots } from "./snapshots/outgoing-snapshots";
 import { RestoreWork } from "./snapshots/restore-work";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
-import { memberOn } from "./member-nodes";
+import { isAlone, memberOn } from "./member-nodes";
 import { SpareFollowers } from "./messages/spare-followers";
 import { isExpected } from "./messages/transport";
 
@@ -217,18 +216,6 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   }
 
   // ── Snapshots ──────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  get term(): number {
-    return this.node.term;
-  }
-
-  needsSnapshot(index: number, term: number): boolean {
-    return this.node.needsSnapshot(index, term);
-  }
-
-  get awaitsSnapshot(): boolean {
-    return this.node.awaitsSnapshot;
-  }
 
   stepSnapshot(message: Message): void {
     if (this.isClosed) return;

@@ -2,10 +2,8 @@
 //
 // It names members by their nodes, unless a comment says otherwise (`member-nodes.ts`).
 import { nodeOfReplica } from "../../base/index";
-import { NO_NODE } from "../core/index";
+import { ConfChangeType, NO_NODE } from "../core/index";
 import type { ConfChange, ConfState, LogIndex, NodeId, ProgressStatus, RawNode } from "../core/index";
-import { removesLeader } from "./configuration-change";
-import type { ConfChangeOutcome } from "./configuration-change";
 import type { ElectionCounter } from "./leadership/election-counter";
 import type { GroupHandle, GroupListener, GroupReport } from "./group-interfaces";
 import type { GroupWork } from "./group-work";
@@ -157,4 +155,22 @@ export class RaftGroup implements GroupHandle {
   transferLeadership(to: NodeId): boolean {
     return !this.failed && this.leadership.transfer(memberOn(this.replicaConfiguration, to));
   }
+}
+
+/**
+ * Result of proposing a membership change. Only `proposed` means that the change is in the log; it takes effect if it
+ * commits.
+ * - `notLeading`: this node does not lead the group.
+ * - `notNow`: another change is under way, or the change does not fit the current configuration.
+ * - `removesLeader`: transfer leadership first. A removed leader could not tell the others that its removal is
+ *   committed.
+ */
+export type ConfChangeOutcome = "proposed" | "notLeading" | "notNow" | "removesLeader";
+
+/** Whether the change would take the leader's vote. */
+export function removesLeader({ changes }: ConfChange, leader: NodeId): boolean {
+  const { removeNode, addLearnerNode } = ConfChangeType;
+  return changes.some(
+    ({ type, nodeId }) => nodeId === leader && (type === removeNode || type === addLearnerNode),
+  );
 }

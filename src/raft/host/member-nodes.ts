@@ -42,3 +42,18 @@ export function statusByNode(status: RaftStatus): RaftStatus {
     progress: progressByNode(status.progress),
   };
 }
+
+/** True if this node is the only voter, so that it decides alone. There may be learners. */
+export function isAlone({ voters, votersOutgoing }: ConfState, id: NodeId): boolean {
+  return voters.length === 1 && voters[0] === id && votersOutgoing.length === 0;
+}
+
+/** All members but this node, learners included. */
+export function otherMembers(
+  { voters, votersOutgoing, learners, learnersNext }: ConfState,
+  self: NodeId,
+): NodeId[] {
+  const members = new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]);
+  members.delete(self);
+  return [...members];
+}

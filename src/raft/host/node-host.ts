@@ -20,8 +20,8 @@ import { Outbox } from "./messages/outbox";
 import { NodePulses } from "./pulses/node-pulses";
 import { ReadyGroups } from "./ready-groups";
 import { IncomingSnapshots } from "./snapshots/incoming-snapshots";
-import { SnapshotStatistics } from "./snapshots/snapshot-events";
-import type { SnapshotEvent } from "./snapshots/snapshot-events";
+import { SnapshotObserver } from "./snapshots/snapshot-events";
+import type { SnapshotEvent , SnapshotStatistics } from "./snapshots/snapshot-events";
 import { DEFAULT_SNAPSHOT_LIMITS, SendBudget } from "./snapshots/snapshot-limits";
 import type { SnapshotLimits } from "./snapshots/snapshot-limits";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";
@@ -39,8 +39,6 @@ export interface NodeHostOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly transport: PeerTransport;
-  readonly tickMs?: number;
-  readonly timing?: GroupTiming;
   readonly compaction?: Partial<CompactionLimits>;
   readonly snapshotLimits?: Partial<SnapshotLimits>;
   /** Hears how transfers of snapshots begin and end. */
@@ -60,7 +58,7 @@ export interface NodeHostOptions {
 }
 
 const UNLIMITED_ROOM: DiskRoom = { takesEntries: () => true, takesSnapshot: () => true };
-const DEFAULT_TICK_MS = 50;
+const TICK_MS = 50;
 /**
  * In ticks: the election timeout, the time between heartbeats, and how much shorter the leader's lease is than the
  * election timeout. lease.ts shows why that margin is needed. All nodes of a cluster must use the same values, because
@@ -86,7 +84,7 @@ export class NodeHost implements StorageListener {
   private readonly surroundings: GroupSurroundings;
   private readonly budget: SendBudget;
   private readonly incoming: IncomingSnapshots;
-  readonly snapshotStatistics = new SnapshotStatistics();
+  readonly snapshotStatistics: SnapshotStatistics;
   private scheduled = false;
   private isStarted = false;
   /** True until `process` has ended. Work that arises meanwhile need not be scheduled. */
@@ -112,27 +110,19 @@ export class NodeHost implements StorageListener {
     const tell = (event: TimeEvent): void => options.timeEvent?.(event);
     this.timekeeper = new Timekeeper({ nodeId, time: this.time, peers: this.clocks, probe, tell });
     const { log } = this;
-    const tickMs = options.tickMs ?? DEFAULT_TICK_MS;
     const limits = { ...DEFAULT_SNAPSHOT_LIMITS, ...options.snapshotLimits };
-    this.budget = new SendBudget((limits.bytesPerSecond * tickMs) / 1000);
-    const observer = {
-      statistics: this.snapshotStatistics,
-      tell: (event: SnapshotEvent) => options.snapshotEvent?.(event),
-    };
+    this.budget = new SendBudget((limits.bytesPerSecond * TICK_MS) / 1000);
+    const observer = new SnapshotObserver(clock, options.snapshotEvent);
+    this.snapshotStatistics = observer.statistics;
     const sendSnapshot = (to: NodeId, message: SnapshotMessage): void =>
       this.outbox.sendSnapshot(to, message);
-    this.incoming = new IncomingSnapshots({
-      storage,
-      clock,
-      observer,
-      groupOf: (id) => this.groups.get(id),
-      send: sendSnapshot,
-    });
+    const groupOf = (id: number): GroupWork | undefined => this.groups.get(id);
+    this.incoming = new IncomingSnapshots({ storage, clock, observer, groupOf, send: sendSnapshot });
     this.pulses = new NodePulses({
       clock,
       random,
-      timing: options.timing ?? DEFAULT_TIMING,
-      groupOf: (id) => this.groups.get(id)?.rest,
+      timing: DEFAULT_TIMING,
+      groupOf: (id) => groupOf(id)?.rest,
       sender: {
         sendPulse: (to, pulse) => this.outbox.sendPulse(to, pulse),
         answerPulse: (to, answer) => this.outbox.answerPulse(to, answer),
@@ -147,8 +137,8 @@ export class NodeHost implements StorageListener {
       time: this.time,
       pulses: this.pulses,
       random,
-      timing: options.timing ?? DEFAULT_TIMING,
-      tickMs,
+      timing: DEFAULT_TIMING,
+      tickMs: TICK_MS,
       compaction: { ...DEFAULT_COMPACTION, ...options.compaction },
       snapshots: {
         limits,
@@ -359,7 +349,7 @@ export class NodeHost implements StorageListener {
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   private scheduleTick(): void {
-    this.cancelTick = this.options.scheduler.after(this.options.tickMs ?? DEFAULT_TICK_MS, () => {
+    this.cancelTick = this.options.scheduler.after(TICK_MS, () => {
       if (this.stopped) return;
       this.budget.tick();
       this.pulses.tick();

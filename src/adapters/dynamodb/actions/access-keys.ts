@@ -5,9 +5,8 @@ import { checked, required, struct, text } from "../requests/shapes";
 import type { Json } from "../requests/shapes";
 import { DynamoError, belowLevel, notFound } from "../store/index";
 import type { Flow } from "../store/index";
-import { audited } from "./audited";
-import type { Note } from "./audited";
-import type { Call } from "./call";
+import { audited } from "./call";
+import type { Call, Note } from "./call";
 
 const CREATE = struct({ UserName: required(text({ min: 1, max: 1024 })) });
 const DELETE = struct({ AccessKeyId: required(text({ min: 1, max: 128, pattern: "\\w+" })) });

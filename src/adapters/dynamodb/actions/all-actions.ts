@@ -1,6 +1,6 @@
 // The actions of the API, by the header `X-Amz-Target` that names them. To add one, add it here.
 import { createAccessKey, deleteAccessKey, listAccessKeys } from "./access-keys";
-import { audited } from "./audited";
+import { audited } from "./call";
 import type { Action } from "./call";
 import { batchGetItem, batchWriteItem } from "./items/batches";
 import { query, scan } from "./items/queries";

@@ -14,24 +14,16 @@ export {
 export { holds } from "./expressions/conditions";
 export { project, valueAt } from "./expressions/paths";
 export { pathsOf } from "./expressions/tree";
-export type {
-  Comparator,
-  Condition,
-  Operand,
-  Path,
-  Term,
-  Test,
-  Update,
-  UpdateAction,
-} from "./expressions/tree";
+export type { Condition, Operand, Path, Term, Test, Update, UpdateAction } from "./expressions/tree";
 export { STALE } from "./operations/definitions";
 export { MAX_TRANSACTION_BYTES, TOO_LARGE, TRANSACTION_TOO_LARGE } from "./operations/read-items";
 export type { ItemRead } from "./operations/read-items";
 export type { MeasuredPage, PageRequest } from "./operations/read-page";
+export { NO_VERSION } from "./operations/routes-version";
 export type { Edit, ItemWrite, WriteFailure, Writes, WritesResult, Written } from "./operations/write-items";
 export type { Units } from "./operations/write-units";
 export { readRange } from "./range-reader";
-export type { RangeItems, RangeRequest } from "./range-reader";
+export type { RangeItems } from "./range-reader";
 export {
   Image,
   MAX_JSON_BYTES,
@@ -56,16 +48,13 @@ export {
   timeOfPosition,
 } from "./rows/stream-rows";
 export { NEW_ID, attributesOf, keyNamesOf, openStreamOf, projectedItem } from "./rows/table";
-export type { Capacity, Index, KeyAttribute, KeySchema, Stream, Table, TableName } from "./rows/table";
-export { isValidTableRow } from "./rows/table-rows";
-export { isValidItemRow } from "./rows/valid-rows";
+export type { Capacity, Index, KeyAttribute, KeySchema, Stream, Table } from "./rows/table";
 export { currentPosition, newestPosition, readShard } from "./stream-reader";
 export type { StreamShard } from "./stream-reader";
 export { TableStore } from "./table-store";
 export { Task } from "./task";
 export type { Flow, TaskScope } from "./task";
 export {
-  MAX_ITEM_BYTES,
   MAX_LEVELS,
   TOO_DEEP,
   attributeOf,
@@ -80,5 +69,4 @@ export {
 } from "./values/attribute-values";
 export type { AttributeValue, Item, ScalarType, ValueType } from "./values/attribute-values";
 export { canonicalNumber } from "./values/numbers";
-export { NO_VERSION } from "./operations/routes-version";
 export { Work } from "./values/work";

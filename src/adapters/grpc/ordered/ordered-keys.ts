@@ -24,7 +24,6 @@ import {
   badMutation,
   badScan,
   errorsOf,
-  firstRefusal,
 } from "./refusals";
 import type { KeyError } from "./refusals";
 import { Scan } from "./scan";
@@ -127,7 +126,7 @@ export class OrderedKeys {
     const byKey = new Map(request.mutations.map((mutation) => [mutation.key, mutation]));
     const problem =
       badTransaction(start, [...byKey.keys()]) ??
-      (byKey.size === 0 ? NO_MUTATIONS : firstRefusal(request.mutations, badMutation));
+      (byKey.size === 0 ? NO_MUTATIONS : request.mutations.map(badMutation).find(Boolean));
     const call = this.begin(deadlineMs, done, problem, "writes");
     const mutations = [...byKey.values()];
     const { preWrite, preDelete } = this.options.operations;
@@ -190,7 +189,7 @@ export class OrderedKeys {
 
 function badTransaction(start: bigint, keys: readonly ByteString[]): Refusal | undefined {
   if (start === 0n) return NO_START;
-  return firstRefusal(keys, badKey) ?? (fitsTransaction(keys) ? undefined : TRANSACTION_TOO_LARGE);
+  return keys.map(badKey).find(Boolean) ?? (fitsTransaction(keys) ? undefined : TRANSACTION_TOO_LARGE);
 }
 
 function answerWithErrors(call: Call<readonly KeyError[]>, verdict: Verdict, index: number): void {

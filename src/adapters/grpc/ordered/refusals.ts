@@ -62,17 +62,6 @@ export function badGroup(group: number, groups: () => readonly number[]): Refusa
     : refusal("invalid", "There is no group with this group_id.");
 }
 
-export function firstRefusal<T>(
-  items: readonly T[],
-  check: (item: T) => Refusal | undefined,
-): Refusal | undefined {
-  for (const item of items) {
-    const found = check(item);
-    if (found !== undefined) return found;
-  }
-  return undefined;
-}
-
 function tooLong(what: string, given: ByteString, limit: number): Refusal {
   return refusal("invalid", `The ${what} has ${given.length} bytes. The limit is ${limit}.`);
 }
@@ -92,37 +81,31 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle["reason"], string>> = {
   notPrewritten: "was not in any successful PreWrite of this transaction",
 };
 
+const VERDICTS: Readonly<Record<Exclude<Verdict["status"], "obstructed">, readonly KeyError[] | Refusal>> = {
+  ok: [],
+  committed: [{ reason: "committed", message: "The transaction is committed already.", retryable: false }],
+  rolledBack: [{ reason: "rolledBack", message: "The transaction was rolled back.", retryable: true }],
+  notBegun: [
+    { reason: "notBegun", message: "No PreWrite with this start_ts has succeeded.", retryable: false },
+  ],
+  otherUser: refusal("forbidden", "The transaction with this start_ts belongs to another user."),
+  tooLarge: TRANSACTION_TOO_LARGE,
+  future: refusal("invalid", "start_ts lies in the future."),
+  tooOld: refusal("compacted", "start_ts is too old. Begin a new transaction."),
+  forgotten: refusal(
+    "compacted",
+    "start_ts is too old. If there was such a transaction, its outcome is forgotten.",
+  ),
+};
+
 /** The errors for the answer, or the refusal of the whole call. */
 export function errorsOf({ status, obstacles }: Verdict): readonly KeyError[] | Refusal {
-  switch (status) {
-    case "ok":
-      return [];
-    case "obstructed":
-      return obstacles.map(({ key, reason }) => ({
-        reason,
-        message: `The key ${quoted(key)} ${OBSTACLE_TEXTS[reason]}.`,
-        retryable: reason !== "notPrewritten",
-      }));
-    case "committed":
-      return [{ reason: status, message: "The transaction is committed already.", retryable: false }];
-    case "rolledBack":
-      return [{ reason: status, message: "The transaction was rolled back.", retryable: true }];
-    case "notBegun":
-      return [{ reason: status, message: "No PreWrite with this start_ts has succeeded.", retryable: false }];
-    case "otherUser":
-      return refusal("forbidden", "The transaction with this start_ts belongs to another user.");
-    case "tooLarge":
-      return TRANSACTION_TOO_LARGE;
-    case "future":
-      return refusal("invalid", "start_ts lies in the future.");
-    case "tooOld":
-      return refusal("compacted", "start_ts is too old. Begin a new transaction.");
-    case "forgotten":
-      return refusal(
-        "compacted",
-        "start_ts is too old. If there was such a transaction, its outcome is forgotten.",
-      );
-  }
+  if (status !== "obstructed") return VERDICTS[status];
+  return obstacles.map(({ key, reason }) => ({
+    reason,
+    message: `The key ${quoted(key)} ${OBSTACLE_TEXTS[reason]}.`,
+    retryable: reason !== "notPrewritten",
+  }));
 }
 
 const SHOWN_KEY_BYTES = 100;

@@ -3,7 +3,7 @@
 // The bytes are those of etcd's raftpb (protobuf). An entry of type `confChange` holds a single change as ConfChange;
 // `confChangeV2` entries hold any change. An entry without data leaves a joint configuration. Decoding checks all
 // lengths, and that ids are safe integers.
-import { BasaltError, ByteReader, putVarint, varintLength } from "../../../base/index";
+import { BasaltError, ByteReader, Layout, bytesOf } from "../../../base/index";
 import { EntryType } from "../types";
 import type { Entry, NodeId } from "../types";
 
@@ -74,9 +74,8 @@ function contextText({ context }: ConfChange): string {
 const VARINT = 0;
 const BYTES = 2;
 
-function tag(field: number, wire: number): number {
-  return (field << 3) | wire;
-}
+/** A message, as its fields with their numbers. */
+type Field = readonly [number: number, value: number | Uint8Array | null];
 
 /**
  * Returns the type and data of the entry for this change. `asV1` allows only a single change with the `auto`
@@ -86,7 +85,14 @@ export function encodeConfChange(
   change: ConfChange,
   asV1 = false,
 ): { readonly type: EntryType; readonly data: Uint8Array } {
-  if (!asV1) return { type: EntryType.confChangeV2, data: encodeV2(change) };
+  const { transition, context } = change;
+  if (!asV1) {
+    const changes = change.changes.map(({ type, nodeId }): Field => [
+      2,
+      encodeFields([1, type], [2, nodeId]),
+    ]);
+    return { type: EntryType.confChangeV2, data: encodeFields([1, transition], ...changes, [3, context]) };
+  }
   const single = change.changes[0];
   if (single === undefined || usesJoint(change)) {
     throw new BasaltError(
@@ -94,119 +100,64 @@ export function encodeConfChange(
       "Only one change without joint consensus fits the old form.",
     );
   }
-  return { type: EntryType.confChange, data: encodeV1(single, change.context) };
+  const data = encodeFields([1, 0], [2, single.type], [3, single.nodeId], [4, context]);
+  return { type: EntryType.confChange, data };
 }
 
-function encodeV1(single: ConfChangeSingle, context: Uint8Array | null): Uint8Array {
-  const bytes = new Uint8Array(5 + varintLength(single.nodeId) + fieldLength(context));
-  let at = putVarint(bytes, 0, tag(1, VARINT));
-  at = putVarint(bytes, at, 0);
-  at = putSingle(bytes, at, 2, single);
-  putField(bytes, at, 4, context);
-  return bytes;
-}
-
-function encodeV2(change: ConfChange): Uint8Array {
-  let length = 2 + fieldLength(change.context);
-  for (const single of change.changes) length += 5 + varintLength(single.nodeId);
-  const bytes = new Uint8Array(length);
-  let at = putVarint(bytes, 0, tag(1, VARINT));
-  at = putVarint(bytes, at, change.transition);
-  for (const single of change.changes) {
-    at = putVarint(bytes, at, tag(2, BYTES));
-    at = putVarint(bytes, at, 3 + varintLength(single.nodeId));
-    at = putSingle(bytes, at, 1, single);
-  }
-  putField(bytes, at, 3, change.context);
-  return bytes;
-}
-
-/** Writes the change's type as field `field`, and its node id as the next field. */
-function putSingle(bytes: Uint8Array, at: number, field: number, single: ConfChangeSingle): number {
-  at = putVarint(bytes, at, tag(field, VARINT));
-  at = putVarint(bytes, at, single.type);
-  at = putVarint(bytes, at, tag(field + 1, VARINT));
-  return putVarint(bytes, at, single.nodeId);
-}
-
-function fieldLength(content: Uint8Array | null): number {
-  return content === null ? 0 : 1 + varintLength(content.length) + content.length;
-}
-
-function putField(bytes: Uint8Array, at: number, field: number, content: Uint8Array | null): void {
-  if (content === null) return;
-  at = putVarint(bytes, at, tag(field, BYTES));
-  at = putVarint(bytes, at, content.length);
-  bytes.set(content, at);
+/** Zeros are written, too, as etcd does. Only null is left out. */
+function encodeFields(...fields: readonly Field[]): Uint8Array {
+  const { encode } = Layout.varint;
+  const parts = fields.flatMap(([number, value]) => {
+    if (typeof value === "number") return bytesOf(encode((number << 3) | VARINT) + encode(value));
+    return value === null ? [] : [bytesOf(encode((number << 3) | BYTES) + encode(value.length)), value];
+  });
+  return new Uint8Array(Buffer.concat(parts));
 }
 
 /**
  * Decodes the change in an entry of type `confChange` or `confChangeV2`. Throws RAFT_CONF_CHANGE_CORRUPT if the data
  * are invalid.
  */
-export function decodeConfChange(entry: Pick<Entry, "type" | "data">): ConfChange {
-  const reader = new ByteReader(entry.data ?? new Uint8Array(0));
-  const change = entry.type === EntryType.confChange ? decodeV1(reader) : decodeV2(reader);
-  if (reader.failed) {
-    throw new BasaltError("RAFT_CONF_CHANGE_CORRUPT", "A configuration change in the log cannot be decoded.");
+export function decodeConfChange({ type, data }: Pick<Entry, "type" | "data">): ConfChange {
+  if (type === EntryType.confChange) {
+    const { numbers, bytes } = decodeFields(data, [VARINT, VARINT, VARINT, BYTES]);
+    const changes = [singleOf(numbers[2], numbers[3])];
+    return { transition: ConfChangeTransition.auto, changes, context: bytes[4]?.at(-1) ?? null };
   }
-  return change;
+  const { numbers, bytes } = decodeFields(data, [VARINT, BYTES, BYTES]);
+  const changes = (bytes[2] ?? []).map((single) => {
+    const [, changeType, nodeId] = decodeFields(single, [VARINT, VARINT]).numbers;
+    return singleOf(changeType, nodeId);
+  });
+  return { transition: known(ConfChangeTransition, numbers[1]), changes, context: bytes[3]?.at(-1) ?? null };
 }
 
-function decodeV1(reader: ByteReader): ConfChange {
-  let type = 0;
-  let nodeId = 0;
-  let context: Uint8Array | null = null;
+/** `wireTypes` are those of field 1, 2 and so on. The results are indexed by the fields' numbers. */
+function decodeFields(data: Uint8Array | null, wireTypes: readonly number[]) {
+  const reader = new ByteReader(data ?? new Uint8Array(0));
+  const numbers: number[] = [];
+  const bytes: Uint8Array[][] = [];
   while (reader.remaining > 0 && !reader.failed) {
-    const key = reader.varint();
-    if (key === tag(1, VARINT)) reader.varint();
-    else if (key === tag(2, VARINT)) type = reader.varint();
-    else if (key === tag(3, VARINT)) nodeId = reader.replicaIdVarint();
-    else if (key === tag(4, BYTES)) context = bytesField(reader);
-    else reader.failed = true;
+    const tag = reader.varint();
+    const [number, wireType] = [Math.floor(tag / 8), tag % 8];
+    if (wireTypes[number - 1] !== wireType) throw corrupt();
+    if (wireType === VARINT) numbers[number] = reader.replicaIdVarint();
+    else (bytes[number] ??= []).push(reader.bytes.slice(reader.skip(reader.varint()), reader.at));
   }
-  const single = { type: changeType(reader, type), nodeId };
-  return { transition: ConfChangeTransition.auto, changes: [single], context };
+  if (reader.failed) throw corrupt();
+  return { numbers, bytes };
 }
 
-function decodeV2(reader: ByteReader): ConfChange {
-  let transition = 0;
-  const changes: ConfChangeSingle[] = [];
-  let context: Uint8Array | null = null;
-  while (reader.remaining > 0 && !reader.failed) {
-    const key = reader.varint();
-    if (key === tag(1, VARINT)) transition = reader.varint();
-    else if (key === tag(2, BYTES)) changes.push(decodeSingle(reader));
-    else if (key === tag(3, BYTES)) context = bytesField(reader);
-    else reader.failed = true;
-  }
-  if (transition > ConfChangeTransition.jointExplicit) reader.failed = true;
-  return { transition: transition as ConfChangeTransition, changes, context };
+function singleOf(type: number | undefined, nodeId = 0): ConfChangeSingle {
+  return { type: known(ConfChangeType, type), nodeId };
 }
 
-function decodeSingle(reader: ByteReader): ConfChangeSingle {
-  const length = reader.varint();
-  const end = reader.at + length;
-  if (length > reader.remaining) reader.failed = true;
-  let type = 0;
-  let nodeId = 0;
-  while (reader.at < end && !reader.failed) {
-    const key = reader.varint();
-    if (key === tag(1, VARINT)) type = reader.varint();
-    else if (key === tag(2, VARINT)) nodeId = reader.replicaIdVarint();
-    else reader.failed = true;
-  }
-  if (reader.at !== end) reader.failed = true;
-  return { type: changeType(reader, type), nodeId };
+function known<T extends number>(values: Readonly<Record<string, T>>, number = 0): T {
+  const value = Object.values(values).find((each) => each === number);
+  if (value === undefined) throw corrupt();
+  return value;
 }
 
-function changeType(reader: ByteReader, type: number): ConfChangeType {
-  if (type > ConfChangeType.addLearnerNode) reader.failed = true;
-  return type as ConfChangeType;
-}
-
-function bytesField(reader: ByteReader): Uint8Array {
-  const length = reader.varint();
-  const at = reader.skip(length);
-  return at < 0 ? new Uint8Array(0) : reader.bytes.slice(at, at + length);
+function corrupt(): BasaltError {
+  return new BasaltError("RAFT_CONF_CHANGE_CORRUPT", "A configuration change in the log cannot be decoded.");
 }

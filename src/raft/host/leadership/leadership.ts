@@ -10,11 +10,25 @@ import { assert } from "../../../base/index";
 import { Message, MessageType, NO_NODE, StateType } from "../../core/index";
 import type { ConfState, LogIndex, NodeId, RawNode, ReadState, Term } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
-import { isAlone, otherMembers } from "../configuration-change";
+import { isAlone, otherMembers } from "../member-nodes";
 import { Confirmation } from "./confirmation";
 import type { GroupListener, GroupSurroundings } from "../group-interfaces";
-import { Handover } from "./handover";
 import { Lease } from "./lease";
+
+/**
+ * The steps of handing leadership to another voter (Raft thesis §3.10) without failing any command.
+ *
+ *   draining   no new proposals; the last entries commit, and their clients get their replies
+ *   asked      the core asks the other voter to campaign
+ *
+ * Each step may take one election timeout. If draining takes longer, this node goes on leading in the same term. If the
+ * other voter is not elected, this node must begin a new term, because it has surrendered its lease (`lease.ts`).
+ */
+interface Handover {
+  readonly to: NodeId;
+  stage: "draining" | "asked";
+  ticks: number;
+}
 
 export interface LeadershipScope {
   readonly surroundings: GroupSurroundings;
@@ -40,7 +54,7 @@ export class Leadership {
   /** This leader's clock is wrong, and it has already tried to hand leadership over. */
   private triedToYield = false;
   private readonly confirmation = new Confirmation();
-  private readonly handover = new Handover();
+  private handover: Handover | undefined;
   private readonly replicaId: NodeId;
 
   constructor(private readonly scope: LeadershipScope) {
@@ -90,7 +104,7 @@ export class Leadership {
     this.isAnnounced = false;
     this.triedToYield = false;
     this.lease.end();
-    this.handover.end();
+    this.handover = undefined;
     this.confirmation.end(false);
     this.scope.ended();
   }
@@ -142,7 +156,7 @@ export class Leadership {
   // ── Handing over ───────────────────────────────────────────────────────────────────────────────────────────────────
 
   get isHandingOver(): boolean {
-    return this.handover.isUnderWay;
+    return this.handover !== undefined;
   }
 
   /** `RaftGroup.transferLeadership` explains the result. */
@@ -152,7 +166,7 @@ export class Leadership {
     // The evaluator seals its open batch during this call and proposes nothing afterwards.
     this.listener?.yielding();
     if (this.term === 0) return false;
-    this.handover.begin(to);
+    this.handover = { to, stage: "draining", ticks: 0 };
     this.advanceHandover();
     this.scope.wake();
     return true;
@@ -162,8 +176,8 @@ export class Leadership {
   private advanceHandover(): void {
     const { handover } = this;
     const { node, applyWork } = this.scope;
-    if (handover.stage !== "draining" || applyWork.commitIndex < node.lastIndex) return;
-    handover.asked();
+    if (handover?.stage !== "draining" || applyWork.commitIndex < node.lastIndex) return;
+    handover.stage = "asked";
     this.lease.surrender();
     node.transferLeader(handover.to);
   }
@@ -177,11 +191,11 @@ export class Leadership {
   private tickHandover(): void {
     const { handover } = this;
     const { node, surroundings } = this.scope;
-    if (!handover.isUnderWay || !node.isLeader) return;
-    const givesUp = handover.tickDraining(surroundings.timing.electionTicks);
+    if (handover === undefined || !node.isLeader) return;
+    const givesUp = ++handover.ticks >= surroundings.timing.electionTicks && handover.stage === "draining";
     const isOver = handover.stage === "asked" && node.leadTransferee === NO_NODE;
     if (!givesUp && !isOver) return;
-    handover.end();
+    this.handover = undefined;
     if (givesUp) this.listener?.leading(this.term);
     else this.renewTerm();
   }

@@ -6,8 +6,8 @@
 import { nodeOfReplica } from "../../../base/index";
 import type { ConfState, NodeId, RawNode, Term } from "../../core/index";
 import type { Candidacy } from "../leadership/candidacy";
-import { otherMembers } from "../configuration-change";
 import type { GroupSurroundings } from "../group-interfaces";
+import { otherMembers } from "../member-nodes";
 import type { FollowingGroup, IncomingPulses } from "./incoming-pulses";
 import type { LeadingGroup } from "./outgoing-pulses";
 

@@ -3,7 +3,7 @@
 // A snapshot is useful only while the log still has the entries after it, and only for nodes that are members in it. The
 // log is therefore not compacted beyond a snapshot that is in use (`heldIndex`).
 import { BasaltError } from "../../../base/index";
-import type { AppliedRecord, SnapshotDescription, Storage } from "../../../storage/index";
+import type { SnapshotDescription, Storage } from "../../../storage/index";
 import type { LogIndex, Snapshot } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
 import { membersOf } from "../member-nodes";
@@ -110,7 +110,7 @@ export class GroupExports {
       const isWanted = leadership === this.leadership;
       if (isWanted) this.writtenIndex = undefined;
       if (result instanceof BasaltError) {
-        if (isWanted) this.tellFailure(applied, result);
+        if (isWanted) observer.tell("stopped", { group, node: 0, index: applied.index }, 0, result.message);
       } else if (isWanted) {
         observer.statistics.exportsTotal++;
         this.exports.push(exportOf(result, configuration));
@@ -119,12 +119,6 @@ export class GroupExports {
       }
     });
     this.writtenIndex = applied.index;
-  }
-
-  private tellFailure({ index }: AppliedRecord, { message }: BasaltError): void {
-    const { group, observer } = this.scope;
-    observer.statistics.stoppedTotal++;
-    observer.tell({ kind: "stopped", group, node: 0, index, bytes: 0, ms: 0, reason: message });
   }
 }
 

@@ -7,7 +7,7 @@ import type { Clock } from "../../../base/index";
 import { decodeSnapshotDescription } from "../../../storage/index";
 import type { HardStateRecord, Storage } from "../../../storage/index";
 import { Message, MessageType } from "../../core/index";
-import type { LogIndex, NodeId, Snapshot, Term } from "../../core/index";
+import type { NodeId, RawNode, Snapshot } from "../../core/index";
 import { decodeConfiguration, encodeConfiguration } from "../configuration-record";
 import type { StoredConfiguration } from "../configuration-record";
 import { memberOn } from "../member-nodes";
@@ -27,14 +27,9 @@ const NOT_NEEDED = "the log has passed it, or another node leads by now";
 
 /** A group of this node, as far as it can receive a snapshot. */
 export interface ReceivingGroup {
-  readonly replicaId: NodeId;
-  readonly term: Term;
-  /** False if the log already has the snapshot's last entry. The core then needs no files to answer the leader. */
-  needsSnapshot(index: LogIndex, term: Term): boolean;
+  readonly node: Pick<RawNode, "id" | "term" | "needsSnapshot" | "awaitsSnapshot">;
   /** Passes the leader's snapshot to the core. */
   stepSnapshot(message: Message): void;
-  /** True until the core has decided, and then until the snapshot is restored. */
-  readonly awaitsSnapshot: boolean;
 }
 
 export interface IncomingSnapshotsOptions {
@@ -98,7 +93,7 @@ export class IncomingSnapshots {
   private offered(from: NodeId, message: SnapshotMessage): void {
     const group = this.options.groupOf(message.group);
     const offer = offerOf(from, message);
-    if (group === undefined || offer === undefined || offer.term < group.term) return;
+    if (group === undefined || offer === undefined || offer.term < group.node.term) return;
     const { applied, id } = offer.description;
     let { transfer } = this;
     if (transfer?.isComplete === true) {
@@ -106,7 +101,8 @@ export class IncomingSnapshots {
       if (transfer.id === id) transfer.offered(offer, message.round);
       return;
     }
-    if (!group.needsSnapshot(applied.index, applied.term)) {
+    // If the log already has the snapshot's last entry, the core needs no files to answer the leader.
+    if (!group.node.needsSnapshot(applied.index, applied.term)) {
       if (transfer?.group === message.group) this.stop(transfer, NOT_NEEDED);
       return this.passToCore(offer);
     }
@@ -128,7 +124,7 @@ export class IncomingSnapshots {
   private passToCore({ from, term, description, configuration }: Offer): void {
     const group = this.options.groupOf(description.group);
     if (group === undefined) return;
-    const message = new Message(MessageType.snap, group.replicaId);
+    const message = new Message(MessageType.snap, group.node.id);
     const { index, term: lastTerm } = description.applied;
     message.from = memberOn(configuration.state, from);
     message.term = term;
@@ -140,7 +136,7 @@ export class IncomingSnapshots {
   settle(): void {
     const { transfer } = this;
     if (transfer?.phase !== "complete") return;
-    if (this.options.groupOf(transfer.group)?.awaitsSnapshot !== true) this.stop(transfer, NOT_NEEDED);
+    if (this.options.groupOf(transfer.group)?.node.awaitsSnapshot !== true) this.stop(transfer, NOT_NEEDED);
   }
 
   /**
@@ -166,7 +162,6 @@ export class IncomingSnapshots {
       assert(failure === undefined, `an accepted snapshot can be restored: ${failure?.message}`);
       if (transfer.isOver) return;
       this.transfer = undefined;
-      this.options.observer.statistics.restoredTotal++;
       this.tell("restored", transfer, transfer.layout.totalBytes);
       done(configuration);
     });
@@ -199,7 +194,6 @@ export class IncomingSnapshots {
   private stop(transfer: IncomingTransfer, reason: string, deletesParts = true): void {
     this.forget(transfer);
     if (deletesParts) this.deleteParts(transfer.group);
-    this.options.observer.statistics.stoppedTotal++;
     this.tell("stopped", transfer, transfer.missingBytes, reason);
   }
 
@@ -208,18 +202,10 @@ export class IncomingSnapshots {
     this.options.storage.groupSnapshots.abandon(group);
   }
 
-  private tell(
-    kind: SnapshotEvent["kind"],
-    transfer: IncomingTransfer,
-    bytes: number,
-    reason?: string,
-  ): void {
-    const { clock, observer } = this.options;
-    const { group, offer, startedMs } = transfer;
+  private tell(kind: SnapshotEvent["kind"], got: IncomingTransfer, bytes: number, reason?: string): void {
+    const { group, offer, startedMs } = got;
     const { index } = offer.description.applied;
-    const ms = clock.monotonicMs() - startedMs;
-    const node = offer.from;
-    observer.tell({ kind, group, node, index, bytes, ms, ...(reason !== undefined && { reason }) });
+    this.options.observer.tell(kind, { group, node: offer.from, index, startedMs }, bytes, reason);
   }
 }
 

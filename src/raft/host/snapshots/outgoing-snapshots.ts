@@ -134,7 +134,6 @@ export class OutgoingSnapshots {
     this.transfers.delete(to);
     if (progress.match < source.snapshot.index) return;
     this.catchingUp.set(to, { goal: this.scope.lastIndex, match: progress.match, idleTicks: 0 });
-    this.scope.observer.statistics.sentTotal++;
     this.tell("sent", transfer, source.layout.totalBytes);
   }
 
@@ -155,21 +154,13 @@ export class OutgoingSnapshots {
   private stop(transfer: OutgoingTransfer, reason: string, isCancelled = true): void {
     transfer.end(isCancelled);
     this.transfers.delete(transfer.to);
-    this.scope.observer.statistics.stoppedTotal++;
     this.tell("stopped", transfer, transfer.unsentBytes, reason);
   }
 
-  private tell(
-    kind: SnapshotEvent["kind"],
-    transfer: OutgoingTransfer,
-    bytes: number,
-    reason?: string,
-  ): void {
-    const { group, clock, observer } = this.scope;
-    const { to, source, startedMs } = transfer;
-    const node = nodeOfReplica(to);
+  private tell(kind: SnapshotEvent["kind"], sent: OutgoingTransfer, bytes: number, reason?: string): void {
+    const { group, observer } = this.scope;
+    const { to, source, startedMs } = sent;
     const { index } = source.snapshot;
-    const ms = clock.monotonicMs() - startedMs;
-    observer.tell({ kind, group, node, index, bytes, ms, ...(reason !== undefined && { reason }) });
+    observer.tell(kind, { group, node: nodeOfReplica(to), index, startedMs }, bytes, reason);
   }
 }

@@ -10,11 +10,7 @@ import type { LogWork, LogWriter } from "../log/log-work";
 export interface RestoreScope {
   readonly logWork: LogWork;
   /** Begins the restore. `done` is never called from inside this call. */
-  restore(
-    snapshot: Snapshot,
-    state: HardStateRecord,
-    done: (configuration: StoredConfiguration) => void,
-  ): void;
+  restore(snapshot: Snapshot, state: HardStateRecord, done: (restored: StoredConfiguration) => void): void;
   /** Storage is done. `finish` has to be called next. */
   ready(): void;
   /** Rows and log are those of the snapshot. */

@@ -1,4 +1,5 @@
 // Snapshots as operators see them: events for the log, and counters for metrics.
+import type { Clock } from "../../../base/index";
 import type { NodeId } from "../../core/index";
 
 /**
@@ -30,7 +31,20 @@ export class SnapshotStatistics {
   receivedBytesTotal = 0;
 }
 
-export interface SnapshotObserver {
-  readonly statistics: SnapshotStatistics;
-  readonly tell: (event: SnapshotEvent) => void;
+/** A transfer, or the writing of a snapshot. */
+export type Observed = Pick<SnapshotEvent, "group" | "node" | "index"> & { readonly startedMs?: number };
+
+export class SnapshotObserver {
+  readonly statistics = new SnapshotStatistics();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly listener?: (event: SnapshotEvent) => void,
+  ) {}
+
+  tell(kind: SnapshotEvent["kind"], { startedMs, ...place }: Observed, bytes: number, reason?: string): void {
+    if (kind !== "sending" && kind !== "receiving") this.statistics[`${kind}Total`]++;
+    const ms = startedMs === undefined ? 0 : this.clock.monotonicMs() - startedMs;
+    this.listener?.({ kind, ...place, bytes, ms, ...(reason !== undefined && { reason }) });
+  }
 }

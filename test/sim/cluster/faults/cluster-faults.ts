@@ -423,7 +423,7 @@ export class ClusterFaults {
    */
   private deafenAtHandover(leader: ClusterNode, process: ClusterProcess, looks: number): void {
     if (leader.process !== process || looks === 0) return;
-    if (process.group["leadership"]["handover"].stage === "asked") {
+    if (process.group["leadership"]["handover"]?.stage === "asked") {
       const pairs = this.others(leader).map((other) => directionOf(leader.nodeId, other, false));
       this.cutFor(`n${leader.nodeId} hears nothing`, pairs);
       return;

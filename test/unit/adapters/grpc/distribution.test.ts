@@ -2,9 +2,8 @@
 import { Client, credentials } from "@grpc/grpc-js";
 import { Level, fixedLevel } from "../../../../src/base/index";
 import { AdminClient } from "../../../../src/cli/admin-client";
-import { definitionOf } from "../../../../src/peers/admin/port-service";
 import { CLIENT_OPTIONS } from "../../../../src/peers/peer-service";
-import { readSchema } from "../../../../src/peers/admin/schema-file";
+import { definitionOf, readSchema } from "../../../../src/peers/admin/schema-file";
 import { split } from "../../../../src/routing/index";
 import { KvNode } from "../../kv/kv-node";
 import { stopNodes } from "../../peers/linked-node";

@@ -1,4 +1,4 @@
-import type { PlacedGroups } from "../../../../src/cluster/membership/placed-groups";
+import type { PlacedGroups } from "../../../../src/cluster/replicas/replication";
 
 /** Every node has every group. */
 export const NO_PLACED_GROUPS: PlacedGroups = {

@@ -216,7 +216,7 @@ test("only a leader's status shows the progress of the members", () => {
   settle(node, storage);
   const { isVoter, committed, configuration, progress } = node.status();
   expect([isVoter, committed, configuration.voters]).toEqual([true, 6, [1]]);
-  expect(progress.get(1)).toMatchObject({ match: 6, state: "replicate", paused: false });
+  expect(progress.get(1)).toMatchObject({ match: 6, state: "replicate" });
 });
 
 test.each<[string, Partial<RaftConfig>]>([

@@ -148,7 +148,7 @@ export class RandomCluster {
     const { random } = this;
     for (const { id, node } of this.machines) {
       // This request to campaign may be the last message that anyone gets from the old leader.
-      if (node?.group["leadership"]["handover"].stage === "asked" && random.chance(0.1)) this.isolate(id);
+      if (node?.group["leadership"]["handover"]?.stage === "asked" && random.chance(0.1)) this.isolate(id);
     }
     const machine = random.pick(this.machines);
     const dice = random.below(10_000);

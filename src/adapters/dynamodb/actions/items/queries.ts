@@ -20,7 +20,7 @@ import {
   projectedItem,
   readRange,
 } from "../../store/index";
-import type { Condition, Flow, Image, Index, RangeItems, Table } from "../../store/index";
+import type { Condition, Flow, Image, Index, Path, RangeItems, Table } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
 import { keyTestsOf, queryRange, rangeAfter, segmentRange } from "./ranges";
@@ -140,23 +140,15 @@ function* readOf(call: Call, name: string, request: Read["request"], compiled: C
   const table = yield* call.table(name, "read");
   const index = indexName === undefined ? undefined : readableIndex(table, indexName, request.ConsistentRead);
   const read = { ...compiled, request, table, index };
-  if (index?.kind === "global" && index.projection !== "ALL") {
-    if (select === "ALL_ATTRIBUTES")
-      throw invalidParameter(
-        `Select type ALL_ATTRIBUTES is not supported for global secondary index ${index.name} because its projection type is not ALL`,
-      );
-    const lacking = unprojected(table, index, projection ?? []);
-    if (lacking.length > 0)
-      throw invalidParameter(`Global secondary index ${index.name} does not project [${lacking.join(", ")}]`);
-  }
+  if (index?.kind === "global" && index.projection !== "ALL" && select === "ALL_ATTRIBUTES")
+    throw invalidParameter(
+      `Select type ALL_ATTRIBUTES is not supported for global secondary index ${index.name} because its projection type is not ALL`,
+    );
+  checkProjected(read);
   return read;
 }
 
-export function unprojected(
-  table: Table,
-  index: Index,
-  paths: NonNullable<Compiled["projection"]>,
-): readonly string[] {
+function unprojected(table: Table, index: Index, paths: readonly Path[]): readonly string[] {
   const projected = [...keyNamesOf(table, index), ...index.included];
   return [...new Set(paths.map(([name]) => name))].filter((name) => !projected.includes(name));
 }
@@ -167,10 +159,21 @@ function remainder(read: Read, range: RowRange, isReversed: boolean): RowRange |
 }
 
 /** A local index gets the attributes that it does not project from the table. */
-function needsWholeItems({ request, table, index, projection = [], condition }: Read): boolean {
+export function needsWholeItems(
+  { table, index, projection = [], condition }: Omit<Read, "request">,
+  wantsAll = false,
+): boolean {
   if (index?.kind !== "local" || index.projection === "ALL") return false;
   const paths = [...projection, ...(condition ? pathsOf(condition) : [])];
-  return request.Select === "ALL_ATTRIBUTES" || unprojected(table, index, paths).length > 0;
+  return wantsAll || unprojected(table, index, paths).length > 0;
+}
+
+/** A global one cannot. Throws a DynamoError if it lacks any. */
+export function checkProjected({ table, index, projection = [] }: Omit<Read, "request">): void {
+  if (index?.kind !== "global" || index.projection === "ALL") return;
+  const lacking = unprojected(table, index, projection);
+  if (lacking.length > 0)
+    throw invalidParameter(`Global secondary index ${index.name} does not project [${lacking.join(", ")}]`);
 }
 
 function* answer(
@@ -180,7 +183,7 @@ function* answer(
   order: { readonly isReversed: boolean; readonly isInOneGroup: boolean },
 ): Flow<Json> {
   const { request, table, index, condition } = read;
-  const fetchesItems = needsWholeItems(read);
+  const fetchesItems = needsWholeItems(read, request.Select === "ALL_ATTRIBUTES");
   const found = yield* readRange(call, {
     ...{ table: { name: table.name, id: table.id }, indexId: index?.id ?? null, fetchesItems },
     ...{ ...range, ...order, maxItems: request.Limit ?? Infinity, maxBytes: MAX_PAGE_BYTES },

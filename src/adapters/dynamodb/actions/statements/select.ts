@@ -8,10 +8,8 @@ import {
   attributesOf,
   entryRow,
   invalid,
-  invalidParameter,
   itemRow,
   keyNamesOf,
-  pathsOf,
   pickAttributes,
   projectedItem,
   readRange,
@@ -21,7 +19,7 @@ import {
 import type { Flow, Image, Index, Item, Table } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
-import { MAX_PAGE_BYTES, filtered, readableIndex, unprojected } from "../items/queries";
+import { MAX_PAGE_BYTES, checkProjected, filtered, needsWholeItems, readableIndex } from "../items/queries";
 import { segmentRange } from "../items/ranges";
 import { readUnits } from "../items/reports";
 import type { ConsumedCapacity } from "../items/reports";
@@ -104,20 +102,6 @@ function rangesAfter(
   return [rest, ...ranges.slice(at + 1)];
 }
 
-/** A local index gets the attributes that it does not project from the table. A global one cannot. */
-function needsWholeItems(
-  { projection = [], where }: Select,
-  table: Table,
-  index: Index | undefined,
-): boolean {
-  if (index === undefined || index.projection === "ALL") return false;
-  if (index.kind === "local")
-    return unprojected(table, index, [...projection, ...(where ? pathsOf(where) : [])]).length > 0;
-  const lacking = unprojected(table, index, projection);
-  if (lacking.length === 0) return false;
-  throw invalidParameter(`Global secondary index ${index.name} does not project [${lacking.join(", ")}]`);
-}
-
 export function* runSelect(
   call: Call,
   select: Select,
@@ -128,7 +112,9 @@ export function* runSelect(
   const { where } = select;
   const table = yield* call.table(select.table, "read");
   const index = select.index === undefined ? undefined : readableIndex(table, select.index, isConsistent);
-  const fetchesItems = needsWholeItems(select, table, index);
+  const read = { table, index, projection: select.projection, condition: where };
+  checkProjected(read);
+  const fetchesItems = needsWholeItems(read);
   const { ranges, isReversed, isScan } = planOf(select, index ?? table);
   const remaining = token === undefined ? ranges : rangesAfter(token, select, ranges, isReversed);
   const source = {

@@ -107,20 +107,13 @@ function describeIndex(
 }
 
 function describeCapacity(capacity: Capacity, nowMs: number): Json {
-  const {
-    maxReadUnits,
-    maxWriteUnits,
-    warmReadUnits,
-    warmWriteUnits,
-    decreasedMs = 0,
-    decreases = 0,
-  } = capacity;
+  const { maxReadUnits, maxWriteUnits, warmReadUnits, warmWriteUnits } = capacity;
   const isOnDemand = capacity.readUnits === 0;
   return {
     ProvisionedThroughput: {
       ReadCapacityUnits: capacity.readUnits,
       WriteCapacityUnits: capacity.writeUnits,
-      NumberOfDecreasesToday: Math.floor(decreasedMs / DAY_MS) === Math.floor(nowMs / DAY_MS) ? decreases : 0,
+      NumberOfDecreasesToday: decreasesToday(capacity, nowMs),
       LastIncreaseDateTime: secondsOf(capacity.increasedMs),
       LastDecreaseDateTime: secondsOf(capacity.decreasedMs),
     },
@@ -141,6 +134,10 @@ function describeCapacity(capacity: Capacity, nowMs: number): Json {
       Status: "ACTIVE",
     },
   };
+}
+
+export function decreasesToday({ decreasedMs = 0, decreases = 0 }: Capacity, nowMs: number): number {
+  return Math.floor(decreasedMs / DAY_MS) === Math.floor(nowMs / DAY_MS) ? decreases : 0;
 }
 
 function secondsOf(ms: number | undefined): number | undefined {

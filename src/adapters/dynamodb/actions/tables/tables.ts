@@ -4,9 +4,8 @@ import { checked, integer, struct } from "../../requests/shapes";
 import type { Json } from "../../requests/shapes";
 import { invalid } from "../../store/index";
 import type { Flow } from "../../store/index";
-import type { Note } from "../audited";
 import { tableNotFound } from "../call";
-import type { Call } from "../call";
+import type { Call, Note } from "../call";
 import { describeDeleted, describeWithSizes } from "./descriptions";
 import { MAX_UNITS } from "./settings";
 

@@ -6,7 +6,7 @@ import { DynamoError, attributesOf, invalid, invalidParameter, notFound } from "
 import type { Capacity, Flow, Index, Table } from "../../store/index";
 import type { Call } from "../call";
 import { withStream } from "../streams/stream-settings";
-import { describeWithSizes } from "./descriptions";
+import { decreasesToday, describeWithSizes } from "./descriptions";
 import {
   ATTRIBUTE_DEFINITIONS,
   CAPACITY,
@@ -34,8 +34,6 @@ const UPDATE = struct({
   ReplicaUpdates: list(json),
 });
 type Request = ValueOf<typeof UPDATE>;
-
-const DAY_MS = 86_400_000;
 
 export function* updateTable(call: Call, body: Json): Flow<Json> {
   const name = tableNameOf(body);
@@ -108,8 +106,7 @@ function changedCapacity(before: Capacity, request: Struct<typeof CAPACITY>, now
   if (after.readUnits > before.readUnits || after.writeUnits > before.writeUnits)
     after = { ...after, increasedMs: nowMs };
   if (after.readUnits >= before.readUnits && after.writeUnits >= before.writeUnits) return after;
-  const isSameDay = Math.floor((before.decreasedMs ?? 0) / DAY_MS) === Math.floor(nowMs / DAY_MS);
-  return { ...after, decreasedMs: nowMs, decreases: (isSameDay ? (before.decreases ?? 0) : 0) + 1 };
+  return { ...after, decreasedMs: nowMs, decreases: decreasesToday(before, nowMs) + 1 };
 }
 
 function updatedIndexes(

@@ -18,7 +18,7 @@ export interface ItemRead {
   readonly row: ByteString;
 }
 
-/** The output has the value of each row. */
+/** Reads items by their keys, all at one moment. The output has the value of each row. */
 export function* readItems(
   rows: Rows,
   reads: readonly ItemRead[],
