@@ -2,8 +2,7 @@
 export { CATEGORIES } from "./command-catalog";
 export type { TableCommand } from "./command-catalog";
 export { KnownUsers } from "./known-users";
-export { hasSpaces } from "./selector";
-export { Selector } from "./selector";
+export { Selector, hasSpaces } from "./selector";
 export { lineOfUser, readUsers, writeUsers } from "./user-file";
 export type { UserFile, UserSource } from "./user-file";
 export {
@@ -16,7 +15,7 @@ export {
   storedUser,
 } from "./user-rows";
 export type { UserChanges } from "./user-rows";
-export { UserRules, joinSelectors } from "./user-rules";
+export { UserRules, joinSelectors, passwordHash } from "./user-rules";
 export { DEFAULT_USER, User } from "./user";
 export { Users } from "./users";
 export type { UsersListener } from "./users";
@@ -35,8 +34,8 @@ export {
   encodeAccessKey,
 } from "./access-key-rows";
 export type { AccessKey } from "./access-key-rows";
-export { RIGHTS, ROLES, grants, rolesWith } from "./roles";
-export type { Right, Role } from "./roles";
+export { RIGHTS, ROLES, rolesWith } from "./roles";
+export type { Right } from "./roles";
 export { AuditLog } from "./audit/audit-log";
 export type { Audit, AuditEvent } from "./audit/audit-log";
 export type { StoredEntry } from "./audit/audit-rows";
@@ -46,4 +45,3 @@ export { addSigningKey, readSigningKeys } from "./tokens/signing-keys";
 export { Tokens } from "./tokens/tokens";
 export { changeUser, rowOfChanged, ruleAboveLevel } from "./user-changes";
 export type { UserChange } from "./user-changes";
-export { passwordHash } from "./user-rules";

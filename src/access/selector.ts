@@ -6,13 +6,15 @@ import type { ByteString } from "../base/index";
 import { Glob } from "../base/index";
 import type { CommandCatalog } from "./command-catalog";
 import { CommandRights } from "./command-rights";
-import {
-  RULE_ALL_CHANNELS,
-  RULE_ALL_KEYS,
-  RULE_FIRST_ARGUMENT,
-  RULE_SYNTAX,
-  RULE_UNKNOWN,
-} from "./rule-errors";
+
+// Why a rule is refused, in Redis's words.
+export const RULE_UNKNOWN = "Unknown command or category name in ACL";
+const RULE_SYNTAX = "Syntax error";
+const RULE_ALL_KEYS =
+  "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have any effect. Try 'resetkeys' to start with an empty list of patterns";
+const RULE_ALL_CHANNELS =
+  "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not have any effect. Try 'resetchannels' to start with an empty list of channels";
+const RULE_FIRST_ARGUMENT = "Allowing first-arg of a subcommand is not supported";
 
 export interface KeyPattern {
   readonly pattern: ByteString;
@@ -47,18 +49,14 @@ class Patterns<Entry extends ChannelPattern> {
 }
 
 export class Selector {
-  private rights: CommandRights;
+  commands: CommandRights;
   allowsAllKeys = false;
   allowsAllChannels = false;
   private keyPatterns = new Patterns<KeyPattern>();
   private channelPatterns = new Patterns<ChannelPattern>();
 
   constructor(private readonly catalog: CommandCatalog) {
-    this.rights = new CommandRights(catalog);
-  }
-
-  get commands(): CommandRights {
-    return this.rights;
+    this.commands = new CommandRights(catalog);
   }
 
   get keys(): readonly KeyPattern[] {
@@ -70,12 +68,12 @@ export class Selector {
   }
 
   get allowsAll(): boolean {
-    return this.rights.allowsAll && this.allowsAllKeys && this.allowsAllChannels;
+    return this.commands.allowsAll && this.allowsAllKeys && this.allowsAllChannels;
   }
 
   copy(): Selector {
     const copy = new Selector(this.catalog);
-    copy.rights = this.rights.copy();
+    copy.commands = this.commands.copy();
     copy.allowsAllKeys = this.allowsAllKeys;
     copy.keyPatterns = new Patterns(this.keys);
     copy.allowsAllChannels = this.allowsAllChannels;
@@ -98,17 +96,17 @@ export class Selector {
         return this.setChannels(false);
       case "allcommands":
       case "+@all":
-        return void this.rights.setAll(true);
+        return void this.commands.setAll(true);
       case "nocommands":
       case "-@all":
-        return void this.rights.setAll(false);
+        return void this.commands.setAll(false);
     }
     const sign = rule[0];
     if (sign === "~" || sign === "%") return this.addKeys(rule);
     if (sign === "&") return this.addChannel(rule.slice(1));
     if (sign !== "+" && sign !== "-") return RULE_SYNTAX;
     if (rule[1] === "@") {
-      return this.rights.setCategory(rule.slice(2), sign === "+") ? undefined : RULE_UNKNOWN;
+      return this.commands.setCategory(rule.slice(2), sign === "+") ? undefined : RULE_UNKNOWN;
     }
     return sign === "+" ? this.allow(rule.slice(1)) : this.forbid(rule.slice(1));
   }
@@ -148,21 +146,21 @@ export class Selector {
     const bar = name.lastIndexOf("|");
     const command = this.catalog.find(bar < 0 ? name : name.slice(0, bar));
     if (command === undefined) return RULE_UNKNOWN;
-    if (bar < 0) return void this.rights.set(command, true);
+    if (bar < 0) return void this.commands.set(command, true);
     if (command.isSubcommand) return RULE_FIRST_ARGUMENT;
     if (bar + 1 === name.length) return RULE_SYNTAX;
     if (command.subcommands.length === 0) {
-      return void this.rights.allowFirstArgument(command, name.slice(bar + 1));
+      return void this.commands.allowFirstArgument(command, name.slice(bar + 1));
     }
     const subcommand = this.catalog.find(name);
     if (subcommand === undefined) return RULE_UNKNOWN;
-    return void this.rights.set(subcommand, true);
+    return void this.commands.set(subcommand, true);
   }
 
   private forbid(name: ByteString): string | undefined {
     const command = this.catalog.find(name);
     if (command === undefined) return RULE_UNKNOWN;
-    return void this.rights.set(command, false);
+    return void this.commands.set(command, false);
   }
 
   describeKeys(): ByteString {
@@ -190,7 +188,7 @@ export class Selector {
 
   private describeWith(keys: ByteString): ByteString {
     const reset = this.allowsAllChannels ? "" : "resetchannels";
-    const parts = [keys, reset, this.describeChannels(), this.rights.describe()];
+    const parts = [keys, reset, this.describeChannels(), this.commands.describe()];
     return parts.filter((part) => part !== "").join(" ");
   }
 }

@@ -6,7 +6,7 @@ import { versionBytes } from "../storage/index";
 import type { Role } from "./roles";
 import { encodeUser, storeUsers, storedUser } from "./user-rows";
 import type { UserChanges } from "./user-rows";
-import type { UserRules } from "./user-rules";
+import type { RefusedRule, UserRules } from "./user-rules";
 import type { Users } from "./users";
 import { withoutCurrentCommands } from "./absent-commands";
 
@@ -18,13 +18,13 @@ export interface UserChange {
   readonly roles?: readonly Role[] | undefined;
 }
 
-export type UserRefusal = "exists" | "absent" | { readonly rule: ByteString; readonly reason: string };
+export type UserRefusal = "exists" | "absent" | RefusedRule;
 
 /** The first rule that names a command which some node of the cluster may not know. */
 export function ruleAboveLevel(
   rules: readonly ByteString[],
   level: Pick<ClusterLevel, "use">,
-): { readonly rule: ByteString; readonly reason: string } | undefined {
+): RefusedRule | undefined {
   const rule = rules.find((each) => withoutCurrentCommands(each) !== each);
   if (rule === undefined || level.use(Level.currentCommands)) return undefined;
   return { rule, reason: `This command needs cluster level ${Level.currentCommands} to be named in a rule` };

@@ -1,8 +1,7 @@
 // The file of users that ACL LOAD reads and ACL SAVE writes, in Redis's format: a line for each user, as ACL LIST shows it.
 // A line that begins with # is a comment.
 import type { ByteString } from "../base/index";
-import { RULE_UNKNOWN } from "./rule-errors";
-import { hasSpaces } from "./selector";
+import { RULE_UNKNOWN, hasSpaces } from "./selector";
 import type { User } from "./user";
 import { UserRules, joinSelectors } from "./user-rules";
 import type { RuleDefaults } from "./user-rules";

@@ -14,7 +14,7 @@ import type { Storage } from "../storage/index";
 import { accessKeyRowsOf } from "./access-key-rows";
 import type { CommandCatalog } from "./command-catalog";
 import { ROLES } from "./roles";
-import { RULE_UNKNOWN } from "./rule-errors";
+import { RULE_UNKNOWN } from "./selector";
 import { UserRules, joinSelectors, wordsOf } from "./user-rules";
 import { withoutCurrentCommands } from "./absent-commands";
 

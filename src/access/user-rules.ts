@@ -4,8 +4,12 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { ByteString } from "../base/index";
 import type { CommandCatalog } from "./command-catalog";
 import type { Role } from "./roles";
-import { RULE_NO_PASSWORD, RULE_PASSWORD_HASH } from "./rule-errors";
 import { Selector } from "./selector";
+
+// Why a rule is refused, in Redis's words.
+const RULE_NO_PASSWORD = "The password you are trying to remove from the user does not exist";
+const RULE_PASSWORD_HASH =
+  "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
 
 export interface RuleDefaults {
   readonly catalog: CommandCatalog;

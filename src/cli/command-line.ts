@@ -4,7 +4,7 @@ import { loadServerConfig, routerOptions, serverOptions, withoutLogins } from ".
 import type { RouterConfig, ServerConfig } from "../config/index";
 import { completionCommand } from "./completion";
 import { LOCAL_CLUSTER } from "./local-cluster";
-import { Program, addCommand } from "./program";
+import { Program } from "./program";
 import { subcommand } from "./subcommand";
 import type { Listing, Subcommand, Terminal } from "./subcommand";
 
@@ -118,11 +118,7 @@ export function runCommandLine(words: readonly string[], line: CommandLine): Pro
   const program = new Program(words, { ...line, complain });
   for (const listing of listings(line, program)) program.list(listing);
   program.listHelp();
-  addCommand(program.root, "version", "show the version")
-    .aliases(["--version", "-v"])
-    .allowUnknownOption()
-    .allowExcessArguments()
-    .action(() => line.print(`basalt ${line.version}\n`));
+  program.addBuiltIn("version", "show the version").action(() => line.print(`basalt ${line.version}\n`));
   program.root
     .usage("COMMAND")
     .description("Basalt, a key-value database that speaks Redis.")

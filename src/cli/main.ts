@@ -1,16 +1,12 @@
 // The program's entry point, started by scripts/basalt. It connects the command line to the real process. The server
 // is loaded only for `serve`, so that help and version appear at once.
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { performance } from "node:perf_hooks";
-import { withoutLogins } from "../config/index";
+import { packageVersion, withoutLogins } from "../config/index";
 import { createLogger, flushLogger } from "../observability/index";
 import { runCommandLine } from "./command-line";
 import { hideSecrets, keepFilesPrivate, protectData } from "./privacy";
 import { ExitCode, run, serve } from "./serve";
 import type { ProcessPort } from "./serve";
-
-const REPOSITORY = join(__dirname, "..", "..", "..");
 
 const processPort: ProcessPort = {
   on: (event: string, handler: (error: unknown) => void) => process.on(event, handler),
@@ -46,23 +42,12 @@ async function main(): Promise<number> {
     async route(config) {
       const logger = createLogger(config.logLevel);
       const { startRouter } = await import("../server/index.js");
-      const never = new Promise<never>(() => undefined);
-      const start = async () => ({
-        ...(await startRouter(config, logger)),
-        failed: never,
-        stopRequested: never,
-      });
+      const start = () => startRouter(config, logger);
       const code = await run(start, { host: config.host }, { logger, version, process: processPort });
       await flushLogger(logger);
       return code;
     },
   });
-}
-
-function packageVersion(): string {
-  const content: unknown = JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8"));
-  if (typeof content === "object" && content !== null && "version" in content) return String(content.version);
-  return "unknown";
 }
 
 // The reader of our output may exit first, as in `basalt help | head -1`. That is not an error.

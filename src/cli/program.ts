@@ -58,22 +58,20 @@ export class Program {
 
   /** Adds `basalt help`. Call it after all other commands are listed that it should offer. */
   listHelp(): void {
-    const topics = this.root.commands.map((command) => command.name());
-    const help = addCommand(this.root, "help [COMMAND]", "show this help, or that of a command").aliases([
-      "--help",
-      "-h",
-    ]);
-    help
-      .addArgument(Object.assign(new Argument("[COMMAND]"), { argChoices: topics }))
-      .allowUnknownOption()
-      .allowExcessArguments();
-    help.action(async () => {
-      const topic = this.root.commands.find(
-        (command) => topics.includes(command.name()) && command.name() === help.args[0],
-      );
-      if (topic !== undefined) await this.load(topic);
-      (topic ?? this.root).outputHelp();
+    const topics = new Map(this.root.commands.map((command) => [command.name(), command]));
+    const argument = Object.assign(new Argument("[COMMAND]"), { argChoices: [...topics.keys()] });
+    const help = this.addBuiltIn("help [COMMAND]", "show this help, or that of a command");
+    help.addArgument(argument).action(async (name: string) => {
+      const topic = topics.get(name) ?? this.root;
+      await this.load(topic);
+      topic.outputHelp();
     });
+  }
+
+  /** A command that can also be written as an option, such as `--version` or `-v`. It ignores further words. */
+  addBuiltIn(form: string, summary: string): Command {
+    const command = addCommand(this.root, form, summary).allowUnknownOption().allowExcessArguments();
+    return command.aliases([`--${command.name()}`, `-${form[0]}`]);
   }
 
   async loadAll(): Promise<void> {
@@ -85,11 +83,8 @@ export class Program {
     try {
       await this.root.parseAsync(this.words, { from: "user" });
       const outcome = await this.outcome;
-      return typeof outcome === "number"
-        ? outcome
-        : outcome === false
-          ? ExitCode.cannotStart
-          : ExitCode.stopped;
+      if (typeof outcome === "number") return outcome;
+      return outcome === false ? ExitCode.cannotStart : ExitCode.stopped;
     } catch (error) {
       if (error instanceof CommanderError) return error.exitCode;
       if (!(error instanceof BasaltError)) throw error;
@@ -104,126 +99,119 @@ export class Program {
     if (load !== undefined) this.define(command, await load());
   }
 
-  /** Gives a command its options and actions. Options belong to the command, so they may stand before or after the action. */
+  /** Gives a command its options and actions. */
   define(command: Command, definition: Subcommand): void {
-    const { options, switches = {}, loadWithFile, epilogue } = definition;
-    const table: OptionTable = { ...(loadWithFile && { config: CONFIG_OPTION }), ...options };
-    const given: Given = { flags: [], switches: new Set() };
-    for (const [flag, meaning] of Object.entries(switches))
-      command.option(flag, meaning).on(`option:${flag.slice(2)}`, () => given.switches.add(flag));
-    for (const [key, option] of Object.entries(table)) {
-      const [place, shown] = [`--${optionName(key)}`, defaultOf(option)];
-      const flag = new Option(
-        `${place} <${option.kind.placeholder}>`,
-        option.meaning + (shown === undefined ? "" : ` [${shown}]`),
-      );
-      command.addOption(Object.assign(flag, { argChoices: option.kind.words }));
-      command.on(`option:${flag.name()}`, (text: string) => {
-        if (given.flags.some((flag) => flag.key === key))
-          throw badOption(`${place} is given more than once.`);
-        if (text.startsWith("--") && !this.words.includes(`${place}=${text}`)) throw valueMissing(place);
-        given.flags.push({ key, text, place });
-      });
+    const parser = new SubcommandParser(command, definition, this.words, this.terminal);
+    const attach = (target: Command, runnable: Runnable<Call>): void =>
+      void target.action(() => void (this.outcome = runnable.run(parser.callOf(target), ...target.args)));
+    if ("run" in definition) {
+      if (definition.argument !== undefined) command.argument(definition.argument);
+      return attach(command, definition);
     }
-    command.option("-h, --help", "show this help").on("option:help", () => command.help());
-    command.usage(definition.usage ?? "COMMAND [OPTIONS]").description(definition.description);
-    if ("run" in definition && definition.argument !== undefined) command.argument(definition.argument);
-    if (epilogue !== undefined) command.addHelpText("after", `\n${epilogue}`);
-    const attach = (
-      target: Command,
-      runnable: Runnable<Invocation<Record<string, unknown>>> | undefined,
-    ): void => {
-      target.enablePositionalOptions(false).exitOverride((error) => {
-        throw this.refusal(error, target, command, definition, given);
-      });
-      if (runnable !== undefined)
-        target.action(
-          () =>
-            void (this.outcome = runnable.run(this.invocation(target, definition, given), ...target.args)),
-        );
-    };
-    attach(command, "actions" in definition ? undefined : definition);
-    for (const [form, action] of Object.entries("actions" in definition ? definition.actions : {})) {
+    for (const [form, action] of Object.entries(definition.actions)) {
       const target = addCommand(command, form, action.meaning);
       for (const name of form.split(" ").slice(1)) target.argument(name);
-      attach(target, action);
+      attach(parser.watch(target), action);
     }
   }
+}
 
-  private invocation(
-    command: Command,
-    { options, loadWithFile }: Subcommand,
-    { flags, switches }: Given,
-  ): Invocation<Record<string, unknown>> {
-    const { terminal } = this;
-    const sources = { flags, environment: terminal.environment };
-    return {
-      ...terminal,
-      action: command.name(),
-      options:
-        loadWithFile?.(sources) ??
-        loadOptions(options, sources, (doubt) => terminal.complain(`Warning: ${doubt}.`)),
-      switches,
-      misuse: (problem) => misuse(command, problem),
-    };
+type Call = Invocation<Record<string, unknown>>;
+
+/** Collects the options of one subcommand. They may stand before or after its action. */
+class SubcommandParser {
+  private readonly flags: GivenValue[] = [];
+  private readonly switches = new Set<string>();
+
+  constructor(
+    private readonly command: Command,
+    private readonly definition: Subcommand,
+    private readonly words: readonly string[],
+    private readonly terminal: Terminal,
+  ) {
+    const { usage = "COMMAND [OPTIONS]", description, epilogue, switches = {} } = definition;
+    this.watch(command).usage(usage).description(description);
+    if (epilogue !== undefined) command.addHelpText("after", `\n${epilogue}`);
+    for (const [flag, meaning] of Object.entries(switches))
+      command.option(flag, meaning, () => this.switches.add(flag));
+    if (definition.loadWithFile !== undefined) this.addOption("config", CONFIG_OPTION);
+    for (const [key, option] of Object.entries(definition.options)) this.addOption(key, option);
+    command.option("-h, --help", "show this help", () => command.help());
   }
 
-  /** Replaces an error that commander has found in `target`, which is `command` or one of its actions. */
-  private refusal(
-    error: CommanderError,
-    target: Command,
-    command: Command,
-    definition: Subcommand,
-    { flags }: Given,
-  ): Error {
-    const { options, misused } = definition;
+  /** `target` is the subcommand, or one of its actions. */
+  watch(target: Command): Command {
+    return target.enablePositionalOptions(false).exitOverride((error) => {
+      throw this.refusal(error, target);
+    });
+  }
+
+  callOf(target: Command): Call {
+    const { definition, flags, switches, terminal } = this;
+    const sources = { flags, environment: terminal.environment };
+    const warn = (doubt: string): void => terminal.complain(`Warning: ${doubt}.`);
+    const options = definition.loadWithFile?.(sources) ?? loadOptions(definition.options, sources, warn);
+    return { ...terminal, action: target.name(), options, switches, misuse: (why) => misuse(target, why) };
+  }
+
+  private addOption(key: string, option: OptionTable[string]): void {
+    const [place, shown] = [`--${optionName(key)}`, defaultOf(option)];
+    const meaning = shown === undefined ? option.meaning : `${option.meaning} [${shown}]`;
+    const flag = new Option(`${place} <${option.kind.placeholder}>`, meaning).argParser((text) => {
+      if (this.flags.some((each) => each.key === key)) throw badOption(`${place} is given more than once.`);
+      if (text.startsWith("--") && !this.words.includes(`${place}=${text}`)) throw valueMissing(place);
+      return this.flags.push({ key, text, place });
+    });
+    this.command.addOption(Object.assign(flag, { argChoices: option.kind.words }));
+  }
+
+  private refusal(error: CommanderError, target: Command): Error {
+    const { command, definition } = this;
     const { args, registeredArguments: expected } = target;
-    const seeHelp = `See ${command.name()} --help.`;
-    const unexpected = (word: string): Error => {
-      const follows = ({ text }: GivenValue): boolean =>
-        this.words.some((each, at) => each === word && this.words[at - 1]!.endsWith(text));
-      const secret = flags.find((flag) => options[flag.key]?.kind.isSecret === true && follows(flag));
-      return badOption(
-        secret === undefined
-          ? `Unexpected argument \`${word}\`: options begin with --. ${seeHelp}`
-          : `Unexpected argument after the value of ${secret.place}: if that value has spaces, put it in quotes.`,
-      );
-    };
-    if (misused !== undefined && MISUSES.includes(error.code)) {
-      const sentence = misused(args);
+    if (definition.misused !== undefined && MISUSES.includes(error.code)) {
+      const sentence = definition.misused(args);
       return sentence === undefined ? command.help({ error: true }) : badOption(sentence);
     }
     switch (error.code) {
       case "commander.optionMissingArgument":
         return valueMissing(this.words.at(-1)!);
-      case "commander.unknownOption": {
-        const word = args.find((each) => /^-./.test(each))!;
-        const [, name] = /^--([^=]+)/.exec(word) ?? [];
-        if (name === undefined) return unexpected(word);
-        if (name === "config")
-          return badOption(`\`${command.name()}\` reads no configuration file: remove --config.`);
-        return badOption(`${unknownName(options, `--${name}`, name, "--")} ${seeHelp}`);
-      }
+      case "commander.unknownOption":
+        return this.unexpected(args.find((each) => /^-./.test(each))!);
       case "commander.unknownCommand":
         return unknownCommand(target);
       case "commander.missingArgument":
         return misuse(target, `${expected[args.length]!.name()} is missing`);
       case "commander.excessArguments":
-        if (target === command && expected.length === 0) return unexpected(args[0]!);
+        if (target === command && expected.length === 0) return this.unexpected(args[0]!);
         return misuse(target, `\`${args[expected.length]}\` is one argument too many`);
       default:
         return error;
     }
   }
-}
 
-interface Given {
-  readonly flags: GivenValue[];
-  readonly switches: Set<string>;
+  /** A word after a secret may be a part of it, so it is not shown. */
+  private unexpected(word: string): Error {
+    const { words, flags, definition } = this;
+    const command = this.command.name();
+    const [, name] = /^--([^=]+)/.exec(word) ?? [];
+    if (name === "config") return badOption(`\`${command}\` reads no configuration file: remove --config.`);
+    if (name !== undefined)
+      return badOption(`${unknownName(definition.options, `--${name}`, name, "--")} See ${command} --help.`);
+    const before = words.filter((_, at) => words[at + 1] === word);
+    const secret = flags.find(
+      ({ key, text }) =>
+        definition.options[key]?.kind.isSecret === true && before.some((each) => each.endsWith(text)),
+    );
+    return badOption(
+      secret === undefined
+        ? `Unexpected argument \`${word}\`: options begin with --. See ${command} --help.`
+        : `Unexpected argument after the value of ${secret.place}: if that value has spaces, put it in quotes.`,
+    );
+  }
 }
 
 /** `form` is its line in the parent's help, such as `add ID [learner]`. */
-export function addCommand(parent: Command, form: string, summary: string): Command {
+function addCommand(parent: Command, form: string, summary: string): Command {
   const [name = "", ...rest] = form.split(" ");
   return parent
     .command(name)

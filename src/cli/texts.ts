@@ -40,3 +40,12 @@ export function size(bytes: number): string {
   for (; bytes >= 1024 && at < units.length - 1; at++) bytes /= 1024;
   return `${at === 0 ? bytes : bytes.toFixed(1)} ${units[at]}`;
 }
+
+/** A key in quotes, with other bytes than printable ones as \xff. Long keys are cut. */
+export function shownName(name: string): string {
+  const shown = name
+    .slice(0, 200)
+    .replace(/["\\]/g, "\\$&")
+    .replace(/[^ -~]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
+  return `"${shown}"${name.length > 200 ? "…" : ""}`;
+}

@@ -40,12 +40,8 @@ export function readTlsFiles({ tlsCert, tlsKey, tlsCa }: TlsPaths, nowMs: number
   if (tlsCert === undefined || tlsKey === undefined || tlsCa === undefined) {
     throw badOption("--tls-cert, --tls-key and --tls-ca belong together: give all three.");
   }
-  const own = readOwnCertificate(
-    { option: "--tls-cert", path: tlsCert },
-    { option: "--tls-key", path: tlsKey },
-    nowMs,
-  );
-  const authority = readAuthority({ option: "--tls-ca", path: tlsCa });
+  const own = readOwnCertificate("--tls", tlsCert, tlsKey, nowMs);
+  const authority = readAuthority("--tls-ca", tlsCa)!;
   const chain = certificatesIn("--tls-cert", tlsCert, own.certificate);
   if (!isIssuedBy(chain[0]!, chain, certificatesIn("--tls-ca", tlsCa, authority))) {
     throw badOption(`The certificate ${tlsCert} was not issued by the authority ${tlsCa}.`);
@@ -53,33 +49,33 @@ export function readTlsFiles({ tlsCert, tlsKey, tlsCa }: TlsPaths, nowMs: number
   return { ...own, authority };
 }
 
-/** A file, and the option that names it. */
-export interface NamedFile {
-  readonly option: string;
-  readonly path: string;
-}
-
-/** Throws BAD_OPTION if the key does not belong to the certificate, or if that has expired. */
-export function readOwnCertificate(certificate: NamedFile, key: NamedFile, nowMs: number): OwnCertificate {
-  const files = { certificate: read(certificate), key: read(key) };
-  const [own] = certificatesIn(certificate.option, certificate.path, files.certificate);
-  if (own?.checkPrivateKey(keyIn(key.path, files.key)) !== true) {
-    throw badOption(`The key ${key.path} does not belong to the certificate ${certificate.path}.`);
+/** `prefix` begins the names of both options. Throws BAD_OPTION if the key does not belong to the certificate, or if that has expired. */
+export function readOwnCertificate(
+  prefix: string,
+  certificate: string,
+  key: string,
+  nowMs: number,
+): OwnCertificate {
+  const files = { certificate: read(`${prefix}-cert`, certificate), key: read(`${prefix}-key`, key) };
+  const [own] = certificatesIn(`${prefix}-cert`, certificate, files.certificate);
+  if (own?.checkPrivateKey(keyIn(key, files.key)) !== true) {
+    throw badOption(`The key ${key} does not belong to the certificate ${certificate}.`);
   }
   if (Date.parse(own.validTo) <= nowMs) {
-    throw badOption(`The certificate ${certificate.path} has expired: it was valid until ${own.validTo}.`);
+    throw badOption(`The certificate ${certificate} has expired: it was valid until ${own.validTo}.`);
   }
   return files;
 }
 
-/** The certificates of authorities. Throws BAD_OPTION if there are none. */
-export function readAuthority(file: NamedFile): Buffer {
-  const authority = read(file);
-  certificatesIn(file.option, file.path, authority);
+/** The certificates of authorities, if the option names a file. Throws BAD_OPTION if that has none. */
+export function readAuthority(option: string, path: string | undefined): Buffer | undefined {
+  if (path === undefined) return undefined;
+  const authority = read(option, path);
+  certificatesIn(option, path, authority);
   return authority;
 }
 
-function read({ option, path }: NamedFile): Buffer {
+function read(option: string, path: string): Buffer {
   try {
     return utf8Of(readFileSync(path));
   } catch (error) {

@@ -2,7 +2,7 @@
 export { loadServerConfig, serverConfigWith, startWarnings } from "./server-config";
 export type { ServerConfig } from "./server-config";
 export { readAuthority, readOwnCertificate, readTlsFiles } from "./certificate-files";
-export type { OwnCertificate, TlsCertificates, TlsFiles, TlsPaths } from "./certificate-files";
+export type { OwnCertificate, TlsCertificates, TlsFiles } from "./certificate-files";
 export { rewriteConfigFile, tomlText } from "./file-rewrite";
 export type { FileChange } from "./file-rewrite";
 export { badOption, unknownName } from "./sources";
@@ -35,4 +35,5 @@ export type { RouterConfig } from "./router-options";
 export { decodeText, utf8Of, wideEncodingOf } from "./file-text";
 export { publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";
+export { packageVersion } from "./package-version";
 export { ioThreadsOf } from "./io-threads";

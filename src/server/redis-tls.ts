@@ -28,13 +28,8 @@ export function redisCertificates(
   }
   const prefix = isOwn ? "--redis-tls" : "--tls";
   const read = (): TlsCertificates => ({
-    ...readOwnCertificate(
-      { option: `${prefix}-cert`, path: certificate },
-      { option: `${prefix}-key`, path: key },
-      clock.wallMs(),
-    ),
-    clientAuthority:
-      redisTlsCa === undefined ? undefined : readAuthority({ option: "--redis-tls-ca", path: redisTlsCa }),
+    ...readOwnCertificate(prefix, certificate, key, clock.wallMs()),
+    clientAuthority: readAuthority("--redis-tls-ca", redisTlsCa),
     needsClientCertificate: redisTlsCa !== undefined && redisTlsClients === "required",
   });
   return renewed(read, logger);

@@ -1,16 +1,15 @@
 // Runs a node in this process: gives it the real clock, disk and network, and opens its ports.
-import { readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { randomInt } from "node:crypto";
 import type { Server } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import * as path from "node:path";
 import { loadAddon } from "../addon/index";
-import { SeededRandom, assert, coreOf } from "../base/index";
+import { SeededRandom, coreOf } from "../base/index";
 import type { Clock, Scheduler, Tracer } from "../base/index";
 import { NodeLevel, addressOf, clusterStart, routesPage, grpcPortOf } from "../cluster/index";
 import type { AskToJoin } from "../cluster/index";
-import { mirrorUrlOf } from "../config/index";
+import { mirrorUrlOf, packageVersion } from "../config/index";
 import type { ServerConfig } from "../config/index";
 import { assembleNode } from "../node/index";
 import type { DiskReading, NodeDisk } from "../node/index";
@@ -338,12 +337,4 @@ function clientsThatFit({ maxClients, dataDir }: ServerConfig, logger: Logger): 
     );
   }
   return fitting;
-}
-
-/** Reads the version from package.json, three folders above this compiled file (`build/src/server`). */
-function packageVersion(): string {
-  const file = path.join(__dirname, "..", "..", "..", "package.json");
-  const parsed: unknown = JSON.parse(readFileSync(file, "utf8"));
-  assert(typeof parsed === "object" && parsed !== null && "version" in parsed, "package.json has a version");
-  return String(parsed.version);
 }

@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { importFile } from "../../src/cli/transfer/files/import-file";
+import { ProgressLine } from "../../src/cli/progress-line";
 import { DatabaseMap } from "../../src/cli/transfer/database-map";
 import { redisAddress } from "../../src/cli/transfer/redis-address";
 import { EXPORT, importCommand } from "../../src/cli/transfer/transfer";
@@ -109,15 +110,14 @@ test("a dump file of Redis is imported into a running server, and an exported on
     // Large collections are stored page by page.
     const target = {
       address: redisAddress(`127.0.0.1:${server.redisPort}`),
-      certificates: { ca: undefined, cert: undefined, key: undefined },
       connections: 2,
       databases: new DatabaseMap(),
       mayDelete: false,
       maxPayloadBytes: 500,
     };
-    const output = { isTerminal: false, print: () => undefined };
+    const progress = new ProgressLine({ print: () => undefined });
     // One string and the stream are larger, too, and cannot be divided.
-    expect(await importFile(dump, target, output)).toBe(false);
+    expect(await importFile(dump, target, progress)).toBe(false);
     const own = await TypedClient.connect(server.redisPort);
     const reads = [
       ["LRANGE", "list", "0", "-1"],

@@ -5,9 +5,8 @@ import { BasaltError } from "../../base/index";
 import { RdbFileReader, RdbUnknownValue } from "../../rdb/index";
 import type { KeyRecord, RdbRecord } from "../../rdb/index";
 import { KeyLoader } from "./key-loader";
-import type { TargetOptions } from "./key-loader";
-import { LoadReport, perSecond, shownName } from "./load-report";
-import { count } from "../texts";
+import type { Refusal, TargetOptions } from "./key-loader";
+import { count, duration, shownName } from "../texts";
 import type { ProgressLine } from "../progress-line";
 import type { SpillQueue } from "./spill-queue";
 
@@ -68,24 +67,32 @@ export async function checkDump(pieces: Pieces, progress: ProgressLine): Promise
 /** Stores the records of one or more dumps, and shows the progress. */
 export class DumpLoad {
   private readonly modules = new Set<string | undefined>();
+  private readonly loader: KeyLoader;
   private expectedKeys = 0;
-
-  private constructor(
-    private readonly loader: KeyLoader,
-    readonly report: LoadReport,
-    private readonly progress: ProgressLine,
-    private readonly change: (key: KeyRecord) => KeyRecord,
-  ) {}
+  refusals = 0;
 
   /** `change` returns the key as it is to be stored. If it throws a BasaltError, the key is refused. */
-  static async open(
+  constructor(
     target: TargetOptions,
-    progress: ProgressLine,
-    change = (key: KeyRecord) => key,
-  ): Promise<DumpLoad> {
-    const report = new LoadReport(progress);
-    const loader = await KeyLoader.open({ ...target, refused: (refusal) => report.refuse(refusal) });
-    return new DumpLoad(loader, report, progress, change);
+    private readonly progress: ProgressLine,
+    private readonly change = (key: KeyRecord) => key,
+  ) {
+    this.loader = new KeyLoader({ ...target, refused: (refusal) => this.refuse(refusal) });
+  }
+
+  /** Throws if Basalt cannot be reached. Call `close` in any case. */
+  connect(): Promise<unknown> {
+    return this.loader.connect();
+  }
+
+  /** Such as "2 keys are stored". */
+  get storedText(): string {
+    return this.stored === 1 ? "1 key is stored" : `${count(this.stored)} keys are stored`;
+  }
+
+  refuse({ database, name, error }: Refusal): void {
+    this.refusals++;
+    this.progress.say(`Not stored: ${shownName(name)} in database ${database}: ${error}`);
   }
 
   get stored(): number {
@@ -113,14 +120,17 @@ export class DumpLoad {
     } else if (record.kind === "function") await loader.loadFunctions(record.code);
     else if (record.kind === "module") this.warnOfModule(record.name);
     const share = expectedKeys === 0 ? undefined : stored / expectedKeys;
-    progress.show(share, () => `${count(stored)} keys, ${perSecond(stored, progress)}`);
+    const perSecond = (): number => Math.round(stored / Math.max(progress.seconds, 0.001));
+    progress.show(share, () => `${count(stored)} keys, ${count(perSecond())} per second`);
   }
 
   /** Waits until Basalt has answered for every key, and prints the result. Returns whether all were stored. */
   async finish(): Promise<boolean> {
     await this.loader.settle();
-    this.report.finish(this.stored);
-    return this.report.refusals === 0;
+    const { progress, refusals } = this;
+    const rest = refusals === 0 ? "" : ` ${count(refusals)} ${refusals === 1 ? "was" : "were"} not stored.`;
+    progress.say(`${this.storedText}, after ${duration(progress.seconds)}.${rest}`);
+    return refusals === 0;
   }
 
   close(): void {
@@ -143,7 +153,7 @@ export class DumpLoad {
       return this.change(key);
     } catch (error) {
       if (!(error instanceof BasaltError)) throw error;
-      this.report.refuse({ ...key, error: error.message });
+      this.refuse({ ...key, error: error.message });
       return undefined;
     }
   }

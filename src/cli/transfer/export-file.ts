@@ -6,12 +6,11 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { BasaltError, errorText } from "../../base/index";
 import { badOption, publishFile } from "../../config/index";
-import { ProgressLine } from "../progress-line";
 import { duration, size } from "../texts";
-import type { Output } from "../progress-line";
+import type { ProgressLine } from "../progress-line";
 import { RedisConnection } from "./redis-connection";
 import { shownAddress } from "./redis-address";
-import type { Certificates, RedisAddress } from "./redis-address";
+import type { RedisAddress } from "./redis-address";
 
 /** The reply to SYNC begins with a line that names the mark at its end. */
 const HEAD = /^\$EOF:([0-9a-f]{40})\r\n/;
@@ -26,17 +25,11 @@ const WITHOUT_ORDERED_KEYS =
   "Warning: the file leaves out the ordered keys of the gRPC port, because Redis's format has no place for them. " +
   "A checkpoint (SAVE) has them.";
 
-export async function exportFile(
-  path: string,
-  address: RedisAddress,
-  certificates: Certificates,
-  output: Output,
-): Promise<void> {
+export async function exportFile(path: string, address: RedisAddress, progress: ProgressLine): Promise<void> {
   const replaces = await isExistingFile(path);
-  const connection = await RedisConnection.open(address, certificates);
+  const connection = await RedisConnection.open(address);
   // Two exports to the same name must not write into one file.
   const partial = `${path}.${process.pid}.partial`;
-  const progress = new ProgressLine(output);
   try {
     await connection.demand("REPLCONF", "rdb-only", 1);
     if ((await connection.call("REPLCONF", "one-moment", 1)) !== "OK") progress.say(NOT_OF_ONE_MOMENT);

@@ -9,21 +9,19 @@ import type { Reply } from "../../resp/index";
 import { noDatabase } from "./database-map";
 import type { DatabaseMap } from "./database-map";
 import { canBeDivided, storeByPages } from "./large-value";
-import { RedisConnection } from "./redis-connection";
+import { NOT_READY, RedisConnection } from "./redis-connection";
 import type { Words } from "./redis-connection";
-import { redisAddress } from "./redis-address";
-import type { Certificates, RedisAddress } from "./redis-address";
+import { redirected } from "./redis-address";
+import type { RedisAddress } from "./redis-address";
 
 /** Requests that wait for a reply, for each connection. */
 const WINDOW_REQUESTS = 1000;
 const WINDOW_BYTES = 8 * 1024 * 1024;
 const RETRY_MS = 250;
 /** How long Basalt may be away. */
-const PATIENCE_MS = 60_000;
+const RECONNECT_TIMEOUT_MS = 60_000;
 /** Basalt accepts no longer argument. */
 const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
-/** These errors pass: no node leads, or the leader has changed. */
-const PASSING = new Set(["TRYAGAIN", "UNKNOWN", "CLUSTERDOWN", "LOADING", "MASTERDOWN"]);
 /** These concern all keys: the disk is full, or the user may not write. */
 const FINAL = new Set(["OOM", "NOAUTH", "NOPERM", "READONLY"]);
 
@@ -44,7 +42,6 @@ interface Task {
 
 export interface TargetOptions {
   readonly address: RedisAddress;
-  readonly certificates: Certificates;
   readonly connections: number;
   readonly databases: DatabaseMap;
   /** Larger collections are stored page by page. */
@@ -65,20 +62,13 @@ export class KeyLoader {
   /** The keys that Basalt has stored. */
   stored = 0;
 
-  private constructor(private readonly options: LoaderOptions) {
+  constructor(private readonly options: LoaderOptions) {
     this.lanes = Array.from({ length: options.connections }, () => new Lane(this, options));
   }
 
   /** Throws if Basalt cannot be reached. */
-  static async open(options: LoaderOptions): Promise<KeyLoader> {
-    const loader = new KeyLoader(options);
-    try {
-      await Promise.all(loader.lanes.map((lane) => lane.connect()));
-    } catch (error) {
-      loader.close();
-      throw error;
-    }
-    return loader;
+  connect(): Promise<unknown> {
+    return Promise.all(this.lanes.map((lane) => lane.connect()));
   }
 
   /** Resolves when there is room for another key. */
@@ -95,10 +85,8 @@ export class KeyLoader {
   }
 
   private async loadLarge(key: KeyRecord): Promise<void> {
-    const { address, certificates } = this.options;
-    const connect = (): Promise<RedisConnection> => RedisConnection.open(address, certificates);
     const error = canBeDivided(key)
-      ? await storeByPages(key, connect, ({ code }) => PASSING.has(code))
+      ? await storeByPages(key, this.options.address)
       : `the value has ${key.payload.length} bytes, and a command may have ${MAX_PAYLOAD_BYTES}`;
     this.answered({ ...key, isKey: true }, error);
   }
@@ -135,9 +123,8 @@ export class KeyLoader {
   /** A key must never get into the wrong database, so SELECT is tried before it is used in a pipeline. */
   private async missingDatabase(database: number): Promise<string | undefined> {
     if (this.databases.has(database)) return this.databases.get(database);
-    const { address, certificates } = this.options;
-    const connection = await RedisConnection.open(address, certificates);
-    const error = await connection.whyNoDatabase(database).finally(() => connection.close());
+    const connection = await RedisConnection.open(this.options.address);
+    const error = await connection.use(() => connection.whyNoDatabase(database));
     this.databases.set(database, error);
     return error;
   }
@@ -185,7 +172,7 @@ class Lane {
   }
 
   async connect(): Promise<void> {
-    const connection = await RedisConnection.open(this.address, this.options.certificates);
+    const connection = await RedisConnection.open(this.address);
     if (this.isClosed) return connection.close();
     this.connection = connection;
     this.database = 0;
@@ -206,7 +193,7 @@ class Lane {
 
   private async reconnect(): Promise<void> {
     this.connection = undefined;
-    const endMs = Date.now() + PATIENCE_MS;
+    const endMs = Date.now() + RECONNECT_TIMEOUT_MS;
     while (!this.isClosed) {
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       try {
@@ -234,7 +221,7 @@ class Lane {
     if (!this.tasks.has(task)) return;
     const error = reply instanceof ReplyError ? reply : undefined;
     if (error?.code === "MOVED") return this.follow(connection, error.message);
-    if (error !== undefined && PASSING.has(error.code)) {
+    if (error !== undefined && NOT_READY.has(error.code)) {
       setTimeout(() => {
         if (connection === this.connection) this.send(connection, task);
       }, RETRY_MS);
@@ -248,11 +235,10 @@ class Lane {
     this.loader.answered(task, error?.message);
   }
 
-  /** Another node leads: "MOVED 3999 10.0.0.2:6379". It gets all unfinished tasks. */
+  /** Another node leads. It gets all unfinished tasks. */
   private follow(connection: RedisConnection, redirection: string): void {
     if (connection !== this.connection) return;
-    const { host, port } = redisAddress(redirection.split(" ")[2] ?? "");
-    this.address = { ...this.options.address, host, port };
+    this.address = redirected(this.address, redirection);
     connection.close();
     void this.reconnect();
   }

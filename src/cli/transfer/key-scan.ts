@@ -6,7 +6,7 @@ import type { KeyRecord } from "../../rdb/index";
 import { ReplyError } from "../../resp/index";
 import type { Reply } from "../../resp/index";
 import { shownAddress } from "./redis-address";
-import type { Certificates, RedisAddress } from "./redis-address";
+import type { RedisAddress } from "./redis-address";
 import { RedisConnection } from "./redis-connection";
 
 const KEYS_A_PAGE = 1000;
@@ -73,8 +73,8 @@ export class KeyFetcher {
     readonly hasExactTimes: boolean,
   ) {}
 
-  static async open(address: RedisAddress, certificates: Certificates): Promise<KeyFetcher> {
-    const connection = await RedisConnection.open(address, certificates, { buffers: true });
+  static async open(address: RedisAddress): Promise<KeyFetcher> {
+    const connection = await RedisConnection.open(address, { buffers: true });
     const reply = await connection.call("PEXPIRETIME", "");
     return new KeyFetcher(connection, !(reply instanceof ReplyError) || reply.code === "MOVED");
   }

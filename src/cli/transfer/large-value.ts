@@ -5,7 +5,9 @@ import type { ByteString } from "../../base/index";
 import { RdbInput, elementPages, kindOf } from "../../rdb/index";
 import type { ElementPage, KeyRecord, ValueKind } from "../../rdb/index";
 import { ReplyError } from "../../resp/index";
-import type { RedisConnection, Words } from "./redis-connection";
+import type { RedisAddress } from "./redis-address";
+import { NOT_READY, RedisConnection } from "./redis-connection";
+import type { Words } from "./redis-connection";
 
 const ADDING: ReadonlyMap<ValueKind | undefined, string> = new Map<ValueKind | undefined, string>([
   ["list", "RPUSH"],
@@ -24,21 +26,17 @@ export function canBeDivided({ type }: KeyRecord): boolean {
 
 /**
  * Returns the error if Basalt refuses the value. After a lost connection, everything begins again, because an element of a list
- * could be added twice. `isPassing` tells whether an error reply will pass.
+ * could be added twice.
  */
-export async function storeByPages(
-  key: KeyRecord,
-  connect: () => Promise<RedisConnection>,
-  isPassing: (error: ReplyError) => boolean,
-): Promise<string | undefined> {
+export async function storeByPages(key: KeyRecord, address: RedisAddress): Promise<string | undefined> {
   for (let attempt = 1; ; attempt++) {
     let connection: RedisConnection | undefined;
     try {
-      connection = await connect();
+      connection = await RedisConnection.open(address);
       await connection.demand("SELECT", key.database);
       const error = await storeOnce(key, connection);
       if (error === undefined) return undefined;
-      if (attempt === ATTEMPTS || !isPassing(error)) {
+      if (attempt === ATTEMPTS || !NOT_READY.has(error.code)) {
         await connection.call("DEL", key.name);
         return error.message;
       }

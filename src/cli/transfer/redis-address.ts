@@ -12,6 +12,7 @@ export interface RedisAddress {
   readonly user: string;
   /** Empty if none is needed. */
   readonly password: string;
+  readonly certificates?: Certificates | undefined;
 }
 
 /** The contents of the files that TLS needs, in PEM. */
@@ -28,7 +29,7 @@ export function isRedisAddress(text: string): boolean {
 }
 
 /** Takes host:port, or redis://user:password@host:port. The scheme rediss means TLS. */
-export function redisAddress(text: string): RedisAddress {
+export function redisAddress(text: string, certificates?: Certificates): RedisAddress {
   let url: URL;
   try {
     url = new URL(isRedisAddress(text) ? text : `redis://${text}`);
@@ -43,6 +44,7 @@ export function redisAddress(text: string): RedisAddress {
     isEncrypted: url.protocol === "rediss:",
     user: decoded(url.username, text),
     password: decoded(url.password, text),
+    certificates,
   };
 }
 
@@ -63,6 +65,12 @@ function badAddress(text: string): BasaltError {
   return badOption(
     `Invalid address \`${shown}\`: expected host:port or redis://user:password@host:port. ${advice}`,
   );
+}
+
+/** The node that an error such as "MOVED 3999 10.0.0.2:6379" names. It takes the same login. */
+export function redirected(from: RedisAddress, error: string): RedisAddress {
+  const { host, port } = redisAddress(error.split(" ")[2] ?? "");
+  return { ...from, host, port };
 }
 
 export function shownAddress({ host, port }: RedisAddress): string {

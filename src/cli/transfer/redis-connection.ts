@@ -6,8 +6,8 @@ import { BasaltError, RingQueue, errorText } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { PushReply, ReplyError, ReplyParser, encodeCommand } from "../../resp/index";
 import type { Reply } from "../../resp/index";
-import { redisAddress, shownAddress } from "./redis-address";
-import type { Certificates, RedisAddress } from "./redis-address";
+import { redirected, shownAddress } from "./redis-address";
+import type { RedisAddress } from "./redis-address";
 
 export type Words = readonly (ByteString | Buffer | number)[];
 
@@ -15,8 +15,8 @@ const CONNECT_TIMEOUT_MS = 10_000;
 /** A dead peer that sends nothing is noticed after this time. */
 const KEEP_ALIVE_MS = 15_000;
 
-/** With these errors, a server says that it cannot serve yet. */
-const NOT_READY = new Set(["TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNKNOWN"]);
+/** With these errors, a server says that it cannot serve yet: no node leads, or the leader has changed. */
+export const NOT_READY = new Set(["TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNKNOWN"]);
 
 /** The name of these connections in CLIENT LIST. */
 export const CLIENT_NAME = "basalt-transfer";
@@ -38,6 +38,8 @@ export class RedisConnection {
   private readonly parser: ReplyParser;
   private readonly requests = new RingQueue<Request>();
   private receiveBytes: ((bytes: Buffer) => void) | undefined;
+  /** For each database that was tried: undefined, or why the server does not have it. */
+  private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private isCorked = false;
   isLost = false;
   /** Called once when the connection has ended, unless `close` was called. */
@@ -59,15 +61,11 @@ export class RedisConnection {
   }
 
   /** Connects and authenticates. Throws BasaltError with one of the codes UNREACHABLE and REFUSED. */
-  static async open(
-    address: RedisAddress,
-    certificates: Certificates,
-    options: ConnectionOptions = {},
-  ): Promise<RedisConnection> {
-    const connection = new RedisConnection(await openSocket(address, certificates), address, options);
+  static async open(address: RedisAddress, options: ConnectionOptions = {}): Promise<RedisConnection> {
+    const connection = new RedisConnection(await openSocket(address), address, options);
     const { user, password } = address;
     try {
-      const words = [user, password].filter((word) => word !== "").map(bytesOfText);
+      const words = [user, password].filter((word) => word !== "").map((word) => Buffer.from(word));
       if (password !== "") await connection.demand("AUTH", ...words);
       await connection.demand("PING");
     } catch (error) {
@@ -77,6 +75,15 @@ export class RedisConnection {
     // A user may lack the right to do this. The name only helps people who look at the server.
     await connection.call("CLIENT", "SETNAME", CLIENT_NAME);
     return connection;
+  }
+
+  /** Runs `use`, and closes the connection afterwards. */
+  async use<T>(use: (connection: RedisConnection) => Promise<T>): Promise<T> {
+    try {
+      return await use(this);
+    } finally {
+      this.close();
+    }
   }
 
   request(words: Words, done: (reply: Reply) => void, failed?: (error: Error) => void): void {
@@ -103,12 +110,14 @@ export class RedisConnection {
     });
   }
 
-  /** The error with which the server refuses a database; undefined if it has it. Afterwards, database 0 is selected. */
+  /** The error with which the server refuses a database; undefined if it has it. Database 0 must be selected, and stays so. */
   async whyNoDatabase(database: number): Promise<string | undefined> {
+    if (this.databases.has(database)) return this.databases.get(database);
     const reply = await this.call("SELECT", database);
-    if (reply instanceof ReplyError) return reply.message;
-    await this.demand("SELECT", 0);
-    return undefined;
+    const error = reply instanceof ReplyError ? reply.message : undefined;
+    if (error === undefined) await this.demand("SELECT", 0);
+    this.databases.set(database, error);
+    return error;
   }
 
   /** Like `call`, but an error reply is thrown. */
@@ -191,19 +200,12 @@ export class RedisConnection {
 }
 
 /** Connects to the node of Basalt that runs `probe`. That is another one if the given node redirects its clients. */
-export async function connectToLeader(
-  address: RedisAddress,
-  certificates: Certificates,
-  probe: Words,
-): Promise<RedisConnection> {
-  const connection = await RedisConnection.open(address, certificates);
+export async function connectToLeader(address: RedisAddress, probe: Words): Promise<RedisConnection> {
+  const connection = await RedisConnection.open(address);
   const reply = await connection.call(...probe);
   if (!(reply instanceof ReplyError)) return connection;
   connection.close();
-  if (reply.code === "MOVED") {
-    const { host, port } = redisAddress(reply.message.split(" ")[2] ?? "");
-    return RedisConnection.open({ ...address, host, port }, certificates);
-  }
+  if (reply.code === "MOVED") return RedisConnection.open(redirected(address, reply.message));
   throw new BasaltError("REFUSED", `${shownAddress(address)}: ${reply.message}`, {
     retryable: NOT_READY.has(reply.code),
   });
@@ -219,12 +221,8 @@ function oneLine(text: string): string {
   return text.replace(/\s+/g, " ").trim();
 }
 
-function bytesOfText(text: string): Buffer {
-  return Buffer.from(text, "utf8");
-}
-
-function openSocket(address: RedisAddress, certificates: Certificates): Promise<Socket> {
-  const { host, port, isEncrypted } = address;
+function openSocket(address: RedisAddress): Promise<Socket> {
+  const { host, port, isEncrypted, certificates } = address;
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void => {
       socket.destroy();

@@ -3,6 +3,7 @@ import type { BasaltError } from "../../base/index";
 import { badOption, exportOptions, importOptions } from "../../config/index";
 import type { ValuesOf } from "../../config/index";
 import { DynamoDbClient } from "../apis/dynamodb-client";
+import { ProgressLine } from "../progress-line";
 import { subcommand } from "../subcommand";
 import type { Invocation, Subcommand } from "../subcommand";
 import { follow } from "./changes/follow";
@@ -77,7 +78,11 @@ dump.rdb, and start it again with \`--appendonly no\`. If FILE exists, it is rep
   argument: "FILE",
   misused: misuseOf("export"),
   run: (call, path) =>
-    exportFile(path, redisAddress(call.options.server), readCertificates(call.options), call),
+    exportFile(
+      path,
+      redisAddress(call.options.server, readCertificates(call.options)),
+      new ProgressLine(call),
+    ),
 });
 
 function misuseOf(command: string): (given: readonly string[]) => string {
@@ -101,10 +106,9 @@ function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boole
     (!isRedisAddress(given) && /\.(jsonl?|ndjson|[ct]sv)(\.gz)?$/i.test(given))
   )
     throw badOption("An export of DynamoDB needs the name of its table. Give --table.");
-  const certificates = readCertificates(options);
+  const [certificates, progress] = [readCertificates(options), new ProgressLine(call)];
   const target = {
-    address: redisAddress(options.server),
-    certificates,
+    address: redisAddress(options.server, certificates),
     connections,
     databases: new DatabaseMap(options.databaseMap),
     mayDelete: options.replaceAll === "yes",
@@ -117,14 +121,14 @@ function importRedis(given: string, mode: Mode, call: ImportCall): Promise<boole
     if (mode === "follow") throw notLive("--follow", given);
     if (copyBy === "scan") throw notLive("--copy-by", given);
     if ((masterName ?? masterLogin) !== undefined) throw notLive("--master-…", given);
-    return mode === "check" ? checkFile(given, target, call) : importFile(given, target, call);
+    return mode === "check" ? checkFile(given, target, progress) : importFile(given, target, progress);
   }
-  const source = { address: redisAddress(given), certificates, masterName, masterLogin };
-  if (mode === "check") return checkLive(source, target, call);
-  if (mode === "copy") return importLive(source, target, copyBy, call);
+  const source = { address: redisAddress(given, certificates), masterName, masterLogin };
+  if (mode === "check") return checkLive(source, target, progress);
+  if (mode === "copy") return importLive(source, target, copyBy, progress);
   if (copyBy === "scan")
     throw badOption("--follow cannot use --copy-by scan, because only a replica gets the changes.");
-  return follow({ source, target, onInterrupt }, call);
+  return follow({ source, target, onInterrupt }, progress);
 }
 
 function notLive(option: string, source: string): BasaltError {

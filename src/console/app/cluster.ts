@@ -1,7 +1,8 @@
 // Shards, nodes and jobs. The frame loads them, so a page has them as soon as it opens.
-import type { ClusterHealth, ClusterNode, Job, Shard } from "../../client/index";
+import type { CallOptions, ClusterHealth, ClusterNode, Job, Manager, Shard } from "../../client/index";
 import { useLoaded } from "./loading";
 import type { Loaded } from "./loading";
+import { useSession } from "./session";
 import type { Session } from "./session";
 
 export const POLL_MS = 2000;
@@ -20,11 +21,26 @@ export interface Cluster {
   readonly jobs: Loaded<readonly Job[]>;
 }
 
+export interface PageProps {
+  readonly cluster: Cluster;
+  /** The part of the address after the page's name. */
+  readonly section: string | undefined;
+}
+
+/** Asks the manager again and again, and at once after each change that the user makes. */
+export function usePolled<Value>(
+  load: (manager: Manager, options: CallOptions) => Promise<Value>,
+  everyMs = POLL_MS,
+): Loaded<Value> {
+  const { manager, changes } = useSession();
+  return useLoaded((options) => load(manager, options), { version: changes, everyMs });
+}
+
 export function isOpen(job: Job): boolean {
   return job.completed_at === null;
 }
 
-export function useCluster({ client: { manager }, may, changes }: Session): Cluster {
+export function useCluster({ manager, may, changes }: Session): Cluster {
   const subject = may.view;
   const nodes = useLoaded(async (options) => (may.view ? manager.listNodes(options) : []), {
     subject,

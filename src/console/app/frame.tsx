@@ -45,7 +45,7 @@ export function Frame({ client, me, trouble, logOut }: FrameProps): JSX.Element 
   const [question, ask] = useState<Question>();
   const [report, setReport] = useState<string>();
   const [changes, setChanges] = useState(0);
-  const session: Session = { client, me, may: rightsOf(me), changes, ask };
+  const session: Session = { client, manager: client.manager, me, may: rightsOf(me), changes, ask };
   const cluster = useCluster(session);
   const [, name, section] = useHash().split("/");
   const pages = PAGES.filter(({ right }) => session.may[right]);

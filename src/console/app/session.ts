@@ -2,7 +2,7 @@
 import { createContext } from "preact";
 import type { ComponentChildren } from "preact";
 import { useContext } from "preact/hooks";
-import type { Client, Identity } from "../../client/index";
+import type { Client, Identity, Manager } from "../../client/index";
 import type { Answers } from "../parts/dialog";
 
 /** A change that happens only after the user has confirmed it. */
@@ -19,6 +19,7 @@ export interface Question {
 
 export interface Session {
   readonly client: Client;
+  readonly manager: Manager;
   readonly me: Identity;
   readonly may: Readonly<Record<"view" | "operate" | "administer" | "useData", boolean>>;
   /** Rises with each change that the user makes, so that pages load again at once. */

@@ -10,14 +10,13 @@ export interface Parent {
   readonly children?: ComponentChildren;
 }
 
-export function PageHead({ title, lead, children }: Parent & { title: string; lead: string }): JSX.Element {
+export function PageHead({ title, lead }: { title: string; lead: string }): JSX.Element {
   return (
     <header class="page-head">
       <div>
         <h1>{title}</h1>
         <p>{lead}</p>
       </div>
-      {children}
     </header>
   );
 }
@@ -114,27 +113,34 @@ export function Pending({ error }: { error: unknown }): JSX.Element {
   return error === undefined ? <p class="loading">Loading…</p> : <Problem error={error} />;
 }
 
-interface TabsProps {
-  readonly page: string;
-  readonly sections: readonly { name: string; title: string; Section: () => JSX.Element }[];
-  readonly wanted: string | undefined;
+interface Section {
+  readonly name: string;
+  readonly title: string;
+  readonly Section: () => JSX.Element;
 }
 
-/** Links to the sections of a page, and the current section below them. */
-export function Tabs({ page, sections, wanted }: TabsProps): JSX.Element {
-  const current = sections.find(({ name }) => name === wanted) ?? sections[0]!;
-  return (
-    <>
-      <nav class="tabs" aria-label="Sections">
-        {sections.map(({ name, title }) => (
-          <a key={name} href={`#/${page}/${name}`} aria-current={name === current.name ? "page" : undefined}>
-            {title}
-          </a>
-        ))}
-      </nav>
-      <current.Section />
-    </>
-  );
+/** A page with links to its sections, and the current section below them. Its address is its title in lower case. */
+export function tabbedPage(title: string, lead: string, sections: readonly Section[]) {
+  return ({ section }: { readonly section: string | undefined }): JSX.Element => {
+    const current = sections.find(({ name }) => name === section) ?? sections[0]!;
+    return (
+      <>
+        <PageHead title={title} lead={lead} />
+        <nav class="tabs" aria-label="Sections">
+          {sections.map((each) => (
+            <a
+              key={each.name}
+              href={`#/${title.toLowerCase()}/${each.name}`}
+              aria-current={each === current ? "page" : undefined}
+            >
+              {each.title}
+            </a>
+          ))}
+        </nav>
+        <current.Section />
+      </>
+    );
+  };
 }
 
 /** Why parts of a page are out of date. The frame already reports a silent node. */

@@ -1,19 +1,9 @@
 // The changes that a repair makes to a data directory, around RocksDB. Each is durable when it returns.
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeMemberRecord, encodeMemberRecord } from "../../cluster/index";
 import type { MemberRecord } from "../../cluster/index";
+import { syncFile } from "../../config/index";
 import { SEGMENT_FILE } from "../../storage/index";
 
 /** Older segments hold little else than values of the data. */
@@ -38,9 +28,9 @@ export class MemberDirectory {
   write(record: MemberRecord): void {
     const unfinished = join(this.path, `${RECORD}.unfinished`);
     writeFileSync(unfinished, encodeMemberRecord(record));
-    sync(unfinished);
+    syncFile(unfinished);
     renameSync(unfinished, join(this.path, RECORD));
-    sync(this.path);
+    syncFile(this.path);
   }
 
   /** Deletes the log that an earlier repair has kept. */
@@ -59,15 +49,6 @@ export class MemberDirectory {
     for (const name of readdirSync(log)) {
       if (name !== KEPT_LOG && name !== FOREIGN) renameSync(join(log, name), join(this.keptLogPath, name));
     }
-    for (const folder of [this.keptLogPath, log, data, this.path]) sync(folder);
-  }
-}
-
-function sync(path: string): void {
-  const descriptor = openSync(path, "r");
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
+    for (const folder of [this.keptLogPath, log, data, this.path]) syncFile(folder);
   }
 }

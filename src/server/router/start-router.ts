@@ -20,14 +20,12 @@ import type { MetricsServer } from "../metrics/metrics-server";
 import { routerMetrics } from "../metrics/router-metrics";
 import type { MirrorStore } from "../mirror/mirror-store";
 import { openMirror } from "../mirror/open-mirror";
+import type { RunningServer } from "../start-server";
 
-export interface RunningRouter {
-  readonly ports: Readonly<Record<string, number>>;
-  /** Lets open requests finish for a moment. */
-  stop(): Promise<void>;
-}
+/** A router has no disk that could fail, and no SHUTDOWN. */
+const NEVER = new Promise<never>(() => undefined);
 
-export async function startRouter(config: RouterConfig, logger: Logger): Promise<RunningRouter> {
+export async function startRouter(config: RouterConfig, logger: Logger): Promise<RunningServer> {
   const { catalogMirror: mirrorUrl, cluster: seeds, user, password } = config;
   if (seeds.length === 0 && mirrorUrl === "")
     throw badOption("Give --cluster with the router ports of some nodes, or --catalog-mirror.");
@@ -83,7 +81,12 @@ export async function startRouter(config: RouterConfig, logger: Logger): Promise
           throw error;
         return void logger.warn(error.message);
       });
-    return { ports: { router, ...(metrics && { routerMetrics: metrics.port }) }, stop };
+    return {
+      ports: { router, ...(metrics && { routerMetrics: metrics.port }) },
+      stop,
+      failed: NEVER,
+      stopRequested: NEVER,
+    };
   } catch (error) {
     await stop();
     throw error;
@@ -101,11 +104,7 @@ async function readMirror(mirror: MirrorStore, name: string): Promise<string> {
 function ownCertificate(prefix: string, certificate: string | undefined, key: string | undefined) {
   if (certificate === undefined || key === undefined)
     throw badOption(`A certificate needs both ${prefix}-cert and ${prefix}-key.`);
-  return readOwnCertificate(
-    { option: `${prefix}-cert`, path: certificate },
-    { option: `${prefix}-key`, path: key },
-    Date.now(),
-  );
+  return readOwnCertificate(prefix, certificate, key, Date.now());
 }
 
 function portCertificates(
@@ -115,8 +114,7 @@ function portCertificates(
   if ((apiTlsCert ?? apiTlsKey ?? apiTlsCa) === undefined) return undefined;
   const read = (): TlsCertificates => ({
     ...ownCertificate("--api-tls", apiTlsCert, apiTlsKey),
-    clientAuthority:
-      apiTlsCa === undefined ? undefined : readAuthority({ option: "--api-tls-ca", path: apiTlsCa }),
+    clientAuthority: readAuthority("--api-tls-ca", apiTlsCa),
     needsClientCertificate: apiTlsCa !== undefined,
   });
   return renewed(read, logger);
@@ -124,8 +122,6 @@ function portCertificates(
 
 function nodeTls({ tlsCa, tlsCert, tlsKey }: RouterConfig): { ca?: Buffer; cert?: Buffer; key?: Buffer } {
   const own = (tlsCert ?? tlsKey) === undefined ? undefined : ownCertificate("--tls", tlsCert, tlsKey);
-  return {
-    ...(tlsCa !== undefined && { ca: readAuthority({ option: "--tls-ca", path: tlsCa }) }),
-    ...(own && { cert: own.certificate, key: own.key }),
-  };
+  const ca = readAuthority("--tls-ca", tlsCa);
+  return { ...(ca && { ca }), ...(own && { cert: own.certificate, key: own.key }) };
 }

@@ -3,29 +3,13 @@ import { slotOfString } from "../../../base/index";
 import { CallStatistics } from "../../../observability/index";
 import type { Words } from "../router/backend";
 import { bytesOfText } from "../router/bytes";
-import {
-  DEFAULT_TIMEOUT_MS,
-  DESCRIBE_TABLE,
-  EXECUTE,
-  GET_ROUTES,
-  HEALTH,
-  LIST_TABLES,
-} from "../router/calls";
-import { SCAN_ORDERED, SHARD_FOR_KEY, TRANSACTION } from "../router/calls";
+import { DEFAULT_TIMEOUT_MS, EXECUTE, HEALTH, KEYLESS_READS, TRANSACTION } from "../router/calls";
 import type { ExecuteBody, Query, QueryOptions, TransactionBody } from "../router/calls";
 import { isStatement, wordsOf } from "../router/commands";
 import { Replies, whenEnded } from "../router/replies";
 import { ROUTER_TITLE } from "../router/router-server";
 import { statementOf } from "../router/statements";
-import {
-  HttpError,
-  HttpServer,
-  LOGIN,
-  callbackRoute,
-  errorOfLogin,
-  route,
-  unavailable,
-} from "../server/index";
+import { HttpError, HttpServer, LOGIN, callbackRoute, errorOfLogin, probeRoute } from "../server/index";
 import type { Call, Route } from "../server/index";
 import { NodePools } from "./node-pools";
 import type { NodePoolOptions } from "./node-pools";
@@ -73,17 +57,15 @@ export class RouterProxy implements RelayScope {
   }
 
   newServer(): Promise<HttpServer<ProxiedUser>> {
-    const reads = [SHARD_FOR_KEY, GET_ROUTES, LIST_TABLES, DESCRIBE_TABLE, SCAN_ORDERED];
     const routes: Route<ProxiedUser>[] = [
       callbackRoute({ ...LOGIN, path: "/v1/auth/login" }, (call: ProxiedCall) => this.logIn(call)),
       callbackRoute(EXECUTE, (call) => this.execute(call)),
       callbackRoute(TRANSACTION, (call) => this.transact(call)),
-      ...reads.map((each) => ({ ...each, serve: (call: ProxiedCall) => this.relay(call, KEYLESS_READ) })),
-      route(HEALTH, (_: ProxiedCall) => {
-        const why = this.routes.whyNotReady();
-        if (why !== undefined) throw unavailable(why);
-        return { status: "healthy" as const };
-      }),
+      ...KEYLESS_READS.map((each) => ({
+        ...each,
+        serve: (call: ProxiedCall) => this.relay(call, KEYLESS_READ),
+      })),
+      probeRoute(HEALTH, "healthy", () => this.routes.whyNotReady()),
     ];
     const { logger } = this.options;
     return HttpServer.create({ title: ROUTER_TITLE, routes, whyUnhealthy: () => undefined, logger });

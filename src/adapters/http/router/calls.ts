@@ -136,14 +136,14 @@ export const SCAN_ORDERED = {
   }),
 } as const;
 
+/** Any node can answer these. */
+export const KEYLESS_READS = [SHARD_FOR_KEY, GET_ROUTES, LIST_TABLES, DESCRIBE_TABLE, SCAN_ORDERED];
+
 export const HEALTH = {
-  method: "GET",
   path: "/v1/health",
   name: "getRouterHealth",
   summary: "Whether this router can serve requests",
-  right: "public",
-  reply: Type.Object({ status: Type.Literal("healthy") }),
-} as const;
+};
 
 export type ExecuteBody = Static<typeof EXECUTE.body>;
 export type TransactionBody = Static<typeof TRANSACTION.body>;

@@ -1,7 +1,7 @@
 // The server of `--router-port`.
 import { bytesOf, slotOfString } from "../../../base/index";
 import type { User } from "../../../access/index";
-import { HttpServer, callbackRoute, route, unavailable } from "../server/index";
+import { HttpServer, callbackRoute, probeRoute, route } from "../server/index";
 import type { Call, HttpServerOptions, Route } from "../server/index";
 import type { Json, RouterBackend, TableRequest } from "./backend";
 import { bytesOfBase64, bytesOfText, jsonOfBytes } from "./bytes";
@@ -30,11 +30,7 @@ export function routerRoutes(backend: RouterBackend): Route[] {
     callbackRoute(GET_ROUTES, (call) => replies.send(call, JSON.stringify(backend.routes()), true)),
     ...tableRoutes(backend),
     orderedRoute(backend, replies),
-    route(HEALTH, () => {
-      const why = backend.whyNotReady();
-      if (why !== undefined) throw unavailable(why);
-      return { status: "healthy" as const };
-    }),
+    probeRoute(HEALTH, "healthy", () => backend.whyNotReady()),
   ];
 }
 

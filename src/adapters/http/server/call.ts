@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Span } from "../../../base/index";
 import type { LoginFailure, LoginHeaders, Right, User } from "../../../access/index";
+import type { CallStatistics, Logger } from "../../../observability/index";
 import { HttpError } from "./http-error";
 
 /** Knows the callers of one connection. On a node, this is an `ApiLogin`. */
@@ -13,10 +14,10 @@ export interface HttpLogin<U = User> {
   authorize(headers: LoginHeaders, right: Right): U | LoginFailure | Promise<U | LoginFailure>;
 }
 
-export interface CallListener {
-  /** Returns the error to send for one that is no HttpError. */
-  unexpected(error: unknown): HttpError;
-  answered(status: number, error: HttpError | undefined): void;
+export interface CallObservers {
+  readonly logger: Logger;
+  /** Counts the calls by the names of their routes. */
+  readonly statistics?: CallStatistics;
 }
 
 const JSON_TYPE = "application/json; charset=utf-8";
@@ -29,35 +30,43 @@ export class Call<U = User, P = unknown, Q = unknown, B = unknown> {
   body!: B;
   span: Span | undefined = undefined;
   private isAnswered = false;
+  private readonly startMs: number;
 
   constructor(
     readonly request: IncomingMessage,
     readonly response: ServerResponse,
     readonly login: HttpLogin<U>,
-    private readonly listener: CallListener,
-  ) {}
+    /** Of its route. */
+    private readonly name: string,
+    private readonly observers: CallObservers,
+  ) {
+    this.startMs = observers.statistics === undefined ? 0 : performance.now();
+  }
 
   /** Only the first answer of a call counts. */
   send(status: number, json: string | Buffer, type = JSON_TYPE): void {
-    if (this.isAnswered) return;
-    this.write(status, json, type);
-    this.listener.answered(status, undefined);
+    if (!this.isAnswered) this.write(status, "OK", json, type);
   }
 
   fail(cause: unknown): void {
-    const error = cause instanceof HttpError ? cause : this.listener.unexpected(cause);
+    const error = cause instanceof HttpError ? cause : this.unexpected(cause);
     if (this.isAnswered) return;
     const { status, code, message, headers } = error;
     for (const name in headers) this.response.setHeader(name, headers[name]!);
-    this.write(status, JSON.stringify({ error: { code, message } }));
-    this.listener.answered(status, error);
+    this.write(status, code, JSON.stringify({ error: { code, message } }));
   }
 
-  private write(status: number, json: string | Buffer, type = JSON_TYPE): void {
+  private unexpected(err: unknown): HttpError {
+    this.observers.logger.error({ err, call: this.name }, "an HTTP request has failed");
+    return new HttpError(500, "INTERNAL", "The request has failed unexpectedly. The server's log says why.");
+  }
+
+  private write(status: number, outcome: string, json: string | Buffer, type = JSON_TYPE): void {
     this.isAnswered = true;
     this.span?.end(status < 400 ? undefined : `status ${status}`);
     const headers =
       status === 204 ? [] : ["content-type", type, "content-length", String(Buffer.byteLength(json))];
     this.response.writeHead(status, headers).end(json);
+    this.observers.statistics?.record(this.name, outcome, performance.now() - this.startMs);
   }
 }

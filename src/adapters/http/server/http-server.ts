@@ -13,29 +13,25 @@ import { RIGHTS } from "../../../access/index";
 import type { LoginFailure, User } from "../../../access/index";
 import { assert, spanOfRequest, within } from "../../../base/index";
 import type { Tracer } from "../../../base/index";
-import type { CallStatistics, Logger } from "../../../observability/index";
 import { HTTP_LIMITS, HttpConnections, closeIfStranger, rawReply } from "../../../ports/index";
 import type { HttpLimits } from "../../../ports/index";
 import { Call } from "./call";
-import type { CallListener, HttpLogin } from "./call";
+import type { CallObservers, HttpLogin } from "./call";
 import { HttpError, badRequest, forbidden, notFound, tooLarge } from "./http-error";
 import { tooManyRequests, unauthenticated, unavailable } from "./http-error";
 import { noRoom, parseBody } from "./json-body";
 import { openApiOf } from "./openapi";
-import { callbackRoute, route } from "./route";
+import { callbackRoute, probeRoute } from "./route";
 import type { Route } from "./route";
 import { checkerOf } from "./schemas";
 
-export interface HttpServerOptions<U> {
+export interface HttpServerOptions<U> extends CallObservers {
   /** Of the OpenAPI description. */
   readonly title: string;
   /** `/health` and `/openapi.json` are added. */
   readonly routes: readonly Route<U>[];
   /** Why this process should be replaced, for `/health`. */
   readonly whyUnhealthy: () => string | undefined;
-  readonly logger: Logger;
-  /** Counts the calls by the names of their routes. */
-  readonly statistics?: CallStatistics;
   /** Gets a GET or HEAD that no route has, without a login. Returns false if it has no such file. */
   readonly files?: (request: IncomingMessage, response: ServerResponse) => boolean;
   /** Hears of a request that has not reached its handler. */
@@ -109,15 +105,11 @@ export class HttpServer<U extends object = User> {
   private commonRoutes(all: () => readonly Route<U>[]): Route<U>[] {
     const { title, whyUnhealthy } = this.options;
     const common = { method: "GET", right: "public" } as const;
-    const health = { ...common, path: "/health", name: "getLiveness", summary: "Whether this process works" };
+    const health = { path: "/health", name: "getLiveness", summary: "Whether this process works" };
     const openApi = { ...common, path: "/openapi.json", name: "getOpenApi", summary: "This description" };
     let description: string | undefined;
     return [
-      route({ ...health, reply: Type.Object({ status: Type.Literal("ok") }) }, (_: Call<U>) => {
-        const why = whyUnhealthy();
-        if (why !== undefined) throw unavailable(why);
-        return { status: "ok" as const };
-      }),
+      probeRoute(health, "ok", whyUnhealthy),
       callbackRoute({ ...openApi, reply: Type.Object({}) }, (call: Call<U>) =>
         call.send(200, (description ??= JSON.stringify(openApiOf(title, all())))),
       ),
@@ -212,7 +204,7 @@ export class HttpServer<U extends object = User> {
   private callOf(request: FastifyRequest, reply: FastifyReply, name: string): Call<U> | undefined {
     const login = this.connections.of(request.raw)?.login;
     if (login === undefined) return undefined;
-    const call = new Call(request.raw, reply.raw, login, new CallRecord(name, this.options));
+    const call = new Call(request.raw, reply.raw, login, name, this.options);
     call.params = request.params;
     return call;
   }
@@ -231,26 +223,6 @@ export class HttpServer<U extends object = User> {
     const allow = methods.filter((each) => this.app.findRoute({ method: each, url }) !== null).join(", ");
     if (allow === "") return call.fail(notFound("There is no such call. /openapi.json lists all calls."));
     call.fail(new HttpError(405, "METHOD_NOT_ALLOWED", `This path takes only ${allow}.`, { allow }));
-  }
-}
-
-class CallRecord implements CallListener {
-  private readonly startMs: number;
-
-  constructor(
-    private readonly name: string,
-    private readonly options: Pick<HttpServerOptions<never>, "logger" | "statistics">,
-  ) {
-    this.startMs = options.statistics === undefined ? 0 : performance.now();
-  }
-
-  unexpected(err: unknown): HttpError {
-    this.options.logger.error({ err, call: this.name }, "an HTTP request has failed");
-    return new HttpError(500, "INTERNAL", "The request has failed unexpectedly. The server's log says why.");
-  }
-
-  answered(_status: number, error: HttpError | undefined): void {
-    this.options.statistics?.record(this.name, error?.code ?? "OK", performance.now() - this.startMs);
   }
 }
 

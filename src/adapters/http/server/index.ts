@@ -5,7 +5,7 @@ export { HttpError, badRequest, conflict, forbidden, notFound, outcomeUnknown } 
 export { tooLarge, tooManyRequests, unavailable } from "./http-error";
 export { HttpServer, errorOfLogin } from "./http-server";
 export type { HttpServerOptions } from "./http-server";
-export { callbackRoute, route } from "./route";
+export { callbackRoute, probeRoute, route } from "./route";
 export { LOGIN, loginRoute } from "./login-route";
 export type { ReplyOf, Schemas, Route } from "./route";
 export { exactly, oneOf, orNull } from "./schemas";

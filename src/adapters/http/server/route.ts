@@ -1,7 +1,9 @@
 // A route is data: its path, the right that it needs, its schemas and its handler.
+import { Type } from "@sinclair/typebox";
 import type { Static, TObject, TSchema } from "@sinclair/typebox";
 import type { Right, User } from "../../../access/index";
 import type { Call } from "./call";
+import { unavailable } from "./http-error";
 
 /** `public` needs no login, and its call has no user. */
 export type RouteRight = Right | "public";
@@ -71,4 +73,18 @@ export function callbackRoute<P extends TObject, Q extends TObject, B extends TS
   serve: (call: Call<U, Static<P>, Static<Q>, Static<B>>) => void,
 ): Route<U> {
   return { ...description, serve };
+}
+
+/** A public route that answers with `status`, or with a 503 and its reason. */
+export function probeRoute<U>(
+  names: Pick<RouteDescription, "path" | "name" | "summary">,
+  status: string,
+  whyNot: () => string | undefined,
+): Route<U> {
+  const reply = Type.Object({ status: Type.Literal(status) });
+  return route({ ...names, method: "GET", right: "public", reply }, (_: Call<U>) => {
+    const why = whyNot();
+    if (why !== undefined) throw unavailable(why);
+    return { status };
+  });
 }

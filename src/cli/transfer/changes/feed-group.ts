@@ -3,7 +3,6 @@ import { errorText } from "../../../base/index";
 import { count, size } from "../../texts";
 import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
-import type { Certificates } from "../redis-address";
 import { isPassing } from "../redis-connection";
 import { Feed } from "../servers/feed";
 import type { ReplicationLink } from "../servers/replication-link";
@@ -29,13 +28,12 @@ export class FeedGroup {
 
   constructor(
     private readonly servers: SourceServers,
-    certificates: Certificates,
     private readonly progress: ProgressLine,
   ) {
     const { masters } = servers;
     this.layout = servers.layout;
-    this.feeds = masters.map(({ address }) => new Feed(address, certificates, masters.length));
-    this.watches = this.feeds.map((feed) => new SourceWatch(() => feed.address, certificates));
+    this.feeds = masters.map(({ address }) => new Feed(address, masters.length));
+    this.watches = this.feeds.map((feed) => new SourceWatch(() => feed.address));
     this.timer = setInterval(() => {
       if (!this.isRefreshing) void this.refresh();
     }, REFRESH_MS);

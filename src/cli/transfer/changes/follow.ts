@@ -10,8 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BasaltError } from "../../../base/index";
 import { DumpLoad, checkDump, keptIn, piecesOf } from "../dump-reading";
 import type { Pieces } from "../dump-reading";
-import { ProgressLine } from "../../progress-line";
-import type { Output } from "../../progress-line";
+import type { ProgressLine } from "../../progress-line";
 import { isPassing } from "../redis-connection";
 import { receiveDumps } from "../servers/feed";
 import { SourceServers } from "../servers/source-servers";
@@ -40,8 +39,8 @@ export interface FollowOptions {
 }
 
 /** Returns whether Basalt has everything that Redis had when the user ended the command. */
-export async function follow(options: FollowOptions, output: Output): Promise<boolean> {
-  const follower = new Follower(options, new ProgressLine(output));
+export async function follow(options: FollowOptions, progress: ProgressLine): Promise<boolean> {
+  const follower = new Follower(options, progress);
   try {
     return await follower.run();
   } catch (error) {
@@ -132,7 +131,7 @@ class Follower {
   private groupFor(servers: SourceServers): FeedGroup {
     if (this.group?.layout !== servers.layout) {
       this.group?.close();
-      this.group = new FeedGroup(servers, this.options.source.certificates, this.progress);
+      this.group = new FeedGroup(servers, this.progress);
     }
     this.group.followMasters();
     return this.group;
@@ -164,12 +163,13 @@ class Follower {
       }
       await this.target.clear();
       const deferral = new KeyDeferral();
-      load = await DumpLoad.open(this.options.target, progress, deferral.defer);
+      load = new DumpLoad(this.options.target, progress, deferral.defer);
+      await load.connect();
       for (const dump of dumps) load.expect(dump);
       for (const { checked } of feeds) await load.addDump(this.untilInterrupted(checked));
       await load.finish();
       const streams = positions.map((position) => ({ ...position, database: 0 }));
-      const { refusals } = load.report;
+      const { refusals } = load;
       const place = { streams, refusals, defersFields: deferral.defersFields, layout: this.layoutOf(layout) };
       await this.target.note(place);
       const applier = this.newApplier(place);

@@ -115,16 +115,11 @@ export class ImportTarget {
   }
 
   private connect(): Promise<RedisConnection> {
-    return connectToLeader(this.options.address, this.options.certificates, ["GETEX", MARKER, "PERSIST"]);
+    return connectToLeader(this.options.address, ["GETEX", MARKER, "PERSIST"]);
   }
 
   private async with<T>(use: (connection: RedisConnection) => Promise<T>): Promise<T> {
-    const connection = await this.connect();
-    try {
-      return await use(connection);
-    } finally {
-      connection.close();
-    }
+    return (await this.connect()).use(use);
   }
 }
 

@@ -14,7 +14,7 @@ import { BasaltError } from "../../../base/index";
 import { ReplyError } from "../../../resp/index";
 import type { Reply } from "../../../resp/index";
 import { noDatabase } from "../database-map";
-import { shownName } from "../load-report";
+import { shownName } from "../../texts";
 import type { RedisConnection, Words } from "../redis-connection";
 import { ChangeReader, cannotApply } from "./change-reader";
 import type { Change, SourceCommand } from "./change-reader";
@@ -40,8 +40,6 @@ export class StreamApplier {
   private readonly groups: StreamChange[][] = [];
   /** Commands in these groups that are left out. */
   private readonly refused = new WeakSet<SourceCommand>();
-  /** For each database: undefined, or why Basalt does not have it. */
-  private readonly databases = new Map<number, string | undefined>([[0, undefined]]);
   private connection: RedisConnection | undefined;
   /** The place in the marker. */
   applied: Place;
@@ -148,9 +146,7 @@ export class StreamApplier {
       if (translation === undefined) continue;
       const { database } = translation;
       // A refused SELECT would not stop the commands behind it. They would run in the wrong database.
-      if (!this.databases.has(database))
-        this.databases.set(database, await connection.whyNoDatabase(database));
-      const missing = this.databases.get(database);
+      const missing = await connection.whyNoDatabase(database);
       if (missing !== undefined) this.refuse(command, noDatabase(missing));
       if (this.refused.has(command)) continue;
       select(database);

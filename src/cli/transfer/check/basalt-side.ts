@@ -7,16 +7,13 @@ import { libraryName } from "../key-loader";
 import type { TargetOptions } from "../key-loader";
 import { KeyFetcher } from "../key-scan";
 import type { FetchedKey } from "../key-scan";
-import { shownName } from "../load-report";
-import { count, duration } from "../../texts";
+import { count, duration, shownName } from "../../texts";
 import type { ProgressLine } from "../../progress-line";
 import type { RedisAddress } from "../redis-address";
 import { connectToLeader } from "../redis-connection";
 import type { RedisConnection } from "../redis-connection";
 
 export class BasaltSide {
-  /** For each database: undefined, or why Basalt does not have it. */
-  private readonly databases = new Map<number, string | undefined>();
   private readonly comparedLibraries = new Set<ByteString>();
   private keys = 0;
   private differences = 0;
@@ -31,10 +28,10 @@ export class BasaltSide {
   ) {}
 
   static async open(options: TargetOptions, progress: ProgressLine): Promise<BasaltSide> {
-    const connection = await connectToLeader(options.address, options.certificates, ["EXISTS", MARKER]);
+    const connection = await connectToLeader(options.address, ["EXISTS", MARKER]);
     try {
       const isFollowing = (await connection.demand("EXISTS", MARKER)) === 1;
-      const fetcher = await KeyFetcher.open(connection.address, options.certificates);
+      const fetcher = await KeyFetcher.open(connection.address);
       progress.postpone();
       return new BasaltSide(options, progress, connection, fetcher, isFollowing);
     } catch (error) {
@@ -50,8 +47,7 @@ export class BasaltSide {
   /** What Basalt has of these keys of the source. */
   async *fetch(database: number, names: readonly ByteString[]): AsyncGenerator<FetchedKey, void, void> {
     const target = this.options.databases.targetOf(database);
-    if (!this.databases.has(target)) this.databases.set(target, await this.connection.whyNoDatabase(target));
-    const missing = this.databases.get(target);
+    const missing = await this.connection.whyNoDatabase(target);
     if (missing === undefined) yield* this.fetcher.fetch(target, names);
     else yield* names.map(() => new ReplyError(noDatabase(missing)));
   }

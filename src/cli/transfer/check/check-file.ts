@@ -7,8 +7,7 @@ import { eachRecord } from "../dump-reading";
 import { withBackupFiles } from "../files/backup-files";
 import { checkBackup, readBackup } from "../files/backup-reading";
 import type { TargetOptions } from "../key-loader";
-import { ProgressLine } from "../../progress-line";
-import type { Output } from "../../progress-line";
+import type { ProgressLine } from "../../progress-line";
 import { BasaltSide } from "./basalt-side";
 import { differenceOf } from "./key-difference";
 
@@ -18,8 +17,7 @@ const NO_FINAL_VALUES =
   "An append-only file holds commands, and not the values that result. Start Redis on it, and give --check the address of that server.";
 
 /** Returns whether there is no difference. */
-export function checkFile(path: string, target: TargetOptions, output: Output): Promise<boolean> {
-  const progress = new ProgressLine(output);
+export function checkFile(path: string, target: TargetOptions, progress: ProgressLine): Promise<boolean> {
   return withBackupFiles(path, async (files) => {
     const basalt = await BasaltSide.open(target, progress);
     const page: KeyRecord[] = [];

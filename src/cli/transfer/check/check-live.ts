@@ -8,8 +8,7 @@ import { ReplyError } from "../../../resp/index";
 import { MARKER } from "../changes/marker";
 import type { TargetOptions } from "../key-loader";
 import { KeyFetcher, databasesOf, keyPages } from "../key-scan";
-import { ProgressLine } from "../../progress-line";
-import type { Output } from "../../progress-line";
+import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
 import { RedisConnection } from "../redis-connection";
 import { SourceServers } from "../servers/source-servers";
@@ -32,9 +31,8 @@ interface SourceMaster {
 export async function checkLive(
   source: SourceOptions,
   target: TargetOptions,
-  output: Output,
+  progress: ProgressLine,
 ): Promise<boolean> {
-  const progress = new ProgressLine(output);
   const basalt = await BasaltSide.open(target, progress);
   const opened: { close(): void }[] = [basalt];
   try {
@@ -42,9 +40,9 @@ export async function checkLive(
     await servers.checkSlotsRest();
     const masters: SourceMaster[] = [];
     for (const { address } of servers.masters) {
-      const connection = await RedisConnection.open(address, source.certificates);
+      const connection = await RedisConnection.open(address);
       opened.push(connection);
-      const fetcher = await KeyFetcher.open(address, source.certificates);
+      const fetcher = await KeyFetcher.open(address);
       opened.push(fetcher);
       masters.push({ connection, fetcher });
     }
@@ -58,7 +56,7 @@ export async function checkLive(
           `Warning: the functions of ${shownAddress(connection.address)} are not compared: ${libraries.message}`,
         );
     }
-    const scanner = await RedisConnection.open(basalt.address, target.certificates);
+    const scanner = await RedisConnection.open(basalt.address);
     opened.push(scanner);
     await comparison.scanBasalt(scanner);
     await servers.checkSlotsRest();

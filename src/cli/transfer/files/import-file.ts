@@ -5,10 +5,8 @@ import { ImportTarget } from "../changes/import-target";
 import type { ReplacingOptions } from "../changes/import-target";
 import { StreamApplier } from "../changes/stream-applier";
 import { DumpLoad } from "../dump-reading";
-import { storedKeys } from "../load-report";
-import { ProgressLine } from "../../progress-line";
 import { count, duration } from "../../texts";
-import type { Output } from "../../progress-line";
+import type { ProgressLine } from "../../progress-line";
 import { withBackupFiles } from "./backup-files";
 import type { BackupFile } from "./backup-files";
 import { checkBackup, readBackup } from "./backup-reading";
@@ -18,14 +16,18 @@ import type { CheckedBackup } from "./backup-reading";
 const OF_A_FILE = "file";
 
 /** Returns whether Basalt has everything that the backup holds. */
-export function importFile(path: string, options: ReplacingOptions, output: Output): Promise<boolean> {
-  const progress = new ProgressLine(output);
+export function importFile(
+  path: string,
+  options: ReplacingOptions,
+  progress: ProgressLine,
+): Promise<boolean> {
   return withBackupFiles(path, async (files) => {
     const deferral = new KeyDeferral();
     let hasCommands = false;
-    // This comes first, so that a wrong address shows at once.
-    const load = await DumpLoad.open(options, progress, (key) => (hasCommands ? deferral.defer(key) : key));
+    const load = new DumpLoad(options, progress, (key) => (hasCommands ? deferral.defer(key) : key));
     try {
+      // This comes first, so that a wrong address shows at once.
+      await load.connect();
       const backup = await checkBackup(files, progress);
       load.expect(backup);
       hasCommands = backup.commands > 0;
@@ -33,7 +35,7 @@ export function importFile(path: string, options: ReplacingOptions, output: Outp
       await readBackup(files, { dump: (pieces) => load.addDump(pieces), commands: () => Promise.resolve() });
       return await load.finish();
     } catch (error) {
-      if (load.stored > 0) progress.say(`${storedKeys(load.stored)}. The import can be repeated.`);
+      if (load.stored > 0) progress.say(`${load.storedText}. The import can be repeated.`);
       throw error;
     } finally {
       load.close();
@@ -60,7 +62,7 @@ async function replay(
     const streams = [{ history: OF_A_FILE, offset: 0, database: 0 }];
     const place = {
       streams,
-      refusals: load.report.refusals,
+      refusals: load.refusals,
       defersFields: deferral.defersFields,
       layout: OF_A_FILE,
     };

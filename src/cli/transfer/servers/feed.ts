@@ -5,7 +5,7 @@ import { BasaltError } from "../../../base/index";
 import { size } from "../../texts";
 import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
-import type { Certificates, RedisAddress } from "../redis-address";
+import type { RedisAddress } from "../redis-address";
 import { SpillQueue, sharedLimits } from "../spill-queue";
 import { ReplicationLink } from "./replication-link";
 import type { Position } from "./replication-link";
@@ -23,7 +23,6 @@ export class Feed {
   /** `feeds` is the number of feeds that share the memory. */
   constructor(
     public address: RedisAddress,
-    private readonly certificates: Certificates,
     feeds: number,
   ) {
     this.queue = new SpillQueue(sharedLimits(feeds));
@@ -44,7 +43,7 @@ export class Feed {
   /** Continues after `from` if the server can. Otherwise it sends a dump. */
   async connect(from: Position | undefined): Promise<ReplicationLink> {
     this.link?.lose("it is replaced");
-    this.link = await ReplicationLink.open(this.address, this.certificates, this.queue, from);
+    this.link = await ReplicationLink.open(this.address, this.queue, from);
     this.hasNewDump = this.link.fileAt !== undefined;
     return this.link;
   }

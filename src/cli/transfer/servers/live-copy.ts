@@ -5,10 +5,9 @@ import { ReplyError } from "../../../resp/index";
 import { DumpLoad, checkDump, keptIn, piecesOf } from "../dump-reading";
 import type { TargetOptions } from "../key-loader";
 import { KeyFetcher, databasesOf, keyPages } from "../key-scan";
-import { ProgressLine } from "../../progress-line";
-import type { Output } from "../../progress-line";
+import type { ProgressLine } from "../../progress-line";
 import { shownAddress } from "../redis-address";
-import type { Certificates, RedisAddress } from "../redis-address";
+import type { RedisAddress } from "../redis-address";
 import { RedisConnection } from "../redis-connection";
 import { Feed, receiveDumps } from "./feed";
 import { SourceServers } from "./source-servers";
@@ -25,17 +24,17 @@ export async function importLive(
   source: SourceOptions,
   target: TargetOptions,
   method: "auto" | "scan",
-  output: Output,
+  progress: ProgressLine,
 ): Promise<boolean> {
-  const progress = new ProgressLine(output);
-  const load = await DumpLoad.open(target, progress);
+  const load = new DumpLoad(target, progress);
   try {
+    await load.connect();
     const servers = await SourceServers.find(source);
     await servers.checkSlotsRest();
     if (servers.masters.length > 1) progress.say(`Copying all data of ${servers.name}.`);
-    if (method === "scan" || !(await copyDumps(servers, source.certificates, load, progress))) {
+    if (method === "scan" || !(await copyDumps(servers, load, progress))) {
       progress.say(NOT_OF_ONE_MOMENT);
-      for (const { address } of servers.masters) await copyKeys(address, source.certificates, load, progress);
+      for (const { address } of servers.masters) await copyKeys(address, load, progress);
       await servers.checkSlotsRest();
     }
     return await load.finish();
@@ -45,13 +44,8 @@ export async function importLive(
 }
 
 /** Returns false if nothing was copied, because the keys have to be fetched one by one. */
-async function copyDumps(
-  servers: SourceServers,
-  certificates: Certificates,
-  load: DumpLoad,
-  progress: ProgressLine,
-): Promise<boolean> {
-  const feeds = servers.masters.map(({ address }) => new Feed(address, certificates, servers.masters.length));
+async function copyDumps(servers: SourceServers, load: DumpLoad, progress: ProgressLine): Promise<boolean> {
+  const feeds = servers.masters.map(({ address }) => new Feed(address, servers.masters.length));
   try {
     await receiveDumps(feeds, progress);
     for (const { link } of feeds) link?.close();
@@ -69,16 +63,11 @@ async function copyDumps(
   }
 }
 
-async function copyKeys(
-  address: RedisAddress,
-  certificates: Certificates,
-  load: DumpLoad,
-  progress: ProgressLine,
-): Promise<void> {
-  const scanner = await RedisConnection.open(address, certificates);
+async function copyKeys(address: RedisAddress, load: DumpLoad, progress: ProgressLine): Promise<void> {
+  const scanner = await RedisConnection.open(address);
   let fetcher: KeyFetcher | undefined;
   try {
-    fetcher = await KeyFetcher.open(address, certificates);
+    fetcher = await KeyFetcher.open(address);
     for (const { database } of await databasesOf(scanner)) {
       if (database !== 0) await scanner.demand("SELECT", database);
       for await (const names of keyPages(scanner)) {
@@ -86,7 +75,7 @@ async function copyKeys(
         for await (const key of fetcher.fetch(database, names)) {
           const name = names[at++]!;
           if (key instanceof ReplyError)
-            load.report.refuse({ database, name, error: `Redis answers: ${key.message}` });
+            load.refuse({ database, name, error: `Redis answers: ${key.message}` });
           else if (key !== undefined) await load.add({ kind: "key", key });
         }
       }

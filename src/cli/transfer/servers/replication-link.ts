@@ -10,7 +10,7 @@ import { BasaltError } from "../../../base/index";
 import { ReplyError } from "../../../resp/index";
 import { RedisConnection } from "../redis-connection";
 import { shownAddress } from "../redis-address";
-import type { Certificates, RedisAddress } from "../redis-address";
+import type { RedisAddress } from "../redis-address";
 import type { SpillQueue } from "../spill-queue";
 
 /** A place in the history of a server's data. */
@@ -61,11 +61,10 @@ export class ReplicationLink {
    */
   static async open(
     address: RedisAddress,
-    certificates: Certificates,
     queue: SpillQueue,
     from: Position | undefined,
   ): Promise<ReplicationLink> {
-    const connection = await RedisConnection.open(address, certificates, { timeoutMs: SILENCE_MS });
+    const connection = await RedisConnection.open(address, { timeoutMs: SILENCE_MS });
     const link = new ReplicationLink(connection, queue, from ?? { history: "?", offset: -2 });
     try {
       const reply = await connection.call("REPLCONF", "capa", "eof", "capa", "psync2");

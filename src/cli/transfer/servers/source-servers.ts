@@ -4,7 +4,7 @@ import type { ByteString } from "../../../base/index";
 import { badOption } from "../../../config/index";
 import type { Reply } from "../../../resp/index";
 import { shownAddress } from "../redis-address";
-import type { Certificates, RedisAddress } from "../redis-address";
+import type { RedisAddress } from "../redis-address";
 import { RedisConnection, isPassing } from "../redis-connection";
 import { clusterView } from "./cluster-nodes";
 import type { ClusterView, Master } from "./cluster-nodes";
@@ -13,7 +13,6 @@ const ANSWER_TIMEOUT_MS = 10_000;
 
 export interface SourceOptions {
   readonly address: RedisAddress;
-  readonly certificates: Certificates;
   /** Which of a Sentinel's masters is meant. Not needed if it has only one. */
   readonly masterName: string | undefined;
   /** The login at that master, if it is not the one in the address. */
@@ -39,7 +38,7 @@ export class SourceServers {
   }
 
   static async find(options: SourceOptions): Promise<SourceServers> {
-    const kind = await ask(options.address, options.certificates, kindOf);
+    const kind = await ask(options.address, kindOf);
     if (kind !== "sentinel" && (options.masterName ?? options.masterLogin) !== undefined) {
       const place = shownAddress(options.address);
       throw badOption(`The options --master-… are for a Sentinel, and ${place} is none.`);
@@ -78,7 +77,7 @@ export class SourceServers {
     const { informants, options } = this;
     for (const [at, address] of informants.entries()) {
       try {
-        const { masters, nodes } = await ask(address, options.certificates, (connection) =>
+        const { masters, nodes } = await ask(address, (connection) =>
           this.kind === "cluster" ? viewOfCluster(connection) : this.viewOfSentinel(connection),
         );
         this.masters = masters;
@@ -94,10 +93,7 @@ export class SourceServers {
   /** Whether slots are moving, or lie otherwise than in `layout`. Each master is asked, because only it knows of its moves. */
   async haveSlotsMoved(layout: string): Promise<boolean> {
     if (this.kind !== "cluster") return false;
-    const { certificates } = this.options;
-    const views = await Promise.all(
-      this.masters.map(({ address }) => ask(address, certificates, viewOfCluster)),
-    );
+    const views = await Promise.all(this.masters.map(({ address }) => ask(address, viewOfCluster)));
     return views.some(({ isMoving, masters }) => isMoving || layoutOf(masters) !== layout);
   }
 
@@ -142,11 +138,9 @@ export class SourceServers {
 
 async function ask<T>(
   address: RedisAddress,
-  certificates: Certificates,
   question: (connection: RedisConnection) => Promise<T>,
 ): Promise<T> {
-  const connection = await RedisConnection.open(address, certificates, { timeoutMs: ANSWER_TIMEOUT_MS });
-  return question(connection).finally(() => connection.close());
+  return (await RedisConnection.open(address, { timeoutMs: ANSWER_TIMEOUT_MS })).use(question);
 }
 
 /** Every user may send HELLO. Servers before Redis 6 lack it, but they have no users either. */

@@ -1,7 +1,7 @@
 // Asks the Redis server how far its history is: every second to show the lag, and at the end to know what Basalt must have.
 import { errorText } from "../../../base/index";
 import { RedisConnection } from "../redis-connection";
-import type { Certificates, RedisAddress } from "../redis-address";
+import type { RedisAddress } from "../redis-address";
 import type { Position } from "./replication-link";
 
 const ASK_MS = 1000;
@@ -19,7 +19,6 @@ export class SourceWatch {
   constructor(
     /** Another server may become the master. */
     private readonly address: () => RedisAddress,
-    private readonly certificates: Certificates,
   ) {
     this.timer = setInterval(() => {
       if (!this.isAsking) void this.newest();
@@ -39,7 +38,7 @@ export class SourceWatch {
       const address = this.address();
       if (this.connection?.address !== address) {
         this.connection?.close();
-        this.connection = await RedisConnection.open(address, this.certificates, {
+        this.connection = await RedisConnection.open(address, {
           timeoutMs: ANSWER_TIMEOUT_MS,
         });
       }

@@ -2,8 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { AccessKey } from "../../../client/index";
-import { POLL_MS } from "../../app/cluster";
-import { useLoaded } from "../../app/loading";
+import { POLL_MS, usePolled } from "../../app/cluster";
 import { useSession } from "../../app/session";
 import { shown } from "../../model/values";
 import { Dialog, Field } from "../../parts/dialog";
@@ -13,16 +12,11 @@ import { Table } from "../../parts/table";
 import type { TableColumn } from "../../parts/table";
 
 export function AccessKeys(): JSX.Element {
-  const {
-    client: { manager },
-    me,
-    ask,
-    changes,
-  } = useSession();
-  const { value: keys, error } = useLoaded((options) => manager.listAccessKeys(options), {
-    version: changes,
-    everyMs: 5 * POLL_MS,
-  });
+  const { manager, me, ask } = useSession();
+  const { value: keys, error } = usePolled(
+    (manager, options) => manager.listAccessKeys(options),
+    5 * POLL_MS,
+  );
   const [created, setCreated] = useState<AccessKey & { secret: string }>();
   const create = (): void =>
     ask({

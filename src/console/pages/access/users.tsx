@@ -1,12 +1,12 @@
 // Users, their roles, and their rules for data.
 import type { JSX } from "preact";
 import type { Manager, Role, User } from "../../../client/index";
-import { POLL_MS } from "../../app/cluster";
-import { useLoaded } from "../../app/loading";
+import { POLL_MS, usePolled } from "../../app/cluster";
 import { useSession } from "../../app/session";
 import type { Question } from "../../app/session";
 import { whole } from "../../model/format";
 import { shown } from "../../model/values";
+import { AskButton } from "../../parts/ask-button";
 import { Field } from "../../parts/dialog";
 import { Icon } from "../../parts/icon";
 import { Card, Pending, Status, Trouble } from "../../parts/marks";
@@ -21,15 +21,8 @@ const ROLES: Readonly<Record<Role, string>> = {
 const FROM_LEAST = Object.entries(ROLES).reverse();
 
 export function Users(): JSX.Element {
-  const {
-    client: { manager },
-    ask,
-    changes,
-  } = useSession();
-  const { value: users, error } = useLoaded((options) => manager.listUsers(options), {
-    version: changes,
-    everyMs: 5 * POLL_MS,
-  });
+  const { manager, ask } = useSession();
+  const { value: users, error } = usePolled((manager, options) => manager.listUsers(options), 5 * POLL_MS);
   const columns: TableColumn<User>[] = [
     { title: "User", kind: "text", cell: ({ username }) => <strong>{shown(username, 200)}</strong> },
     {
@@ -57,21 +50,9 @@ export function Users(): JSX.Element {
       cell: (user) => (
         <>
           {user.username !== "default" && (
-            <button
-              class="button small"
-              aria-label={`Delete ${user.username}`}
-              onClick={() => ask(remove(manager, user))}
-            >
-              Delete
-            </button>
+            <AskButton verb="Delete" of={user.username} ask={(manager) => remove(manager, user)} />
           )}
-          <button
-            class="button small"
-            aria-label={`Edit ${user.username}`}
-            onClick={() => ask(edit(manager, user))}
-          >
-            Edit
-          </button>
+          <AskButton verb="Edit" of={user.username} ask={(manager) => edit(manager, user)} />
         </>
       ),
     },

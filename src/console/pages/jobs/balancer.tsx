@@ -1,8 +1,7 @@
 // What the balancer does, and what it is waiting for.
 import type { JSX } from "preact";
 import type { Balancer } from "../../../client/index";
-import { POLL_MS } from "../../app/cluster";
-import { useLoaded } from "../../app/loading";
+import { usePolled } from "../../app/cluster";
 import { useSession } from "../../app/session";
 import { capitalized, named } from "../../model/format";
 import type { Tone } from "../../model/tones";
@@ -11,16 +10,8 @@ import { Ago, Card, Pending, Status, Trouble } from "../../parts/marks";
 const MOST_STEPS = 5;
 
 export function BalancerCard(): JSX.Element {
-  const {
-    client: { manager },
-    may,
-    ask,
-    changes,
-  } = useSession();
-  const { value: balancer, error } = useLoaded((options) => manager.balancer(options), {
-    version: changes,
-    everyMs: POLL_MS,
-  });
+  const { manager, may, ask } = useSession();
+  const { value: balancer, error } = usePolled((manager, options) => manager.balancer(options));
   if (balancer === undefined)
     return (
       <Card title="Balancer">

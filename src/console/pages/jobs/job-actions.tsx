@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { Job } from "../../../client/index";
 import { isOpen } from "../../app/cluster";
 import { useSession } from "../../app/session";
+import { AskButton } from "../../parts/ask-button";
 
 const ACTIONS = {
   pauseJob: {
@@ -30,21 +31,17 @@ function actionsOf(job: Job): (keyof typeof ACTIONS)[] {
 }
 
 export function JobActions({ job }: { job: Job }): JSX.Element {
-  const { client, may, ask } = useSession();
+  const { may, manager } = useSession();
   const buttons = (may.operate ? actionsOf(job) : []).map((name) => {
     const { verb, done, text } = ACTIONS[name];
-    const label = `${verb} job ${job.id}`;
-    const act = (): Promise<string> => client.manager[name](job.id).then(() => `Job ${job.id} ${done}.`);
+    const act = (): Promise<string> => manager[name](job.id).then(() => `Job ${job.id} ${done}.`);
+    const question = { title: `${verb} job ${job.id}?`, text, verb: `${verb} the job`, act };
     return (
-      <button
-        class="button small"
-        aria-label={label}
-        onClick={() =>
-          ask({ title: `${label}?`, text, verb: `${verb} the job`, isDangerous: name === "cancelJob", act })
-        }
-      >
-        {verb}
-      </button>
+      <AskButton
+        verb={verb}
+        of={`job ${job.id}`}
+        ask={() => ({ ...question, isDangerous: name === "cancelJob" })}
+      />
     );
   });
   return <>{buttons}</>;

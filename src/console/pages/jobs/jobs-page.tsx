@@ -8,7 +8,7 @@ import { stateOfJob } from "../../model/tones";
 import { Ago, Card, Empty, Facts, Meter, PageHead, Pending, Status, Trouble } from "../../parts/marks";
 import { Table } from "../../parts/table";
 import type { TableColumn } from "../../parts/table";
-import type { PageProps } from "../page";
+import type { PageProps } from "../../app/cluster";
 import { BalancerCard } from "./balancer";
 import { JobActions } from "./job-actions";
 

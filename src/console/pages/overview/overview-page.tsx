@@ -2,16 +2,13 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { ClusterEvent, ClusterNode, Shard } from "../../../client/index";
-import { POLL_MS } from "../../app/cluster";
-import type { Layout } from "../../app/cluster";
-import { useLoaded } from "../../app/loading";
-import { useSession } from "../../app/session";
+import { usePolled } from "../../app/cluster";
+import type { Layout, PageProps } from "../../app/cluster";
 import { bytes, capitalized, compact, whole } from "../../model/format";
 import { HEALTH_TONES } from "../../model/tones";
 import { Causeway } from "../../parts/causeway";
 import type { Column } from "../../parts/causeway";
 import { Ago, Card, Empty, Facts, Pending, Status, Trouble } from "../../parts/marks";
-import type { PageProps } from "../page";
 import { Traffic } from "./traffic";
 
 const MOST_COLUMNS = 60;
@@ -20,11 +17,7 @@ const MOST_EVENTS = 8;
 const WORST_FIRST = ["unhealthy", "degraded", "healthy"];
 
 export function OverviewPage({ cluster: { layout, nodes } }: PageProps): JSX.Element {
-  const { client, changes } = useSession();
-  const events = useLoaded((options) => client.manager.events(options), {
-    version: changes,
-    everyMs: POLL_MS,
-  });
+  const events = usePolled((manager, options) => manager.events(options));
   if (layout.value === undefined || nodes.value === undefined)
     return <Pending error={layout.error ?? nodes.error} />;
   return (

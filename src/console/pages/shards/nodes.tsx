@@ -5,6 +5,7 @@ import type { ClusterNode, Shard } from "../../../client/index";
 import { useSession } from "../../app/session";
 import { bytes, compact, percent, whole, nodeName } from "../../model/format";
 import { hueOf, stateOfNode } from "../../model/tones";
+import { AskButton } from "../../parts/ask-button";
 import { Filter } from "../../parts/filter";
 import { Card, Empty, Meter, Status } from "../../parts/marks";
 import { Table } from "../../parts/table";
@@ -24,7 +25,7 @@ interface NodesProps {
 }
 
 export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element {
-  const { client, may, ask } = useSession();
+  const { may } = useSession();
   const [filter, setFilter] = useState("");
   const held = useMemo(() => shardsByNode(shards), [shards]);
   const wanted = filter.trim().toLowerCase();
@@ -67,13 +68,7 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
         return (
           may.operate &&
           nodes.length > 1 && (
-            <button
-              class="button small"
-              aria-label={`${verb} node ${node.id}`}
-              onClick={() => ask(switchDrain(client.manager, node))}
-            >
-              {verb}
-            </button>
+            <AskButton verb={verb} of={`node ${node.id}`} ask={(manager) => switchDrain(manager, node)} />
           )
         );
       },

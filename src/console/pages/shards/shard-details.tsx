@@ -5,6 +5,7 @@ import { useSession } from "../../app/session";
 import { bytes, capitalized, compact, duration, whole, nodeName } from "../../model/format";
 import { HEALTH_TONES } from "../../model/tones";
 import { shown, withoutCutCharacter } from "../../model/values";
+import { AskButton } from "../../parts/ask-button";
 import { Dialog } from "../../parts/dialog";
 import { Facts, Status } from "../../parts/marks";
 import { Table } from "../../parts/table";
@@ -14,11 +15,7 @@ import { promote, switchWrites } from "./changes";
 const MOST_RANGES = 8;
 
 export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
-  const {
-    client: { manager },
-    may,
-    ask,
-  } = useSession();
+  const { manager, may, ask } = useSession();
   const { id, leader } = shard;
   const close = (): void => location.replace("#/shards");
   const columns: TableColumn<ShardMember>[] = [
@@ -40,13 +37,7 @@ export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
         up &&
         voter &&
         node !== leader && (
-          <button
-            class="button small"
-            aria-label={`Promote node ${node}`}
-            onClick={() => ask(promote(manager, shard, node))}
-          >
-            Promote
-          </button>
+          <AskButton verb="Promote" of={`node ${node}`} ask={(manager) => promote(manager, shard, node)} />
         ),
     },
   ];

@@ -6,11 +6,12 @@ import { isOpen } from "../../app/cluster";
 import { useSession } from "../../app/session";
 import { bytes, capitalized, compact, counted, whole, nodeName } from "../../model/format";
 import { HEALTH_TONES } from "../../model/tones";
+import { AskButton } from "../../parts/ask-button";
 import { Filter } from "../../parts/filter";
 import { Card, Empty, PageHead, Pending, Status, Trouble } from "../../parts/marks";
 import { Table } from "../../parts/table";
 import type { TableColumn } from "../../parts/table";
-import type { PageProps } from "../page";
+import type { PageProps } from "../../app/cluster";
 import { merge, split } from "./changes";
 import { Nodes } from "./nodes";
 import { Ring, colourOf } from "./ring";
@@ -19,11 +20,7 @@ import { ShardDetails, hasOwnName, lagText } from "./shard-details";
 const PAGE = 10;
 
 export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PageProps): JSX.Element {
-  const {
-    client: { manager },
-    may,
-    ask,
-  } = useSession();
+  const { may } = useSession();
   const [pointed, point] = useState<string>();
   const [filter, setFilter] = useState("");
   const top = useRef<HTMLDivElement>(null);
@@ -58,21 +55,13 @@ export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PagePr
       cell: (shard) =>
         may.operate && (
           <>
-            <button
-              class="button small"
-              aria-label={`Split shard ${shard.id}`}
-              onClick={() => ask(split(manager, shard))}
-            >
-              Split
-            </button>
+            <AskButton verb="Split" of={`shard ${shard.id}`} ask={(manager) => split(manager, shard)} />
             {shards.length > 1 && (
-              <button
-                class="button small"
-                aria-label={`Merge shard ${shard.id}`}
-                onClick={() => ask(merge(manager, shard, shards))}
-              >
-                Merge
-              </button>
+              <AskButton
+                verb="Merge"
+                of={`shard ${shard.id}`}
+                ask={(manager) => merge(manager, shard, shards)}
+              />
             )}
           </>
         ),

@@ -8,6 +8,8 @@ import type { GroupAdministration } from "../../../../src/cluster/administration
 import { refused } from "../../../../src/cluster/administration/refusals";
 import type { ReplicaDigest, ReplicaDigests } from "../../../../src/cluster/administration/replica-digests";
 import type { Distribution } from "../../../../src/cluster/catalog/distribution";
+import { ShardAdministration } from "../../../../src/cluster/shards/shard-administration";
+import type { ShardAdministrationOptions } from "../../../../src/cluster/shards/shard-administration";
 import type { Answer, NodeLinksOptions } from "../../../../src/peers/index";
 import { adminServices } from "../../../../src/adapters/grpc/index";
 import { ShardCatalog } from "../../../../src/cluster/index";
@@ -130,7 +132,9 @@ export async function startAdminNode(
   distribution: Distribution = distributionOf(new KvNode()),
   listReplicas = (): NodeReplicas => ({ node: 1, replicas: [ONLY_REPLICA] }),
 ): Promise<LinkedNode> {
-  const node = { administration, replication: NO_PLACEMENT, replicas, listReplicas, distribution };
+  // Its list needs only the catalog.
+  const shards = new ShardAdministration({ catalog: distribution.catalog } as ShardAdministrationOptions);
+  const node = { administration, replication: NO_PLACEMENT, replicas, listReplicas, distribution, shards };
   const services = adminServices(node as unknown as AdministeredNode, secret);
   return startNode(1, {}, { secret, services, ...options });
 }
