@@ -6,7 +6,7 @@ import { completionCommand } from "./completion";
 import { LOCAL_CLUSTER } from "./local-cluster";
 import { Program } from "./program";
 import { subcommand } from "./subcommand";
-import type { Listing, Subcommand, Terminal } from "./subcommand";
+import type { Loader, Subcommand, Terminal } from "./subcommand";
 
 export interface CommandLine extends Terminal {
   readonly version: string;
@@ -15,96 +15,56 @@ export interface CommandLine extends Terminal {
   route(config: RouterConfig): Promise<number>;
 }
 
-function listings(line: CommandLine, program: Program): readonly Listing[] {
-  const backups = () => import("./backup/backup-commands.js");
-  const manager = () => import("./apis/manager-commands.js");
-  const transfer = () => import("./transfer/transfer.js");
-  return [
-    ["serve [OPTIONS]", "start a server", () => serveCommand(line)],
-    ["cluster [--nodes N]", "run a cluster on this machine, with one process per node", () => LOCAL_CLUSTER],
-    ["router [OPTIONS]", "serve the HTTP router's API in a process without data", () => routerCommand(line)],
-    [
-      "nodes COMMAND",
-      "show the nodes and their health; drain a node",
-      async () => (await import("./scaling/nodes.js")).NODES,
-    ],
-    [
-      "balancer COMMAND",
-      "show what the balancer does; turn it on or off",
-      async () => (await import("./scaling/balancer.js")).BALANCER,
-    ],
-    [
-      "raft COMMAND",
-      "show and change the members of a running cluster",
-      async () => (await import("./raft/raft.js")).RAFT,
-    ],
-    [
-      "shards COMMAND",
-      "show and change which group owns which keys",
-      async () => (await import("./scaling/shards.js")).SHARDS,
-    ],
-    [
-      "replicas COMMAND",
-      "show and change which nodes have which shards",
-      async () => (await import("./scaling/replicas.js")).REPLICAS,
-    ],
-    [
-      "reshard COMMAND",
-      "split and merge shards, and move keys between them",
-      async () => (await import("./scaling/reshard.js")).RESHARD,
-    ],
-    [
-      "upgrade COMMAND",
-      "turn on the features of a new release when all nodes run it",
-      async () => (await import("./scaling/upgrade.js")).UPGRADE,
-    ],
-    [
-      "access-keys COMMAND",
-      "manage the keys of the DynamoDB API's clients",
-      async () => (await import("./apis/access-keys.js")).ACCESS_KEYS,
-    ],
-    [
-      "tokens COMMAND",
-      "replace the key that signs the tokens of the HTTP APIs",
-      async () => (await manager()).TOKENS,
-    ],
-    [
-      "time reset",
-      "let keys expire again after most clocks were far ahead",
-      async () => (await manager()).TIME,
-    ],
-    [
-      "reset-password USER",
-      "replace a forgotten password, as the owner of a data directory",
-      async () => (await import("./reset-password.js")).RESET_PASSWORD,
-    ],
-    ["backup DIR", "write one moment of a running cluster to a folder", async () => (await backups()).BACKUP],
-    [
-      "restore DIR",
-      "load such a folder into an empty cluster of any size",
-      async () => (await backups()).RESTORE,
-    ],
-    [
-      "import FILE",
-      "load a dump file, a live Redis or an export of DynamoDB",
-      async () => (await transfer()).importCommand(),
-    ],
-    [
-      "export FILE",
-      "write all data to a dump file that Redis can load",
-      async () => (await transfer()).EXPORT,
-    ],
-    [
-      "config from-redis FILE",
-      "turn a redis.conf into a configuration file",
-      async () => (await import("./config/config-command.js")).CONFIG,
-    ],
-    [
-      "completion bash|zsh",
-      "print a script that completes these commands in a shell",
-      () => completionCommand(program),
-    ],
-  ];
+/** The lines of `basalt help`. */
+const SUMMARIES = {
+  "serve [OPTIONS]": "start a server",
+  "cluster [--nodes N]": "run a cluster on this machine, with one process per node",
+  "router [OPTIONS]": "serve the HTTP router's API in a process without data",
+  "nodes COMMAND": "show the nodes and their health; drain a node",
+  "balancer COMMAND": "show what the balancer does; turn it on or off",
+  "raft COMMAND": "show and change the members of a running cluster",
+  "shards COMMAND": "show and change which group owns which keys",
+  "replicas COMMAND": "show and change which nodes have which shards",
+  "reshard COMMAND": "split and merge shards, and move keys between them",
+  "upgrade COMMAND": "turn on the features of a new release when all nodes run it",
+  "access-keys COMMAND": "manage the keys of the DynamoDB API's clients",
+  "tokens COMMAND": "replace the key that signs the tokens of the HTTP APIs",
+  "time reset": "let keys expire again after most clocks were far ahead",
+  "reset-password USER": "replace a forgotten password, as the owner of a data directory",
+  "backup DIR": "write one moment of a running cluster to a folder",
+  "restore DIR": "load such a folder into an empty cluster of any size",
+  "import FILE": "load a dump file, a live Redis or an export of DynamoDB",
+  "export FILE": "write all data to a dump file that Redis can load",
+  "config from-redis FILE": "turn a redis.conf into a configuration file",
+  "completion bash|zsh": "print a script that completes these commands in a shell",
+};
+
+type NameIn<Form> = Form extends `${infer Name} ${string}` ? Name : never;
+type Name = NameIn<keyof typeof SUMMARIES>;
+
+function loadersOf(line: CommandLine, program: Program): Readonly<Record<Name, Loader>> {
+  return {
+    serve: () => serveCommand(line),
+    cluster: () => LOCAL_CLUSTER,
+    router: () => routerCommand(line),
+    nodes: async () => (await import("./scaling/nodes.js")).NODES,
+    balancer: async () => (await import("./scaling/balancer.js")).BALANCER,
+    raft: async () => (await import("./raft/raft.js")).RAFT,
+    shards: async () => (await import("./scaling/shards.js")).SHARDS,
+    replicas: async () => (await import("./scaling/replicas.js")).REPLICAS,
+    reshard: async () => (await import("./scaling/reshard.js")).RESHARD,
+    upgrade: async () => (await import("./scaling/upgrade.js")).UPGRADE,
+    "access-keys": async () => (await import("./apis/access-keys.js")).ACCESS_KEYS,
+    tokens: async () => (await import("./apis/manager-commands.js")).TOKENS,
+    time: async () => (await import("./apis/manager-commands.js")).TIME,
+    "reset-password": async () => (await import("./reset-password.js")).RESET_PASSWORD,
+    backup: async () => (await import("./backup/backup-commands.js")).BACKUP,
+    restore: async () => (await import("./backup/backup-commands.js")).RESTORE,
+    import: async () => (await import("./transfer/transfer.js")).importCommand(),
+    export: async () => (await import("./transfer/transfer.js")).EXPORT,
+    config: async () => (await import("./config/config-command.js")).CONFIG,
+    completion: () => completionCommand(program),
+  };
 }
 
 /** Runs one command line, without the program's name, and returns the exit code. */
@@ -116,7 +76,9 @@ export function runCommandLine(words: readonly string[], line: CommandLine): Pro
   const complain = (sentence: string): void =>
     line.complain(withoutLogins(sentence, [...words, ...variables]));
   const program = new Program(words, { ...line, complain });
-  for (const listing of listings(line, program)) program.list(listing);
+  const loaders = loadersOf(line, program);
+  for (const [form, summary] of Object.entries(SUMMARIES))
+    program.list(form, summary, loaders[form.split(" ")[0] as Name]);
   program.listHelp();
   program.addBuiltIn("version", "show the version").action(() => line.print(`basalt ${line.version}\n`));
   program.root

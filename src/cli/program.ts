@@ -16,7 +16,7 @@ import {
 } from "../config/index";
 import type { GivenValue, OptionTable } from "../config/index";
 import { ExitCode } from "./serve";
-import type { Invocation, Listing, Outcome, Runnable, Subcommand, Terminal } from "./subcommand";
+import type { Invocation, Loader, Outcome, Runnable, Subcommand, Terminal } from "./subcommand";
 
 const HELP_WIDTH = 132;
 const OPTION_WIDTH = 28;
@@ -26,7 +26,7 @@ const MISUSES = ["commander.unknownCommand", "commander.missingArgument", "comma
 /** Parses one command line, and runs it. */
 export class Program {
   readonly root = new Command("basalt");
-  private readonly unloaded = new Map<Command, Listing[2]>();
+  private readonly unloaded = new Map<Command, Loader>();
   private outcome: Outcome | Promise<Outcome> = undefined;
 
   constructor(
@@ -52,7 +52,7 @@ export class Program {
       });
   }
 
-  list([form, summary, load]: Listing): void {
+  list(form: string, summary: string, load: Loader): void {
     this.unloaded.set(addCommand(this.root, form, summary), load);
   }
 

@@ -61,8 +61,8 @@ export function subcommand<Table extends OptionTable>(definition: Subcommand<Tab
   return definition;
 }
 
-/** A line of `basalt help`. A subcommand's code is loaded only when it is needed, so help and version appear at once. */
-export type Listing = readonly [form: string, summary: string, load: () => Promise<Subcommand> | Subcommand];
+/** A subcommand's code is loaded only when it is needed, so help and version appear at once. */
+export type Loader = () => Promise<Subcommand> | Subcommand;
 
 /** The end of the help for a command with several actions. `failures` continues "if the command failed". */
 export function epilogueOf(example: string, failures = ""): string {

@@ -1,6 +1,7 @@
 // Carries out the requests of `basalt reset-password`. The new password goes through group 1 like any change of a user, so all nodes get it.
 import { constants } from "node:fs";
 import { open, rm } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { utf8Of } from "../access/index";
 import { errorText } from "../base/index";
 import { RESET_FORMAT, replaceFile, resetFilesIn, syncFolder } from "../config/index";
@@ -11,65 +12,44 @@ import type { Logger } from "../observability/index";
 const POLL_MS = 500;
 const MAX_REQUEST_BYTES = 4096;
 
-export class PasswordResets {
-  private timer: NodeJS.Timeout | undefined;
-  private isStopped = false;
-  private lastProblem = "";
-
-  constructor(
-    private readonly node: Node,
-    private readonly dataDirectory: string,
-    private readonly logger: Logger,
-  ) {}
-
-  start(): void {
-    if (this.isStopped) return;
-    this.timer = setTimeout(() => {
-      void this.serve()
-        .then(
-          () => (this.lastProblem = ""),
-          (error: unknown) => this.failed(error),
-        )
-        .finally(() => this.start());
-    }, POLL_MS).unref();
-  }
-
-  stop(): void {
-    this.isStopped = true;
-    clearTimeout(this.timer);
-  }
-
-  /** A request that has not been decided stays, and is tried again. Setting the same password twice does no harm. */
-  private async serve(): Promise<void> {
-    const { node, logger, dataDirectory } = this;
-    const files = resetFilesIn(dataDirectory);
-    const request = await requestIn(files.request);
-    if (request === undefined || this.isStopped) return;
-    const { id, user, sha256 } = request;
-    const change = { kind: "update", name: utf8Of(user), rules: ["on", "resetpass", `#${sha256}`] } as const;
-    const outcome = await node.control?.management.change("changeUser", change);
-    if (outcome === undefined || outcome === "noLeader") return;
-    const refusal = "refusal" in outcome ? outcome.refusal : undefined;
-    if (refusal?.status === "UNKNOWN" || refusal?.status === "ABORTED") return;
-    const event = { user: "(owner)", via: "cli", action: "user.reset_password", resourceId: user } as const;
-    await node.access.audit.record({ ...event, error: refusal?.reason });
-    if (refusal === undefined) logger.warn({ user }, "the owner of the data directory has reset a password");
-    // The command may have replaced its request meanwhile. The removal comes first, because it needs no free space.
-    if ((await requestIn(files.request))?.id === id) await rm(files.request);
-    syncFolder(dataDirectory);
-    const answer: ResetAnswer = { format: RESET_FORMAT, id, error: refusal?.reason ?? "" };
-    replaceFile(files.answer, JSON.stringify(answer));
-  }
-
-  private failed(error: unknown): void {
-    const problem = errorText(error);
-    if (problem !== this.lastProblem && !this.isStopped)
-      this.logger.warn(
-        { file: resetFilesIn(this.dataDirectory).request, problem },
+/** Polls for requests until `stopped` aborts. */
+export async function servePasswordResets(
+  node: Node,
+  directory: string,
+  logger: Logger,
+  stopped: AbortSignal,
+): Promise<void> {
+  for (let lastProblem = ""; !stopped.aborted;) {
+    await sleep(POLL_MS, undefined, { ref: false });
+    const problem = await serve(node, directory, logger, stopped).then(() => "", errorText);
+    if (problem !== "" && problem !== lastProblem && !stopped.aborted)
+      logger.warn(
+        { file: resetFilesIn(directory).request, problem },
         "a request to reset a password has failed",
       );
-    this.lastProblem = problem;
+    lastProblem = problem;
   }
+}
+
+/** A request that has not been decided stays, and is tried again. Setting the same password twice does no harm. */
+async function serve(node: Node, directory: string, logger: Logger, stopped: AbortSignal): Promise<void> {
+  const files = resetFilesIn(directory);
+  const request = await requestIn(files.request);
+  if (request === undefined || stopped.aborted) return;
+  const { id, user, sha256 } = request;
+  const change = { kind: "update", name: utf8Of(user), rules: ["on", "resetpass", `#${sha256}`] } as const;
+  const outcome = await node.control?.management.change("changeUser", change);
+  if (outcome === undefined || outcome === "noLeader") return;
+  const refusal = "refusal" in outcome ? outcome.refusal : undefined;
+  if (refusal?.status === "UNKNOWN" || refusal?.status === "ABORTED") return;
+  const event = { user: "(owner)", via: "cli", action: "user.reset_password", resourceId: user } as const;
+  await node.access.audit.record({ ...event, error: refusal?.reason });
+  if (refusal === undefined) logger.warn({ user }, "the owner of the data directory has reset a password");
+  // The command may have replaced its request meanwhile. The removal comes first, because it needs no free space.
+  if ((await requestIn(files.request))?.id === id) await rm(files.request);
+  syncFolder(directory);
+  const answer: ResetAnswer = { format: RESET_FORMAT, id, error: refusal?.reason ?? "" };
+  replaceFile(files.answer, JSON.stringify(answer));
 }
 
 /** undefined if there is none. The directory may be open to other users, so the file itself must be the owner's. */

@@ -40,7 +40,7 @@ import { apisUseTls, redisCertificates } from "./redis-tls";
 import { configuredUsers, warnOfUnusedAccess } from "./redis-users";
 import { CatalogMirror } from "./mirror/catalog-mirror";
 import { openMirror } from "./mirror/open-mirror";
-import { PasswordResets } from "./password-resets";
+import { servePasswordResets } from "./password-resets";
 import { NodeRouter } from "./router/node-router";
 import type { OtlpTracer } from "./traces/otlp-tracer";
 
@@ -130,13 +130,13 @@ export async function startServer(
   });
   const mirror = mirrorOf(node, router, surroundings);
   const traffic = new TrafficSampler(node, apis.statistics, surroundings.clock);
-  const resets = new PasswordResets(node, config.dataDir, logger);
+  const stopping = new AbortController();
   const listeners = new Map<string, OwnPort>();
   let metrics: Metrics | undefined;
   let metricsServer: MetricsServer | undefined;
   const stop = async (): Promise<void> => {
     mirror?.stop();
-    resets.stop();
+    stopping.abort();
     scrubber.stop();
     repair.stopFollowing();
     await metricsServer?.close();
@@ -173,7 +173,7 @@ export async function startServer(
     Object.assign(ports, await apis.listen());
     for (const [name, { server }] of apis.open) listeners.set(name, { port: ports[name]!, server });
     traffic.start();
-    resets.start();
+    void servePasswordResets(node, config.dataDir, logger, stopping.signal);
     scrubber.start();
     repair.follow(node);
     router.cluster.announce(announced("router", config.core !== undefined) ?? 0);

@@ -14,22 +14,20 @@ export class Refusal extends BasaltError {
   }
 }
 
-export class DynamoDbClient {
-  private readonly client: ApiClient;
-
+export class DynamoDbClient extends ApiClient {
   constructor(options: ApiClientOptions) {
-    this.client = new ApiClient(options, "DynamoDB");
+    super(options, "DynamoDB");
   }
 
   /** `target` is such as "DynamoDB_20120810.PutItem". Throws BasaltError UNREACHABLE, or a `Refusal`. */
   async call<Reply>(target: string, body: object): Promise<Reply> {
     const headers = { "content-type": "application/x-amz-json-1.0", "x-amz-target": target };
-    const { status, reply } = await this.client.post("", headers, body);
+    const { status, reply } = await this.post("", headers, body);
     if (status === 200) return reply as Reply;
     const { __type, message } = reply as { readonly __type?: string; readonly message?: string };
     throw new Refusal(
       __type?.split("#")[1] ?? "",
-      message ?? `${this.client.url.origin} has answered with status ${status}.`,
+      message ?? `${this.url.origin} has answered with status ${status}.`,
     );
   }
 }

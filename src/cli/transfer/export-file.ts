@@ -4,18 +4,17 @@ import { createWriteStream } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { once } from "node:events";
 import { join } from "node:path";
-import { BasaltError, errorText } from "../../base/index";
+import { BasaltError, bytesOf, errorText } from "../../base/index";
 import { badOption, publishFile } from "../../config/index";
 import { duration, size } from "../texts";
 import type { ProgressLine } from "../progress-line";
 import { RedisConnection } from "./redis-connection";
 import { shownAddress } from "./redis-address";
 import type { RedisAddress } from "./redis-address";
+import { MarkedFile } from "./servers/replication-link";
 
 /** The reply to SYNC begins with a line that names the mark at its end. */
 const HEAD = /^\$EOF:([0-9a-f]{40})\r\n/;
-const MARK_BYTES = 40;
-const HEAD_BYTES = 5 + MARK_BYTES + 2;
 
 const NOT_OF_ONE_MOMENT =
   "Warning: this cluster exports each shard at a moment of its own, so the file may have one half of a transaction. " +
@@ -34,7 +33,7 @@ export async function exportFile(path: string, address: RedisAddress, progress: 
     await connection.demand("REPLCONF", "rdb-only", 1);
     if ((await connection.call("REPLCONF", "one-moment", 1)) !== "OK") progress.say(NOT_OF_ONE_MOMENT);
     if ((await connection.call("REPLCONF", "ordered-keys", 1)) === 1) progress.say(WITHOUT_ORDERED_KEYS);
-    const bytes = await new Transfer(connection, partial, progress).run();
+    const bytes = await receive(connection, partial, progress);
     publishFile(partial, path);
     const replaced = replaces ? " It has replaced the earlier file of that name." : "";
     progress.say(`${path} has ${size(bytes)}, after ${duration(progress.seconds)}.${replaced}`);
@@ -68,65 +67,37 @@ function unwritable(path: string, error: unknown): BasaltError {
   return badOption(`The file ${path} cannot be written: ${errorText(error)}.`);
 }
 
-class Transfer {
-  private head = Buffer.alloc(0);
-  private mark: string | undefined;
-  /** The last bytes, which may be the mark. */
-  private tail = Buffer.alloc(0);
-  private written = 0;
-
-  constructor(
-    private readonly connection: RedisConnection,
-    private readonly path: string,
-    private readonly progress: ProgressLine,
-  ) {}
-
-  /** Returns the size of the file. */
-  async run(): Promise<number> {
-    const { connection } = this;
-    const file = createWriteStream(this.path);
-    await once(file, "open");
-    this.progress.postpone();
-    await new Promise<void>((resolve, reject) => {
-      file.once("error", reject);
-      connection.onLost = () => {
-        if (this.mark !== undefined && this.tail.toString("latin1") === this.mark) resolve();
-        else reject(this.failure());
-      };
-      connection.receiveRaw((bytes) => {
-        const part = this.partOf(bytes);
-        if (part.length === 0 || file.write(part)) return;
-        connection.pause();
-        file.once("drain", () => connection.resume());
-      });
-      connection.write(Buffer.from("SYNC\r\n"));
+/** Returns the size of the file. */
+async function receive(connection: RedisConnection, path: string, progress: ProgressLine): Promise<number> {
+  const file = createWriteStream(path);
+  await once(file, "open");
+  progress.postpone();
+  let [head, written] = ["", 0];
+  let dump: MarkedFile | undefined;
+  await new Promise<void>((resolve, reject) => {
+    file.once("error", reject);
+    connection.onLost = () => (dump?.isComplete === true ? resolve() : reject(failureOf(connection, head)));
+    connection.receiveRaw((bytes) => {
+      if (dump === undefined) {
+        const [line, mark] = HEAD.exec((head += bytes.toString("latin1"))) ?? [];
+        if (mark === undefined) return;
+        [dump, bytes] = [new MarkedFile(mark), bytesOf(head.slice(line!.length))];
+      }
+      const part = dump.take(bytes);
+      written += part.length;
+      progress.show(undefined, () => `${size(written)} received`);
+      if (part.length === 0 || file.write(part)) return;
+      connection.pause();
+      file.once("drain", () => connection.resume());
     });
-    file.end();
-    await once(file, "close");
-    return this.written;
-  }
+    connection.write(Buffer.from("SYNC\r\n"));
+  });
+  await once(file.end(), "close");
+  return written;
+}
 
-  /** The bytes that certainly belong to the file. */
-  private partOf(bytes: Buffer): Buffer {
-    if (this.mark === undefined) {
-      this.head = Buffer.concat([this.head, bytes]);
-      const head = HEAD.exec(this.head.toString("latin1", 0, HEAD_BYTES));
-      if (head === null) return Buffer.alloc(0);
-      this.mark = head[1]!;
-      bytes = this.head.subarray(HEAD_BYTES);
-    }
-    const all = Buffer.concat([this.tail, bytes]);
-    const end = Math.max(0, all.length - MARK_BYTES);
-    this.tail = all.subarray(end);
-    this.written += end;
-    this.progress.show(undefined, () => `${size(this.written)} received`);
-    return all.subarray(0, end);
-  }
-
-  private failure(): BasaltError {
-    const place = shownAddress(this.connection.address);
-    const text = this.head.toString("latin1").trim();
-    if (text.startsWith("-")) return new BasaltError("REFUSED", `${place} refuses SYNC: ${text.slice(1)}`);
-    return new BasaltError("UNREACHABLE", `${place} has ended the transfer before its end. Start it again.`);
-  }
+function failureOf({ address }: RedisConnection, head: string): BasaltError {
+  const [place, text] = [shownAddress(address), head.trim()];
+  if (text.startsWith("-")) return new BasaltError("REFUSED", `${place} refuses SYNC: ${text.slice(1)}`);
+  return new BasaltError("UNREACHABLE", `${place} has ended the transfer before its end. Start it again.`);
 }

@@ -39,6 +39,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
   const { tracer } = node.operations;
   const managerCalls = new CallStatistics();
   const whyUnhealthy = (): string | undefined => node.storageFailure?.message;
+  const loadDataRoutes = () => router.routes(accessOf(node, clock, "http"));
   return [
     {
       name: "kv",
@@ -71,16 +72,8 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
       via: "http",
       async load(statistics) {
         const { loginRoute, routerServer } = await import("../../adapters/http/index.js");
-        return routerServer({
-          routes: [
-            loginRoute(node.access.tokens, "/v1/auth/login"),
-            ...(await router.routes(accessOf(node, clock, "http"))),
-          ],
-          whyUnhealthy,
-          statistics,
-          logger,
-          tracer,
-        });
+        const routes = [loginRoute(node.access.tokens, "/v1/auth/login"), ...(await loadDataRoutes())];
+        return routerServer({ routes, whyUnhealthy, statistics, logger, tracer });
       },
     },
     {
@@ -88,7 +81,7 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
       via: "http",
       async load() {
         const { managerServer } = await import("../../adapters/http/index.js");
-        const dataRoutes = await router.routes(accessOf(node, clock, "http"));
+        const dataRoutes = await loadDataRoutes();
         const scope = {
           ...node.access,
           node: config.nodeId,

@@ -46,8 +46,9 @@ export interface MetricsServer {
   close(): Promise<void>;
 }
 
-/** No connection ever logs in, so a new one replaces an old one. Idle ones must not keep a health check out, or the node would be replaced. */
-const PORT_LIMITS = { ...STRANGER_LIMITS, connections: 64 };
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** No connection ever logs in, so a new one replaces one of the host with the most. Idle ones must not keep a health check out, or the node would be replaced. */
+const PORT_LIMITS = { ...STRANGER_LIMITS, connections: 64, graceMs: LONGEST_TIMER_MS };
 const LIMITS = {
   ...HTTP_LIMITS,
   stallMs: 10_000,

@@ -43,6 +43,8 @@ const TABLE_ERRORS: Readonly<Record<string, ErrorMaker>> = {
   [OUTCOME_UNKNOWN]: outcomeUnknown,
 };
 
+const SCAN_ERRORS: Readonly<Record<string, ErrorMaker>> = { invalid: badRequest, tooLarge };
+
 export function nodeBackend(
   node: FullNode,
   routes: ClusterRoutes,
@@ -144,13 +146,7 @@ function orderedScanner({ ordered, redis }: FullNode, access: ApiAccess): Router
       if (result.kind === "done") return done(result.value);
       if (result.kind !== "refused") return done(unavailable("A shard has not answered. Try again."));
       const { reason, message } = result;
-      done(
-        reason === "invalid"
-          ? badRequest(message)
-          : reason === "tooLarge"
-            ? tooLarge(message)
-            : unavailable(message),
-      );
+      done((SCAN_ERRORS[reason] ?? unavailable)(message));
     });
   };
 }

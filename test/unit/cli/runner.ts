@@ -9,7 +9,7 @@ export type Runner = (words: readonly string[], terminal: Terminal) => Promise<n
 export function runnerOf(name: string, definition: Subcommand): Runner {
   return (words, terminal) => {
     const program = new Program([name, ...words], terminal);
-    program.list([name, "", () => definition]);
+    program.list(name, "", () => definition);
     return program.run();
   };
 }

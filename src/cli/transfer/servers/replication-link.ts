@@ -7,7 +7,7 @@
 // Each byte of the commands counts as one in the offset. A link that was interrupted can continue where it stopped, as long as
 // the server still has these bytes. Otherwise it sends a new file.
 import { BasaltError } from "../../../base/index";
-import { ReplyError } from "../../../resp/index";
+import { ReplyError, encodeCommand } from "../../../resp/index";
 import { RedisConnection } from "../redis-connection";
 import { shownAddress } from "../redis-address";
 import type { RedisAddress } from "../redis-address";
@@ -20,7 +20,6 @@ export interface Position {
   readonly offset: number;
 }
 
-const MARK_BYTES = 40;
 const ACKNOWLEDGE_MS = 1000;
 /** A server says something at least every ten seconds, unless it was configured otherwise. */
 const SILENCE_MS = 60_000;
@@ -29,12 +28,31 @@ const VALKEY_VERSION = "9.1.0";
 
 type Phase = "answer" | "length" | "counted file" | "marked file" | "commands";
 
+/** A dump whose length is not known. It ends with the mark that its first line has named. */
+export class MarkedFile {
+  /** The last bytes, which may be the mark. */
+  private tail: Buffer = Buffer.alloc(0);
+
+  constructor(private readonly mark: string) {}
+
+  get isComplete(): boolean {
+    return this.tail.toString("latin1") === this.mark;
+  }
+
+  /** Returns the bytes that certainly belong to the file. */
+  take(bytes: Buffer): Buffer {
+    const all = Buffer.concat([this.tail, bytes]);
+    const end = Math.max(0, all.length - this.mark.length);
+    this.tail = all.subarray(end);
+    return all.subarray(0, end);
+  }
+}
+
 export class ReplicationLink {
   private phase: Phase = "answer";
   private line = "";
   private left = 0;
-  private mark = "";
-  private tail: Buffer = Buffer.alloc(0);
+  private marked: MarkedFile | undefined;
   private lastHeardMs = Date.now();
   private timer: NodeJS.Timeout | undefined;
   private settle: ((error?: Error) => void) | undefined;
@@ -86,9 +104,7 @@ export class ReplicationLink {
   /** Tells the server how far its commands are applied. */
   acknowledge(): void {
     if (this.phase !== "commands") return;
-    const offset = String(Math.max(0, this.appliedOffset));
-    const text = `*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n$${offset.length}\r\n${offset}\r\n`;
-    this.connection.write(Buffer.from(text, "latin1"));
+    this.connection.write(encodeCommand(["REPLCONF", "ACK", Math.max(0, this.appliedOffset)]));
   }
 
   close(): void {
@@ -142,15 +158,11 @@ export class ReplicationLink {
         if (this.left === 0) this.beginCommands();
         return bytes.subarray(part.length);
       }
-      case "marked file": {
+      case "marked file":
         // The server sends nothing behind the mark until it gets the first acknowledgement.
-        const all = Buffer.concat([this.tail, bytes]);
-        const end = Math.max(0, all.length - MARK_BYTES);
-        this.queue.push(all.subarray(0, end));
-        this.tail = all.subarray(end);
-        if (this.tail.toString("latin1") === this.mark) this.beginCommands();
+        this.queue.push(this.marked!.take(bytes));
+        if (this.marked!.isComplete) this.beginCommands();
         return bytes.subarray(bytes.length);
-      }
       case "commands":
         this.queue.push(bytes);
         this.received = { history: this.received.history, offset: this.received.offset + bytes.length };
@@ -174,7 +186,7 @@ export class ReplicationLink {
     if (this.phase === "length") {
       const mark = /^\$EOF:(.{40})$/.exec(line);
       const length = /^\$(\d+)$/.exec(line);
-      if (mark !== null) [this.phase, this.mark] = ["marked file", mark[1]!];
+      if (mark !== null) [this.phase, this.marked] = ["marked file", new MarkedFile(mark[1]!)];
       else if (length !== null) [this.phase, this.left] = ["counted file", Number(length[1])];
       else return this.lose(`it has sent \`${line}\` instead of its data`);
       this.queue.clear();
@@ -192,7 +204,6 @@ export class ReplicationLink {
 
   private beginCommands(): void {
     this.phase = "commands";
-    this.tail = Buffer.alloc(0);
     this.acknowledge();
   }
 }
