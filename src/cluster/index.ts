@@ -48,12 +48,7 @@ export {
   slotOfRouteKey,
   snapshotEvent,
 } from "./catalog/distribution-messages";
-export type {
-  CatalogEvent,
-  RouteMessage,
-  RoutesMessage,
-  WatchRequest,
-} from "./catalog/distribution-messages";
+export type { CatalogEvent, RouteMessage, WatchRequest } from "./catalog/distribution-messages";
 export { RoutePlacement } from "./catalog/route-placement";
 export { ShardCatalog } from "./catalog/shard-catalog";
 export type { ShardFacts } from "./catalog/shard-facts";
@@ -128,7 +123,6 @@ export { Reporter } from "./reports/reporter";
 export type { Processor, ReportedDisk, ReporterOptions } from "./reports/reporter";
 export { REMOVAL_SERVICE, RemovalChecks } from "./shards/removal-checks";
 export { ShardAdministration } from "./shards/shard-administration";
-export type { ShardList, ShardMessage } from "./shards/shard-administration";
 export { ShardDistribution } from "./shards/shard-distribution";
 export { foundShards } from "./shards/shard-founding";
 export { ShardGroups } from "./shards/shard-groups";

@@ -13,7 +13,6 @@ const GROUP_LOG = new MessageFormat({
   /** Of the sender's replica. If it has retired that, the next one. */
   generation: integer(3),
 });
-export type GroupLog = Decoded<typeof GROUP_LOG>;
 
 /** Names one process of a node, and the earlier starts on its data directory. peer.proto explains the fields. */
 export const PROCESS_START = new MessageFormat({

@@ -5,12 +5,12 @@
 // needs.
 import { assert } from "../../src/base/index";
 import { encodedSize } from "../../src/raft/core/log/entry-size";
-import { EMPTY_CONF_STATE, EMPTY_HARD_STATE, EMPTY_SNAPSHOT, EntryType } from "../../src/raft/core/types";
+import { EMPTY_CONF_STATE, EMPTY_SNAPSHOT, EntryType } from "../../src/raft/core/types";
 import type { ConfState, Entry, HardState, LogIndex, Snapshot, Term } from "../../src/raft/core/types";
 import type { LogGap, RaftStorage } from "../../src/raft/core/log/storage";
 
 export class MemoryRaftStorage implements RaftStorage {
-  private hardState: HardState = EMPTY_HARD_STATE;
+  private hardState: HardState = { term: 0, vote: 0, commit: 0 };
   private newestSnapshot: Snapshot = EMPTY_SNAPSHOT;
   private held: Entry[] = [placeholder(0, 0)];
 

@@ -209,7 +209,6 @@ function obstaclesToRemoval(id: number) {
 }
 
 export type ShardMessage = ReturnType<typeof shardsOf>[number];
-export type ShardList = ReturnType<ShardAdministration["list"]>;
 
 /** `fairSlots` are those that the ring gives to the group. */
 export function shardsOf(catalog: Catalog) {

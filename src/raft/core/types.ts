@@ -35,8 +35,6 @@ export interface HardState {
   readonly commit: LogIndex;
 }
 
-export const EMPTY_HARD_STATE: HardState = Object.freeze({ term: 0, vote: NO_NODE, commit: 0 });
-
 export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === NO_NODE && state.commit === 0;
 }

@@ -5,7 +5,6 @@
 // with itself, with the halves exchanged, and with lowered indexes. A result that differs is printed, too.
 import {
   EVERY_INDEX,
-  VOTE_RESULT_NAMES,
   jointCommitted,
   jointVote,
   majorityCommitted,
@@ -15,6 +14,9 @@ import type { LogIndex, NodeId } from "../../../src/raft/core/index";
 import { ScriptError, keyedValues, toNumber } from "./arguments";
 import { describeQuorum, indexText } from "./describe-quorum";
 import type { Block } from "./script";
+
+/** The names that etcd prints, indexed by VoteResult. */
+const VOTE_RESULT_NAMES = ["", "VotePending", "VoteLost", "VoteWon"];
 
 export const QUORUM_COMMANDS: ReadonlySet<string> = new Set(["committed", "vote"]);
 

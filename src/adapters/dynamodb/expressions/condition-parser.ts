@@ -112,14 +112,14 @@ class ConditionParser {
 
   private asOperand(node: Node): Operand {
     if (isOperand(node)) return node;
-    if (!CONDITION_FUNCTIONS.some((name) => name === node.kind)) throw this.parser.syntaxError();
+    if (!CONDITION_FUNCTIONS.some((name) => name === node.kind)) throw this.parser.unexpected();
     this.noteMisuse(node.kind);
     return NO_OPERAND;
   }
 
   private asCondition(node: Node): Condition {
     if (!isOperand(node)) return node;
-    if (node.kind !== "size") throw this.parser.syntaxError();
+    if (node.kind !== "size") throw this.parser.unexpected();
     this.noteMisuse(node.kind);
     return { kind: "attribute_exists", operands: [node] };
   }

@@ -4,6 +4,7 @@ import { MAX_LEVELS, invalid, typeOf } from "../store/index";
 import type { AttributeValue, DynamoError, Operand, Path, Term, ValueType } from "../store/index";
 import type { Placeholders } from "./placeholders";
 import { isReserved } from "./reserved-words";
+import { TokenCursor } from "./token-cursor";
 
 const MAX_EXPRESSION_BYTES = 4096;
 const MAX_OPERATORS = 300;
@@ -30,10 +31,9 @@ export function shownPath(path: Path): string {
   return `[${path.map((step) => (typeof step === "number" ? `[${step}]` : step)).join(", ")}]`;
 }
 
-export class Parser {
+export class Parser extends TokenCursor {
   private readonly tokens: readonly RegExpExecArray[];
-  private at = 0;
-  private depth = 0;
+  protected readonly maxDepth = MAX_DEPTH;
   private operators = 0;
   private mistake: string | undefined;
 
@@ -43,6 +43,7 @@ export class Parser {
     private readonly source: string,
     private readonly placeholders: Placeholders,
   ) {
+    super();
     const bytes = Buffer.byteLength(source);
     if (bytes === 0) throw this.error("The expression can not be empty;");
     if (bytes > MAX_EXPRESSION_BYTES)
@@ -53,43 +54,6 @@ export class Parser {
   /** "" at the end. */
   peek(ahead = 0): string {
     return this.tokens[this.at + ahead]?.[0] ?? "";
-  }
-
-  /** Takes the next token if it is one of these. Keywords may be in any case. */
-  take<const Token extends string>(...tokens: readonly Token[]): Token | undefined {
-    const next = this.peek().toUpperCase();
-    const token = tokens.find((each) => each === next);
-    if (token !== undefined) this.at++;
-    return token;
-  }
-
-  expect<const Token extends string>(...tokens: readonly Token[]): Token {
-    const token = this.take(...tokens);
-    if (token === undefined) throw this.syntaxError();
-    return token;
-  }
-
-  /** One element or more, with commas between them. */
-  list<Element>(element: () => Element): [Element, ...Element[]] {
-    const elements: [Element, ...Element[]] = [element()];
-    while (this.take(",")) elements.push(element());
-    return elements;
-  }
-
-  nested<Inner>(inner: () => Inner): Inner {
-    if (++this.depth > MAX_DEPTH)
-      throw this.error(`The expression is nested too deeply; maximum depth: ${MAX_DEPTH}`);
-    const result = inner();
-    this.depth--;
-    return result;
-  }
-
-  /** Parses `( inner )`. */
-  enclosed<Inner>(inner: () => Inner): Inner {
-    this.expect("(");
-    const result = this.nested(inner);
-    this.expect(")");
-    return result;
   }
 
   /** Takes the name of a function, if a call begins here. */
@@ -112,7 +76,7 @@ export class Parser {
   /** undefined if the placeholder is not defined. */
   value(): AttributeValue | undefined {
     const key = this.peek();
-    if (!/^:\w/.test(key)) throw this.syntaxError();
+    if (!/^:\w/.test(key)) throw this.unexpected();
     this.at++;
     const value = this.placeholders.value(key);
     if (value === undefined)
@@ -174,17 +138,25 @@ export class Parser {
 
   /** Throws a DynamoError if tokens are left, or if there was a mistake. */
   end(): void {
-    if (this.peek() !== "") throw this.syntaxError();
+    if (this.peek() !== "") throw this.unexpected();
     if (this.operators > MAX_OPERATORS)
       this.note(`The expression contains too many operators; operator count: ${this.operators}`);
     if (this.mistake !== undefined) throw this.error(this.mistake);
   }
 
-  syntaxError(): DynamoError {
+  unexpected(): DynamoError {
     const { tokens, at, source } = this;
     const last = tokens[at + 1] ?? tokens.at(-1);
     const near = source.slice((tokens[at - 1] ?? tokens[at])?.index, last ? last.index + last[0].length : 0);
     return this.error(`Syntax error; token: "${this.peek() || "<EOF>"}", near: "${near}"`);
+  }
+
+  protected word(): string {
+    return this.peek().toUpperCase();
+  }
+
+  protected tooDeep(): DynamoError {
+    return this.error(`The expression is nested too deeply; maximum depth: ${MAX_DEPTH}`);
   }
 
   private error(message: string): DynamoError {
@@ -192,13 +164,13 @@ export class Parser {
   }
 
   private isAtName(): boolean {
-    return WORD.test(this.peek()) && !KEYWORDS.has(this.peek().toUpperCase());
+    return WORD.test(this.peek()) && !KEYWORDS.has(this.word());
   }
 
   private name(): string {
     const token = this.peek();
     const isPlaceholder = /^#\w/.test(token);
-    if (!isPlaceholder && !this.isAtName()) throw this.syntaxError();
+    if (!isPlaceholder && !this.isAtName()) throw this.unexpected();
     this.at++;
     const name = isPlaceholder ? this.placeholders.name(token) : token;
     if (name === undefined)
@@ -212,7 +184,7 @@ export class Parser {
 
   private index(): number {
     const token = this.peek();
-    if (!/^(?:0|[1-9]\d*)$/.test(token)) throw this.syntaxError();
+    if (!/^(?:0|[1-9]\d*)$/.test(token)) throw this.unexpected();
     this.at++;
     this.expect("]");
     if (Number(token) >= 2 ** 31)

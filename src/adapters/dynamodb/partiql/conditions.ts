@@ -28,13 +28,13 @@ function joined(tokens: Tokens, kind: "AND" | "OR", parse: () => Condition): Con
 
 function negationOf(tokens: Tokens): Condition {
   if (tokens.take("NOT")) return { kind: "NOT", condition: tokens.nested(() => negationOf(tokens)) };
-  if (tokens.sees("(")) return tokens.enclosed("(", ")", () => conditionOf(tokens));
+  if (tokens.sees("(")) return tokens.enclosed(() => conditionOf(tokens));
   const name = tokens.takeFunction("BEGINS_WITH", "CONTAINS", "ATTRIBUTE_TYPE");
   return name === undefined ? testOf(tokens) : callOf(tokens, FUNCTIONS[name]);
 }
 
 function callOf(tokens: Tokens, kind: (typeof FUNCTIONS)[keyof typeof FUNCTIONS]): Test {
-  const operands = tokens.enclosed("(", ")", () => tokens.list(() => operandOf(tokens)));
+  const operands = tokens.enclosed(() => tokens.list(() => operandOf(tokens)));
   if (operands.length !== 2)
     throw invalid(
       `Incorrect number of operands for operator or function; operator or function: ${kind}, number of operands: ${operands.length}`,
@@ -71,7 +71,7 @@ function rangeTestOf(tokens: Tokens, subject: Operand): Test {
   if (kind === undefined) throw tokens.unexpected("a comparison");
   if (kind === "IN") {
     const [open, close] = tokens.sees("(") ? ["(", ")"] : ["[", "]"];
-    const others = tokens.enclosed(open, close, () => tokens.list(() => operandOf(tokens)));
+    const others = tokens.enclosed(() => tokens.list(() => operandOf(tokens)), open, close);
     if (others.length > MAX_IN_OPERANDS)
       throw invalid(
         `The IN operator is provided with too many operands; number of operands: ${others.length}`,
@@ -90,5 +90,5 @@ function rangeTestOf(tokens: Tokens, subject: Operand): Test {
 
 function operandOf(tokens: Tokens): Operand {
   if (!tokens.takeFunction("SIZE")) return pathOrValueOf(tokens);
-  return { kind: "size", of: { kind: "path", path: tokens.enclosed("(", ")", () => pathOf(tokens)) } };
+  return { kind: "size", of: { kind: "path", path: tokens.enclosed(() => pathOf(tokens)) } };
 }

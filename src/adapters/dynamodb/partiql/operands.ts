@@ -10,7 +10,7 @@ export function pathOf(tokens: Tokens): Path {
   const path: [string, ...(string | number)[]] = [tokens.name()];
   for (;;) {
     if (tokens.take(".")) path.push(tokens.name());
-    else if (tokens.sees("[")) path.push(tokens.enclosed("[", "]", () => stepOf(tokens)));
+    else if (tokens.sees("[")) path.push(tokens.enclosed(() => stepOf(tokens), "[", "]"));
     else return path;
     if (path.length > MAX_LEVELS)
       throw invalid(`The document path has too many nesting levels; nesting levels: ${path.length}`);
@@ -48,7 +48,7 @@ export function valueOf(tokens: Tokens): AttributeValue {
 }
 
 function membersOf<Member>(tokens: Tokens, open: string, close: string, parse: () => Member): Member[] {
-  return tokens.enclosed(open, close, () => (tokens.sees(close) ? [] : tokens.list(parse)));
+  return tokens.enclosed(() => (tokens.sees(close) ? [] : tokens.list(parse)), open, close);
 }
 
 function mapOf(tokens: Tokens): Item {

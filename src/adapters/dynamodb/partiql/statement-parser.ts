@@ -49,7 +49,7 @@ function selectOf(tokens: Tokens): Select {
 }
 
 function existsOf(tokens: Tokens): Write {
-  const { table, index, where, order } = tokens.enclosed("(", ")", () => {
+  const { table, index, where, order } = tokens.enclosed(() => {
     tokens.expect("SELECT");
     return selectOf(tokens);
   });
@@ -118,7 +118,7 @@ function assignmentOf(tokens: Tokens): UpdateAction {
   tokens.expect("=");
   const name = tokens.takeFunction("SET_ADD", "SET_DELETE");
   if (name === undefined) return { kind: "SET", path, term: termOf(tokens) };
-  return tokens.enclosed("(", ")", () => {
+  return tokens.enclosed(() => {
     if (textOf(pathOf(tokens)) !== textOf(path))
       throw invalid(`The first argument to ${name} must equal the assignment value`);
     tokens.expect(",");
@@ -136,10 +136,10 @@ function termOf(tokens: Tokens): Term {
 }
 
 function operandOf(tokens: Tokens): Term {
-  if (tokens.sees("(")) return tokens.enclosed("(", ")", () => termOf(tokens));
+  if (tokens.sees("(")) return tokens.enclosed(() => termOf(tokens));
   const name = tokens.takeFunction("LIST_APPEND", "IF_NOT_EXISTS");
   if (name === undefined) return pathOrValueOf(tokens);
-  return tokens.enclosed("(", ")", () => {
+  return tokens.enclosed(() => {
     const left: Term = name === "LIST_APPEND" ? operandOf(tokens) : { kind: "path", path: pathOf(tokens) };
     tokens.expect(",");
     return { kind: name === "LIST_APPEND" ? "list_append" : "if_not_exists", left, right: operandOf(tokens) };

@@ -1,4 +1,5 @@
 // Splits a PartiQL statement into tokens, and hands them to the parsers one by one.
+import { TokenCursor } from "../expressions/token-cursor";
 import { invalid } from "../store/index";
 import type { AttributeValue, DynamoError } from "../store/index";
 
@@ -42,10 +43,9 @@ function tokensOf(source: string): readonly Token[] {
   return [...tokens, { kind: "end", text: "", at: source.length }];
 }
 
-export class Tokens {
+export class Tokens extends TokenCursor {
   private readonly tokens: readonly Token[];
-  private at = 0;
-  private depth = 0;
+  protected readonly maxDepth = MAX_DEPTH;
   private usedParameters = 0;
 
   /** Throws a DynamoError, as do most methods. */
@@ -53,6 +53,7 @@ export class Tokens {
     source: string,
     private readonly parameters: readonly AttributeValue[],
   ) {
+    super();
     this.tokens = tokensOf(source);
     if (
       this.tokens.filter(({ kind, text }) => kind === "symbol" && text === "?").length !== parameters.length
@@ -72,20 +73,16 @@ export class Tokens {
 
   /** Whether a token is this keyword or symbol. */
   sees(word: string, ahead = 0): boolean {
+    return this.word(ahead) === word;
+  }
+
+  protected word(ahead = 0): string | undefined {
     const { kind, text } = this.peek(ahead);
-    return (kind === "word" || kind === "symbol") && text.toUpperCase() === word;
+    return kind === "word" || kind === "symbol" ? text.toUpperCase() : undefined;
   }
 
-  take<const Word extends string>(...words: readonly Word[]): Word | undefined {
-    const word = words.find((each) => this.sees(each));
-    if (word !== undefined) this.at++;
-    return word;
-  }
-
-  expect<const Word extends string>(...words: readonly Word[]): Word {
-    const word = this.take(...words);
-    if (word === undefined) throw this.unexpected(words.join(" or "));
-    return word;
+  protected tooDeep(): DynamoError {
+    return malformedStatement(`It has more than ${MAX_DEPTH} levels`);
   }
 
   /** Takes the name of a function, if a call of one of these begins here. */
@@ -105,27 +102,6 @@ export class Tokens {
 
   nextParameter(): AttributeValue {
     return this.parameters[this.usedParameters++]!;
-  }
-
-  list<Each>(parse: () => Each): [Each, ...Each[]] {
-    const all: [Each, ...Each[]] = [parse()];
-    while (this.take(",")) all.push(parse());
-    return all;
-  }
-
-  /** Every recursion of a parser passes through here. */
-  nested<Inner>(parse: () => Inner): Inner {
-    if (++this.depth > MAX_DEPTH) throw malformedStatement(`It has more than ${MAX_DEPTH} levels`);
-    const inner = parse();
-    this.depth--;
-    return inner;
-  }
-
-  enclosed<Inner>(open: string, close: string, parse: () => Inner): Inner {
-    this.expect(open);
-    const inner = this.nested(parse);
-    this.expect(close);
-    return inner;
   }
 
   unexpected(expected: string): DynamoError {

@@ -15,9 +15,6 @@ export interface AckedIndexes {
 export const VoteResult = { pending: 1, lost: 2, won: 3 } as const;
 export type VoteResult = (typeof VoteResult)[keyof typeof VoteResult];
 
-/** The names that etcd prints, indexed by VoteResult. */
-export const VOTE_RESULT_NAMES: readonly string[] = ["", "VotePending", "VoteLost", "VoteWon"];
-
 /** The largest index that a majority of the voters has acknowledged. */
 export function majorityCommitted(voters: readonly NodeId[], acked: AckedIndexes): LogIndex {
   const count = voters.length;

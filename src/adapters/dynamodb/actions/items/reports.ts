@@ -8,7 +8,7 @@ import type { Call } from "../call";
 export const RETURN_CAPACITY = { ReturnConsumedCapacity: oneOf("INDEXES", "TOTAL", "NONE") };
 export const RETURN_METRICS = { ReturnItemCollectionMetrics: oneOf("SIZE", "NONE") };
 
-type Detail = ValueOf<typeof RETURN_CAPACITY.ReturnConsumedCapacity> | undefined;
+export type Detail = ValueOf<typeof RETURN_CAPACITY.ReturnConsumedCapacity> | undefined;
 
 /** The capacity units that DynamoDB would charge for reading this number of bytes. */
 export function readUnits(bytes: number, isConsistent: boolean | undefined, index?: Index): Units {

@@ -1,5 +1,6 @@
 // GetItem, PutItem, UpdateItem and DeleteItem.
 import { assert } from "../../../../base/index";
+import type { ByteString } from "../../../../base/index";
 import { LEGACY_PARAMETERS, PARAMETERS, compile } from "../../expressions/compile";
 import { EncodedJson } from "../../requests/body";
 import { checkedItem } from "../../requests/items";
@@ -46,6 +47,11 @@ export function readOf(table: Table, key: Item): ItemRead {
   return { table: { name: table.name, id: table.id }, row: itemRow(table, key) };
 }
 
+/** The value of a row that was read, if the item exists. */
+export function imageOf(value: ByteString | null = null): Image | undefined {
+  return value === null ? undefined : Image.decode(value);
+}
+
 export function shownItem(image: Image, projection: readonly Path[] | undefined): Item {
   return projection === undefined ? image.item : project(image.item, projection);
 }
@@ -56,8 +62,7 @@ export function* getItem(call: Call, body: Json): Flow<Json> {
   const key = checkedItem(request.Key);
   const { projection } = compile(request);
   const table = yield* call.table(name, "read");
-  const [value = null] = unlessStale(yield* call.run(call.operations.readItems, [readOf(table, key)]));
-  const image = value === null ? undefined : Image.decode(value);
+  const image = imageOf(unlessStale(yield* call.run(call.operations.readItems, [readOf(table, key)]))[0]);
   const units = readUnits(image?.size ?? 0, request.ConsistentRead);
   return {
     Item: image && (projection ? project(image.item, projection) : new EncodedJson(image.json)),

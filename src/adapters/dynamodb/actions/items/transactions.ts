@@ -18,7 +18,7 @@ import {
   tokenRow,
   valueSize,
 } from "../../store/index";
-import type { Flow, ItemRead, Term, WriteFailure, Writes, WritesResult } from "../../store/index";
+import type { Flow, ItemRead, ItemWrite, Term, WriteFailure, WritesResult } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
 import {
@@ -29,7 +29,8 @@ import {
   readUnits,
   wantsCapacity,
 } from "./reports";
-import { readOf, shownItem } from "./single-items";
+import type { Detail } from "./reports";
+import { imageOf, readOf, shownItem } from "./single-items";
 import {
   CONDITION_FAILED,
   RETURN_ON_FAILURE,
@@ -42,7 +43,7 @@ import {
 import type { WantedWrite } from "./writes";
 
 const ITEMS = { min: 1, max: 100 } as const;
-export const DUPLICATES = "Transaction request cannot include multiple operations on one item";
+const DUPLICATES = "Transaction request cannot include multiple operations on one item";
 
 const TABLE = { TableName: required(text()) };
 const KEYED = { Key: required(json), ...TABLE };
@@ -88,6 +89,23 @@ export function checkBytes(bytes: number): void {
   if (bytes > MAX_TRANSACTION_BYTES) throw invalid(TRANSACTION_TOO_LARGE);
 }
 
+/** Reads the items at one moment. `show` makes the item of each response. */
+export function* readTogether(
+  call: Call,
+  reads: readonly ItemRead[],
+  detail: Detail,
+  show: (image: Image | undefined, at: number) => unknown,
+): Flow<Json> {
+  checkDistinct(reads, DUPLICATES);
+  const values = unlessStale(yield* call.run(call.operations.readItems, reads));
+  const capacity = new ConsumedCapacity(detail, "ReadCapacityUnits");
+  const responses = values.map(imageOf).map((image, at) => {
+    capacity.add(reads[at]!.table.name, readUnits(image?.size ?? 0, true));
+    return { Item: show(image, at) };
+  });
+  return { Responses: responses, ConsumedCapacity: capacity.all };
+}
+
 export function* transactGetItems(call: Call, body: Json): Flow<Json> {
   const request = checked(GET, body);
   const gets = request.TransactItems.map(({ Get }) => ({
@@ -108,16 +126,9 @@ export function* transactGetItems(call: Call, body: Json): Flow<Json> {
     }
   }
   if (reads.length < gets.length) throw cancelled(failures);
-  checkDistinct(reads, DUPLICATES);
-  const values = unlessStale(yield* call.run(call.operations.readItems, reads));
-  const images = values.map((value) => (value === null ? undefined : Image.decode(value)));
-  const capacity = new ConsumedCapacity(request.ReturnConsumedCapacity, "ReadCapacityUnits");
-  const responses = gets.map(({ name, projection }, at) => {
-    const image = images[at];
-    capacity.add(name, readUnits(image?.size ?? 0, true));
-    return { Item: image && shownItem(image, projection) };
-  });
-  return { Responses: responses, ConsumedCapacity: capacity.all };
+  const show = (image: Image | undefined, at: number): unknown =>
+    image && shownItem(image, gets[at]!.projection);
+  return yield* readTogether(call, reads, request.ReturnConsumedCapacity, show);
 }
 
 function wantedOf({ ConditionCheck, Put, Delete, Update }: ValueOf<typeof WRITE_ITEM>) {
@@ -168,19 +179,20 @@ function digestOf(request: unknown): string {
   return createHash("sha256").update(JSON.stringify(request, sorted)).digest().toString("latin1");
 }
 
-/** Runs the writes atomically, and once for each token. Throws a DynamoError if they are cancelled. */
+/** Runs the writes atomically, and once for each token. Returns the consumed capacity. Throws a DynamoError if they are cancelled. */
 export function* transact(
   call: Call,
-  { writes, countsUnits }: Writes,
+  writes: readonly ItemWrite[],
+  detail: Detail,
   clientToken: string | undefined,
   errorOf: (failures: readonly (WriteFailure | null)[]) => DynamoError = cancelled,
-): Flow<Extract<WritesResult, { kind: "written" | "repeated" }>> {
+): Flow<ConsumedCapacity> {
   checkDistinct(writes, DUPLICATES);
   const token =
     clientToken === undefined ? undefined : { row: tokenRow(clientToken), digest: digestOf(writes) };
   let result: WritesResult;
   try {
-    result = yield* runWrites(call, { writes, token, countsUnits });
+    result = yield* runWrites(call, { writes, token, countsUnits: wantsCapacity(detail) });
   } catch (error) {
     if (token === undefined || !(error instanceof DynamoError) || error.type !== OUTCOME_UNKNOWN) throw error;
     // The token makes it safe for the SDK to repeat the request, and the repetition finds out.
@@ -188,11 +200,21 @@ export function* transact(
     throw new DynamoError("InternalServerError", message, {}, 500);
   }
   if (result.kind === "failed") throw errorOf(result.failures);
-  if (result.kind !== "mismatch") return result;
-  throw new DynamoError(
-    "IdempotentParameterMismatchException",
-    "The request uses the same client token as a previous, but non-identical request.",
+  if (result.kind === "mismatch")
+    throw new DynamoError(
+      "IdempotentParameterMismatchException",
+      "The request uses the same client token as a previous, but non-identical request.",
+    );
+  const capacity = new ConsumedCapacity(
+    detail,
+    result.kind === "written" ? "WriteCapacityUnits" : "ReadCapacityUnits",
   );
+  const units =
+    result.kind === "written"
+      ? result.results.map((each) => each.units)
+      : result.sizes.map((size) => readUnits(size, true));
+  writes.forEach(({ table }, at) => capacity.add(table.name, units[at]));
+  return capacity;
 }
 
 export function* transactWriteItems(call: Call, body: Json): Flow<Json> {
@@ -206,14 +228,8 @@ export function* transactWriteItems(call: Call, body: Json): Flow<Json> {
     const table = yield* call.table(name, edit.kind === "check" ? "read" : "write");
     planned.push({ table, key, write: { ...writeTo(table, each), returnsOldOnFailure } });
   }
-  const detail = request.ReturnConsumedCapacity;
-  const writes = { writes: planned.map(({ write }) => write), countsUnits: wantsCapacity(detail) };
-  const result = yield* transact(call, writes, request.ClientRequestToken);
-  const isFirst = result.kind === "written";
-  const capacity = new ConsumedCapacity(detail, isFirst ? "WriteCapacityUnits" : "ReadCapacityUnits");
-  wanted.forEach(({ name }, at) =>
-    capacity.add(name, isFirst ? result.results[at]!.units : readUnits(result.sizes[at]!, true)),
-  );
+  const writes = planned.map(({ write }) => write);
+  const capacity = yield* transact(call, writes, request.ReturnConsumedCapacity, request.ClientRequestToken);
   const changed = planned.filter(({ write }) => write.edit.kind !== "check");
   return {
     ConsumedCapacity: capacity.all,

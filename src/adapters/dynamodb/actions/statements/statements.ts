@@ -6,22 +6,14 @@ import { parseStatement } from "../../partiql/statement-parser";
 import { CheckBudget, checkedValue } from "../../requests/items";
 import { checked, flag, integer, json, list, required, struct, text } from "../../requests/shapes";
 import type { Json, Struct } from "../../requests/shapes";
-import {
-  DynamoError,
-  Image,
-  Work,
-  STALE,
-  errorOfOutcome,
-  invalid,
-  notFound,
-  valueSize,
-} from "../../store/index";
+import { DynamoError, Work, STALE, errorOfOutcome, invalid, notFound, valueSize } from "../../store/index";
 import type { AttributeValue, Flow, ItemRead, ItemWrite, WritesResult } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";
 import { LARGE_ITEM_BYTES } from "../items/batches";
 import { ConsumedCapacity, RETURN_CAPACITY, readUnits, wantsCapacity } from "../items/reports";
-import { CLIENT_TOKEN, DUPLICATES, cancelled, checkBytes, transact } from "../items/transactions";
+import { imageOf } from "../items/single-items";
+import { CLIENT_TOKEN, cancelled, checkBytes, readTogether, transact } from "../items/transactions";
 import { RETURN_ON_FAILURE, checkDistinct, runWrites } from "../items/writes";
 import {
   DUPLICATE_KEY,
@@ -117,8 +109,12 @@ export function* executeTransaction(call: Call, body: Json): Flow<Json> {
   } = checked(TRANSACTION, body);
   checkBytes(given.flatMap(parametersOf).reduce((sum, value) => sum + valueSize(value), 0));
   const statements = given.map(statementOf);
-  if (statements.every(isSelect))
-    return yield* readTogether(call, statements, new ConsumedCapacity(detail, "ReadCapacityUnits"));
+  if (statements.every(isSelect)) {
+    const reads: ItemRead[] = [];
+    for (const select of statements) reads.push(yield* plannedRead(call, select));
+    const work = new Work();
+    return yield* readTogether(call, reads, detail, (image, at) => itemOfRead(statements[at]!, image, work));
+  }
   if (!statements.every(isWrite))
     throw invalid(
       "ExecuteTransaction API does not support both read and write operations in the same request.",
@@ -128,7 +124,7 @@ export function* executeTransaction(call: Call, body: Json): Flow<Json> {
   const writes: ItemWrite[] = [];
   for (const [at, statement] of statements.entries())
     writes.push(yield* writeOf(call, statement, given[at]!));
-  const result = yield* transact(call, { writes, countsUnits: wantsCapacity(detail) }, token, (failures) =>
+  const capacity = yield* transact(call, writes, detail, token, (failures) =>
     cancelled(
       failures.map((failure, at) =>
         failure?.code === "ConditionalCheckFailed" && statements[at]!.kind === "INSERT"
@@ -137,26 +133,7 @@ export function* executeTransaction(call: Call, body: Json): Flow<Json> {
       ),
     ),
   );
-  const isFirst = result.kind === "written";
-  const capacity = new ConsumedCapacity(detail, isFirst ? "WriteCapacityUnits" : "ReadCapacityUnits");
-  statements.forEach(({ table }, at) =>
-    capacity.add(table, isFirst ? result.results[at]!.units : readUnits(result.sizes[at]!, true)),
-  );
   return { Responses: [], ConsumedCapacity: capacity.all };
-}
-
-function* readTogether(call: Call, selects: readonly Select[], capacity: ConsumedCapacity): Flow<Json> {
-  const reads: ItemRead[] = [];
-  for (const select of selects) reads.push(yield* plannedRead(call, select));
-  checkDistinct(reads, DUPLICATES);
-  const values = unlessStale(yield* call.run(call.operations.readItems, reads));
-  const images = values.map((value) => (value === null ? undefined : Image.decode(value)));
-  selects.forEach(({ table }, at) => capacity.add(table, readUnits(images[at]?.size ?? 0, true)));
-  const work = new Work();
-  return {
-    Responses: selects.map((select, at) => ({ Item: itemOfRead(select, images[at], work) })),
-    ConsumedCapacity: capacity.all,
-  };
 }
 
 /** The codes of a batch that are not the type of the error without "Exception". */
@@ -251,9 +228,8 @@ export function* batchExecuteStatement(call: Call, body: Json): Flow<Json> {
   for (const [at, { entry }] of reads.entries()) {
     let bytes = 0;
     entry.finish(found[at]!, (output) => {
-      const [value = null] = unlessStale(output);
       const select = entry.statement as Select;
-      const image = value === null ? undefined : Image.decode(value);
+      const image = imageOf(unlessStale(output)[0]);
       bytes = image?.size ?? 0;
       capacity.add(select.table, readUnits(bytes, entry.given.ConsistentRead));
       return itemOfRead(select, image, work);
