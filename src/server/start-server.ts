@@ -162,10 +162,10 @@ export async function startServer(
       ports[name] && (isShared ? Number(config[`${name}Port`]) : ports[name]);
     const redisHost = isHidden ? LOOPBACK : config.host;
     if (config.redisPort !== "off")
-      listeners.set("redis", await redis.listen(redisHost, config.core?.redisPort ?? config.redisPort));
+      listeners.set("redis", await redis.ports.listen(redisHost, config.core?.redisPort ?? config.redisPort));
     if (certificates !== undefined && config.redisTlsPort !== "off") {
       const port = config.core?.redisTlsPort ?? config.redisTlsPort;
-      listeners.set("redisTls", await redis.listenTls(redisHost, port, certificates));
+      listeners.set("redisTls", await redis.ports.listenTls(redisHost, port, certificates));
     }
     for (const [name, { port }] of listeners) ports[name] = port;
     await node.listen({ plain: announced("redis"), tls: announced("redisTls") });

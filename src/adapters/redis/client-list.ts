@@ -34,7 +34,8 @@ export class ClientList {
   }
 
   get freePlaces(): number {
-    const { maxClients, cores } = this.server;
+    const { cores, settings } = this.server;
+    const { maxClients } = settings;
     return Math.ceil(maxClients / (cores?.count ?? 1)) - (this.connections.size - this.standInCount);
   }
 

@@ -1,7 +1,8 @@
 // The door of adapters/redis/: the adapter and its command table.
 export { ALL_COMMANDS } from "./commands/index";
 export { CommandTable } from "./table/command-table";
-export type { Command, CommandContext, CommandSpec, ServerContext, ShutdownRequest } from "./table/context";
+export type { Command, CommandSpec } from "./table/context";
+export type { ShutdownRequest } from "./program";
 export { RedisServer } from "./redis-server";
 export type { RedisServerOptions } from "./redis-server-options";
 export type {
@@ -21,4 +22,3 @@ export type { RequestFailure, RequestOutcome } from "./requests/request-outcome"
 export type { CommandRequest } from "./requests/request-socket";
 export { shownClients } from "./cluster/cores";
 export type { CoreQuestion, Cores } from "./cluster/cores";
-export { answerForCore } from "./commands/server/all-cores";

@@ -1,7 +1,6 @@
 // The Redis server of a node. It puts its parts together, and opens and closes its ports. Commands find everything here that
 // they need besides their data: settings, statistics, subscriptions, monitors.
 import { randomBytes } from "node:crypto";
-import type { Allocator } from "../../addon/index";
 import type {
   AccessControl,
   Broadcasts,
@@ -10,16 +9,14 @@ import type {
   Database,
   DiskSpace,
   LiveSettings,
-  ParameterRegistry,
   Protocol,
-  SharedSettings,
 } from "../../database/index";
 import type { LeaderWaits, Receiver } from "../../dispatch/index";
 import type { Clock, ClusterLevel, Scheduler, SeededRandom, Tracer } from "../../base/index";
 import type { Coordinator } from "../../transactions/index";
 import { SinglePlacement } from "../../kv/index";
-import type { DataLimit, Evaluator, Placement } from "../../kv/index";
-import type { OutputBlockPool, ParserLimits } from "../../resp/index";
+import type { Evaluator, Placement } from "../../kv/index";
+import type { ParserLimits } from "../../resp/index";
 import type { Storage } from "../../storage/index";
 import { memoryFigures } from "./accounting/memory-figures";
 import { ClientList } from "./client-list";
@@ -43,12 +40,10 @@ import type { CommandTable } from "./table/command-table";
 import { HotKeys } from "./connection/spanning/hot-keys";
 import type { Connection } from "./connection/connection";
 import type { ConnectionServer } from "./connection/executing-client";
-import type { ClientContext, CommandContext, ShutdownRequest } from "./table/context";
+import type { CommandContext, Subscriber } from "./table/context";
 import { Checkpoints } from "./accounting/checkpoints";
 import { CommandAccounting } from "./accounting/command-accounting";
 import { newStatistics, placeholderCommand, resetStatistics } from "./accounting/server-statistics";
-import type { DocumentedCommand } from "./documentation/documented-command";
-import { documentation } from "./documentation/index";
 import type { Repetition } from "./connection/recovery/repetition";
 import { CommandForwarder } from "./forwarding/command-forwarder";
 import { SHARED_SERVICE } from "./forwarding/shared/messages";
@@ -70,8 +65,12 @@ import { RemoteChanges } from "./tracking/remote-changes";
 import { Tracking } from "./tracking/tracking";
 import type { RedisServerOptions } from "./redis-server-options";
 import { Ports } from "./sockets/ports";
-import type { ClientSocket, Listener, SocketHandler, TlsCertificates } from "./sockets/socket-layer";
+import type { ClientSocket, SocketHandler } from "./sockets/socket-layer";
 import { TrafficRates } from "./accounting/rate-meter";
+import type { CoreQuestion } from "./cluster/cores";
+import { answerForCore } from "./commands/server/all-cores";
+import type { DocumentedCommand } from "./documentation/documented-command";
+import { documentation } from "./documentation/index";
 
 /** How long a clean stop waits for commands under way and for clients. */
 const CLOSING_MS = 2000;
@@ -97,43 +96,33 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly table: CommandTable<CommandContext>;
-  readonly subscriptions = new Subscriptions<ClientContext>();
+  readonly subscriptions = new Subscriptions<Subscriber>();
   readonly subscriptionFeed: SubscriptionFeed;
   readonly remoteSubscriptions: RemoteSubscriptions;
   readonly broadcasts: Broadcasts;
   readonly confirmations: Confirmations;
-  readonly publisher: Publisher<ClientContext>;
+  readonly publisher: Publisher<Subscriber>;
   readonly notifications: Notifications;
   readonly monitors: Monitors;
   readonly pause: ClientPause;
   readonly access: AccessControl;
   readonly tracking: Tracking;
   readonly settings: LiveSettings;
-  readonly parameters: ParameterRegistry;
-  readonly sharedSettings: SharedSettings;
   readonly userListener = new UserConnections(this);
   readonly isReadableRow = isReadableRow;
-  private readonly maxStandIns: number | undefined;
   readonly accounting: CommandAccounting;
   readonly scripts: ScriptEngine;
   readonly checkpoints: Checkpoints;
-  readonly dataLimit: DataLimit;
   readonly diskSpace: DiskSpace;
   /** For COMMAND DOCS. Created at the first request. */
   private documented: ReadonlyMap<string, DocumentedCommand> | undefined;
-  readonly configFile: string | undefined;
-  readonly setActiveExpiry: (active: boolean) => void;
-  readonly version: string;
   readonly cores: RedisServerOptions["cores"];
   readonly nodeId: number;
-  readonly dataDirectory: string;
-  readonly shutdown: (request: ShutdownRequest) => void;
   readonly forwarder: CommandForwarder | undefined;
   readonly coordinator: Coordinator | undefined;
   readonly leaderWaits: LeaderWaits;
   readonly hotKeys: HotKeys;
   readonly tracer: Tracer | undefined;
-  readonly startedAtMs: number;
   readonly keySampler: KeySampler;
   readonly randomPools = new RandomPools();
   readonly random: SeededRandom;
@@ -152,45 +141,38 @@ export class RedisServer implements ConnectionServer, Protocol {
   readonly protocolErrors = placeholderCommand("protocol-error");
   /** Stands for AWAIT, which only nodes send. */
   readonly awaits = placeholderCommand("await");
-  readonly pool: OutputBlockPool;
-  readonly allocator: Allocator | undefined;
-  private readonly ports: Ports;
+  readonly ports: Ports;
   readonly clientList: ClientList;
   readonly clients: ReadonlyMap<number, Connection>;
   readonly strangers: Strangers;
   /** Grows when CONFIG SET changes the limits. Connections that are no clients at that moment keep the old ones. */
   parserLimitsVersion = 0;
   private ticks = 0;
-  private readonly clientWatch = new ClientWatch(this);
+  private readonly clientWatch: ClientWatch;
   private readonly pushedOutput: PushedOutput;
 
   constructor(
     readonly database: Database,
-    own: RedisServerOptions,
+    readonly program: RedisServerOptions,
   ) {
-    const options = { ...database.options, ...own };
+    const options = { ...database.options, ...program };
     this.evaluator = options.evaluator;
     this.storage = options.storage;
     this.level = options.level;
     this.clock = options.clock;
     this.scheduler = options.scheduler;
-    this.pool = options.pool;
     this.table = options.table;
     this.clientList = new ClientList(this, options.pool);
     this.clients = this.clientList.all;
     this.strangers = this.clientList.strangers;
     const { settings, clock } = options;
     this.settings = settings;
-    this.parameters = database.parameters;
     this.accounting = new CommandAccounting(settings, clock, options.cores && this.statistics);
     this.scripts = new ScriptEngine(clock, settings, options.scriptLog ?? (() => undefined));
-    this.configFile = options.configFile;
-    this.setActiveExpiry = options.setActiveExpiry ?? (() => undefined);
     this.rates = new TrafficRates(clock.monotonicMs());
     const broadcasts = (this.broadcasts = database.broadcasts);
     const { nodeId, scheduler } = options;
     this.confirmations = database.confirmations;
-    this.sharedSettings = database.sharedSettings;
     this.subscriptionFeed = new SubscriptionFeed(
       nodeId,
       clock.wallMs(),
@@ -205,6 +187,7 @@ export class RedisServer implements ConnectionServer, Protocol {
     this.notifications = database.keyEvents = new Notifications(settings, this.publisher);
     this.monitors = new Monitors(clock, this.broadcasts);
     this.pause = new ClientPause(clock, options.scheduler);
+    this.clientWatch = new ClientWatch(this);
     this.pushedOutput = new PushedOutput(options.scheduler);
     this.tracking = new Tracking({
       settings,
@@ -219,12 +202,8 @@ export class RedisServer implements ConnectionServer, Protocol {
       newAuthor: () => randomBytes(12).toString("latin1"),
     });
     this.access = database.access;
-    this.maxStandIns = options.maxStandIns;
-    this.version = options.version;
     this.cores = options.cores;
     this.nodeId = options.nodeId;
-    this.dataDirectory = options.dataDirectory;
-    this.shutdown = options.shutdown;
     this.placement = options.placement;
     const forwarder =
       options.network && new CommandForwarder(options.network.forwarder, this.placement, options);
@@ -252,8 +231,8 @@ export class RedisServer implements ConnectionServer, Protocol {
     for (const { evaluator } of this.placement.all) if (evaluator !== undefined) this.serve(evaluator);
     const clusterId = options.storage.incarnation.toString(16);
     const alone = new LoneNode(options.nodeId, clusterId, options.evaluator, () => ({
-      redisPort: this.port,
-      redisTlsPort: this.tlsPort,
+      redisPort: this.ports.port,
+      redisTlsPort: this.ports.tlsPort,
     }));
     this.topology = new Topology(options.network?.view ?? alone);
     this.slotMap = new SlotMap(this.topology, () => this.placement);
@@ -268,12 +247,9 @@ export class RedisServer implements ConnectionServer, Protocol {
       accept: (socket) => this.accept(socket),
       freePlaces: () => this.clientList.freePlaces,
     });
-    this.allocator = options.allocator;
     this.diskSpace = options.diskSpace;
     this.random = options.random;
-    this.dataLimit = database.dataLimit;
     this.keySampler = new KeySampler(options.random);
-    this.startedAtMs = database.startedAtMs;
     this.checkpoints = new Checkpoints({
       storage: options.storage,
       clock,
@@ -293,7 +269,7 @@ export class RedisServer implements ConnectionServer, Protocol {
   /** Lets other nodes forward commands, read a group here, and follow its changes. */
   offerServices(receiver: Receiver): void {
     const { receipts, services } = receiver;
-    receiver.commands = new StandIns(this.clientList, receipts, this.maxStandIns);
+    receiver.commands = new StandIns(this.clientList, receipts, this.program.maxStandIns);
     receiver.offer(VIEW_SERVICE, this.viewService.serve);
     receiver.offer(CHANGE_SERVICE, this.changeFeeds.serve);
     services.set(SHARED_SERVICE, new SharedService(this.clientList, receipts));
@@ -301,15 +277,6 @@ export class RedisServer implements ConnectionServer, Protocol {
 
   get documentation(): ReadonlyMap<string, DocumentedCommand> {
     return (this.documented ??= documentation());
-  }
-
-  get maxClients(): number {
-    return this.settings.maxClients;
-  }
-
-  /** When this many reply bytes wait for a client, its commands do not run. */
-  get outputLimitBytes(): number {
-    return this.settings.outputLimitBytes;
   }
 
   get parserLimits(): Partial<ParserLimits> {
@@ -320,31 +287,6 @@ export class RedisServer implements ConnectionServer, Protocol {
   /** Sends everything that was written to clients in this turn. */
   flushSockets(): void {
     this.ports.flush();
-  }
-
-  /** The port that serves RESP; 0 if there is none. */
-  get port(): number {
-    return this.ports.port;
-  }
-
-  /** The port for clients that use TLS; 0 if there is none. */
-  get tlsPort(): number {
-    return this.ports.tlsPort;
-  }
-
-  /** The system interface that serves the sockets, such as epoll. */
-  get multiplexingApi(): string {
-    return this.ports.api;
-  }
-
-  /** Opens the port. Throws BasaltError LISTEN_FAILED. */
-  listen(host: string, port: number): Promise<Listener> {
-    return this.ports.listen(host, port);
-  }
-
-  /** Opens the port for clients that use TLS. Throws BasaltError LISTEN_FAILED. */
-  listenTls(host: string, port: number, certificates: TlsCertificates): Promise<Listener> {
-    return this.ports.listenTls(host, port, certificates);
   }
 
   start(): void {
@@ -428,10 +370,8 @@ export class RedisServer implements ConnectionServer, Protocol {
     deliver(message, this);
   }
 
-  /** Aborts waiting shutdowns. Returns false if there are none. */
-  abortShutdown(): boolean {
-    for (const abort of this.pendingShutdowns) abort();
-    return this.pendingShutdowns.size > 0;
+  answer(question: CoreQuestion): unknown {
+    return answerForCore(this, question);
   }
 
   /** Resets the counters, for CONFIG RESETSTAT. */

@@ -1,7 +1,6 @@
 // The entry point of a core's process. It runs one node, and takes its orders from the supervisor.
 import { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { answerForCore } from "../../adapters/redis/index";
 import { loadAddon } from "../../addon/index";
 import { BasaltError, errorText } from "../../base/index";
 import type { ServerConfig } from "../../config/index";
@@ -40,7 +39,7 @@ class Core {
     },
     answer: (question) => {
       const { node, metrics } = this.server!;
-      if (question.kind === "redis") return [answerForCore(node.redis, question)];
+      if (question.kind === "redis") return [node.redis.answer(question)];
       return question.kind === "metrics" ? metrics?.text() : (node.whyNotReady() ?? "");
     },
     drain: () => this.server!.drain(),

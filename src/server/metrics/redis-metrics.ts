@@ -6,12 +6,13 @@ import { memoryFigures, shownClients } from "../../adapters/redis/index";
 import type { Command, RedisServer } from "../../adapters/redis/index";
 
 export function addRedisMetrics(metrics: Metrics, redis: RedisServer): void {
-  const { statistics, checkpoints, dataLimit, diskSpace, settings } = redis;
+  const { statistics, checkpoints, diskSpace, settings } = redis;
+  const { dataLimit } = redis.database;
   addCommandMetrics(metrics, redis);
   addMemoryMetrics(metrics, redis);
   metrics.add("basalt_redis_", {
     connections: ["Open connections", () => shownClients(redis).length],
-    connections_max: ["Limit on open connections", () => redis.maxClients],
+    connections_max: ["Limit on open connections", () => settings.maxClients],
     connections_total: ["Connections accepted", () => statistics.connectionsTotal],
     connections_rejected_total: [
       "Connections refused because of the limit",
@@ -44,9 +45,9 @@ export function addRedisMetrics(metrics: Metrics, redis: RedisServer): void {
     ],
     build_info: [
       "Always 1; the labels name the versions",
-      () => [[{ version: redis.version, node: process.versions.node }, 1]],
+      () => [[{ version: redis.program.version, node: process.versions.node }, 1]],
     ],
-    start_time_seconds: ["Start time of the server, in seconds since 1970", () => redis.startedAtMs / 1000],
+    start_time_seconds: ["Start time of the server, in seconds since 1970", () => redis.database.startedAtMs / 1000],
   });
 }
 

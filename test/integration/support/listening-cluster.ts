@@ -27,7 +27,7 @@ export class ListeningCluster {
     cluster.lead(1);
     for (const [id, { server, view }] of cluster.nodes) {
       server.database.start();
-      ports.set(id, (await server.listen(HOST, 0)).port);
+      ports.set(id, (await server.ports.listen(HOST, 0)).port);
       view.endpointOf = (other) => ({ host: HOST, redisPort: ports.get(other) ?? 0 });
     }
     started.lastMs = performance.now();

@@ -58,7 +58,7 @@ async function main(name: string, dataDir: string): Promise<void> {
   const router = { routes: async () => [] } as unknown as NodeRouter;
   const apis = new ApiPorts(node, { ...surroundings, router, certificates: undefined, maxConnections: 10 });
   process.send!(
-    name === "redis" ? (await node.redis.listen(config.host, 0)).port : (await apis.listen())[name],
+    name === "redis" ? (await node.redis.ports.listen(config.host, 0)).port : (await apis.listen())[name],
   );
   await once(process, "message");
   await apis.close();

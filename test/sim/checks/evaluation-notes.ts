@@ -12,6 +12,7 @@ import type { KeyLock } from "../../../src/kv/locks/key-locks";
 import type { Connection } from "../../../src/adapters/redis/connection/connection";
 import { compareOrder } from "./history";
 import type { Operation, Order } from "./history";
+import type { ClientContext } from "../../../src/adapters/redis/connection/client-context";
 
 export interface NotedProcess {
   /** The operation that this connection is running. For a stand-in, the operation of the client that it represents. */
@@ -258,6 +259,6 @@ const RUN_OTHERS: ReadonlySet<string | undefined> = new Set([
 
 /** Whether EXEC or a script is running this command. Then it is a part of their operation. */
 export function isNested(spec: CommandSpec, { connection }: CommandContext): boolean {
-  const { lastCommand } = connection;
+  const { lastCommand } = connection as ClientContext;
   return RUN_OTHERS.has(lastCommand) && spec.name !== lastCommand;
 }

@@ -75,7 +75,8 @@ export class AccessChecks {
         const holds =
           command === "ACL"
             ? user !== undefined && lineOfUser(user).split(" ").includes(value)
-            : (this.setters.get(server.parameters.find(name)!.get())?.returned ?? -1) >= operation.invoked;
+            : (this.setters.get(server.database.parameters.find(name)!.get())?.returned ?? -1) >=
+              operation.invoked;
         assert(holds, `${change.join(" ")} is acknowledged, but does not hold on node ${node.nodeId}`);
         this.witnessed++;
       }

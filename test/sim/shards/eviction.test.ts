@@ -9,7 +9,7 @@ const VALUE = "v".repeat(100);
 const NODES = [1, 2, 3];
 
 const usedOn = (cluster: ScriptedCluster, node: number): number =>
-  cluster.process(node).server.dataLimit.usedBytes;
+  cluster.process(node).server.database.dataLimit.usedBytes;
 /** Keys of one slot in group 2. */
 const writesOfOneSlot = (count: number): string[] =>
   Array.from({ length: count }, (_, at) => `SET {${STRINGS[1]!}}${at} ${VALUE}`);

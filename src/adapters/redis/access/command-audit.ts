@@ -7,8 +7,10 @@ import { Confirmation } from "../../../database/index";
 import type { ReleaseSource } from "../../../kv/index";
 import { ReplyError, ReplyParser } from "../../../resp/index";
 import type { Arguments, Reply } from "../../../resp/index";
-import type { ClientContext, Command } from "../table/context";
+import type { ClientWith, Command } from "../table/context";
+import type { ClientContext } from "../connection/client-context";
 
+type ScriptClient = ClientWith<"socket" | "user", "access" | "database">;
 type Described = Pick<AuditEvent, "action" | "resourceId" | "detail">;
 
 const ACTIONS: Readonly<Record<string, string>> = {
@@ -33,7 +35,7 @@ const MAX_WORDS = 64;
 const queuedOf = new WeakMap<ClientContext, Map<number, Described>>();
 
 /** "127.0.0.1:6379" and "[::1]:6379" without the port. */
-export function ipOf({ socket }: Pick<ClientContext, "socket">): string {
+export function ipOf({ socket }: Pick<ScriptClient, "socket">): string {
   return socket.remoteAddress.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
 }
 
@@ -50,7 +52,7 @@ export function auditQueued(client: ClientContext, command: Command): void {
 }
 
 /** Returns the function that records a command of a script. Only the node that runs the script sees its commands. */
-export function scriptAudit(client: ClientContext, command: Command): () => void {
+export function scriptAudit(client: ScriptClient, command: Command): () => void {
   const { access } = client.server;
   const described = describe(client, command, client.args);
   // Another node does not name a user who may do everything.
@@ -117,7 +119,7 @@ function record(client: ClientContext, described: Described, error: string | und
   });
 }
 
-function describe({ server, database }: ClientContext, { name }: Command, args: Arguments): Described {
+function describe({ server, database }: ScriptClient, { name }: Command, args: Arguments): Described {
   const action = ACTIONS[name]!;
   if (name === "flushall") return { action };
   if (name === "flushdb") return { action, resourceId: String(database) };
@@ -132,7 +134,7 @@ function describe({ server, database }: ClientContext, { name }: Command, args: 
   if (action === "shard.promote") return { action, detail: name.replace("|", " ").toUpperCase() };
   if (name !== "config|set") return { action, resourceId: words.join(" ") };
   const pairs = words.flatMap((word, at) => {
-    const known = at % 2 === 0 ? server.parameters.find(word)?.name : undefined;
+    const known = at % 2 === 0 ? server.database.parameters.find(word)?.name : undefined;
     return known === undefined ? [] : [[known, SECRET_PARAMETER.test(known) ? "(secret)" : words[at + 1]]];
   });
   const resourceId = pairs.map(([parameter]) => parameter).join(" ");

@@ -29,6 +29,9 @@ export interface AccountedClient {
   readonly timedTogether: CommandRuns;
 }
 
+/** Enough to record a command whose time is known. */
+type NamedClient = Pick<AccountedClient, "name" | "reply" | "socket">;
+
 /** A command that a script has called. */
 export interface InnerCall {
   readonly command: Command;
@@ -90,13 +93,13 @@ export class CommandAccounting {
   }
 
   /** Records a command whose time is known. EXEC calls this for each queued command, with that command's `args`. */
-  note(client: AccountedClient, command: Command, args: Arguments, replyAt: number, elapsedUs: number): void {
+  note(client: NamedClient, command: Command, args: Arguments, replyAt: number, elapsedUs: number): void {
     this.noteReply(client.reply, command, replyAt);
     this.noteTime(command, elapsedUs);
     this.noteIfSlow(client, command, args, elapsedUs);
   }
 
-  private noteIfSlow(client: AccountedClient, command: Command, args: Arguments, elapsedUs: number): void {
+  private noteIfSlow(client: NamedClient, command: Command, args: Arguments, elapsedUs: number): void {
     const { settings } = this;
     if (command.isStandIn) return;
     if (settings.slowlogSlowerThanUs >= 0 && elapsedUs >= settings.slowlogSlowerThanUs) {
@@ -156,7 +159,7 @@ export class CommandAccounting {
     this.latency.add(event, Math.floor(this.clock.wallMs() / 1000), Math.floor(ms));
   }
 
-  private noteSlow(client: AccountedClient, command: Command, args: Arguments, elapsedUs: number): void {
+  private noteSlow(client: NamedClient, command: Command, args: Arguments, elapsedUs: number): void {
     if (command.spec.flags.includes("skip_slowlog")) return;
     this.slowLog.add({
       atSeconds: Math.floor(this.clock.wallMs() / 1000),

@@ -3,8 +3,10 @@
 // Every byte is counted once in the sum. Hot rows, parser input and replies lie inside the heap or external memory, so
 // their figures are shown separately and not added. Gathering all figures takes about 0.1 ms.
 import { getHeapStatistics } from "node:v8";
-import type { ServerContext } from "../table/context";
+import type { ServerWith } from "../table/context";
 import { groupFigures } from "./group-figures";
+
+type MeasuredServer = ServerWith<"clients" | "peakMemoryBytes" | "placement" | "scripts" | "storage">;
 
 export interface MemoryFigures {
   /** The part of V8's heap that is in use. */
@@ -34,7 +36,7 @@ export interface MemoryFigures {
   readonly libraryBytes: number;
 }
 
-export function memoryFigures(server: ServerContext): MemoryFigures {
+export function memoryFigures(server: MeasuredServer): MemoryFigures {
   const { storage, scripts } = server;
   const { hotRowsBytes, inFlightBytes } = groupFigures(server.placement);
   const { rss, external } = process.memoryUsage();

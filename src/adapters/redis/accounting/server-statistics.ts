@@ -1,9 +1,8 @@
 // The counters of a server, and how CONFIG RESETSTAT clears them.
 import type { Command } from "../table/command";
-import type { CommandContext, ServerContext } from "../table/context";
+import type { CommandContext, ServerServices } from "../table/context";
 import type { ServerStatistics } from "../table/data-context";
 import { local, unlisted } from "../table/rows";
-import type { TrafficRates } from "./rate-meter";
 
 export function newStatistics(): ServerStatistics {
   return {
@@ -20,10 +19,7 @@ export function newStatistics(): ServerStatistics {
 }
 
 /** `placeholders` count what is no command of the table. */
-export function resetStatistics(
-  server: ServerContext & { readonly rates: TrafficRates },
-  placeholders: readonly Command[],
-): void {
+export function resetStatistics(server: ServerServices, placeholders: readonly Command[]): void {
   const { statistics, table, accounting, rates, evaluator } = server;
   for (const command of [...table.everyCommand, ...placeholders]) command.resetFigures();
   Object.assign(statistics, newStatistics());

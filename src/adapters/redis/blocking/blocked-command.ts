@@ -11,8 +11,8 @@
 import type { ByteString } from "../../../base/index";
 import { isReleased } from "../../../kv/index";
 import type { AwaitedBatch, Evaluator, KeyWaiter } from "../../../kv/index";
-import type { ClientContext } from "../table/context";
 import type { KeyWait } from "./key-wait";
+import type { ClientContext } from "../connection/client-context";
 
 /** Timers count in 31 bits, so longer times are waited for in several steps. */
 const LONGEST_DELAY_MS = 2 ** 30;

@@ -2,7 +2,7 @@
 import type { Arguments } from "../../../resp/index";
 import type { ByteString } from "../../../base/index";
 import type { Users } from "../../../access/index";
-import type { ClientContext } from "../table/context";
+import type { OtherClient } from "../table/context";
 import {
   ERR_AGE_NOT_INTEGER,
   ERR_AGE_NOT_POSITIVE,
@@ -64,7 +64,12 @@ export function parseFilter(args: Arguments, from: number, users: Users): Client
   return filter;
 }
 
-export function isMeant(connection: ClientContext, filter: ClientFilter, me: number, nowMs: number): boolean {
+export function isMeant(
+  connection: Pick<OtherClient, "createdAtMs" | "id" | "isSubscribed" | "socket" | "user">,
+  filter: ClientFilter,
+  me: number,
+  nowMs: number,
+): boolean {
   if (filter.minAgeMs !== undefined && nowMs - connection.createdAtMs < filter.minAgeMs) return false;
   if (filter.skipsMe && connection.id === me) return false;
   if (filter.id !== undefined && connection.id !== filter.id) return false;

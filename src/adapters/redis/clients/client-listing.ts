@@ -2,7 +2,7 @@
 //
 // Where Basalt has no such figure, the field shows the closest one. `obl` counts reply bytes not yet handed to the
 // socket, `omem` those that the kernel has not taken yet.
-import type { ClientContext } from "../table/context";
+import type { ClientContext } from "../connection/client-context";
 
 export type ClientType = "normal" | "master" | "replica" | "pubsub";
 
@@ -26,7 +26,7 @@ export function clientTypeNamed(word: string): ClientType | undefined {
   }
 }
 
-export function typeOf(connection: ClientContext): ClientType {
+export function typeOf(connection: Pick<ClientContext, "isSubscribed">): ClientType {
   return connection.isSubscribed ? "pubsub" : "normal";
 }
 

@@ -1,29 +1,17 @@
 // Checks all clients once a second. It disconnects clients that were silent for too long, and clients that do not read
 // their output.
-import type { ClientContext, ServerContext } from "../table/context";
+import { Periodic } from "../../../base/index";
+import type { ConnectionServer } from "../connection/executing-client";
+import type { ClientContext } from "../connection/client-context";
 
 const PERIOD_MS = 1000;
 
-export class ClientWatch {
-  private readonly server: ServerContext;
-  private cancel: (() => void) | undefined;
-
-  constructor(server: ServerContext) {
-    this.server = server;
+export class ClientWatch extends Periodic {
+  constructor(private readonly server: ConnectionServer) {
+    super(server.scheduler, PERIOD_MS);
   }
 
-  start(): void {
-    this.cancel = this.server.scheduler.after(PERIOD_MS, () => {
-      this.look();
-      this.start();
-    });
-  }
-
-  stop(): void {
-    this.cancel?.();
-  }
-
-  look(): void {
+  protected poll(): void {
     const { clients, settings, clock } = this.server;
     const nowMs = clock.monotonicMs();
     const longestSilenceMs = settings.timeoutSeconds * 1000;

@@ -3,11 +3,13 @@ import type { DeniedAccess } from "../../../database/index";
 import type { Arguments } from "../../../resp/index";
 import { deniedAtExec, deniedCommand, deniedInScript } from "../access/denial-texts";
 import { denialOf } from "../access/permission";
-import type { ClientContext, Command } from "../table/context";
-import { lineOf } from "./client-listing";
+import type { Command, ContextWith } from "../table/context";
+
+export type DenialContext = ContextWith<"listing" | "transaction" | "user", "access" | "clock">;
+type DeniedClient = DenialContext["connection"];
 
 /** The error if the client's user may not run this command, otherwise undefined. Does not touch the log. */
-export function denialText({ user }: ClientContext, command: Command, args: Arguments): string | undefined {
+export function denialText({ user }: DeniedClient, command: Command, args: Arguments): string | undefined {
   // A container only answers that it has no such subcommand.
   if (command.subcommands.length > 0 && args.count > 1) return undefined;
   const denial = denialOf(user, command, args);
@@ -15,14 +17,14 @@ export function denialText({ user }: ClientContext, command: Command, args: Argu
 }
 
 /** Logs the refusal of a command if `error` comes from `denialText`. */
-export function noteRefusal(client: ClientContext, command: Command, args: Arguments, error: string): void {
+export function noteRefusal(client: DeniedClient, command: Command, args: Arguments, error: string): void {
   const denial = denialOf(client.user, command, args);
   if (denial === undefined || deniedCommand(client.user.name, denial) !== error) return;
   const context = client.transaction.isOpen ? "multi" : "toplevel";
   note(client, { reason: denial.kind, context, object: denial.object });
 }
 
-export function noteFailedLogin(client: ClientContext, user: string): void {
+export function noteFailedLogin(client: DeniedClient, user: string): void {
   const context = client.transaction.isRunning ? "multi" : "toplevel";
   note(client, { reason: "auth", context, object: client.args.string(0), user });
 }
@@ -32,7 +34,7 @@ export function noteFailedLogin(client: ClientContext, user: string): void {
  * evaluation has succeeded.
  */
 export function innerDenial(
-  client: ClientContext,
+  client: DeniedClient,
   command: Command,
   args: Arguments,
   within: "exec" | "script",
@@ -45,10 +47,7 @@ export function innerDenial(
   return within === "exec" ? deniedAtExec(denial) : deniedInScript(client.user.name, denial);
 }
 
-function note(
-  client: ClientContext,
-  denied: Omit<DeniedAccess, "client" | "user"> & { user?: string },
-): void {
+function note(client: DeniedClient, denied: Omit<DeniedAccess, "client" | "user"> & { user?: string }): void {
   const { access, clock } = client.server;
-  access.log.add({ user: client.user.name, ...denied, client: lineOf(client) }, clock.wallMs());
+  access.log.add({ user: client.user.name, ...denied, client: client.listing }, clock.wallMs());
 }

@@ -2,9 +2,10 @@
 // monitors, and those that wait for data. Their connections also end when the user is disabled, or loses the right to that data.
 import { allowsChannel, denialOf } from "../access/permission";
 import type { User, UserRules, UsersListener } from "../../../access/index";
-import type { ClientContext, ServerContext } from "../table/context";
+import type { ConnectionServer } from "../connection/executing-client";
+import type { ClientContext } from "../connection/client-context";
 
-type Server = Pick<ServerContext, "access" | "clients" | "subscriptions" | "table">;
+type Server = Pick<ConnectionServer, "access" | "clients" | "subscriptions" | "table">;
 
 const SUBSCRIBING = { channel: "subscribe", pattern: "psubscribe", shard: "ssubscribe" } as const;
 

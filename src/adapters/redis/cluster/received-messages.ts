@@ -6,13 +6,13 @@ import type { RemoteSubscriptions } from "../pubsub/remote-subscriptions";
 import type { SubscriptionFeed } from "../pubsub/subscription-feed";
 import type { Publisher } from "../pubsub/publisher";
 import type { ScriptEngine } from "../scripting/script-engine";
-import type { ClientContext } from "../table/context";
+import type { Subscriber } from "../table/context";
 
 interface Receivers {
   readonly settings: LiveSettings;
   readonly monitors: Monitors;
   readonly pause: ClientPause;
-  readonly publisher: Publisher<ClientContext>;
+  readonly publisher: Publisher<Subscriber>;
   readonly scripts: ScriptEngine;
   readonly subscriptionFeed: SubscriptionFeed;
   readonly remoteSubscriptions: RemoteSubscriptions;

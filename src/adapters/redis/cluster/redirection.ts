@@ -10,8 +10,9 @@ import { hasUsableReplica } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_CLUSTER_DOWN, ERR_CROSS_SLOT } from "../errors";
 import { keyPositions } from "../table/command-keys";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
 import type { Endpoint } from "./topology";
+import type { ClientContext } from "../connection/client-context";
 
 const NO_SLOT = -1;
 const SEVERAL_SLOTS = -2;

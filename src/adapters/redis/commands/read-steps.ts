@@ -2,7 +2,12 @@
 import { answerOf } from "../../../kv/index";
 import type { Reader, Steps } from "../../../kv/index";
 import type { ReadScope } from "../keyspace/group-reads";
-import type { CommandContext } from "../table/context";
+import type { ContextWith } from "../table/context";
+import type { ReadingClient } from "../keyspace/group-reads";
+
+export type ReadContext = ContextWith<"evaluator" | "replies", "groupReads" | "placement"> & {
+  readonly connection: ReadingClient;
+};
 
 /**
  * Runs a generator as a long read, or within the transaction that the command is part of. If this node does not lead, it
@@ -11,10 +16,7 @@ import type { CommandContext } from "../table/context";
  * If leadership is lost during the read, the command's reply is taken back, and the generator runs again. The result is
  * undefined if the client has left, or has already got a part of the reply.
  */
-export function* readSteps<T>(
-  context: CommandContext,
-  run: (reader: Reader) => Steps<T>,
-): Steps<T | undefined> {
+export function* readSteps<T>(context: ReadContext, run: (reader: Reader) => Steps<T>): Steps<T | undefined> {
   const { connection, reader } = context;
   const { evaluator } = connection;
   if (connection.transaction.isRunning) return yield* run(reader);
@@ -40,7 +42,7 @@ export function* readSteps<T>(
  * of several groups. If there is only one group, this is the same as `readSteps`.
  */
 export function* readCurrent<T>(
-  context: CommandContext,
+  context: ReadContext,
   run: (readers: readonly Reader[]) => Steps<T>,
 ): Steps<T | undefined> {
   if (context.server.placement.only !== undefined)
@@ -53,7 +55,7 @@ export function* readCurrent<T>(
  * lack of leaders. The only group of a cluster without a leader is read as this node has applied it, so that data can still be saved.
  */
 export function* readOneMoment<T>(
-  context: CommandContext,
+  context: ReadContext,
   run: (readers: readonly Reader[]) => Steps<T>,
 ): Steps<T | undefined> {
   const { connection, server } = context;
@@ -66,7 +68,7 @@ export function* readOneMoment<T>(
 }
 
 function* readOverGroups<T>(
-  { connection, server }: CommandContext,
+  { connection, server }: ReadContext,
   run: (readers: readonly Reader[]) => Steps<T>,
   scope: ReadScope,
 ): Steps<T | undefined> {
@@ -88,7 +90,7 @@ function* readOverGroups<T>(
  * there is only one group.
  */
 export function* readAllGroups<T>(
-  context: CommandContext,
+  context: ReadContext,
   run: (reader: Reader) => Steps<T>,
   scope: "applied" | "ledApplied" = "applied",
 ): Steps<readonly T[] | undefined> {
@@ -103,7 +105,7 @@ export function* readAllGroups<T>(
 
 /** `readSteps` for the keys of some slots, which must have one owner. Returns undefined if that has neither a replica here nor a leader. */
 export function* readSlots<T>(
-  context: CommandContext,
+  context: ReadContext,
   slots: readonly number[],
   run: (reader: Reader) => Steps<T>,
 ): Steps<T | undefined> {

@@ -3,7 +3,7 @@ import { slotOfString } from "../../../base/index";
 import type { Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { denialText } from "../clients/denials";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
 import {
   ERR_DATA_IS_FULL,
   ERR_DISKS_ARE_SHORT,
@@ -25,6 +25,7 @@ import { keysOf } from "../forwarding/spanning-command";
 import { severalGroups, siteOf } from "./command-site";
 import { hasTooLongKey, hasTooLongWord, hasTooManyLongNames, isLong } from "./key-limit";
 import { writesReadOnly } from "./read-only";
+import type { ClientContext } from "./client-context";
 
 /** The commands that a RESP2 client may use while it is subscribed. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set([
@@ -78,7 +79,7 @@ function exceedsLimit(
     command.spec.name === "exec"
       ? transaction.queued.some((each) => each.command.growsData)
       : command.growsData;
-  return grows && server.dataLimit.isFull;
+  return grows && server.database.dataLimit.isFull;
 }
 
 /** The parameter enable-debug-command decides. By default, only clients on this machine may use DEBUG. */

@@ -35,6 +35,7 @@ export class ClientState {
   homeNode: number | undefined;
   /** The present command has told the other nodes of a change. Its reply waits until they know it. */
   awaitsAllNodes = false;
+  /** READONLY: a node that does not lead answers reads from its own data, which may be old. */
   acceptsStaleReads = false;
   /** CLIENT NO-EVICT and NO-TOUCH. They only change the output of CLIENT LIST. */
   noEvict = false;
@@ -55,12 +56,12 @@ export class ClientState {
   hasWaited = false;
   /** The keys of the present command lie in several groups. */
   spansGroups = false;
-  /** The present command has reached for keys of other groups. */
+  /** The present command has reached for keys of other groups. It will be taken back, and a transaction will run it again. */
   reachesFar = false;
   outgrowsReply = false;
   /** CLIENT PAUSE holds the present command back. */
   isHeld = false;
-  /** The client has closed its side of the connection. */
+  /** The client has closed its side of the connection. It still reads replies, but a command must not wait for ever. */
   inputEnded = false;
   /** When the present or the last command began to run; monotonic. */
   commandStartedMs = 0;

@@ -7,7 +7,8 @@ import type { Placement, Site } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_FOREIGN_KEY, ERR_SEVERAL_GROUPS } from "../dispatch-errors";
 import { keyPositions } from "../table/command-keys";
-import type { ClientContext, Command, ContextWith } from "../table/context";
+import type { Command, ContextWith } from "../table/context";
+import type { ClientContext } from "./client-context";
 
 export const severalGroups: unique symbol = Symbol("several groups");
 type SeveralGroups = typeof severalGroups;

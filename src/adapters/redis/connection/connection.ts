@@ -19,6 +19,7 @@ import type {
   Reader,
   Session,
   Site,
+  Steps,
 } from "../../../kv/index";
 import { CommandParser, ParseStatus } from "../../../resp/index";
 import type { Arguments, OutputBlockPool, ReplyWriter } from "../../../resp/index";
@@ -30,7 +31,7 @@ import { CommandIntake } from "./command-intake";
 import type { IntakeClient } from "./command-intake";
 import type { ConnectionServer } from "./executing-client";
 import type { ReplyLog } from "../forwarding/reply-log";
-import type { Command, CommandContext } from "../table/context";
+import type { Command, CommandContext, ScriptLimits } from "../table/context";
 import { Recovery } from "./recovery/recovery";
 import type { Loss } from "./replies/lost-replies";
 import { OutputPace } from "./replies/output-pace";
@@ -39,6 +40,9 @@ import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
 import { SharedCommand } from "./shared-command";
 import { TracedIntake } from "./traced-intake";
 import { TransactionState } from "./transaction-state";
+import { runInner } from "./inner-steps";
+import { lineOf } from "../clients/client-listing";
+import { refusalInScript } from "../scripting/script-refusal";
 
 /** The most bytes to read from a client that waits for data. */
 const BLOCKED_INPUT_BYTES = 64 * 1024;
@@ -47,10 +51,7 @@ const BLOCKED_INPUT_BYTES = 64 * 1024;
 const LARGE_VALUE_BYTES = 64 * 1024;
 
 export class Connection extends ClientState implements SocketHandler, IntakeClient {
-  readonly server: ConnectionServer;
   readonly connection: Connection = this;
-  readonly id: number;
-  readonly socket: ClientSocket;
   readonly parser: CommandParser;
   /** The parser of the next command: `parser`, or one with commands that are repeated. */
   private input: CommandParser;
@@ -61,7 +62,6 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   readonly createdAtMs: number;
   /** The words of the present command: the parser's last command, or a queued one during EXEC. */
   args: Arguments;
-  readonly placement: Placement;
   /** The group that runs the present command. */
   site: Site;
   /** That group's evaluator, if this node has one. */
@@ -95,20 +95,16 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   isClosed = false;
 
   constructor(
-    server: ConnectionServer,
-    id: number,
-    socket: ClientSocket,
+    readonly server: ConnectionServer,
+    readonly id: number,
+    readonly socket: ClientSocket,
     pool: OutputBlockPool,
-    placement = server.placement,
+    readonly placement: Placement = server.placement,
   ) {
     super();
     const { clock, statistics } = server;
-    this.placement = placement;
     this.site = placement.all[0]!;
     const evaluator = (this.evaluator = this.site.evaluator ?? server.evaluator);
-    this.server = server;
-    this.id = id;
-    this.socket = socket;
     this.parser = this.input = new CommandParser(server.parserLimits);
     this.args = this.parser.args;
     const stream = {
@@ -150,6 +146,10 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     const isAlone = this.lastCommand === "get" && this.parser.pendingBytes === 0;
     const isTrue = this.session.observedSequence <= this.evaluator.releasedSequence;
     return isAlone && isTrue && this.replies.sendBorrowed(parts);
+  }
+
+  get listing(): string {
+    return lineOf(this);
   }
 
   get mustAuthenticate(): boolean {
@@ -404,7 +404,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   /** False while the client has to catch up. */
   private mayGoOn(): boolean {
     // Sending makes room now. Later, room comes when a batch is committed or the kernel has taken bytes.
-    if (this.reply.length >= this.server.outputLimitBytes) {
+    if (this.reply.length >= this.server.settings.outputLimitBytes) {
       this.replies.send();
       // The socket of a stand-in may end the connection in this call.
       if (this.closing) return false;
@@ -458,6 +458,18 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   /** Gives the present command back, because it cannot run yet. */
   unread(): void {
     this.input.unread();
+  }
+
+  runInner(command: Command, mayStage: boolean): Steps | undefined {
+    return runInner(this, command, mayStage);
+  }
+
+  refusalInScript(
+    command: Command | undefined,
+    limits: ScriptLimits,
+    hasWritten: boolean,
+  ): string | undefined {
+    return refusalInScript(this, command, limits, hasWritten);
   }
 
   share(command: Command, to: number): boolean {

@@ -1,9 +1,9 @@
 // Commands of one group keep their order, because they share its log. Across groups, a command keeps its place only if it waits.
 import type { Steps } from "../../../kv/index";
-import type { ClientContext } from "../table/context";
+import type { ClientWith } from "../table/context";
 
 /** Calls `start` when the effects of all earlier commands of the client are committed or lost. That may be at once. */
-export function afterEarlierCommands(client: ClientContext, start: () => void): void {
+export function afterEarlierCommands(client: ClientWith<"replies", "scheduler">, start: () => void): void {
   const awaited = client.replies.firstAwaited;
   if (awaited === undefined) return start();
   const again = (): void =>
@@ -12,6 +12,6 @@ export function afterEarlierCommands(client: ClientContext, start: () => void): 
 }
 
 /** The same, for a command that has steps. */
-export function* earlierCommandsEnded(client: ClientContext): Steps {
+export function* earlierCommandsEnded(client: ClientWith<"replies", "scheduler">): Steps {
   yield (resume) => afterEarlierCommands(client, resume);
 }

@@ -3,26 +3,22 @@ import type { Tracer } from "../../../base/index";
 import type { Confirmations } from "../../../database/index";
 import type { CommandParser, ParserLimits } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";
-import type { LeaderWaits } from "../../../dispatch/index";
-import type { KeyWait } from "../blocking/key-wait";
 import type { Stranger } from "../clients/strangers";
 import type { CommandForwarder } from "../forwarding/command-forwarder";
 import type { PipelinedClient } from "../forwarding/pipeline";
 import type { ReplyLog } from "../forwarding/reply-log";
 import type { RequestRunner } from "../forwarding/spanning-command";
-import type { ClientSocket } from "../sockets/socket-layer";
-import type { ClientContext, Command, ServerContext } from "../table/context";
+import type { Command, ServerServices } from "../table/context";
 import type { RecoveringClient, Recovery } from "./recovery/recovery";
 import type { HotKeys } from "./spanning/hot-keys";
+import type { ClientContext } from "./client-context";
 
 /** The server, as connections see it. */
-export interface ConnectionServer extends ServerContext {
+export interface ConnectionServer extends ServerServices {
+  readonly clients: ReadonlyMap<number, ClientContext>;
   standInRepliesTotal: number;
   readonly parserLimits: Partial<ParserLimits>;
-  /** Reply bytes that may wait for one client before its commands stop. */
-  readonly outputLimitBytes: number;
   readonly forwarder: CommandForwarder | undefined;
-  readonly leaderWaits: LeaderWaits;
   readonly hotKeys: HotKeys;
   readonly tracer: Tracer | undefined;
   readonly newRepetition: RecoveringClient["server"]["newRepetition"];
@@ -43,19 +39,11 @@ export interface ConnectionServer extends ServerContext {
 /** A connection, as the execution of its commands sees it. */
 export interface ExecutingClient extends PipelinedClient {
   readonly server: ConnectionServer;
-  readonly socket: ClientSocket;
   session: Session;
   reader: Reader;
-  /** The client of another node. Its commands are never forwarded again. */
-  readonly isStandIn: boolean;
   /** Only for the stand-in of another node's client. */
   readonly replyLog: ReplyLog | undefined;
   readonly recovery: Recovery | undefined;
-  /** Set by a blocking command that has found nothing. */
-  awaited: KeyWait | undefined;
-  /** The keys of the present command lie in several groups. */
-  spansGroups: boolean;
-  lastCommand: string | undefined;
   /** No input, command or reply waits, and no state of the client changes the way of its next command. A shared command does not count. */
   readonly isQuiet: boolean;
   /** Sends the present command to node `to` in a shared request. Returns false if it must be forwarded as usual. */

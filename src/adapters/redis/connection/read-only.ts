@@ -1,8 +1,9 @@
 // Refuses the commands that would change a key of a read-only shard.
 import { slotOf } from "../../../base/index";
 import type { Arguments } from "../../../resp/index";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
 import { usedKeys } from "../table/key-access";
+import type { ClientContext } from "./client-context";
 
 /** A script is not judged here, but each command that it calls. */
 export function writesReadOnly(client: ClientContext, command: Command, args: Arguments): boolean {

@@ -5,13 +5,14 @@
 // leader does not decide it again.
 import { waitOfReply } from "../blocking/key-wait";
 import type { RemoteWait } from "../blocking/key-wait";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
 import { answersAlone } from "../commands/transactions/transactions";
 import { ERR_FORWARD_CHANGES_CLIENT, ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
 import { encodeArguments } from "./command-forwarder";
 import { keysOf } from "./spanning-command";
 import type { CommandForwarder } from "./command-forwarder";
 import type { ForwardOutcome, WatchedState } from "../../../dispatch/index";
+import type { ClientContext } from "../connection/client-context";
 
 const PLUS = 0x2b;
 

@@ -16,8 +16,9 @@ import type { Site } from "../../../kv/index";
 import { ReplyCounter, roomFor, writeArguments } from "../../../resp/index";
 import type { Arguments } from "../../../resp/index";
 import { ERR_LEADER_LOST, ERR_NOT_PROPOSED } from "../dispatch-errors";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
 import type { CommandForwarder } from "./command-forwarder";
+import type { ClientContext } from "../connection/client-context";
 
 /** Commands that come while this many requests are not answered travel together in the next one. */
 const MAX_REQUESTS = 4;

@@ -14,7 +14,8 @@ import {
   headerKey,
 } from "../../../storage/index";
 import type { ValueHeader } from "../../../storage/index";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
+import type { ClientContext } from "../connection/client-context";
 
 export interface ShortCommand extends ShortForm {
   /** Writes the reply when the effects are committed, or the headers are confirmed. */

@@ -12,11 +12,12 @@ import { waitOfReply } from "../blocking/key-wait";
 import type { RemoteWait } from "../blocking/key-wait";
 import { keyPositions } from "../table/command-keys";
 import type { QueuedCommand } from "../connection/transaction-state";
-import type { ClientContext, Command, CommandContext } from "../table/context";
+import type { Command, CommandContext } from "../table/context";
 import { isDatabase } from "../commands/integer-arguments";
 import { encodeArguments, requestOf } from "./command-forwarder";
 import { shortFormOf } from "./short-forms";
 import type { ShortCommand } from "./short-forms";
+import type { ClientContext } from "../connection/client-context";
 
 const EXEC = encodeCommand(["EXEC"]);
 

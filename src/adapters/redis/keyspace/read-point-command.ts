@@ -2,12 +2,14 @@
 // not in the command table.
 import { answerOf } from "../../../kv/index";
 import type { Steps } from "../../../kv/index";
-import type { CommandContext } from "../table/context";
+import type { ContextWith } from "../table/context";
 import { local, unlisted } from "../table/rows";
 import { READPOINT, encodedNumbers, pointsHere } from "./read-points";
 import type { ReadPoint } from "./read-points";
 
-function* readPoint({ args, connection, reply, server }: CommandContext): Steps {
+type ReadPointContext = ContextWith<"announce" | "hasLeft" | "sendPart", "placement">;
+
+function* readPoint({ args, connection, reply, server }: ReadPointContext): Steps {
   const groups = Array.from({ length: args.count - 2 }, (_, at) => args.safeInteger(at + 2));
   const sites = server.placement.all.filter(({ group }) => groups.includes(group));
   const time = args.isWord(1, "LOCKED") ? "locked" : args.isWord(1, "LOG") ? "log" : "read";

@@ -20,7 +20,7 @@ export class CommandRequests {
 
   constructor(private readonly server: RedisServer) {
     this.scope = {
-      pool: server.pool,
+      pool: server.program.pool,
       heldBytes: 0,
       connect: (socket) => server.clientList.newRequestConnection(socket),
       newClientId: () => server.clientList.newId(),

@@ -4,10 +4,11 @@
 // That is safe, because the leader checks a forwarded command again.
 import type { Reader, Steps } from "../../../kv/index";
 import type { Arguments } from "../../../resp/index";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
 import type { ScriptEngine } from "./script-engine";
 import { scriptFlagsOf } from "./script-flags";
 import { storedScript } from "./stored-scripts";
+import type { ClientContext } from "../connection/client-context";
 
 export interface ScriptCall {
   readonly command: { readonly name: string };

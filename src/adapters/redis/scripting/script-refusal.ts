@@ -1,5 +1,4 @@
 // Decides whether a script may call a command, by the same checks as Redis, in the same order.
-import type { Arguments } from "../../../resp/index";
 import { innerDenial } from "../clients/denials";
 import { foreignKeys } from "../connection/command-site";
 import { hasTooLongKey, isLong } from "../connection/key-limit";
@@ -12,16 +11,17 @@ import {
   ERR_SCRIPT_READ_ONLY,
   ERR_SCRIPT_UNKNOWN_COMMAND,
 } from "../errors";
-import type { ClientContext, Command } from "../table/context";
+import type { Command, ScriptLimits } from "../table/context";
+import type { ClientContext } from "../connection/client-context";
 
 /** The error for a command that may not run; undefined if it may. */
 export function refusalInScript(
   client: ClientContext,
   command: Command | undefined,
-  args: Arguments,
-  { isReadOnly, ignoresSpace }: { readonly isReadOnly: boolean; readonly ignoresSpace: boolean },
+  { isReadOnly, ignoresSpace }: ScriptLimits,
   hasWritten: boolean,
 ): string | undefined {
+  const { args } = client;
   // A container is found if none of its subcommands has the name.
   if (command === undefined || (command.subcommands.length > 0 && args.count > 1)) {
     return ERR_SCRIPT_UNKNOWN_COMMAND;
@@ -37,7 +37,7 @@ export function refusalInScript(
   if (writesReadOnly(client, command, args)) return ERR_READ_ONLY_SHARD;
   if (isLong(args) && hasTooLongKey(command.spec, args)) return ERR_KEY_TOO_LONG;
   // As in Redis, the limit does not stop a script halfway.
-  if (command.growsData && !ignoresSpace && !hasWritten && client.server.dataLimit.isFull)
+  if (command.growsData && !ignoresSpace && !hasWritten && client.server.database.dataLimit.isFull)
     return ERR_DATA_IS_FULL;
   return command.addsData && !ignoresSpace && client.server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
 }

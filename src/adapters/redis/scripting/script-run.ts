@@ -11,13 +11,26 @@ import type { Arguments } from "../../../resp/index";
 import { scriptAudit } from "../access/command-audit";
 import { ScriptRequest } from "../../../addon/index";
 import { denialText } from "../clients/denials";
-import { runInner } from "../commands/inner-steps";
 import { ERR_FUNCTION_LOAD_TIMEOUT } from "../errors";
-import type { Command, CommandContext } from "../table/context";
+import type { Command, ContextWith, ScriptLimits } from "../table/context";
 import type { LuaState } from "./lua-state";
-import { refusalInScript } from "./script-refusal";
 import type { RunningScript } from "./script-engine";
 import { hash } from "node:crypto";
+import type { DenialContext } from "../clients/denials";
+
+export type ScriptContext = DenialContext &
+  ContextWith<
+    | "announce"
+    | "args"
+    | "awaitsAllNodes"
+    | "refusalInScript"
+    | "replies"
+    | "runInner"
+    | "socket"
+    | "tracking"
+    | "transaction",
+    "accounting" | "broadcasts" | "database" | "diskSpace" | "monitors" | "scripts" | "table" | "tracking"
+  >;
 
 /** After this many calls, other work may go first. */
 const CALLS_AT_ONCE = 16;
@@ -25,16 +38,13 @@ const CALLS_AT_ONCE = 16;
 const MAX_LOG_BYTES = 64 * 1024;
 const MINUS = 0x2d;
 
-export interface ScriptTask {
+export interface ScriptTask extends ScriptLimits {
   readonly kind: "script" | "function";
   readonly name: ByteString;
-  readonly isReadOnly: boolean;
-  /** Its commands may add data even if the disk is short of space. */
-  readonly ignoresSpace: boolean;
 }
 
 /** Runs `act` when the script's evaluation has succeeded. A long read has no evaluation, so there it runs at once. */
-export function announce({ connection }: CommandContext, act: Announcement): void {
+export function announce({ connection }: ScriptContext, act: Announcement): void {
   const { reader, replies, session } = connection;
   if (reader !== session) act(replies.lastAwaited);
   else if (connection.transaction.isRunning) connection.announce(act);
@@ -43,7 +53,7 @@ export function announce({ connection }: CommandContext, act: Announcement): voi
 
 /** Provides a Lua state while `body` runs scripts in it. */
 export function* runScript<T>(
-  context: CommandContext,
+  context: ScriptContext,
   task: ScriptTask,
   body: (run: ScriptRun) => Steps<T>,
 ): Steps<T> {
@@ -83,7 +93,7 @@ export class ScriptRun {
   private request: number = ScriptRequest.done;
 
   constructor(
-    private readonly context: CommandContext,
+    private readonly context: ScriptContext,
     private readonly task: ScriptTask,
     private readonly running: RunningScript,
   ) {}
@@ -148,7 +158,7 @@ export class ScriptRun {
     connection.args = words;
     reply.protocol = protocol;
     const command = server.table.resolve(words);
-    const refusal = refusalInScript(connection, command, words, this.task, this.hasWritten);
+    const refusal = connection.refusalInScript(command, this.task, this.hasWritten);
     if (refusal !== undefined || command === undefined) {
       reply.error(refusal!);
       this.answer(connection.replies.replyAt + offset);
@@ -158,7 +168,7 @@ export class ScriptRun {
     // A message is published when the script has succeeded. Its bytes must not change until then.
     if (command.spec.group === "pubsub") connection.args = words.copyOut();
     const startedMs = server.clock.monotonicMs();
-    const steps = runInner(connection, command, false);
+    const steps = connection.runInner(command, false);
     if (steps !== undefined) return this.callSlowly(steps, command, startedMs, offset);
     this.called(command, startedMs, offset);
     return undefined;

@@ -1,5 +1,5 @@
 // What the commands on values see of their client and their server. They cannot reach users, other clients, the cluster or the
-// socket. context.ts has the whole view, for commands that administer these.
+// socket. context.ts has the services that other families may ask for.
 import type { Arguments, ReplyWriter } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";
 import type { LiveSettings } from "../../../database/index";

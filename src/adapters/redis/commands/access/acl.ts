@@ -3,16 +3,16 @@ import { randomBytes } from "node:crypto";
 import type { Steps } from "../../../../kv/index";
 import { CATEGORIES } from "../../../../access/index";
 import { ERR_GENPASS_BITS, ERR_NOT_INTEGER, unknownCategory, wrongSubcommandWords } from "../../errors";
-import type { CommandContext } from "../../table/context";
 import { Flags, NO_KEYS, evaluated, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { onAllCores } from "../server/all-cores";
 import { container } from "../introspection/containers";
 import { writeReply } from "../nested-replies";
 import { deluser, dryrun, getuser, list, load, names, save, setuser, whoami } from "./users";
+import type { AclContext } from "./users";
 
 /** CAT [category]: lists the categories, or the commands of one category. */
-function cat({ args, reply, server }: CommandContext): void {
+function cat({ args, reply, server }: AclContext): void {
   if (args.count > 3) return reply.error(wrongSubcommandWords("ACL", args.string(1)));
   if (args.count === 2) {
     writeReply(reply, CATEGORIES);
@@ -29,7 +29,7 @@ const DEFAULT_PASSWORD_BITS = 256;
 const MAX_PASSWORD_BITS = 4096;
 
 /** GENPASS [bits]: a random password in hexadecimal digits. */
-function genpass({ args, reply }: CommandContext): void {
+function genpass({ args, reply }: AclContext): void {
   if (args.count > 3) return reply.error(wrongSubcommandWords("ACL", args.string(1)));
   const bits = args.count === 3 ? (args.safeInteger(2) ?? args.bigInteger(2)) : DEFAULT_PASSWORD_BITS;
   if (bits === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -45,7 +45,7 @@ function genpass({ args, reply }: CommandContext): void {
 const DEFAULT_LOG_ENTRIES = 10;
 
 /** LOG [count | RESET]: what users were denied lately, the newest first. */
-function log(context: CommandContext): void | Steps {
+function log(context: AclContext): void | Steps {
   const { args, reply, server } = context;
   if (args.count > 3) return reply.error(wrongSubcommandWords("ACL", args.string(1)));
   if (args.count === 3 && args.isWord(2, "RESET")) {
@@ -75,7 +75,7 @@ function log(context: CommandContext): void | Steps {
   });
 }
 
-export const ACL: Row<CommandContext> = container("acl", [
+export const ACL: Row<AclContext> = container("acl", [
   local("cat", -2, Flags.connection, cat),
   evaluated("deluser", -3, Flags.administration, NO_KEYS, deluser),
   local("dryrun", -4, Flags.administration, dryrun),

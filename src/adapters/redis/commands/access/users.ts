@@ -31,13 +31,19 @@ import {
   unreadableUserFile,
   userNotFound,
 } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { beforeUnkeyedChange } from "../unkeyed-rows";
 import { isPauseDue, wordsOf } from "../many-arguments";
 import { setOf, writeReply } from "../nested-replies";
+import type { AllCoresContext } from "../server/all-cores";
+import type { SharedChangeContext } from "../unkeyed-rows";
+
+export type AclContext = AllCoresContext &
+  SharedChangeContext &
+  ContextWith<"awaitsAllNodes" | "user", "access" | "clock" | "table">;
 
 /** Stores changed users. All nodes learn of them when that is committed, and this one immediately. */
-function* store({ connection, server, session }: CommandContext, changed: UserChanges["rows"]): Steps {
+function* store({ connection, server, session }: AclContext, changed: UserChanges["rows"]): Steps {
   const changes = yield* storeUsers(session, server.level, changed, server.access.users.unstored);
   session.announce((awaited) => {
     server.access.changed(changes, awaited);
@@ -46,7 +52,7 @@ function* store({ connection, server, session }: CommandContext, changed: UserCh
 }
 
 /** SETUSER name [rule …]. All rules apply, or none. */
-export function* setuser(context: CommandContext): Steps {
+export function* setuser(context: AclContext): Steps {
   const { args, reply, server, session } = context;
   const { users } = server.access;
   const name = args.string(2);
@@ -62,7 +68,7 @@ export function* setuser(context: CommandContext): Steps {
 }
 
 /** DELUSER name [name …]. */
-export function* deluser(context: CommandContext): Steps {
+export function* deluser(context: AclContext): Steps {
   const { args, reply, server, session } = context;
   const given = wordsOf(args, 2);
   if (given.includes(DEFAULT_USER)) return reply.error(ERR_DEFAULT_USER);
@@ -78,7 +84,7 @@ export function* deluser(context: CommandContext): Steps {
 }
 
 /** LOAD: replaces all users by those of the leader's file. */
-export function* load(context: CommandContext): Steps {
+export function* load(context: AclContext): Steps {
   const { reply, server, session } = context;
   const { file, users } = server.access;
   if (file === undefined) return reply.error(ERR_NO_USER_FILE);
@@ -104,7 +110,7 @@ export function* load(context: CommandContext): Steps {
 }
 
 /** SAVE: writes all users to the file of this node. */
-export function save({ reply, server }: CommandContext): void {
+export function save({ reply, server }: AclContext): void {
   const { file, users } = server.access;
   if (file === undefined) return reply.error(ERR_NO_USER_FILE);
   try {
@@ -115,24 +121,24 @@ export function save({ reply, server }: CommandContext): void {
   reply.ok();
 }
 
-export function list({ reply, server }: CommandContext): void {
+export function list({ reply, server }: AclContext): void {
   const { all } = server.access.users;
   reply.array(all.length);
   for (const user of all) reply.bulk(lineOfUser(user));
 }
 
-export function names({ reply, server }: CommandContext): void {
+export function names({ reply, server }: AclContext): void {
   const { all } = server.access.users;
   reply.array(all.length);
   for (const { name } of all) reply.bulk(name);
 }
 
-export function whoami({ connection, reply }: CommandContext): void {
+export function whoami({ connection, reply }: AclContext): void {
   reply.bulk(connection.user.name);
 }
 
 /** GETUSER name. */
-export function getuser({ args, reply, server }: CommandContext): void {
+export function getuser({ args, reply, server }: AclContext): void {
   const user = server.access.users.get(args.string(2));
   if (user === undefined) return reply.null();
   const { flags, passwords, selectors } = user.rules;
@@ -147,7 +153,7 @@ export function getuser({ args, reply, server }: CommandContext): void {
 const COMMAND_AT = 3;
 
 /** DRYRUN user command [argument …]: whether the user may run the command. */
-export function dryrun({ args, reply, server }: CommandContext): void {
+export function dryrun({ args, reply, server }: AclContext): void {
   const user = server.access.users.get(args.string(2));
   if (user === undefined) return reply.error(userNotFound(args.string(2)));
   const container = server.table.find(args.buffer, args.start(COMMAND_AT), args.end(COMMAND_AT));

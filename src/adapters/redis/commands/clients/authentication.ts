@@ -4,7 +4,7 @@ import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ipOf } from "../../access/command-audit";
 import { noteFailedLogin } from "../../clients/denials";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import {
   ERR_CLIENT_NAME,
   ERR_HELLO_NO_AUTHENTICATION,
@@ -19,11 +19,18 @@ import { REDIS_VERSION } from "../../redis-version";
 import { isMaster } from "../cluster/replication";
 import { writeReply } from "../nested-replies";
 import { isPrintable } from "./connection-commands";
+import type { DenialContext } from "../../clients/denials";
+
+type LoginContext = DenialContext &
+  ContextWith<
+    "authenticated" | "id" | "mustAuthenticate" | "name" | "parser" | "socket",
+    "evaluator" | "scheduler" | "topology"
+  >;
 
 /** Longer names and passwords are refused without looking at them. */
 const MAX_WORD_BYTES = 1024 * 1024;
 
-function authenticate(context: CommandContext, userAt: number, passwordAt: number): boolean {
+function authenticate(context: LoginContext, userAt: number, passwordAt: number): boolean {
   const { args, connection, server } = context;
   if (Math.max(args.length(userAt), args.length(passwordAt)) > MAX_WORD_BYTES) return false;
   const name = userAt === 0 ? DEFAULT_USER : args.string(userAt);
@@ -43,7 +50,7 @@ function authenticate(context: CommandContext, userAt: number, passwordAt: numbe
 }
 
 /** After too many wrong passwords, a login waits for its turn, and then runs `again`. Returns undefined if it need not wait. */
-function slowed(context: CommandContext, userAt: number, again: () => Steps | void): Steps | undefined {
+function slowed(context: LoginContext, userAt: number, again: () => Steps | void): Steps | undefined {
   const { args, connection, server } = context;
   // EXEC cannot wait, and its client has logged in already.
   if (connection.transaction.isRunning || args.length(userAt) > MAX_WORD_BYTES) return undefined;
@@ -57,7 +64,7 @@ function slowed(context: CommandContext, userAt: number, again: () => Steps | vo
 }
 
 /** AUTH password | user password. */
-export function auth(context: CommandContext): Steps | void {
+export function auth(context: LoginContext): Steps | void {
   const { args, reply, server } = context;
   if (args.count > 3) return reply.error(ERR_SYNTAX);
   const hasUser = args.count === 3;
@@ -69,7 +76,7 @@ export function auth(context: CommandContext): Steps | void {
 }
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]]. */
-export function hello(context: CommandContext): Steps | void {
+export function hello(context: LoginContext): Steps | void {
   const { args, reply, connection, server } = context;
   let protocol: 2 | 3 = reply.protocol;
   if (args.count > 1) {
@@ -112,8 +119,28 @@ export function hello(context: CommandContext): Steps | void {
   });
 }
 
+type ResetContext = ContextWith<
+  "isSubscribed" | "protocol" | "push" | "replies" | "transaction",
+  "subscriptions"
+> &
+  ContextWith<
+    | "acceptsStaleReads"
+    | "authenticated"
+    | "author"
+    | "dumpFileParts"
+    | "id"
+    | "isMonitor"
+    | "name"
+    | "noEvict"
+    | "noTouch"
+    | "tracking"
+    | "user"
+    | "wantsDumpFile",
+    "access" | "monitors" | "tracking"
+  >;
+
 /** RESET: puts the connection into the state of a new one. */
-export function reset({ reply, connection, server }: CommandContext): void {
+export function reset({ reply, connection, server }: ResetContext): void {
   connection.transaction.discard();
   server.subscriptions.removeAll(connection);
   connection.isSubscribed = false;
@@ -131,7 +158,7 @@ export function reset({ reply, connection, server }: CommandContext): void {
   reply.simple("RESET");
 }
 
-export function quit({ reply, connection }: CommandContext): void {
+export function quit({ reply, connection }: ContextWith<"closeAfterReply">): void {
   reply.ok();
   connection.closeAfterReply();
 }

@@ -1,17 +1,22 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: for clients that cache what they have read.
 import type { Steps } from "../../../../kv/index";
 import { ERR_CACHING_NO, ERR_CACHING_WITHOUT_TRACKING, ERR_CACHING_YES, ERR_SYNTAX } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import type { RemoteChanges } from "../../tracking/remote-changes";
 import type { TrackedClient } from "../../tracking/tracked-client";
 import { trackingOptionsOf } from "../../tracking/tracking-options";
 import { onAllCores } from "../server/all-cores";
 import { setOf, writeReply } from "../nested-replies";
+import type { AllCoresContext } from "../server/all-cores";
+import type { TrackingConnection } from "../../tracking/tracked-client";
+
+export type TrackingContext = AllCoresContext &
+  ContextWith<never, "remoteChanges" | "tracking"> & { readonly connection: TrackingConnection };
 
 /**
  * TRACKING ON|OFF [REDIRECT client-id] [PREFIX prefix [PREFIX prefix …]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].
  */
-export function tracking(context: CommandContext): Steps | void {
+export function tracking(context: TrackingContext): Steps | void {
   const { args, connection, server } = context;
   const { remoteChanges } = server;
   if (remoteChanges?.areOpen === false && args.isWord(2, "ON") && !connection.transaction.isRunning)
@@ -19,20 +24,20 @@ export function tracking(context: CommandContext): Steps | void {
   return setTracking(context);
 }
 
-function* afterOpening(context: CommandContext, remoteChanges: RemoteChanges): Steps {
+function* afterOpening(context: TrackingContext, remoteChanges: RemoteChanges): Steps {
   yield (resume) => remoteChanges.whenOpen(resume);
   yield* setTracking(context) ?? [];
 }
 
 /** The connection that REDIRECT names may belong to another core. */
-function setTracking(context: CommandContext): void | Steps {
+function setTracking(context: TrackingContext): void | Steps {
   let receiver = 0;
   trackingOptionsOf(context.args, context.connection.tracking, (id) => (receiver = id) !== 0);
   if (receiver === 0) return applyOptions(context, false);
   return onAllCores(context, "hasClient", receiver, (found) => applyOptions(context, found.includes(true)));
 }
 
-function applyOptions({ args, connection, reply, server }: CommandContext, hasReceiver: boolean): void {
+function applyOptions({ args, connection, reply, server }: TrackingContext, hasReceiver: boolean): void {
   const options = trackingOptionsOf(args, connection.tracking, () => hasReceiver);
   if (typeof options === "string") return reply.error(options);
   if (options.isOn) server.tracking.enable(connection, options.mode, options.prefixes);
@@ -41,7 +46,7 @@ function applyOptions({ args, connection, reply, server }: CommandContext, hasRe
 }
 
 /** CACHING YES|NO: whether the next command counts. */
-export function caching({ args, connection, reply }: CommandContext): void {
+export function caching({ args, connection, reply }: TrackingContext): void {
   const { tracking: client, transaction } = connection;
   if (client === undefined) return reply.error(ERR_CACHING_WITHOUT_TRACKING);
   if (args.isWord(2, "YES")) {
@@ -58,7 +63,7 @@ function redirectionOf(client: TrackedClient | undefined): number {
   return client === undefined ? -1 : client.mode.redirect;
 }
 
-export function getredir({ connection, reply }: CommandContext): void {
+export function getredir({ connection, reply }: TrackingContext): void {
   reply.integer(redirectionOf(connection.tracking));
 }
 
@@ -76,7 +81,7 @@ function flagsOf(client: TrackedClient | undefined): readonly string[] {
   ];
 }
 
-export function trackinginfo({ connection, reply }: CommandContext): void {
+export function trackinginfo({ connection, reply }: TrackingContext): void {
   const { tracking: client } = connection;
   const prefixes = [...(client?.prefixes ?? [])].sort();
   writeReply(reply, { flags: setOf(flagsOf(client)), redirect: redirectionOf(client), prefixes });

@@ -1,8 +1,8 @@
 // The subcommands of CLIENT: a connection's own settings, the list of clients, and ways to end or pause them.
 import type { Steps } from "../../../../kv/index";
-import { clientTypeNamed, lineOf } from "../../clients/client-listing";
+import { clientTypeNamed } from "../../clients/client-listing";
 import type { ClientType } from "../../clients/client-listing";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { isMeant, parseFilter } from "../../clients/client-filter";
 import type { ClientFilter } from "../../clients/client-filter";
 import {
@@ -21,30 +21,42 @@ import {
   wrongSubcommandWords,
 } from "../../errors";
 import { Flags, Tips, local } from "../../table/rows";
-import type { Row } from "../../table/rows";
 import { onAllCores, sumOf } from "../server/all-cores";
 import { container } from "../introspection/containers";
 import { caching, getredir, tracking, trackinginfo } from "./client-tracking";
 import { isPrintable } from "./connection-commands";
+import type { AllCoresContext } from "../server/all-cores";
+import type { TrackingContext } from "./client-tracking";
 
-function id({ reply, connection }: CommandContext): void {
+/** For the subcommands that concern only their own client. */
+type OwnContext = ContextWith<
+  "id" | "libraryName" | "libraryVersion" | "listing" | "name" | "noEvict" | "noTouch" | "replies"
+>;
+/** For those that list, end or pause other clients. */
+type ControlContext = AllCoresContext &
+  ContextWith<
+    "awaitsAllNodes" | "closeAfterReply" | "createdAtMs" | "id" | "isSubscribed" | "user",
+    "access" | "broadcasts" | "clients" | "clock" | "pause" | "scheduler"
+  >;
+
+function id({ reply, connection }: OwnContext): void {
   reply.integer(connection.id);
 }
 
-function setname({ args, reply, connection }: CommandContext): void {
+function setname({ args, reply, connection }: OwnContext): void {
   const name = args.string(2);
   if (!isPrintable(name)) return reply.error(ERR_CLIENT_NAME);
   connection.name = name;
   reply.ok();
 }
 
-function getname({ reply, connection }: CommandContext): void {
+function getname({ reply, connection }: OwnContext): void {
   if (connection.name === "") reply.null();
   else reply.bulk(connection.name);
 }
 
 /** CLIENT SETINFO LIB-NAME | LIB-VER (since Redis 7.2). */
-function setinfo({ args, reply, connection }: CommandContext): void {
+function setinfo({ args, reply, connection }: OwnContext): void {
   const isName = args.isWord(2, "LIB-NAME");
   if (!isName && !args.isWord(2, "LIB-VER")) return reply.error(unrecognizedOption(args.string(2)));
   const text = args.string(3);
@@ -54,12 +66,12 @@ function setinfo({ args, reply, connection }: CommandContext): void {
   reply.ok();
 }
 
-function info({ reply, connection }: CommandContext): void {
-  reply.verbatim("txt", `${lineOf(connection)}\n`);
+function info({ reply, connection }: OwnContext): void {
+  reply.verbatim("txt", `${connection.listing}\n`);
 }
 
 /** CLIENT LIST [TYPE type | ID id …]. */
-function list(context: CommandContext): void | Steps {
+function list(context: ControlContext): void | Steps {
   const { args, reply } = context;
   const wanted: { type?: ClientType; ids?: number[] } = {};
   if (args.count === 4 && args.isWord(2, "TYPE")) {
@@ -80,7 +92,7 @@ function list(context: CommandContext): void | Steps {
 }
 
 /** CLIENT KILL addr | filter value …: a client that ends itself still gets its reply. */
-function kill(context: CommandContext): void | Steps {
+function kill(context: ControlContext): void | Steps {
   const { args, reply, connection: me, server } = context;
   const isOldForm = args.count === 3;
   const filter: ClientFilter | string = isOldForm
@@ -98,7 +110,7 @@ function kill(context: CommandContext): void | Steps {
 }
 
 /** CLIENT PAUSE milliseconds [WRITE | ALL]. */
-function pause({ args, connection, reply, server }: CommandContext): void {
+function pause({ args, connection, reply, server }: ControlContext): void {
   if (args.count > 4) return reply.error(wrongSubcommandWords("CLIENT", args.string(1)));
   const writesOnly = args.count === 4 && args.isWord(3, "WRITE");
   if (args.count === 4 && !writesOnly && !args.isWord(3, "ALL")) return reply.error(ERR_PAUSE_MODE);
@@ -112,7 +124,7 @@ function pause({ args, connection, reply, server }: CommandContext): void {
   reply.ok();
 }
 
-function unpause({ connection, reply, server }: CommandContext): void {
+function unpause({ connection, reply, server }: ControlContext): void {
   reply.ok();
   server.scheduler.atTurnEnd("evaluate", () => server.pause.unpause());
   server.broadcasts.send({ kind: "unpause" });
@@ -120,7 +132,7 @@ function unpause({ connection, reply, server }: CommandContext): void {
 }
 
 /** CLIENT REPLY ON | OFF | SKIP: only ON gets a reply. */
-function replyMode({ args, reply, connection }: CommandContext): void {
+function replyMode({ args, reply, connection }: OwnContext): void {
   if (args.isWord(2, "ON")) {
     connection.replies.mode.set("on");
     reply.ok();
@@ -130,21 +142,21 @@ function replyMode({ args, reply, connection }: CommandContext): void {
 }
 
 /** Reads ON or OFF after the subcommand. For any other word, replies with an error and returns undefined. */
-function switchOf({ args, reply }: CommandContext): boolean | undefined {
+function switchOf({ args, reply }: OwnContext): boolean | undefined {
   if (args.isWord(2, "ON")) return true;
   if (args.isWord(2, "OFF")) return false;
   reply.error(ERR_SYNTAX);
   return undefined;
 }
 
-function noEvict(context: CommandContext): void {
+function noEvict(context: OwnContext): void {
   const isOn = switchOf(context);
   if (isOn === undefined) return;
   context.connection.noEvict = isOn;
   context.reply.ok();
 }
 
-function noTouch(context: CommandContext): void {
+function noTouch(context: OwnContext): void {
   const isOn = switchOf(context);
   if (isOn === undefined) return;
   context.connection.noTouch = isOn;
@@ -152,7 +164,7 @@ function noTouch(context: CommandContext): void {
 }
 
 /** CLIENT UNBLOCK id [TIMEOUT | ERROR]. */
-function unblock(context: CommandContext): void | Steps {
+function unblock(context: ControlContext): void | Steps {
   const { args, reply } = context;
   if (args.count > 4) return reply.error(wrongSubcommandWords("CLIENT", args.string(1)));
   const withError = args.count === 4 && args.isWord(3, "ERROR");
@@ -164,7 +176,7 @@ function unblock(context: CommandContext): void | Steps {
   );
 }
 
-export const CLIENT: Row<CommandContext> = container("client", [
+export const CLIENT = container<OwnContext & ControlContext & TrackingContext>("client", [
   local("id", 2, Flags.connection, id),
   local("setname", 3, Flags.connection, setname),
   local("getname", 2, Flags.connection, getname),

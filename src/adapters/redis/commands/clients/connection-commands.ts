@@ -1,9 +1,10 @@
 // PING, ECHO and SELECT. They concern only their own connection and touch no data.
 import type { ByteString } from "../../../../base/index";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { wrongArity } from "../../dispatch-errors";
 import { ERR_DATABASE, ERR_SELECT_IN_CLUSTER } from "../../errors";
 import { int32Of, isDatabase } from "../integer-arguments";
+import type { DataContext } from "../../table/data-context";
 
 const PRINTABLE = /^[!-~]*$/;
 
@@ -12,7 +13,7 @@ export function isPrintable(text: ByteString): boolean {
   return PRINTABLE.test(text);
 }
 
-export function ping({ args, connection, reply }: CommandContext): void {
+export function ping({ args, connection, reply }: ContextWith<"isSubscribed" | "protocol">): void {
   if (args.count > 2) return reply.error(wrongArity("ping"));
   if (connection.isSubscribed && connection.protocol === 2) {
     // A subscribed client with RESP2 expects nothing but messages, so the reply has the form of one.
@@ -24,11 +25,11 @@ export function ping({ args, connection, reply }: CommandContext): void {
   else reply.simple("PONG");
 }
 
-export function echo({ args, reply }: CommandContext): void {
+export function echo({ args, reply }: DataContext): void {
   reply.bulkFrom(args.buffer, args.start(1), args.end(1));
 }
 
-export function select({ args, reply, connection, server }: CommandContext): void {
+export function select({ args, reply, connection, server }: DataContext): void {
   const database = int32Of(args, 1);
   if (typeof database === "string") return reply.error(database);
   if (server.settings.clusterMode && database !== 0) return reply.error(ERR_SELECT_IN_CLUSTER);

@@ -10,7 +10,7 @@ import type { SubscriptionKind } from "../../../../database/index";
 import type { Steps } from "../../../../kv/index";
 import { MAX_KEY_BYTES } from "../../../../storage/index";
 import { earlierCommandsEnded } from "../../connection/earlier-commands";
-import type { CommandContext, ServerContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import {
   ERR_CHANNEL_TOO_COSTLY,
   ERR_CHANNEL_TOO_LONG,
@@ -26,19 +26,32 @@ import { atOnceIfFew, eachArgument, eachInSteps, eachTextInSteps, wordsOf } from
 import { Pace } from "../pace";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 
+type PubSubContext = ContextWith<
+  | "announce"
+  | "awaitsAllNodes"
+  | "isClosed"
+  | "isSubscribed"
+  | "placement"
+  | "protocol"
+  | "push"
+  | "replies"
+  | "transaction",
+  "placement" | "publisher" | "remoteSubscriptions" | "repeatsCommands" | "scheduler" | "subscriptions"
+>;
+
 /** The prefix of each kind in the names of commands and messages: SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE. */
 const PREFIX: Readonly<Record<SubscriptionKind, string>> = { channel: "", pattern: "p", shard: "s" };
 
 /** Matching a byte may cost as much as copying this many. */
 const MATCHING_COST = 16;
 
-function hasTooLongName({ args }: CommandContext): boolean {
+function hasTooLongName({ args }: PubSubContext): boolean {
   for (let i = 1; i < args.count; i++) if (args.length(i) > MAX_KEY_BYTES) return true;
   return false;
 }
 
 function addsTooManyLongNames(
-  { args, server: { subscriptions } }: CommandContext,
+  { args, server: { subscriptions } }: PubSubContext,
   kind: SubscriptionKind,
 ): boolean {
   let count = subscriptions.longNames;
@@ -51,14 +64,14 @@ function addsTooManyLongNames(
 }
 
 /** The number of subscriptions in the reply. Shard channels are counted separately. */
-function countShown({ server, connection }: CommandContext, kind: SubscriptionKind): number {
+function countShown({ server, connection }: PubSubContext, kind: SubscriptionKind): number {
   const { subscriptions } = server;
   if (kind === "shard") return subscriptions.countOf("shard", connection);
   return subscriptions.countOf("channel", connection) + subscriptions.countOf("pattern", connection);
 }
 
 function answer(
-  context: CommandContext,
+  context: PubSubContext,
   kind: SubscriptionKind,
   word: string,
   name: ByteString | undefined,
@@ -72,7 +85,7 @@ function answer(
   reply.integer(count);
 }
 
-export function subscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
+export function subscribing(kind: SubscriptionKind): (context: PubSubContext) => void | Steps {
   return (context) => {
     if (hasTooLongName(context)) return context.reply.error(ERR_CHANNEL_TOO_LONG);
     if (addsTooManyLongNames(context, kind)) return context.reply.error(ERR_LONG_NAMES);
@@ -81,7 +94,7 @@ export function subscribing(kind: SubscriptionKind): (context: CommandContext) =
   };
 }
 
-function* subscribeToPatterns(context: CommandContext): Steps {
+function* subscribeToPatterns(context: PubSubContext): Steps {
   const { args, reply } = context;
   const error = yield* eachPattern(args, 1, (at) => {
     const pattern = patternOf(args, at);
@@ -91,7 +104,7 @@ function* subscribeToPatterns(context: CommandContext): Steps {
   yield* eachPattern(args, 1, (at) => subscribe(context, "pattern", at));
 }
 
-function subscribe(context: CommandContext, kind: SubscriptionKind, at: number): undefined {
+function subscribe(context: PubSubContext, kind: SubscriptionKind, at: number): undefined {
   const { args, connection, server } = context;
   const name = args.string(at);
   connection.isSubscribed = true;
@@ -101,7 +114,7 @@ function subscribe(context: CommandContext, kind: SubscriptionKind, at: number):
   answer(context, kind, "subscribe", name);
 }
 
-export function unsubscribing(kind: SubscriptionKind): (context: CommandContext) => void | Steps {
+export function unsubscribing(kind: SubscriptionKind): (context: PubSubContext) => void | Steps {
   return (context) => {
     const { args, connection, reply, server } = context;
     if (hasTooLongName(context)) return reply.error(ERR_CHANNEL_TOO_LONG);
@@ -111,7 +124,7 @@ export function unsubscribing(kind: SubscriptionKind): (context: CommandContext)
 }
 
 /** The reply begins when all subscriptions have ended. A message that arrived during the reply would follow it. */
-function* unsubscribe(context: CommandContext, kind: SubscriptionKind, names: readonly ByteString[]): Steps {
+function* unsubscribe(context: PubSubContext, kind: SubscriptionKind, names: readonly ByteString[]): Steps {
   const { connection, server } = context;
   const { subscriptions } = server;
   const counts: number[] = [];
@@ -125,8 +138,8 @@ function* unsubscribe(context: CommandContext, kind: SubscriptionKind, names: re
   connection.awaitsAllNodes ||= !server.settings.clusterMode;
 }
 
-export function publishing(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
-  const publish = ({ args, connection, reply, server }: CommandContext): void => {
+export function publishing(kind: "channel" | "shard"): (context: PubSubContext) => void | Steps {
+  const publish = ({ args, connection, reply, server }: PubSubContext): void => {
     if (args.length(1) > MAX_KEY_BYTES) return reply.error(ERR_CHANNEL_TOO_LONG);
     const { publisher } = server;
     if (!publisher.hasReceivers) return reply.integer(0);
@@ -144,7 +157,7 @@ export function publishing(kind: "channel" | "shard"): (context: CommandContext)
     if ((isInScript || isRunning) && mayRunAgain && connection.session.mayWrite) connection.session.fixTime();
     connection.announce((awaited) => publisher.publish(kind, channel, payload, awaited));
   };
-  function* publishLater(context: CommandContext): Steps {
+  function* publishLater(context: PubSubContext): Steps {
     yield* earlierCommandsEnded(context.connection);
     publish(context);
   }
@@ -157,13 +170,13 @@ export function publishing(kind: "channel" | "shard"): (context: CommandContext)
 
 /** The names that have subscribers on any node. */
 function allNames(
-  { subscriptions, remoteSubscriptions }: ServerContext,
+  { subscriptions, remoteSubscriptions }: PubSubContext["server"],
   kind: SubscriptionKind,
 ): ReadonlySet<ByteString> {
   return new Set([...subscriptions.namesOfKind(kind), ...remoteSubscriptions.names(kind)]);
 }
 
-function channels(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
+function channels(kind: "channel" | "shard"): (context: PubSubContext) => void | Steps {
   return ({ args, reply, server }) => {
     if (args.count > 3) return reply.error(wrongSubcommandWords("PUBSUB", args.string(1)));
     const glob = args.count === 3 ? patternOf(args, 2) : undefined;
@@ -176,7 +189,7 @@ function channels(kind: "channel" | "shard"): (context: CommandContext) => void 
 }
 
 function* replyMatching(
-  reply: CommandContext["reply"],
+  reply: PubSubContext["reply"],
   names: readonly ByteString[],
   glob: Glob | undefined,
 ): Steps {
@@ -190,11 +203,11 @@ function* replyMatching(
   yield* eachTextInSteps(found, pace, (name) => reply.bulk(name));
 }
 
-function numpat({ reply, server }: CommandContext): void {
+function numpat({ reply, server }: PubSubContext): void {
   reply.integer(allNames(server, "pattern").size);
 }
 
-function counts(kind: "channel" | "shard"): (context: CommandContext) => void | Steps {
+function counts(kind: "channel" | "shard"): (context: PubSubContext) => void | Steps {
   return (context) => {
     const { args, reply, server } = context;
     reply.array((args.count - 2) * 2);
@@ -210,7 +223,7 @@ function counts(kind: "channel" | "shard"): (context: CommandContext) => void | 
 
 const INSPECTS = ["pubsub", "loading", "stale"] as const;
 
-export const PUBSUB: Row<CommandContext> = container("pubsub", [
+export const PUBSUB: Row<PubSubContext> = container("pubsub", [
   local("channels", -2, INSPECTS, channels("channel")),
   local("numsub", -2, INSPECTS, counts("channel")),
   local("numpat", 2, INSPECTS, numpat),

@@ -1,5 +1,5 @@
 // The table of commands for clients and their subscriptions.
-import type { CommandSpec } from "../../table/context";
+import type { CommandContext, CommandSpec } from "../../table/context";
 import { Flags, Tips, inGroup, key, keyRange, local } from "../../table/rows";
 import { echo, ping, select } from "./connection-commands";
 import { CLIENT } from "./client";
@@ -12,7 +12,7 @@ const SUBSCRIBES = ["pubsub", "noscript", "loading", "stale"] as const;
 const BEFORE_LOGIN = ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"] as const;
 
 export const CLIENT_COMMANDS: readonly CommandSpec[] = [
-  ...inGroup("connection", [
+  ...inGroup<CommandContext>("connection", [
     local("ping", -1, ["fast"], ping, Tips.allShards),
     local("echo", 2, Flags.fastAnyTime, echo),
     local("select", 2, Flags.fastAnyTime, select),
@@ -22,7 +22,7 @@ export const CLIENT_COMMANDS: readonly CommandSpec[] = [
     local("reset", 1, BEFORE_LOGIN, reset),
     local("quit", -1, BEFORE_LOGIN, quit),
   ]),
-  ...inGroup("pubsub", [
+  ...inGroup<CommandContext>("pubsub", [
     local("publish", 3, PUBLISHES, publishing("channel")),
     local("spublish", 3, PUBLISHES, publishing("shard"), key(["not_key"])),
     local("subscribe", -2, SUBSCRIBES, subscribing("channel")),
@@ -33,5 +33,5 @@ export const CLIENT_COMMANDS: readonly CommandSpec[] = [
     local("sunsubscribe", -1, SUBSCRIBES, unsubscribing("shard"), keyRange(["not_key"])),
     PUBSUB,
   ]),
-  ...inGroup("server", [local("monitor", 1, Flags.administration, monitor)]),
+  ...inGroup<CommandContext>("server", [local("monitor", 1, Flags.administration, monitor)]),
 ];

@@ -18,7 +18,13 @@ import {
   ERR_UNBLOCKED,
   ERR_WAITAOF_LOCAL,
 } from "../../errors";
-import type { CommandContext, ServerContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
+import type { AskingClient } from "../../forwarding/command-forwarder";
+
+type WaitContext = ContextWith<
+  "inputEnded" | "isClosing" | "isStandIn" | "replies" | "unblock",
+  "clock" | "forwarder" | "placement" | "scheduler" | "topology"
+> & { readonly connection: AskingClient };
 
 /** How often the members' progress is looked at. */
 const LOOK_MS = 5;
@@ -33,7 +39,7 @@ const LAST_ANSWERS_MS = 500;
  * Waits until `wanted` members have all earlier writes of the client, or until the time has passed; 0 means for ever.
  * Returns how many have them. Within a transaction it does not wait. Returns undefined after CLIENT UNBLOCK … ERROR.
  */
-function* synced(context: CommandContext, wanted: bigint, timeoutMs: bigint): Steps<number | undefined> {
+function* synced(context: WaitContext, wanted: bigint, timeoutMs: bigint): Steps<number | undefined> {
   const { connection, server } = context;
   const { scheduler, clock } = server;
   if (connection.transaction.isRunning) return new OwnCount(server).value;
@@ -65,12 +71,12 @@ function* synced(context: CommandContext, wanted: bigint, timeoutMs: bigint): St
 }
 
 /** Another node believes that this one leads a group, and asks what the members have synced. */
-function isAskedInVain({ connection, server }: CommandContext): boolean {
+function isAskedInVain({ connection, server }: WaitContext): boolean {
   return connection.isStandIn && server.topology.view.ledGroups.length === 0;
 }
 
 /** Every write that was answered is on a majority, this leader included. */
-function majorityOf({ placement, topology }: ServerContext): number {
+function majorityOf({ placement, topology }: WaitContext["server"]): number {
   const copies = placement.all.map(
     ({ group }) => placement.nodesOf?.(group)?.voters.length ?? topology.view.members.length,
   );
@@ -82,7 +88,7 @@ class OwnCount {
   /** Log indexes by group. */
   private readonly targets: ReadonlyMap<number, number>;
 
-  constructor(private readonly server: ServerContext) {
+  constructor(private readonly server: WaitContext["server"]) {
     const { ledGroups } = server.topology.view;
     this.targets = new Map(ledGroups.map(({ group, commitIndex }) => [group, commitIndex]));
   }
@@ -104,7 +110,7 @@ class OtherCounts {
   private readonly command: Buffer;
 
   constructor(
-    private readonly context: CommandContext,
+    private readonly context: WaitContext,
     words: readonly (string | bigint)[],
   ) {
     this.command = encodeCommand(words.map(String));
@@ -145,7 +151,7 @@ class OtherCounts {
 }
 
 /** WAIT numreplicas timeout */
-export function* wait(context: CommandContext): Steps {
+export function* wait(context: WaitContext): Steps {
   const { args, reply } = context;
   if (isAskedInVain(context)) return reply.error(ERR_NOT_PROPOSED);
   const wanted = args.bigInteger(1);
@@ -159,7 +165,7 @@ export function* wait(context: CommandContext): Steps {
 }
 
 /** WAITAOF numlocal numreplicas timeout: this node's own log always has the writes. */
-export function* waitaof(context: CommandContext): Steps {
+export function* waitaof(context: WaitContext): Steps {
   const { args, reply } = context;
   const local = args.bigInteger(1);
   const wanted = args.bigInteger(2);

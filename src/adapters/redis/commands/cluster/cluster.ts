@@ -10,7 +10,6 @@ import type { Reader, Steps } from "../../../../kv/index";
 import { slotPrefix } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NOT_A_MASTER, ERR_NOT_INTEGER, ERR_SLOT, ERR_SLOT_OR_COUNT, unknownNode } from "../../errors";
-import type { CommandContext } from "../../table/context";
 import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
@@ -19,6 +18,7 @@ import { readSlots } from "../read-steps";
 import { writeReply } from "../nested-replies";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
 import { slotStatistics } from "./slot-statistics";
+import type { SlotContext } from "./slot-statistics";
 
 const BY_LEADER = "the leader always serves all slots";
 const BY_RAFT = "use `basalt raft` to add, remove or promote nodes and to choose the leader";
@@ -41,7 +41,7 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   reset: BY_RAFT,
 };
 
-function info({ reply, server }: CommandContext): void {
+function info({ reply, server }: SlotContext): void {
   const { members, term } = server.topology.view;
   const { droppedTotal, receivedTotal, sentTotal } = server.broadcasts.statistics;
   const ranges = server.slotMap.ranges.filter(({ isServed }) => isServed);
@@ -65,27 +65,27 @@ function info({ reply, server }: CommandContext): void {
   reply.verbatim("txt", lines.map((line) => `${line}\r\n`).join(""));
 }
 
-function myid({ reply, server }: CommandContext): void {
+function myid({ reply, server }: SlotContext): void {
   reply.bulk(server.topology.idOf(server.topology.view.self));
 }
 
-function myshardid({ reply, server }: CommandContext): void {
+function myshardid({ reply, server }: SlotContext): void {
   reply.bulk(server.topology.shardId);
 }
 
-function keyslot({ args, reply }: CommandContext): void {
+function keyslot({ args, reply }: SlotContext): void {
   reply.integer(slotOf(args.buffer, args.start(2), args.end(2)));
 }
 
 /** The member that argument 2 names. Replies with an error if there is none. */
-function memberOf({ args, reply, server }: CommandContext): ClusterMember | undefined {
+function memberOf({ args, reply, server }: SlotContext): ClusterMember | undefined {
   const member = server.topology.memberWith(args.string(2));
   if (member === undefined) reply.error(unknownNode(args.string(2)));
   return member;
 }
 
 /** CLUSTER REPLICAS node-id */
-function replicas(context: CommandContext): void {
+function replicas(context: SlotContext): void {
   const { connection, reply, server } = context;
   const member = memberOf(context);
   if (member === undefined) return;
@@ -95,18 +95,18 @@ function replicas(context: CommandContext): void {
 }
 
 /** Nodes report no failures to each other: the voters elect a leader instead. */
-function countFailureReports(context: CommandContext): void {
+function countFailureReports(context: SlotContext): void {
   if (memberOf(context) !== undefined) context.reply.integer(0);
 }
 
 /** Every change of the cluster is saved before it takes effect. */
-function saveconfig({ reply }: CommandContext): void {
+function saveconfig({ reply }: SlotContext): void {
   reply.ok();
 }
 
 /** Passes the live keys of a slot to `visit`, which returns false to end early. */
 function* keysIn(
-  { connection }: CommandContext,
+  { connection }: SlotContext,
   reader: Reader,
   slot: number,
   visit: (keys: readonly ByteString[]) => boolean | void,
@@ -119,7 +119,7 @@ function* keysIn(
 }
 
 /** CLUSTER COUNTKEYSINSLOT slot: counts this node's own copies, as Redis does, or else those of the leader. */
-function* countkeysinslot(context: CommandContext): Steps {
+function* countkeysinslot(context: SlotContext): Steps {
   const { args, reply } = context;
   const slot = args.safeInteger(2);
   if (slot === undefined) return reply.error(ERR_NOT_INTEGER);
@@ -134,7 +134,7 @@ function* countkeysinslot(context: CommandContext): Steps {
 }
 
 /** CLUSTER GETKEYSINSLOT slot count */
-function* getkeysinslot(context: CommandContext): Steps {
+function* getkeysinslot(context: SlotContext): Steps {
   const { args, reply } = context;
   const slot = args.safeInteger(2);
   const limit = args.safeInteger(3);
@@ -152,7 +152,7 @@ function* getkeysinslot(context: CommandContext): Steps {
   writeReply(reply, found);
 }
 
-export const CLUSTER: Row<CommandContext> = container(
+export const CLUSTER: Row<SlotContext> = container(
   "cluster",
   [
     local("info", 2, ["stale"], info, Tips.varying),

@@ -4,9 +4,10 @@ import type { ClusterMember } from "../../../../database/index";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
 import { writeReply } from "../nested-replies";
 import type { ClusterContext, ClusterServer } from "./cluster-context";
+import type { ServerWith } from "../../table/context";
 
 /** Whether the node calls itself a master. Every node accepts writes, so it may always do so. */
-export function isMaster({ evaluator, settings, topology }: ClusterServer): boolean {
+export function isMaster({ evaluator, settings, topology }: ServerWith<"evaluator" | "topology">): boolean {
   const { leader, self } = topology.view;
   return evaluator.available || settings.isAlwaysMaster || sharesMachine(self, [leader]);
 }

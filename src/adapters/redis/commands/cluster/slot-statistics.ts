@@ -15,10 +15,14 @@ import {
   slotsReversed,
   wrongSubcommandWords,
 } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { HEADER_PAGE } from "../keyspace/header-page";
 import { readSlots } from "../read-steps";
 import { writeReply } from "../nested-replies";
+import type { ClusterContext } from "./cluster-context";
+import type { ReadContext } from "../read-steps";
+
+export type SlotContext = ClusterContext & ReadContext & ContextWith<never, "broadcasts">;
 
 interface Selection {
   readonly first: number;
@@ -54,7 +58,7 @@ function selectionOf(args: Arguments): Selection | string {
 }
 
 /** The selected slots that the node describes, by their groups: in cluster mode those that it leads, and otherwise all. */
-function slotsByGroup({ server }: CommandContext, { first, last }: Selection): Iterable<readonly number[]> {
+function slotsByGroup({ server }: SlotContext, { first, last }: Selection): Iterable<readonly number[]> {
   const { placement, settings, slotMap, topology } = server;
   const self = topology.view.self;
   const isReplica = slotMap.ranges.every(({ master }) => master.id !== self);
@@ -70,7 +74,7 @@ function slotsByGroup({ server }: CommandContext, { first, last }: Selection): I
 }
 
 /** The live keys by slot. The slots have one owner. Undefined if that has neither a replica here nor a leader. */
-function keysBySlot(context: CommandContext, slots: readonly number[]): Steps<Uint32Array | undefined> {
+function keysBySlot(context: SlotContext, slots: readonly number[]): Steps<Uint32Array | undefined> {
   return readSlots(context, slots, function* (reader): Steps<Uint32Array> {
     const counts = new Uint32Array(SLOT_COUNT);
     const database = reader.database(context.connection.database);
@@ -84,7 +88,7 @@ function keysBySlot(context: CommandContext, slots: readonly number[]): Steps<Ui
   });
 }
 
-export function* slotStatistics(context: CommandContext): Steps {
+export function* slotStatistics(context: SlotContext): Steps {
   const { args, reply } = context;
   const selection = selectionOf(args);
   if (typeof selection === "string") return reply.error(selection);

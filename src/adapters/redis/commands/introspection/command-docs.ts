@@ -1,13 +1,14 @@
 // COMMAND DOCS: describes the commands that Basalt has. The texts are in src/adapters/redis/documentation.
 import type { Steps } from "../../../../kv/index";
-import type { Command, CommandContext } from "../../table/context";
+import type { Command } from "../../table/context";
 import type { DocumentedArgument, DocumentedCommand } from "../../documentation/documented-command";
 import { atOnceIfFew, eachInSteps, isPauseDue } from "../many-arguments";
 import { wordSet, writeReply } from "../nested-replies";
 import type { NestedReply } from "../nested-replies";
+import type { TableContext } from "./command-keys";
 
 /** COMMAND DOCS [name …]: leaves out unknown names. */
-export function docs(context: CommandContext): void | Steps {
+export function docs(context: TableContext): void | Steps {
   const { args, reply, server } = context;
   const { table } = server;
   const wanted = args.count === 2 ? [...table.all] : [];

@@ -1,16 +1,18 @@
 // COMMAND GETKEYS and GETKEYSANDFLAGS: find the keys in a complete command, using the positions in the command table.
 import type { Steps } from "../../../../kv/index";
-import type { CommandContext, CommandSpec } from "../../table/context";
+import type { CommandSpec, ContextWith } from "../../table/context";
 import { keyPositions } from "../../table/command-keys";
 import { usedKeys } from "../../table/key-access";
 import { ERR_INVALID_ARGUMENTS, ERR_INVALID_COMMAND, ERR_INVALID_KEYS, ERR_NO_KEYS } from "../../errors";
 import { atOnceIfFew, eachInSteps } from "../many-arguments";
 
+export type TableContext = ContextWith<never, "documentation" | "table">;
+
 /** The position of the complete command among the arguments. */
 const COMMAND_AT = 2;
 
 /** COMMAND GETKEYS command [argument …]. */
-export function getkeys(context: CommandContext): void {
+export function getkeys(context: TableContext): void {
   const found = keysOf(context);
   if (found === undefined) return;
   const { args, reply } = context;
@@ -19,7 +21,7 @@ export function getkeys(context: CommandContext): void {
 }
 
 /** COMMAND GETKEYSANDFLAGS command [argument …]: each key, with the flags that say how the command uses it. */
-export function getkeysandflags(context: CommandContext): void | Steps {
+export function getkeysandflags(context: TableContext): void | Steps {
   const found = keysOf(context);
   if (found === undefined) return;
   const { args, reply } = context;
@@ -40,7 +42,7 @@ interface FoundKeys {
 }
 
 /** Returns undefined after replying with an error. */
-function keysOf({ args, reply, server }: CommandContext): FoundKeys | undefined {
+function keysOf({ args, reply, server }: TableContext): FoundKeys | undefined {
   const container = server.table.find(args.buffer, args.start(2), args.end(2));
   const subcommand =
     args.count > 3 ? container?.subcommands.find(({ word }) => args.isWord(3, word)) : undefined;

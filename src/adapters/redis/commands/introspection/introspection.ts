@@ -1,7 +1,7 @@
 // COMMAND: shows the command table to clients.
 import type { Steps } from "../../../../kv/index";
 import type { ByteString } from "../../../../base/index";
-import type { CommandContext, CommandSpec, KeySpecification } from "../../table/context";
+import type { CommandSpec, KeySpecification } from "../../table/context";
 import { ERR_SYNTAX } from "../../errors";
 import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
@@ -13,6 +13,7 @@ import type { NestedReply } from "../nested-replies";
 import { docs } from "./command-docs";
 import { getkeys, getkeysandflags } from "./command-keys";
 import { container, unknownTo } from "./containers";
+import type { TableContext } from "./command-keys";
 
 /** The ten elements with which Redis 7 describes a command. `name` is the full name, such as "config|get". */
 function described(spec: CommandSpec, name: ByteString): NestedReply {
@@ -69,21 +70,21 @@ function searchOf(keys: KeyPlaces): Record<"begin_search" | "find_keys", NestedR
   return { begin_search: from(first), find_keys: range(last < 0 ? last : last - first, step, 0) };
 }
 
-function everything({ reply, server }: CommandContext): void {
+function everything({ reply, server }: TableContext): void {
   const { all } = server.table;
   reply.array(all.length);
   for (const { spec } of all) writeReply(reply, described(spec, spec.name));
 }
 
-function bare(context: CommandContext): void | Steps {
+function bare(context: TableContext): void | Steps {
   return context.args.count === 1 ? everything(context) : unknownTo("command")(context);
 }
 
-function count({ reply, server }: CommandContext): void {
+function count({ reply, server }: TableContext): void {
   reply.integer(server.table.all.length);
 }
 
-function info(context: CommandContext): void | Steps {
+function info(context: TableContext): void | Steps {
   const { args, reply, server } = context;
   if (args.count === 2) return everything(context);
   reply.array(args.count - 2);
@@ -96,7 +97,7 @@ function info(context: CommandContext): void | Steps {
 }
 
 /** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]: includes subcommands. */
-function list({ args, reply, server }: CommandContext): void {
+function list({ args, reply, server }: TableContext): void {
   let wanted: (spec: CommandSpec, name: ByteString) => boolean = () => true;
   if (args.count === 5 && args.isWord(2, "FILTERBY")) {
     const operand = args.string(4);
@@ -120,7 +121,7 @@ function list({ args, reply, server }: CommandContext): void {
 const OF_CONNECTIONS = { categories: ["connection"] };
 const UNORDERED = { ...OF_CONNECTIONS, ...Tips.unordered };
 
-export const COMMAND: Row<CommandContext> = container(
+export const COMMAND: Row<TableContext> = container(
   "command",
   [
     local("count", 2, Flags.anyTime, count, OF_CONNECTIONS),

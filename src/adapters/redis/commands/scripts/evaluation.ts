@@ -15,8 +15,8 @@ import type { Script } from "../../scripting/script-engine";
 import { announce, runScript } from "../../scripting/script-run";
 import type { ScriptRun } from "../../scripting/script-run";
 import { storedScript } from "../../scripting/stored-scripts";
-import type { CommandContext } from "../../table/context";
 import { loadLibrary } from "./libraries";
+import type { ScriptContext } from "../../scripting/script-run";
 
 /** The first word behind the number of keys. */
 const KEYS_AT = 3;
@@ -31,13 +31,13 @@ function keyCountOf(args: Arguments, notInteger: string): number | string {
 }
 
 /** MONITOR shows a script before the commands that it calls, and like them only if the evaluation is not taken back. */
-function tellMonitors(context: CommandContext): void {
+function tellMonitors(context: ScriptContext): void {
   const { args, connection, server } = context;
   const line = server.monitors.lineOfScript(connection, args);
   announce(context, (awaited) => server.monitors.tell(line, awaited));
 }
 
-export function evaluating(isReadOnly: boolean, byDigest: boolean): (context: CommandContext) => Steps {
+export function evaluating(isReadOnly: boolean, byDigest: boolean): (context: ScriptContext) => Steps {
   return function* (context) {
     const { args, reply, server } = context;
     if (!server.monitors.isEmpty) tellMonitors(context);
@@ -61,7 +61,7 @@ export function evaluating(isReadOnly: boolean, byDigest: boolean): (context: Co
 }
 
 function* evaluate(
-  context: CommandContext,
+  context: ScriptContext,
   run: ScriptRun,
   script: Script,
   keys: number,
@@ -78,7 +78,7 @@ function* evaluate(
 }
 
 /** After one EVAL, clients use EVALSHA for keys of any shard. So all nodes must know the script. */
-function remember({ connection, server }: CommandContext, script: Script): void {
+function remember({ connection, server }: ScriptContext, script: Script): void {
   if (server.scripts.known(script.name) !== undefined) return;
   server.scripts.remember(script);
   if (server.broadcasts.peers.length === 0) return;
@@ -87,25 +87,25 @@ function remember({ connection, server }: CommandContext, script: Script): void 
 }
 
 /** The stored script of EVALSHA, or the text of an error. */
-function* scriptByDigest({ args, reader, server }: CommandContext): Steps<Script | string> {
+function* scriptByDigest({ args, reader, server }: ScriptContext): Steps<Script | string> {
   const code = yield* storedScript(reader, args.string(1).toLowerCase());
   return code === undefined ? ERR_NO_SCRIPT : server.scripts.scriptOf(code);
 }
 
 /** Checks a script whose first line says what it does. Others are checked command by command. */
 function refusalOf(
-  { server }: CommandContext,
+  { server }: ScriptContext,
   script: { readonly areGiven: boolean; readonly mayWrite: boolean; readonly flags: readonly string[] },
   isReadOnly: boolean,
 ): string | undefined {
   if (!script.areGiven || !script.mayWrite) return undefined;
   if (isReadOnly) return ERR_SCRIPT_MAY_WRITE;
   if (script.flags.includes("allow-oom")) return undefined;
-  if (server.dataLimit.isFull) return ERR_DATA_IS_FULL;
+  if (server.database.dataLimit.isFull) return ERR_DATA_IS_FULL;
   return server.diskSpace.isShort ? ERR_DISK_IS_SHORT : undefined;
 }
 
-export function calling(isReadOnly: boolean): (context: CommandContext) => Steps {
+export function calling(isReadOnly: boolean): (context: ScriptContext) => Steps {
   return function* (context) {
     const { args, reader, reply, server } = context;
     if (!server.monitors.isEmpty) tellMonitors(context);

@@ -22,10 +22,10 @@ import {
 import { deleteLibraries, putLibrary } from "../../scripting/function-libraries";
 import type { Library } from "../../scripting/function-libraries";
 import { runScript } from "../../scripting/script-run";
-import type { CommandContext } from "../../table/context";
 import { isIntact } from "../serialization/intact-payload";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { libraryNameOf, newLibrary, takenName } from "./libraries";
+import type { LibraryContext } from "./libraries";
 
 type Policy = "FLUSH" | "APPEND" | "REPLACE";
 const POLICIES: readonly Policy[] = ["FLUSH", "APPEND", "REPLACE"];
@@ -33,7 +33,7 @@ const POLICIES: readonly Policy[] = ["FLUSH", "APPEND", "REPLACE"];
 type Libraries = Map<ByteString, Library>;
 
 /** FUNCTION DUMP */
-export function* dumpFunctions({ reader, reply, server }: CommandContext): Steps {
+export function* dumpFunctions({ reader, reply, server }: LibraryContext): Steps {
   const output = new RdbOutput(server.settings.rdbCompression);
   for (const { code } of (yield* server.scripts.libraries.all(reader)).values()) writeLibrary(output, code);
   const value = output.take();
@@ -42,7 +42,7 @@ export function* dumpFunctions({ reader, reply, server }: CommandContext): Steps
 }
 
 /** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */
-export function* restoreFunctions(context: CommandContext): Steps {
+export function* restoreFunctions(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
   if (args.count > 4) return reply.error(wrongSubcommandWords("FUNCTION", args.string(1)));
   const policy = args.count === 4 ? POLICIES.find((word) => args.isWord(3, word)) : "APPEND";
@@ -64,7 +64,7 @@ export function* restoreFunctions(context: CommandContext): Steps {
 }
 
 /** The libraries in argument 2, or the error to reply with. */
-function* librariesIn(context: CommandContext, args: Arguments): Steps<Libraries | string> {
+function* librariesIn(context: LibraryContext, args: Arguments): Steps<Libraries | string> {
   const libraries: Libraries = new Map();
   const codes = codesIn(args);
   if (typeof codes === "string") return codes;

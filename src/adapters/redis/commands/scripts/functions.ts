@@ -5,9 +5,7 @@ import { ERR_FUNCTION_FLUSH, ERR_FUNCTION_KILLED, ERR_NO_LIBRARY } from "../../e
 import { deleteLibraries, functionsOf, putLibrary } from "../../scripting/function-libraries";
 import type { Library } from "../../scripting/function-libraries";
 import { runScript } from "../../scripting/script-run";
-import type { CommandContext } from "../../table/context";
 import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
-import type { Row } from "../../table/rows";
 import { patternOf } from "../patterns";
 import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
@@ -17,9 +15,11 @@ import { wordsOf } from "../many-arguments";
 import { dumpFunctions, functionExists, restoreFunctions } from "./function-transfer";
 import { libraryNameOf, newLibrary, takenName } from "./libraries";
 import { killing } from "./script-kill";
+import type { LibraryContext } from "./libraries";
+import type { KillContext } from "./script-kill";
 
 /** LOAD [REPLACE] code. */
-function* load(context: CommandContext): Steps {
+function* load(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
   const last = args.count - 1;
   let replaces = false;
@@ -44,7 +44,7 @@ function* load(context: CommandContext): Steps {
   reply.bulk(name);
 }
 
-function* remove(context: CommandContext): Steps {
+function* remove(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
   yield* beforeSharedChange(context);
   const name = args.string(2);
@@ -55,7 +55,7 @@ function* remove(context: CommandContext): Steps {
 }
 
 /** FLUSH [ASYNC|SYNC]. */
-function* flush(context: CommandContext): Steps {
+function* flush(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
   const isWrong = args.count === 3 && !args.isWord(2, "SYNC") && !args.isWord(2, "ASYNC");
   if (args.count > 3 || isWrong) return reply.error(ERR_FUNCTION_FLUSH);
@@ -66,7 +66,7 @@ function* flush(context: CommandContext): Steps {
 }
 
 /** LIST [LIBRARYNAME pattern] [WITHCODE]. */
-function* list({ args, reader, reply, server }: CommandContext): Steps {
+function* list({ args, reader, reply, server }: LibraryContext): Steps {
   let pattern: Glob | undefined;
   let withCode = false;
   for (let i = 2; i < args.count; i++) {
@@ -98,7 +98,7 @@ function described({ name, code, functions }: Library, withCode: boolean): Neste
 }
 
 /** The function that runs at present, and the number of libraries and functions. */
-function* stats({ reader, reply, server }: CommandContext): Steps {
+function* stats({ reader, reply, server }: LibraryContext): Steps {
   const libraries = yield* server.scripts.libraries.all(reader);
   const [running] = server.scripts.running.filter(({ kind }) => kind === "function");
   const script = running && {
@@ -110,7 +110,7 @@ function* stats({ reader, reply, server }: CommandContext): Steps {
   writeReply(reply, { running_script: script ?? null, engines: { LUA } });
 }
 
-export const FUNCTION: Row<CommandContext> = container("function", [
+export const FUNCTION = container<LibraryContext & KillContext>("function", [
   evaluated("dump", 2, ["noscript"], NO_KEYS, dumpFunctions),
   evaluated("restore", -3, ["write", "denyoom", "noscript"], NO_KEYS, restoreFunctions, Tips.allShards),
   evaluated("delete", 3, ["write", "noscript"], NO_KEYS, remove, Tips.allShards),

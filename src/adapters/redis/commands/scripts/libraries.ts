@@ -7,6 +7,11 @@ import type { Reply } from "../../../../resp/index";
 import type { Library, LibraryFunction } from "../../scripting/function-libraries";
 import { isScriptFlag } from "../../scripting/script-flags";
 import type { ScriptRun } from "../../scripting/script-run";
+import type { ScriptContext } from "../../scripting/script-run";
+import type { SharedChangeContext } from "../unkeyed-rows";
+
+/** Loading a library runs its code, and changes rows of every group. */
+export type LibraryContext = ScriptContext & SharedChangeContext;
 
 const NAME = /^[A-Za-z0-9_]+$/;
 const BAD_NAME =

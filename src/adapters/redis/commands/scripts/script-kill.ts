@@ -3,14 +3,19 @@ import { answersOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { ERR_NO_SCRIPT_RUNS, busyWith } from "../../errors";
 import { encodeArguments } from "../../forwarding/command-forwarder";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
+import type { AskingClient } from "../../forwarding/command-forwarder";
+
+export type KillContext = ContextWith<"isStandIn", "forwarder" | "nodeId" | "scripts" | "topology"> & {
+  readonly connection: AskingClient;
+};
 
 type Kind = "script" | "function";
 
 const OK = "+OK\r\n";
 
 /** Ends the scripts of one kind that run at present. */
-export function killing(kind: Kind, error: string): (context: CommandContext) => Steps {
+export function killing(kind: Kind, error: string): (context: KillContext) => Steps {
   return function* (context) {
     const { reply, server } = context;
     const here = [...server.scripts.running];
@@ -23,7 +28,7 @@ export function killing(kind: Kind, error: string): (context: CommandContext) =>
   };
 }
 
-function askOtherNodes({ args, connection, server }: CommandContext): Steps<readonly (string | undefined)[]> {
+function askOtherNodes({ args, connection, server }: KillContext): Steps<readonly (string | undefined)[]> {
   const { forwarder, topology, nodeId } = server;
   const asksOthers = !connection.isStandIn && !connection.transaction.isRunning;
   const others = asksOthers ? topology.others(nodeId).filter(({ isConnected }) => isConnected) : [];

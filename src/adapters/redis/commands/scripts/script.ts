@@ -2,17 +2,17 @@
 import type { Steps } from "../../../../kv/index";
 import { ERR_SCRIPT_DEBUG, ERR_SCRIPT_FLUSH, ERR_SCRIPT_KILLED } from "../../errors";
 import { deleteStoredScripts, storeScript, storedScript } from "../../scripting/stored-scripts";
-import type { CommandContext } from "../../table/context";
 import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
-import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { killing } from "./script-kill";
+import type { LibraryContext } from "./libraries";
+import type { KillContext } from "./script-kill";
 
 const DIGEST_LENGTH = 40;
 
-function* load(context: CommandContext): Steps {
+function* load(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
   const script = server.scripts.scriptOf(args.string(2));
   if (typeof script === "string") return reply.error(script);
@@ -27,7 +27,7 @@ function* load(context: CommandContext): Steps {
   reply.bulk(name);
 }
 
-function* exists({ args, reader, reply, server }: CommandContext): Steps {
+function* exists({ args, reader, reply, server }: LibraryContext): Steps {
   const found: number[] = [];
   for (let i = 2; i < args.count; i++) {
     const digest = args.string(i).toLowerCase();
@@ -42,7 +42,7 @@ function* exists({ args, reader, reply, server }: CommandContext): Steps {
 }
 
 /** FLUSH [ASYNC|SYNC]. */
-function* flush(context: CommandContext): Steps {
+function* flush(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
   const isWrong = args.count === 3 && !args.isWord(2, "SYNC") && !args.isWord(2, "ASYNC");
   if (args.count > 3 || isWrong) return reply.error(ERR_SCRIPT_FLUSH);
@@ -57,13 +57,13 @@ function* flush(context: CommandContext): Steps {
 }
 
 /** DEBUG YES|SYNC|NO. There is no debugger, so only NO succeeds. */
-function debug({ args, reply }: CommandContext): void {
+function debug({ args, reply }: LibraryContext): void {
   if (args.isWord(2, "NO")) return reply.ok();
   const isKnown = args.isWord(2, "YES") || args.isWord(2, "SYNC");
   reply.error(isKnown ? "ERR SCRIPT DEBUG YES and SYNC are not supported" : ERR_SCRIPT_DEBUG);
 }
 
-export const SCRIPT: Row<CommandContext> = container("script", [
+export const SCRIPT = container<LibraryContext & KillContext>("script", [
   evaluated("load", 3, ["noscript", "stale"], NO_KEYS, load, Tips.allNodes),
   evaluated("exists", -3, ["noscript"], NO_KEYS, exists, {
     tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],

@@ -8,10 +8,14 @@ import type { Steps } from "../../../../kv/index";
 import { Space } from "../../../../storage/index";
 import { ERR_NOT_PROPOSED } from "../../dispatch-errors";
 import { ERR_NO_REPLICAS, ERR_SYNTAX, unrecognizedReplconf, unsupportedDumpPart } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { belowLevel } from "../level";
 import { readAllGroups, readOneMoment } from "../read-steps";
 import { writeDumpFile } from "./dump-file";
+import type { ReadContext } from "../read-steps";
+
+type SyncContext = ReadContext &
+  ContextWith<"closeAfterReply" | "dumpFileParts" | "wantsDumpFile", "program" | "random" | "scripts">;
 
 const MARK_WORDS = 5;
 /** The version of Redis that can load the file. */
@@ -35,7 +39,7 @@ const OPTIONS = new Set([
 ]);
 
 /** REPLCONF option value … */
-export function* replconf(context: CommandContext): Steps {
+export function* replconf(context: SyncContext): Steps {
   const { args, connection, reply, server } = context;
   if (args.count % 2 === 0) return reply.error(ERR_SYNTAX);
   for (let at = 1; at < args.count; at += 2) {
@@ -64,7 +68,7 @@ export function* replconf(context: CommandContext): Steps {
 }
 
 /** As far as this node has applied them. Keys that were deleted a short time ago count, too. */
-function* tellOfOrderedKeys(context: CommandContext): Steps {
+function* tellOfOrderedKeys(context: SyncContext): Steps {
   const [lower, upper] = [String.fromCharCode(Space.ordered), String.fromCharCode(Space.ordered + 1)];
   const pages = yield* readAllGroups(context, (reader) =>
     loaded(() => reader.scan(lower, upper, { maxRows: 1, maxBytes: 1 })),
@@ -73,7 +77,7 @@ function* tellOfOrderedKeys(context: CommandContext): Steps {
   else context.reply.integer(pages.some(({ keys }) => keys.length > 0) ? 1 : 0);
 }
 
-export function* sync(context: CommandContext): Steps {
+export function* sync(context: SyncContext): Steps {
   const { connection, reply, server } = context;
   const parts = connection.dumpFileParts;
   if (!connection.wantsDumpFile) return reply.error(ERR_NO_REPLICAS);
@@ -95,7 +99,7 @@ export function* sync(context: CommandContext): Steps {
         ["redis-ver", FOR_REDIS],
         ["redis-bits", "64"],
         ["ctime", String(Math.floor(first.nowMs / 1000))],
-        ["basalt-ver", server.version],
+        ["basalt-ver", server.program.version],
       ],
       write: (part) => reply.bytesFrom(part, 0, part.length),
     });

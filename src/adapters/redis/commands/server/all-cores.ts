@@ -4,15 +4,17 @@ import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { isMeant } from "../../clients/client-filter";
 import type { ClientFilter } from "../../clients/client-filter";
-import { lineOf, typeOf } from "../../clients/client-listing";
+import { typeOf } from "../../clients/client-listing";
 import type { ClientType } from "../../clients/client-listing";
 import { shownClients } from "../../cluster/cores";
 import type { CoreQuestion } from "../../cluster/cores";
 import { ERR_CORE_SILENT } from "../../dispatch-errors";
-import type { CommandContext, ServerContext } from "../../table/context";
+import type { ContextWith, ServerServices } from "../../table/context";
 import type { Redirected } from "../../tracking/tracking";
 import { infoText } from "./info-report";
 import type { KeyspaceFigures } from "./info-report";
+
+export type AllCoresContext = ContextWith<"socket", "answer" | "cores" | "ports">;
 
 const PARTS = {
   info: (
@@ -22,7 +24,7 @@ const PARTS = {
   listClients(server, { type, ids }: { type?: ClientType; ids?: readonly number[] }): ByteString {
     const clients = ids?.flatMap((id) => server.clients.get(id) ?? []) ?? shownClients(server);
     const meant = clients.filter((client) => !client.isClosed && typeOf(client) === (type ?? typeOf(client)));
-    return meant.map((client) => `${lineOf(client)}\n`).join("");
+    return meant.map((client) => `${client.listing}\n`).join("");
   },
   /** It counts the client `me`, but leaves it open for its reply. */
   killClients(server, { filter, me }: { filter: ClientFilter; me: number }): number {
@@ -46,7 +48,7 @@ const PARTS = {
   denials: (server, count: number) => server.access.log.newest(count),
   clearDenials: (server) => server.access.log.clear(),
   resetStatistics: (server) => server.resetStatistics(),
-} satisfies Record<string, (server: ServerContext, argument: never) => unknown>;
+} satisfies Record<string, (server: ServerServices, argument: never) => unknown>;
 
 type Parts = typeof PARTS;
 
@@ -59,13 +61,13 @@ const CHANGES: readonly (keyof Parts)[] = [
   "resetStatistics",
 ];
 
-export function answerForCore(server: ServerContext, { name, argument }: CoreQuestion): unknown {
+export function answerForCore(server: ServerServices, { name, argument }: CoreQuestion): unknown {
   return PARTS[name as keyof Parts](server, argument as never);
 }
 
 /** Runs a part on all cores, and gives the results to `reply`. With one core, that happens within this call. */
 export function onAllCores<Name extends keyof Parts>(
-  { connection, server }: CommandContext,
+  { connection, server }: AllCoresContext,
   name: Name,
   argument: Parameters<Parts[Name]>[1],
   reply: (results: readonly ReturnType<Parts[Name]>[]) => void,
@@ -73,14 +75,14 @@ export function onAllCores<Name extends keyof Parts>(
   const { cores } = server;
   const question = { name, argument };
   const finish = (results: readonly unknown[]): void =>
-    reply((results.length > 0 ? results : [answerForCore(server, question)]) as ReturnType<Parts[Name]>[]);
+    reply((results.length > 0 ? results : [server.answer(question)]) as ReturnType<Parts[Name]>[]);
   // A transaction cannot wait. A cluster client uses the port of each core, and adds up the replies itself.
   const isOwnPort = (port: number): boolean => connection.socket.localAddress.endsWith(`:${port}`);
   if (
     cores === undefined ||
     connection.transaction.isRunning ||
-    isOwnPort(server.port) ||
-    isOwnPort(server.tlsPort)
+    isOwnPort(server.ports.port) ||
+    isOwnPort(server.ports.tlsPort)
   )
     return finish([]);
   return (function* (): Steps {

@@ -8,29 +8,36 @@ import { loaded } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import { versionBytes } from "../../../../storage/index";
 import { ERR_SYNTAX, refusedParameter, unknownParameter } from "../../errors";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import type { Evaluation } from "../../table/command";
 import { beforeUnkeyedChange } from "../unkeyed-rows";
+import type { AllCoresContext } from "./all-cores";
+import type { SharedChangeContext } from "../unkeyed-rows";
+
+export type ConfigContext = AllCoresContext &
+  SharedChangeContext &
+  ContextWith<"awaitsAllNodes" | "homeNode", "broadcasts" | "database" | "nodeId">;
 
 type Pair = readonly [name: ByteString, value: ByteString];
 
-function pairsOf({ args }: CommandContext): readonly Pair[] {
+function pairsOf({ args }: ConfigContext): readonly Pair[] {
   const pairs: Pair[] = [];
   for (let i = 2; i + 1 < args.count; i += 2) pairs.push([args.string(i), args.string(i + 1)]);
   return pairs;
 }
 
-function isStored({ server }: CommandContext, [name, value]: Pair): boolean {
-  const parameter = server.parameters.find(name);
+function isStored({ server }: ConfigContext, [name, value]: Pair): boolean {
+  const parameter = server.database.parameters.find(name);
   const fixed = parameter?.fixedBelow;
   if (fixed?.value === value.toLowerCase() && server.level.isKnown && server.level.current < fixed.level)
     return false;
-  return server.sharedSettings.areStored && parameter?.isShared === true;
+  return server.database.sharedSettings.areStored && parameter?.isShared === true;
 }
 
 /** A node of an earlier release would stop at a value that it cannot take. */
-function levelFailure(context: CommandContext, pairs: readonly Pair[]): SetFailure | undefined {
-  const { level, parameters } = context.server;
+function levelFailure(context: ConfigContext, pairs: readonly Pair[]): SetFailure | undefined {
+  const { database, level } = context.server;
+  const { parameters } = database;
   for (const [name] of pairs.filter((pair) => isStored(context, pair))) {
     const needed = parameters.find(name)?.fixedBelow?.level ?? Level.first;
     if (!level.use(needed))
@@ -44,10 +51,10 @@ function errorOf({ name, problem }: SetFailure): string {
 }
 
 /** Runs the command unless it stores a value. Errors need no leader either. */
-function withoutLeader(context: CommandContext): boolean {
+function withoutLeader(context: ConfigContext): boolean {
   const { args, reply, server } = context;
   const pairs = pairsOf(context);
-  const failure = args.count % 2 === 1 ? undefined : server.parameters.check(pairs);
+  const failure = args.count % 2 === 1 ? undefined : server.database.parameters.check(pairs);
   if (args.count % 2 === 1) reply.error(ERR_SYNTAX);
   else if (failure !== undefined) reply.error(errorOf(failure));
   else if (pairs.some((pair) => isStored(context, pair))) return false;
@@ -58,7 +65,7 @@ function withoutLeader(context: CommandContext): boolean {
   return true;
 }
 
-function* store(context: CommandContext): Steps {
+function* store(context: ConfigContext): Steps {
   if (withoutLeader(context)) return;
   const { connection, reply, server, session } = context;
   const pairs = pairsOf(context);
@@ -70,7 +77,7 @@ function* store(context: CommandContext): Steps {
   const changed = pairs
     .filter((pair) => isStored(context, pair))
     .map(([given, text]) => {
-      const parameter = server.parameters.find(given)!;
+      const parameter = server.database.parameters.find(given)!;
       const { versionMs, versionCounter } = session.newVersion();
       const value = parameter.complete?.(text) ?? text;
       return { name: parameter.name, value, version: versionBytes(versionMs, versionCounter) };
@@ -79,7 +86,7 @@ function* store(context: CommandContext): Steps {
   session.put(SETTINGS_KEY, encodeSettings([...kept, ...changed]));
   const own = pairs.filter((pair) => !isStored(context, pair));
   session.announce((awaited) => {
-    server.sharedSettings.changed(changed, awaited);
+    server.database.sharedSettings.changed(changed, awaited);
     if (own.length > 0) setOnHomeNode(context, own);
     connection.awaitsAllNodes = true;
   });
@@ -87,7 +94,7 @@ function* store(context: CommandContext): Steps {
 }
 
 /** The values have been checked. All cores of the client's server take them. */
-function setOnHomeNode({ connection, server }: CommandContext, pairs: readonly Pair[]): void {
+function setOnHomeNode({ connection, server }: ConfigContext, pairs: readonly Pair[]): void {
   const { homeNode } = connection;
   const { peers } = server.broadcasts;
   const machine = machineOf(homeNode !== undefined && peers.includes(homeNode) ? homeNode : server.nodeId);
@@ -95,7 +102,7 @@ function setOnHomeNode({ connection, server }: CommandContext, pairs: readonly P
     server.broadcasts.tell(core, { kind: "ownSettings", pairs });
     connection.awaitsAllNodes = true;
   }
-  if (machine === machineOf(server.nodeId)) server.parameters.set(pairs);
+  if (machine === machineOf(server.nodeId)) server.database.parameters.set(pairs);
 }
 
-export const CONFIG_SET: Evaluation<CommandContext> = { run: store, withoutLeader };
+export const CONFIG_SET: Evaluation<ConfigContext> = { run: store, withoutLeader };

@@ -2,7 +2,6 @@
 // counters.
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import type { CommandContext } from "../../table/context";
 import { ERR_NO_FILE, failedRewrite } from "../../errors";
 import { Flags, NO_KEYS, Tips, evaluated, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
@@ -10,17 +9,18 @@ import { container } from "../introspection/containers";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 import { onAllCores } from "./all-cores";
 import { CONFIG_SET } from "./config-set";
+import type { ConfigContext } from "./config-set";
 
 const GLOB_CHARS = /[*?[]/;
 
 /** CONFIG GET pattern [pattern …]. Shows each name at most once. */
-function* getSteps({ args, reply, server }: CommandContext): Steps {
+function* getSteps({ args, reply, server }: ConfigContext): Steps {
   const found = new Map<string, { readonly name: string; readonly value: string }>();
   const error = yield* eachPattern(args, 2, (at) => {
     const word = args.string(at);
     const glob = GLOB_CHARS.test(word) ? patternOf(args, at, true) : undefined;
     if (typeof glob === "string") return glob;
-    for (const { name, parameter } of server.parameters.matching(glob ?? word))
+    for (const { name, parameter } of server.database.parameters.matching(glob ?? word))
       if (!found.has(name.toLowerCase())) found.set(name.toLowerCase(), { name, value: parameter.get() });
     return undefined;
   });
@@ -32,20 +32,20 @@ function* getSteps({ args, reply, server }: CommandContext): Steps {
   }
 }
 
-function get(context: CommandContext): void | Steps {
+function get(context: ConfigContext): void | Steps {
   return atOnceIfFewPatterns(context.args, getSteps(context));
 }
 
-function resetstat(context: CommandContext): void | Steps {
+function resetstat(context: ConfigContext): void | Steps {
   return onAllCores(context, "resetStatistics", undefined, () => context.reply.ok());
 }
 
 /** CONFIG REWRITE: writes the values that CONFIG SET has changed, and leaves the rest of the file as it is. */
-function* rewrite({ reply, server }: CommandContext): Steps {
-  const { parameters } = server;
+function* rewrite({ reply, server }: ConfigContext): Steps {
+  const { parameters } = server.database;
   const { rewriter } = parameters;
   if (rewriter === undefined) return reply.error(ERR_NO_FILE);
-  server.sharedSettings.rewriting();
+  server.database.sharedSettings.rewriting();
   const problem = yield* answerOf<string | undefined>(
     (done) => void rewriter(parameters.changed()).then(done),
   );
@@ -53,7 +53,7 @@ function* rewrite({ reply, server }: CommandContext): Steps {
   else reply.error(failedRewrite(problem));
 }
 
-export const CONFIG: Row<CommandContext> = container("config", [
+export const CONFIG: Row<ConfigContext> = container("config", [
   local("get", -3, Flags.administration, get),
   evaluated("set", -4, Flags.administration, NO_KEYS, CONFIG_SET, Tips.allNodes),
   local("resetstat", 2, Flags.administration, resetstat),

@@ -8,10 +8,13 @@ import { hasElementRows } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { ERR_NOT_FLOAT, ERR_NO_SUCH_KEY, wrongSubcommandWords } from "../../errors";
 import { ERR_ALL_GROUPS, ERR_NOT_PROPOSED } from "../../dispatch-errors";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { combinedDigest, digestOfAll, digestOfKey } from "../keyspace/data-digest";
 import { readCurrent, readSlots } from "../read-steps";
 import { definitionOf } from "../types/value-types";
+import type { ReadContext } from "../read-steps";
+
+type DebugContext = ReadContext & ContextWith<never, "program" | "scheduler">;
 
 const MAX_SLEEP_MS = 2 ** 31 - 1;
 
@@ -31,7 +34,7 @@ const HELP = [
   "    Print this help.",
 ];
 
-export function* debug(context: CommandContext): Steps {
+export function* debug(context: DebugContext): Steps {
   const { args, reply, server } = context;
   const is = (word: string, count: number): boolean => args.count === count && args.isWord(1, word);
   if (is("DIGEST", 2)) return yield* digest(context);
@@ -39,7 +42,7 @@ export function* debug(context: CommandContext): Steps {
   if (is("OBJECT", 3)) return yield* object(context);
   if (is("SLEEP", 3)) return yield* sleep(context);
   if (is("SET-ACTIVE-EXPIRE", 3)) {
-    server.setActiveExpiry(args.safeInteger(2) !== 0);
+    server.program.setActiveExpiry?.(args.safeInteger(2) !== 0);
     reply.ok();
   } else if (is("HELP", 2)) {
     reply.array(HELP.length);
@@ -58,7 +61,7 @@ export function debugKeys(args: Arguments, nameAt: number): readonly number[] {
   return Array.from({ length: args.count - first }, (_, i) => first + i);
 }
 
-function* digest(context: CommandContext): Steps {
+function* digest(context: DebugContext): Steps {
   const { connection, reply, server } = context;
   const digests = yield* readCurrent(context, function* (readers): Steps<string[]> {
     const parts: string[] = [];
@@ -70,7 +73,7 @@ function* digest(context: CommandContext): Steps {
   reply.error(isPartial ? ERR_ALL_GROUPS : ERR_NOT_PROPOSED);
 }
 
-function* digestValues(context: CommandContext): Steps {
+function* digestValues(context: DebugContext): Steps {
   const { args, connection, reply } = context;
   const slots = debugKeys(args, 0).map((at) => slotOfString(args.string(at)));
   const digests = yield* readSlots(context, slots, function* (reader): Steps<string[]> {
@@ -84,7 +87,7 @@ function* digestValues(context: CommandContext): Steps {
   for (const text of digests) reply.simple(text);
 }
 
-function* object(context: CommandContext): Steps {
+function* object(context: DebugContext): Steps {
   const { args, connection, reply, server } = context;
   const key = args.string(2);
   const text = yield* readSlots(context, [slotOfString(key)], function* (reader: Reader): Steps<
@@ -115,7 +118,7 @@ function description(header: ValueHeader, encoding: string): string {
 }
 
 /** Delays this connection only. */
-function* sleep({ args, reply, server }: CommandContext): Steps {
+function* sleep({ args, reply, server }: DebugContext): Steps {
   const seconds = Number(args.string(2));
   if (!Number.isFinite(seconds)) return reply.error(ERR_NOT_FLOAT);
   const sleepMs = Math.min(MAX_SLEEP_MS, Math.max(0, seconds * 1000));

@@ -1,10 +1,9 @@
 // The sections of INFO that count events: Stats, Commandstats, Errorstats, Latencystats.
-import type { Command } from "../../table/context";
-import type { ServerContext } from "../../table/context";
+import type { Command, ServerServices } from "../../table/context";
 
 type Lines = readonly string[];
 
-export function statisticsLines(server: ServerContext): Lines {
+export function statisticsLines(server: ServerServices): Lines {
   const { statistics, rates, evaluator, accounting, tracking } = server;
   const kilobytes = (bytes: number): string => (bytes / 1024).toFixed(2);
   return [
@@ -57,11 +56,11 @@ export function commandLines(commands: readonly Command[]): Lines {
     });
 }
 
-export function errorLines({ accounting }: ServerContext): Lines {
+export function errorLines({ accounting }: ServerServices): Lines {
   return [...accounting.errors.byCode].map(([code, count]) => `errorstat_${code}:count=${count}`);
 }
 
-export function latencyLines({ settings }: ServerContext, commands: readonly Command[]): Lines {
+export function latencyLines({ settings }: ServerServices, commands: readonly Command[]): Lines {
   if (!settings.latencyTracking) return [];
   return commands
     .filter(({ executionUs }) => executionUs.count > 0)

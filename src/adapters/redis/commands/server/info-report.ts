@@ -2,7 +2,7 @@
 //
 // Figures have Redis's names if they mean the same. Figures that Basalt does not have are left out. Figures that
 // are always 0 here, such as forks, are shown, because monitoring tools ask for them.
-import type { ServerContext } from "../../table/context";
+import type { ServerServices } from "../../table/context";
 import { clusterLines, replicationLines } from "../cluster/replication";
 import { commandLines, errorLines, latencyLines, statisticsLines } from "./info-activity";
 import {
@@ -51,7 +51,7 @@ export function sectionsOf(words: readonly string[]): ReadonlySet<string> {
 
 /** The text of INFO. `keyspace` is undefined if the keys could not be counted because there is no leader. */
 export function infoText(
-  server: ServerContext,
+  server: ServerServices,
   sections: ReadonlySet<string>,
   keyspace: readonly KeyspaceFigures[] | undefined,
 ): string {

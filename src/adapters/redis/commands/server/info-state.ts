@@ -5,51 +5,52 @@ import { shownClients } from "../../cluster/cores";
 import { groupFigures } from "../../accounting/group-figures";
 import { memoryFigures } from "../../accounting/memory-figures";
 import type { MemoryFigures } from "../../accounting/memory-figures";
-import type { ServerContext } from "../../table/context";
+import type { ServerServices } from "../../table/context";
 import { REDIS_VERSION } from "../../redis-version";
+import type { Program } from "../../program";
 
 type Lines = readonly string[];
 
-export function serverLines(server: ServerContext): Lines {
+export function serverLines(server: ServerServices): Lines {
   const nowMs = server.clock.wallMs();
-  const uptimeSeconds = Math.max(0, Math.floor((nowMs - server.startedAtMs) / 1000));
+  const uptimeSeconds = Math.max(0, Math.floor((nowMs - server.database.startedAtMs) / 1000));
   return [
     `redis_version:${REDIS_VERSION}`,
     "redis_git_sha1:00000000",
     "redis_git_dirty:0",
-    `basalt_version:${server.version}`,
+    `basalt_version:${server.program.version}`,
     `basalt_level:${server.level.current}`,
     `redis_mode:${server.settings.clusterMode ? "cluster" : "standalone"}`,
     `os:${os.type()} ${os.release()} ${os.machine()}`,
     "arch_bits:64",
-    `multiplexing_api:${server.multiplexingApi}`,
+    `multiplexing_api:${server.ports.api}`,
     `node_version:${process.versions.node}`,
     `process_id:${server.cores?.processId ?? process.pid}`,
     "process_supervised:no",
     `run_id:${runId(server)}`,
-    `tcp_port:${server.cores?.port ?? server.port}`,
+    `tcp_port:${server.cores?.port ?? server.ports.port}`,
     `server_time_usec:${Math.floor(nowMs * 1000)}`,
     `uptime_in_seconds:${uptimeSeconds}`,
     `uptime_in_days:${Math.floor(uptimeSeconds / 86_400)}`,
     "hz:10",
     "configured_hz:10",
     `executable:${process.execPath}`,
-    `config_file:${server.configFile === undefined ? "" : path.resolve(server.configFile)}`,
+    `config_file:${server.program.configFile === undefined ? "" : path.resolve(server.program.configFile)}`,
     `io_threads_active:${Math.min(1, server.settings.ioThreads)}`,
     `node_id:${server.nodeId}`,
     `cores:${server.cores?.count ?? 1}`,
-    `data_directory:${server.dataDirectory}`,
+    `data_directory:${server.program.dataDirectory}`,
   ];
 }
 
 /** 40 hexadecimal digits that differ each time the server starts. */
-export function runId(server: ServerContext): string {
+export function runId(server: ServerServices): string {
   const incarnation = server.storage.incarnation.toString(16).padStart(16, "0");
-  const started = Math.floor(server.startedAtMs).toString(16).padStart(14, "0");
+  const started = Math.floor(server.database.startedAtMs).toString(16).padStart(14, "0");
   return `${incarnation}${started}${process.pid.toString(16).padStart(10, "0")}`.slice(-40);
 }
 
-export function clientLines(server: ServerContext): Lines {
+export function clientLines(server: ServerServices): Lines {
   let maxInput = 0;
   let maxOutput = 0;
   let blocked = 0;
@@ -62,7 +63,7 @@ export function clientLines(server: ServerContext): Lines {
   return [
     `connected_clients:${clients.length}`,
     "cluster_connections:0",
-    `maxclients:${server.maxClients}`,
+    `maxclients:${server.settings.maxClients}`,
     `client_recent_max_input_buffer:${maxInput}`,
     `client_recent_max_output_buffer:${maxOutput}`,
     `blocked_clients:${blocked}`,
@@ -73,7 +74,7 @@ export function clientLines(server: ServerContext): Lines {
   ];
 }
 
-export function memoryLines(server: ServerContext): Lines {
+export function memoryLines(server: ServerServices): Lines {
   const memory = memoryFigures(server);
   const { usedBytes, peakBytes, residentBytes } = memory;
   const total = os.totalmem();
@@ -97,10 +98,10 @@ export function memoryLines(server: ServerContext): Lines {
     `used_memory_in_flight:${memory.inFlightBytes}`,
     ...both("total_system_memory", total),
     ...scriptLines(server, memory),
-    ...both("used_data", server.dataLimit.usedBytes),
+    ...both("used_data", server.database.dataLimit.usedBytes),
     ...both("maxmemory", server.settings.maxDataBytes),
     `maxmemory_policy:${server.settings.evictionPolicy}`,
-    ...allocatorLines(server),
+    ...allocatorLines(server.program),
     `mem_fragmentation_ratio:${(residentBytes / usedBytes).toFixed(2)}`,
     `mem_fragmentation_bytes:${residentBytes - usedBytes}`,
     "mem_not_counted_for_evict:0",
@@ -109,13 +110,13 @@ export function memoryLines(server: ServerContext): Lines {
     `mem_clients_normal:${memory.clientBytes}`,
     "mem_cluster_links:0",
     `mem_aof_buffer:${memory.inFlightBytes}`,
-    `mem_allocator:${server.allocator?.name ?? "libc"}`,
+    `mem_allocator:${server.program.allocator?.name ?? "libc"}`,
     "active_defrag_running:0",
     "lazyfree_pending_objects:0",
   ];
 }
 
-function allocatorLines({ allocator }: ServerContext): Lines {
+function allocatorLines({ allocator }: Program): Lines {
   const usage = allocator?.usage();
   if (usage === undefined) return [];
   return [
@@ -126,7 +127,7 @@ function allocatorLines({ allocator }: ServerContext): Lines {
 }
 
 /** Scripts and functions run in the same Lua states. So all of them count as those of EVAL. */
-function scriptLines({ scripts }: ServerContext, memory: MemoryFigures): Lines {
+function scriptLines({ scripts }: ServerServices, memory: MemoryFigures): Lines {
   const { luaBytes, scriptBytes, libraryBytes } = memory;
   return [
     `used_memory_lua:${luaBytes}`,
@@ -146,7 +147,7 @@ function scriptLines({ scripts }: ServerContext, memory: MemoryFigures): Lines {
 }
 
 /** Every acknowledged write is synced. In Redis's terms this is an append-only file with `appendfsync always`. */
-export function persistenceLines({ checkpoints, diskSpace, settings, storage }: ServerContext): Lines {
+export function persistenceLines({ checkpoints, diskSpace, settings, storage }: ServerServices): Lines {
   const figures = storage.statistics();
   return [
     "loading:0",
@@ -184,7 +185,7 @@ export function cpuLines(): Lines {
   ];
 }
 
-export function storageLines(server: ServerContext): Lines {
+export function storageLines(server: ServerServices): Lines {
   const { evaluator, storage } = server;
   const { hotRows, hotRowsBytes, inFlightBytes } = groupFigures(server.placement);
   return [

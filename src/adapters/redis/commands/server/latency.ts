@@ -2,7 +2,7 @@
 import type { Steps } from "../../../../kv/index";
 import type { LatencyHistogram } from "../../../../base/index";
 import type { ReplyWriter } from "../../../../resp/index";
-import type { Command, CommandContext } from "../../table/context";
+import type { Command, ContextWith } from "../../table/context";
 import { noSamples } from "../../errors";
 import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
@@ -11,14 +11,16 @@ import { eachArgument } from "../many-arguments";
 import { writeReply } from "../nested-replies";
 import { latencyDoctor, latencyGraph } from "./latency-report";
 
-function history({ args, reply, server }: CommandContext): void {
+type LatencyContext = ContextWith<never, "accounting" | "clock" | "table">;
+
+function history({ args, reply, server }: LatencyContext): void {
   const samples = server.accounting.latency.of(args.string(2))?.samples ?? [];
   reply.array(samples.length);
   for (const { atSeconds, ms } of samples) writeReply(reply, [atSeconds, ms]);
 }
 
 /** LATENCY LATEST: for each event its name, the time and length of its latest spike, and the longest ever. */
-function latest({ reply, server }: CommandContext): void {
+function latest({ reply, server }: LatencyContext): void {
   const { events } = server.accounting.latency;
   reply.array(events.size);
   for (const [event, { samples, maxMs }] of events) {
@@ -28,7 +30,7 @@ function latest({ reply, server }: CommandContext): void {
 }
 
 /** LATENCY RESET [event …]: replies with the number of events that were forgotten. */
-function reset({ args, reply, server }: CommandContext): void {
+function reset({ args, reply, server }: LatencyContext): void {
   const { latency } = server.accounting;
   if (args.count === 2) return reply.integer(latency.reset());
   let count = 0;
@@ -36,7 +38,7 @@ function reset({ args, reply, server }: CommandContext): void {
   reply.integer(count);
 }
 
-function graph({ args, reply, server }: CommandContext): void {
+function graph({ args, reply, server }: LatencyContext): void {
   const event = args.string(2);
   const history = server.accounting.latency.of(event);
   if (history === undefined) {
@@ -45,13 +47,13 @@ function graph({ args, reply, server }: CommandContext): void {
   reply.verbatim("txt", latencyGraph(event, history, Math.floor(server.clock.wallMs() / 1000)));
 }
 
-function doctor({ reply, server }: CommandContext): void {
+function doctor({ reply, server }: LatencyContext): void {
   const { settings, accounting } = server;
   reply.verbatim("txt", latencyDoctor(accounting.latency.events, settings.latencyThresholdMs));
 }
 
 /** LATENCY HISTOGRAM [command …]: for each command that has run, its calls and the distribution of their times. */
-function histogram(context: CommandContext): void | Steps {
+function histogram(context: LatencyContext): void | Steps {
   const { args, reply, server } = context;
   const { table } = server;
   const wanted = new Set(args.count === 2 ? table.everyCommand : []);
@@ -95,7 +97,7 @@ export function cumulativeBuckets(histogram: LatencyHistogram): [edge: number, c
   return buckets;
 }
 
-export const LATENCY: Row<CommandContext> = container("latency", [
+export const LATENCY: Row<LatencyContext> = container("latency", [
   local("history", 3, Flags.administration, history, Tips.eachNode),
   local("latest", 2, Flags.administration, latest, Tips.eachNode),
   local("reset", -2, Flags.administration, reset, Tips.allNodes),

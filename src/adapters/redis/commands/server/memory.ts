@@ -3,23 +3,23 @@ import { getHeapSpaceStatistics } from "node:v8";
 import type { Steps } from "../../../../kv/index";
 import { memoryFigures } from "../../accounting/memory-figures";
 import type { MemoryFigures } from "../../accounting/memory-figures";
-import type { CommandContext } from "../../table/context";
 import { Access, Flags, Tips, evaluated, key, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { usage } from "../keys/memory-usage";
 import { human } from "./info-state";
 import { countAllKeys, refreshLibraries } from "./server-commands";
+import type { InfoContext } from "./server-commands";
 
 /** MEMORY STATS: uses Redis's names for figures that mean the same, and adds Basalt's own. */
-function* stats(context: CommandContext): Steps {
+function* stats(context: InfoContext): Steps {
   const keyspace = (yield* countAllKeys(context)) ?? [];
   const keys = keyspace.reduce((sum, figures) => sum + figures.keys, 0);
   yield* refreshLibraries(context);
   writeStats(context, memoryFigures(context.server), keys);
 }
 
-function writeStats({ reply }: CommandContext, memory: MemoryFigures, keys: number): void {
+function writeStats({ reply }: InfoContext, memory: MemoryFigures, keys: number): void {
   const { usedBytes, peakBytes, residentBytes, hotRowsBytes, blockCacheBytes, memtableBytes } = memory;
   const datasetBytes = hotRowsBytes + blockCacheBytes + memtableBytes;
   const integers: readonly (readonly [string, number])[] = [
@@ -65,7 +65,7 @@ function writeStats({ reply }: CommandContext, memory: MemoryFigures, keys: numb
   }
 }
 
-function doctor({ reply, server }: CommandContext): void {
+function doctor({ reply, server }: InfoContext): void {
   const memory = memoryFigures(server);
   const findings: string[] = [];
   const { usedBytes, peakBytes, residentBytes, heapBytes, heapCommittedBytes, clientBytes } = memory;
@@ -93,7 +93,7 @@ function doctor({ reply, server }: CommandContext): void {
 }
 
 /** MEMORY MALLOC-STATS: the memory of V8's heap spaces, and the memory outside the heap. */
-function mallocStats({ reply, server }: CommandContext): void {
+function mallocStats({ reply, server }: InfoContext): void {
   const line = (name: string, used: number, committed: number): string =>
     `${name.padEnd(28)} ${String(used).padStart(14)} ${String(committed).padStart(14)}\n`;
   const spaces = getHeapSpaceStatistics().map((space) =>
@@ -115,12 +115,12 @@ function mallocStats({ reply, server }: CommandContext): void {
   );
 }
 
-function* purge({ reply, server }: CommandContext): Steps {
+function* purge({ reply, server }: InfoContext): Steps {
   yield (resume) => server.storage.releaseMemory(resume);
   reply.ok();
 }
 
-export const MEMORY: Row<CommandContext> = container("memory", [
+export const MEMORY: Row<InfoContext> = container("memory", [
   local("stats", 2, [], stats, Tips.eachShard),
   local("doctor", 2, [], doctor, Tips.eachShard),
   local("malloc-stats", 2, [], mallocStats, Tips.eachShard),

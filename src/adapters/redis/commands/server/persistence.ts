@@ -4,7 +4,7 @@
 // moment (see src/adapters/redis/accounting/checkpoints.ts).
 import { answerOf } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import {
   ERR_NO_SHUTDOWN,
   ERR_SAVE_CORES,
@@ -13,9 +13,16 @@ import {
   ERR_SHUTDOWN,
   ERR_SYNTAX,
 } from "../../errors";
+import type { ReadContext } from "../read-steps";
+
+type SaveContext = ReadContext &
+  ContextWith<
+    "acceptsStaleReads" | "closeAfterReply",
+    "checkpoints" | "cores" | "pendingShutdowns" | "program" | "storage" | "topology"
+  >;
 
 /** SAVE: replies when the checkpoint is complete. Other connections are served meanwhile. */
-export function* save(context: CommandContext): Steps {
+export function* save(context: SaveContext): Steps {
   const { reply, server } = context;
   if (server.cores !== undefined) return reply.error(ERR_SAVE_CORES);
   if (mustCatchUp(context) && !(yield* catchUp(context))) return reply.error(ERR_SAVE_LAGS);
@@ -26,19 +33,19 @@ export function* save(context: CommandContext): Steps {
 }
 
 /** BGSAVE [SCHEDULE]. */
-export function bgsave(context: CommandContext): void | Steps {
+export function bgsave(context: SaveContext): void | Steps {
   const { args, reply } = context;
   if (args.count > 2 || (args.count === 2 && !args.isWord(1, "SCHEDULE"))) return reply.error(ERR_SYNTAX);
   if (context.server.cores !== undefined) return reply.error(ERR_SAVE_CORES);
   return mustCatchUp(context) ? beginWhenCurrent(context) : beginCheckpoint(context);
 }
 
-function* beginWhenCurrent(context: CommandContext): Steps {
+function* beginWhenCurrent(context: SaveContext): Steps {
   if (yield* catchUp(context)) beginCheckpoint(context);
   else context.reply.error(ERR_SAVE_LAGS);
 }
 
-function beginCheckpoint({ args, reply, server }: CommandContext): void {
+function beginCheckpoint({ args, reply, server }: SaveContext): void {
   if (server.checkpoints.isRunning) {
     if (args.count === 1) return reply.error(ERR_SAVE_RUNS);
     server.checkpoints.whenIdle();
@@ -49,14 +56,14 @@ function beginCheckpoint({ args, reply, server }: CommandContext): void {
 }
 
 /** A transaction cannot wait for other nodes. After READONLY, a node saves what it has, even if it is the last one of its cluster. */
-function mustCatchUp({ connection, server }: CommandContext): boolean {
+function mustCatchUp({ connection, server }: SaveContext): boolean {
   const { members, self } = server.topology.view;
   const isAlone = members.length === 1 && members[0]!.id === self;
   return !isAlone && !connection.acceptsStaleReads && !connection.transaction.isRunning;
 }
 
 /** Waits until this node has applied every acknowledged write, as a read of all keys does. Returns false if that takes too long. */
-function catchUp({ connection, server }: CommandContext): Steps<boolean> {
+function catchUp({ connection, server }: SaveContext): Steps<boolean> {
   return server.groupReads.run(
     connection,
     function* (): Steps {
@@ -66,12 +73,12 @@ function catchUp({ connection, server }: CommandContext): Steps<boolean> {
   );
 }
 
-export function lastsave({ reply, server }: CommandContext): void {
+export function lastsave({ reply, server }: SaveContext): void {
   reply.integer(server.checkpoints.lastSavedAtSeconds);
 }
 
 /** BGREWRITEAOF: flushes the applied data, so that the log, Basalt's append-only file, can be truncated. */
-export function bgrewriteaof({ reply, server }: CommandContext): void {
+export function bgrewriteaof({ reply, server }: SaveContext): void {
   server.storage.flush();
   reply.simple("Background append only file rewriting started");
 }
@@ -82,7 +89,7 @@ export function bgrewriteaof({ reply, server }: CommandContext): void {
  * SAVE makes a checkpoint first. Until it is complete, ABORT can stop the shutdown. If the checkpoint fails, the server
  * keeps running unless FORCE was given. NOW changes nothing, because there are no replicas to wait for.
  */
-export function* shutdown(context: CommandContext): Steps {
+export function* shutdown(context: SaveContext): Steps {
   const { args, reply, connection, server } = context;
   const given = new Set<string>();
   for (let i = 1; i < args.count; i++) {
@@ -93,12 +100,15 @@ export function* shutdown(context: CommandContext): Steps {
   if ((given.has("ABORT") && given.size > 1) || (given.has("SAVE") && given.has("NOSAVE"))) {
     return reply.error(ERR_SYNTAX);
   }
-  if (given.has("ABORT")) return server.abortShutdown() ? reply.ok() : reply.error(ERR_NO_SHUTDOWN);
+  if (given.has("ABORT")) {
+    for (const abort of server.pendingShutdowns) abort();
+    return server.pendingShutdowns.size > 0 ? reply.ok() : reply.error(ERR_NO_SHUTDOWN);
+  }
 
   const force = given.has("FORCE");
   const stop = (): void => {
     connection.closeAfterReply();
-    server.shutdown({ force });
+    server.program.shutdown({ force });
   };
   if (!given.has("SAVE")) return stop();
   if (server.cores !== undefined) return force ? stop() : reply.error(ERR_SAVE_CORES);

@@ -1,7 +1,7 @@
 // INFO, TIME and LOLWUT.
 import { LOGICAL_DATABASES } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
-import type { CommandContext } from "../../table/context";
+import type { ContextWith } from "../../table/context";
 import { ERR_NOT_INTEGER } from "../../errors";
 import { readAllGroups, readSteps } from "../read-steps";
 import { onAllCores } from "./all-cores";
@@ -9,8 +9,14 @@ import { summedInfo } from "./info-sums";
 import { sectionsOf } from "./info-report";
 import type { KeyspaceFigures } from "./info-report";
 import { drawing } from "./lolwut";
+import type { AllCoresContext } from "./all-cores";
+import type { ReadContext } from "../read-steps";
 
-export function* info(context: CommandContext): Steps {
+export type InfoContext = AllCoresContext &
+  ReadContext &
+  ContextWith<"isRequest", "clients" | "clock" | "peakMemoryBytes" | "program" | "scripts" | "storage">;
+
+export function* info(context: InfoContext): Steps {
   const { args, reply } = context;
   const words = Array.from({ length: args.count - 1 }, (_, i) => args.string(i + 1).toLowerCase());
   const sections = sectionsOf(words);
@@ -24,12 +30,12 @@ export function* info(context: CommandContext): Steps {
 }
 
 /** Another node may have changed the function libraries. The figures of memory describe the copy of this node. */
-export function* refreshLibraries(context: CommandContext): Steps {
+export function* refreshLibraries(context: InfoContext): Steps {
   yield* readSteps(context, (reader) => context.server.scripts.libraries.all(reader));
 }
 
 /** Counts the keys of all databases that have any. Returns undefined if they cannot be counted now. */
-export function* countAllKeys(context: CommandContext): Steps<readonly KeyspaceFigures[] | undefined> {
+export function* countAllKeys(context: InfoContext): Steps<readonly KeyspaceFigures[] | undefined> {
   // Clients in cluster mode add up the figures of all masters.
   const isPart = context.server.settings.clusterMode && !context.connection.isRequest;
   const counts = yield* readAllGroups(context, countKeyspace, isPart ? "ledApplied" : "applied");
@@ -55,7 +61,7 @@ function* countKeyspace(reader: Reader): Steps<readonly KeyspaceFigures[]> {
 }
 
 /** TIME: seconds and microseconds, from a clock that counts milliseconds. */
-export function time({ reply, server }: CommandContext): void {
+export function time({ reply, server }: InfoContext): void {
   const nowMs = server.clock.wallMs();
   reply.array(2);
   reply.bulk(String(Math.floor(nowMs / 1000)));
@@ -63,7 +69,7 @@ export function time({ reply, server }: CommandContext): void {
 }
 
 /** LOLWUT [VERSION version] [columns [rows]]: all versions draw the same. Without VERSION, other words are ignored. */
-export function lolwut({ args, reply, server }: CommandContext): void {
+export function lolwut({ args, reply, server }: InfoContext): void {
   const isVersioned = args.count >= 3 && args.isWord(1, "VERSION");
   const numbers: (number | undefined)[] = [];
   for (let i = isVersioned ? 2 : 1; i < args.count; i++) {
@@ -72,5 +78,5 @@ export function lolwut({ args, reply, server }: CommandContext): void {
     numbers.push(number);
   }
   const [columns, rows] = isVersioned ? numbers.slice(1) : numbers;
-  reply.verbatim("txt", drawing(server.version, columns, rows));
+  reply.verbatim("txt", drawing(server.program.version, columns, rows));
 }

@@ -1,17 +1,17 @@
 // SLOWLOG: shows slow commands, newest first. They are kept by src/adapters/redis/accounting/slow-log.ts.
 import type { Steps } from "../../../../kv/index";
-import type { CommandContext } from "../../table/context";
 import { ERR_SLOWLOG_COUNT, wrongSubcommandWords } from "../../errors";
 import { Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { writeReply } from "../nested-replies";
 import { onAllCores, sumOf } from "./all-cores";
+import type { AllCoresContext } from "./all-cores";
 
 const DEFAULT_COUNT = 10;
 
 /** SLOWLOG GET [count]: for each command its id, time, duration in µs, arguments, client address and client name. */
-function get(context: CommandContext): void | Steps {
+function get(context: AllCoresContext): void | Steps {
   const { args, reply } = context;
   if (args.count > 3) {
     return reply.error(wrongSubcommandWords("SLOWLOG", args.string(1)));
@@ -32,15 +32,15 @@ function get(context: CommandContext): void | Steps {
   });
 }
 
-function len(context: CommandContext): void | Steps {
+function len(context: AllCoresContext): void | Steps {
   return onAllCores(context, "slowLogLength", undefined, (lengths) => context.reply.integer(sumOf(lengths)));
 }
 
-function reset(context: CommandContext): void | Steps {
+function reset(context: AllCoresContext): void | Steps {
   return onAllCores(context, "clearSlowLog", undefined, () => context.reply.ok());
 }
 
-export const SLOWLOG: Row<CommandContext> = container("slowlog", [
+export const SLOWLOG: Row<AllCoresContext> = container("slowlog", [
   local("get", -2, ["admin", "loading", "stale"], get, {
     tips: ["request_policy:all_nodes", "nondeterministic_output"],
   }),

@@ -1,5 +1,5 @@
 // The table of commands for the server.
-import type { CommandSpec } from "../../table/context";
+import type { CommandContext, CommandSpec } from "../../table/context";
 import { Flags, Tips, inGroup, local } from "../../table/rows";
 import { COMMAND } from "../introspection/introspection";
 import { ACL } from "../access/acl";
@@ -14,7 +14,7 @@ import { debug, debugKeys } from "./debug";
 
 const SAVES = ["admin", "noscript", "no_async_loading"] as const;
 
-export const SERVER_COMMANDS: readonly CommandSpec[] = inGroup("server", [
+export const SERVER_COMMANDS: readonly CommandSpec[] = inGroup<CommandContext>("server", [
   MEMORY,
   COMMAND,
   local("info", -1, Flags.anyTime, info, { ...Tips.eachShard, categories: ["dangerous"] }),

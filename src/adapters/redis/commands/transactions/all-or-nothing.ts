@@ -2,10 +2,10 @@
 // travels with the transaction: to a leader, to a coordinator, and into a repetition. Only transactions from HTTP have it, so it is not in
 // the command table.
 import type { ByteString } from "../../../../base/index";
-import type { CommandContext } from "../../table/context";
 import { local, unlisted } from "../../table/rows";
+import type { DataContext } from "../../table/data-context";
 
-export const ALL_OR_NOTHING = unlisted<CommandContext>(
+export const ALL_OR_NOTHING = unlisted<DataContext>(
   local("allornothing", 1, ["skip_monitor", "no_auth"], ({ reply }) => reply.ok()),
 );
 

@@ -11,28 +11,43 @@ import {
   ERR_WATCH_IN_MULTI,
 } from "../../errors";
 import { innerDenial } from "../../clients/denials";
-import type { ClientContext, Command, CommandContext, CommandSpec } from "../../table/context";
+import type { Command, CommandSpec, ContextWith } from "../../table/context";
 import { Access, NO_KEYS, evaluated, inGroup, keyRange, local } from "../../table/rows";
-import { runInner } from "../inner-steps";
 import { MAX_ARGUMENTS_AT_ONCE, eachPart } from "../many-arguments";
 import { ALL_OR_NOTHING, rolledBack } from "./all-or-nothing";
+import type { DenialContext } from "../../clients/denials";
+
+type TransactionContext = DenialContext &
+  ContextWith<
+    | "args"
+    | "evaluator"
+    | "isClosed"
+    | "name"
+    | "reachesFar"
+    | "replies"
+    | "runInner"
+    | "socket"
+    | "tellMonitors"
+    | "transaction",
+    "accounting" | "monitors"
+  >;
 
 const MINUS = 0x2d;
 const WATCHED_KEYS_A_STEP = 1000;
 
-function multi({ connection, reply }: CommandContext): void {
+function multi({ connection, reply }: TransactionContext): void {
   if (connection.transaction.isOpen) return reply.error(ERR_NESTED_MULTI);
   connection.transaction.open();
   reply.ok();
 }
 
-function discard({ connection, reply }: CommandContext): void {
+function discard({ connection, reply }: TransactionContext): void {
   if (!connection.transaction.isOpen) return reply.error(ERR_DISCARD_WITHOUT_MULTI);
   connection.transaction.discard();
   reply.ok();
 }
 
-function watch(context: CommandContext): void | NotReady | Steps {
+function watch(context: TransactionContext): void | NotReady | Steps {
   const { args, connection, reply, session } = context;
   if (connection.transaction.isOpen) return reply.error(ERR_WATCH_IN_MULTI);
   const logical = connection.database;
@@ -64,14 +79,14 @@ function watch(context: CommandContext): void | NotReady | Steps {
   return eachPart(context, 1, watchSome, () => reply.ok());
 }
 
-function unwatch({ connection, reply }: CommandContext): void {
+function unwatch({ connection, reply }: TransactionContext): void {
   // Within a transaction, EXEC does it at the end. This turn may be taken back, and then the keys must still be watched.
   if (!connection.transaction.isRunning) connection.transaction.unwatch();
   reply.ok();
 }
 
 /** Whether a watched key has changed. */
-function* hasChanged({ connection, session }: CommandContext): Steps<boolean> {
+function* hasChanged({ connection, session }: TransactionContext): Steps<boolean> {
   const { watcher, watchedAt } = connection.transaction;
   // The keys were watched on another node, which led then.
   if (watchedAt !== 0) return true;
@@ -88,7 +103,7 @@ function* hasChanged({ connection, session }: CommandContext): Steps<boolean> {
 
 /** Finds the changes that touch no watcher. */
 function hasOneChanged(
-  connection: ClientContext,
+  connection: TransactionContext["connection"],
   session: Session,
   keys: readonly WatchedKey[],
 ): boolean | NotReady {
@@ -109,7 +124,7 @@ function hasOneChanged(
 }
 
 /** Replies to an EXEC or WATCH that the state of the client alone forbids. Otherwise returns false. */
-export function answersAlone(context: CommandContext, isExec: boolean): boolean {
+export function answersAlone(context: TransactionContext, isExec: boolean): boolean {
   if (isExec) return isRefused(context);
   const { isOpen } = context.connection.transaction;
   if (isOpen) context.reply.error(ERR_WATCH_IN_MULTI);
@@ -117,7 +132,7 @@ export function answersAlone(context: CommandContext, isExec: boolean): boolean 
 }
 
 /** Replies to an EXEC that cannot run. Otherwise returns false. */
-function isRefused({ connection, reply }: CommandContext): boolean {
+function isRefused({ connection, reply }: TransactionContext): boolean {
   const { transaction } = connection;
   if (!transaction.isOpen) {
     reply.error(ERR_EXEC_WITHOUT_MULTI);
@@ -129,7 +144,7 @@ function isRefused({ connection, reply }: CommandContext): boolean {
   return true;
 }
 
-function* exec(context: CommandContext): Steps {
+function* exec(context: TransactionContext): Steps {
   if (isRefused(context)) return;
   const { connection, reply } = context;
   const { transaction, args, database } = connection;
@@ -150,7 +165,7 @@ function* exec(context: CommandContext): Steps {
       const place = placeOf(context);
       const denial = innerDenial(connection, command, words, "exec");
       if (denial !== undefined) reply.error(denial);
-      else yield* runInner(connection, command, start === undefined && !connection.session.hasWritten) ?? [];
+      else yield* connection.runInner(command, start === undefined && !connection.session.hasWritten) ?? [];
       if (start !== undefined && rollsBack(context, start, place, i - 1)) break;
       tellOf(context, command, place);
       if (i + 1 < queued.length) yield "pause";
@@ -167,7 +182,7 @@ function* exec(context: CommandContext): Steps {
 
 /** If the command at `place` has failed, takes the whole transaction back, and replaces its reply. */
 function rollsBack(
-  { connection, reply }: CommandContext,
+  { connection, reply }: TransactionContext,
   start: Savepoint,
   place: Place,
   at: number,
@@ -192,7 +207,7 @@ interface Place {
   readonly replyBytes: number;
 }
 
-function placeOf({ connection, reply, server }: CommandContext): Place {
+function placeOf({ connection, reply, server }: TransactionContext): Place {
   return {
     startedMs: server.clock.monotonicMs(),
     replyBytes: reply.length - connection.replies.replyAt,
@@ -200,7 +215,7 @@ function placeOf({ connection, reply, server }: CommandContext): Place {
 }
 
 /** A queued command has run. If the whole EXEC succeeds, the command is accounted for, and MONITOR shows it. */
-function tellOf({ args, connection, server }: CommandContext, command: Command, place: Place): void {
+function tellOf({ args, connection, server }: TransactionContext, command: Command, place: Place): void {
   const elapsedUs = (server.clock.monotonicMs() - place.startedMs) * 1000;
   connection.session.announce(() => {
     server.accounting.note(

@@ -26,7 +26,7 @@ export class OutputPace {
 
   get isOverLimit(): boolean {
     const { replies, server } = this.client;
-    return replies.isOver(server.outputLimitBytes);
+    return replies.isOver(server.settings.outputLimitBytes);
   }
 
   /** Disconnects the client if it reads its output too slowly. */

@@ -26,7 +26,7 @@ function newCluster(options: RedisClusterOptions = {}): RedisCluster {
 }
 
 function valuesOf(cluster: RedisCluster, name: string): unknown[] {
-  return NODES.map((node) => cluster.node(node).server.parameters.find(name)!.get());
+  return NODES.map((node) => cluster.node(node).server.database.parameters.find(name)!.get());
 }
 
 /** Keeps the messages to a node back until the result is called. */
@@ -164,7 +164,7 @@ describe("CONFIG SET", () => {
     const cluster = newCluster();
     const client = cluster.connect(2);
     cluster.disconnected.add(3);
-    const { sharedSettings } = cluster.node(3).server;
+    const { sharedSettings } = cluster.node(3).server.database;
     const refresh = jest.spyOn(sharedSettings, "refresh").mockImplementation(() => undefined);
     client.call("CONFIG", "SET", "client-output-buffer-limit", "normal 1000 2000 3", "lua-time-limit", 1);
     client.call("CONFIG", "SET", "client-output-buffer-limit", "pubsub 4 5 6", "busy-reply-threshold", 2);
@@ -312,7 +312,7 @@ describe("a node that starts again, and has not replayed its log,", () => {
     const cluster = newCluster();
     const client = cluster.connect(1);
     client.call("CONFIG", "SET", "requirepass", "first");
-    cluster.node(3).server.sharedSettings.rewriting();
+    cluster.node(3).server.database.sharedSettings.rewriting();
     client.call("CONFIG", "SET", "requirepass", "second");
     expect(["first", "", "third"].map((option) => startedWith(cluster, option).settings.password)).toEqual([
       "second",
@@ -323,7 +323,7 @@ describe("a node that starts again, and has not replayed its log,", () => {
 
   test("does not take a value that was set on this node alone for its option", () => {
     const cluster = newCluster();
-    cluster.node(3).server.parameters.set([["timeout", "7"]]);
+    cluster.node(3).server.database.parameters.set([["timeout", "7"]]);
     cluster.connect(1).call("CONFIG", "SET", "timeout", "9");
     expect(startedWith(cluster, "").parameters.find("timeout")!.get()).toBe("9");
   });
@@ -381,7 +381,7 @@ describe.each(["CONFIG SET", "ACL SETUSER"])(
       const client = cluster.connect(3);
       const version = versionBytes(server.clock.wallMs() - startDelayMs, 0);
       if (command === "CONFIG SET")
-        server.sharedSettings.take([{ name: "requirepass", value: "x", version }]);
+        server.database.sharedSettings.take([{ name: "requirepass", value: "x", version }]);
       else {
         const rows = new Map([["default", `\x01\x00on #${"0".repeat(64)} ~* &* +@all`]]);
         server.access.told({ previous: "", version: `\x01${version}`, rows });

@@ -213,7 +213,7 @@ test("a change of users and settings holds on every node when its reply comes fr
     client.sendAll(["MULTI"], ["ACL", "SETUSER", "ada"], ["CONFIG", "SET", "timeout", 77], ["EXEC"]);
   expect(withLostAnswers(cluster, client, send, () => cluster.hosts.isolate(1)).at(-1)).toEqual(["OK", "OK"]);
   for (const id of [2, 3]) {
-    const { access, parameters } = cluster.node(id).server;
+    const { access, parameters } = cluster.node(id).server.database;
     expect([access.users.get("ada")?.name, parameters.find("timeout")?.get()]).toEqual(["ada", "77"]);
   }
 });

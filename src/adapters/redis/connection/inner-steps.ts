@@ -2,7 +2,8 @@
 import { notReady } from "../../../kv/index";
 import type { NotReady, Steps } from "../../../kv/index";
 import { useSteps } from "../table/context";
-import type { ClientContext, Command } from "../table/context";
+import type { Command } from "../table/context";
+import type { ClientContext } from "./client-context";
 
 /**
  * The words of the command are in `connection.args`. With `mayStage`, nothing was written before the command, so it may
