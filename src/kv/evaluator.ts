@@ -18,14 +18,12 @@ import type { RowStorage } from "../storage/index";
 import { Awaiting } from "./batches/awaiting";
 import { effectsNotProposed, effectsTooLarge } from "./batches/batch";
 import { BatchPipeline, firstBatch } from "./batches/batch-pipeline";
-import type { BatchOwner } from "./batches/batch-pipeline";
 import type { Doubt } from "./batches/doubt";
 import type { RowWriter } from "./batches/held-value";
 import type { ReleaseWaiter } from "./batches/release";
 import { Databases } from "./databases";
 import { limitsOf } from "./evaluator-options";
 import type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
-import { EvaluatorState } from "./evaluator-state";
 import { EvaluatorStatistics } from "./evaluator-statistics";
 import { HybridClock } from "./hybrid-clock";
 import { EvaluatedChanges } from "./key-events/evaluated-changes";
@@ -37,37 +35,35 @@ import { presentValue } from "./key-events/present-value";
 import { RecentChanges } from "./key-events/recent-changes";
 import { Watches } from "./key-events/watches";
 import { LongReads } from "./long/long-reads";
-import type { LongReadScope } from "./long/long-reads";
 import { LongWrites } from "./long/long-writes";
-import type { LongWriteScope } from "./long/long-writes";
 import { PinnedViews } from "./long/pinned-views";
-import type { ViewScope } from "./long/pinned-views";
-import type { InFlightGroup, NodeMemory } from "./node-memory";
+import type { NodeMemory } from "./node-memory";
 import { Ownership } from "./ownership/ownership";
 import { Loads } from "./rows/loads";
-import type { LoadScope } from "./rows/loads";
 import { MarkerRuns } from "./rows/marker-runs";
 import { Overlay } from "./rows/overlay";
 import { RowCache } from "./rows/row-cache";
 import { Session } from "./session";
-import type { KeyEvents, SessionScope } from "./session";
+import type { KeyEvents } from "./session";
 import { KeyLocks } from "./locks/key-locks";
 import type { Moment } from "./locks/attempt";
 
 /** After this many attempts, the next one may block on the disk, so that every command ends. */
 const ATTEMPTS_IN_MEMORY = 3;
 
-export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, LongReadScope {
+export class Evaluator implements GroupListener {
+  readonly group: number;
+  readonly limits: EvaluatorLimits;
   readonly session: Session;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  private readonly storage: RowStorage;
+  readonly storage: RowStorage;
   readonly hlc: HybridClock;
   private readonly cache: RowCache;
   private readonly memory: NodeMemory;
-  private readonly overlay: Overlay;
-  private readonly batches: BatchPipeline;
-  private readonly awaiting = new Awaiting();
+  readonly overlay: Overlay;
+  readonly batches: BatchPipeline;
+  readonly awaiting = new Awaiting();
   /** The keys that clients watch between WATCH and EXEC, and those that transactions over several groups have read. */
   readonly watches = new Watches();
   /** The keys that transactions over several groups have locked. */
@@ -129,11 +125,12 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   readonly statistics: EvaluatorStatistics;
 
   constructor(
-    private readonly group: GroupHandle,
-    options: EvaluatorOptions,
+    private readonly raft: GroupHandle,
+    readonly options: EvaluatorOptions,
   ) {
     const { clock, scheduler, storage, memory } = options;
-    const limits = limitsOf(options);
+    this.group = raft.id;
+    this.limits = limitsOf(options);
     this.clock = clock;
     this.scheduler = scheduler;
     this.storage = storage;
@@ -152,8 +149,8 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.cache.headers.admitsAll = !memory.hasHotRows;
     memory.join(this, this.cache);
     this.overlay = new Overlay(this.cache, firstBatch());
-    this.batches = new BatchPipeline(this, limits, {
-      group,
+    this.batches = new BatchPipeline(this, this.limits, {
+      group: raft,
       clock,
       scheduler,
       hlc: this.hlc,
@@ -161,46 +158,11 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
       awaiting: this.awaiting,
       statistics: this.statistics,
     });
-    const scope = this.newScope(limits, options);
-    this.session = new Session(scope);
-    this.longWrites = new LongWrites(new Session(scope), scope);
-    this.views = new PinnedViews(scope);
+    this.session = new Session(this);
+    this.longWrites = new LongWrites(new Session(this), this);
+    this.views = new PinnedViews(this);
     this.longReads = new LongReads(this);
-    this.loads = new Loads(scope);
-  }
-
-  /** The parts of the evaluator that its sessions, loads, long writes and pinned views use. */
-  private newScope(
-    limits: EvaluatorLimits,
-    { isVoid, claimAllKeys }: EvaluatorOptions,
-  ): SessionScope & LoadScope & LongWriteScope & ViewScope {
-    return Object.assign(new EvaluatorState(this), {
-      group: this.group.id,
-      awaiting: this.awaiting,
-      clock: this.clock,
-      hlc: this.hlc,
-      isVoid,
-      claimAllKeys,
-      locks: this.locks,
-      overlay: this.overlay,
-      ownership: this.ownership,
-      scheduler: this.scheduler,
-      storage: this.storage,
-      maxEffectsBytes: limits.maxEffectsBytes,
-      stageBytes: limits.stageBytes,
-      hold: (isHeld: boolean) => {
-        this.busy = isHeld;
-        this.cache.headers.reuses = !isHeld;
-        // The stages of a long write may have deleted expired keys.
-        if (!isHeld) this.recentChanges.touchAll();
-      },
-      confirm: (resume: (confirmed: boolean) => void) => this.confirm(resume),
-      finish: (session: Session) => this.finishOf(session),
-      judgedMsUpTo: (index: number) => this.batches.judgedMsUpTo(index),
-      load: (session: Session, arrived: () => void) => this.load(session, arrived),
-      seal: () => this.batches.seal(),
-      whenRelieved: (resume: () => void) => this.whenRelieved(resume),
-    });
+    this.loads = new Loads(this);
   }
 
   /** The group was removed from this node. */
@@ -248,7 +210,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
    * call `confirm` before the evaluation.
    */
   get isCurrent(): boolean {
-    return this.group.hasLease;
+    return this.raft.hasLease;
   }
 
   /**
@@ -257,9 +219,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
    */
   confirm(resume: (confirmed: boolean) => void): void {
     assert(this.available, "only a leader is confirmed");
-    this.group.confirmLeadership((confirmed) =>
-      this.scheduler.atTurnEnd("evaluate", () => resume(confirmed)),
-    );
+    this.raft.confirmLeadership((confirmed) => this.scheduler.atTurnEnd("evaluate", () => resume(confirmed)));
   }
 
   /**
@@ -282,7 +242,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     return sequence;
   }
 
-  private finishOf(session: Session): number {
+  finishOf(session: Session): number {
     const sequence = this.keep(session);
     this.watches.evaluated(sequence >= 0);
     if (sequence >= 0) session.tellAnnouncements(this, sequence);
@@ -316,6 +276,14 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     return 0;
   }
 
+  /** Gives the group to a long write, or takes it back. */
+  hold(isHeld: boolean): void {
+    this.busy = isHeld;
+    this.cache.headers.reuses = !isHeld;
+    // The stages of a long write may have deleted expired keys.
+    if (!isHeld) this.recentChanges.touchAll();
+  }
+
   /** Takes an evaluation back, as if it had not run. */
   abandon(): void {
     this.session.rollback();
@@ -330,7 +298,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
     this.load(this.session, retry);
   }
 
-  private load(session: Session, retry: () => void): void {
+  load(session: Session, retry: () => void): void {
     this.awaiting.goesOn();
     if (session.awaitedLock !== undefined) {
       session.awaitedLock.waiters.push(retry);
@@ -442,7 +410,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   }
 
   private beginTerm(term: number): void {
-    const applied = this.storage.readApplied(this.group.id);
+    const applied = this.storage.readApplied(this.group);
     this.hlc.observe(applied.hlcMs, applied.hlcCounter);
     this.leadershipTerm = term;
     this.databases = new Databases(this.metaRow(MetaField.databases));
@@ -452,7 +420,7 @@ export class Evaluator implements GroupListener, InFlightGroup, BatchOwner, Long
   }
 
   private metaRow(field: number): ByteString | null {
-    const row = this.storage.get(this.group.id, metaKey(field), "anywhere");
+    const row = this.storage.get(this.group, metaKey(field), "anywhere");
     assert(row !== notInMemory, "a read that may block is answered");
     return row;
   }

@@ -26,6 +26,7 @@ import type { ScanLimits, ScanResult } from "./rows/scan";
 import { notReady } from "./steps";
 import type { NotReady, Page, Steps } from "./steps";
 import type { KeyLock, KeyLocks } from "./locks/key-locks";
+import type { EvaluatorOptions } from "./evaluator-options";
 
 /** The parts of the evaluator that reads use. The evaluator owns them. */
 export interface ReadScope {
@@ -35,8 +36,8 @@ export interface ReadScope {
   readonly locks: KeyLocks;
   readonly databases: Databases;
   readonly ownership: Ownership;
-  /** Only a transaction over several groups has this. Its storage has no tallies. */
-  readonly claimAllKeys: (() => boolean) | undefined;
+  /** Only a transaction over several groups has `claimAllKeys`. Its storage has no tallies. */
+  readonly options: Pick<EvaluatorOptions, "claimAllKeys">;
 }
 
 export abstract class SessionReads<Scope extends ReadScope> implements Reader {
@@ -230,7 +231,8 @@ export abstract class SessionReads<Scope extends ReadScope> implements Reader {
   }
 
   countKeys(logical: number, which: "live" | "lasting"): Steps<number> {
-    if (this.committed || this.scope.claimAllKeys !== undefined) return countByPages(this, logical, which);
+    if (this.committed || this.scope.options.claimAllKeys !== undefined)
+      return countByPages(this, logical, which);
     this.observeAll();
     return countByTallies(this, this.scope, logical, which);
   }

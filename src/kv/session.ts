@@ -29,19 +29,15 @@ import {
   tombstoneValue,
   versionBytes,
 } from "../storage/index";
-import type { ReadTier, ValueHeader } from "../storage/index";
-import type { Batch, ChangeListener } from "./batches/batch";
+import type { ValueHeader } from "../storage/index";
 import type { HeldValue } from "./batches/held-value";
-import type { ReleaseSource } from "./batches/release";
 import { PLAIN_PHYSICAL } from "./databases";
 import { FIELDS_EXPIRED_BY_COMMAND, deleteExpiredFields } from "./hash-fields/expired-fields";
 import type { StoredHash } from "./hash-fields/stored-fields";
-import type { HybridClock } from "./hybrid-clock";
 import { authorRow } from "./key-events/key-changes";
-import type { Announcement } from "./reader";
 import type { HeaderRow } from "./rows/header-row";
-import { SessionReads } from "./session-reads";
-import type { ReadScope } from "./session-reads";
+import { SessionEffects } from "./session-effects";
+import type { EffectScope } from "./session-effects";
 import { notReady } from "./steps";
 import type { NotReady } from "./steps";
 
@@ -71,171 +67,7 @@ export interface KeyEvents {
   fieldsExpired(session: Session, database: number, userKey: ByteString, wereAll: boolean): void;
 }
 
-/** A position within an evaluation, for `rollbackTo`. */
-export interface Savepoint {
-  readonly length: number;
-  readonly count: number;
-  readonly databases: number;
-  readonly waiters: number;
-  readonly required: boolean;
-  readonly announcements: number;
-  readonly observedSequence: number;
-}
-
-/** The parts of the evaluator that a session uses. The evaluator owns them. */
-export interface SessionScope extends ReadScope {
-  /** The present evaluation will be taken back, so nobody may hear of it. */
-  readonly isVoid: (() => boolean) | undefined;
-  readonly hlc: HybridClock;
-  /** The largest total size of one evaluation's effects, without staged rows. */
-  readonly maxEffectsBytes: number;
-  readonly events: KeyEvents | undefined;
-}
-
-export class Session extends SessionReads<SessionScope> {
-  private readonly hlc: HybridClock;
-  /** The group may enter the next era during a long write. */
-  private eraMs = 0;
-  private batch: Batch;
-  private markLength = 0;
-  private markCount = 0;
-  private markDatabases = 0;
-  private markWaiters = 0;
-  private markRequired = false;
-  private hasTooLargeValue = false;
-  /** This evaluation may change the held value of the open batch, or leave one to it. */
-  private mayHold = false;
-  /** The value that this evaluation has left to the batch. */
-  private left: HeldValue | undefined;
-  private readonly announcements: Announcement[] = [];
-  /** Expired keys that this evaluation deleted. */
-  expiredKeys = 0;
-
-  constructor(scope: SessionScope) {
-    super(scope);
-    this.hlc = scope.hlc;
-    this.batch = scope.overlay.open;
-  }
-
-  // ── Life of an evaluation; called by the evaluator ────────────────────────────────────────────────────────────────
-
-  /** `nowMs` must not be before that of the last evaluation. With `mayHold`, the held value of the open batch stays held. */
-  begin(committed: boolean, tier: ReadTier, nowMs: number, mayHold = false): void {
-    this.beginReading(committed, tier, nowMs);
-    this.eraMs = this.hlc.eraMs;
-    this.mayHold = mayHold;
-    this.left = undefined;
-    // The committed view writes nothing, so it has nothing to take back.
-    if (!committed) {
-      if (!mayHold) this.overlay.open.writeHeld();
-      this.mark();
-    }
-    this.hasTooLargeValue = false;
-    this.expiredKeys = 0;
-    if (this.announcements.length > 0) this.announcements.length = 0;
-  }
-
-  /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
-  get stampMs(): number {
-    return this.eraMs + this.nowMs;
-  }
-
-  private mark(): void {
-    const batch = (this.batch = this.overlay.open);
-    this.markLength = batch.length;
-    this.markCount = batch.operationCount;
-    this.markDatabases = this.scope.databases.mark;
-    this.markWaiters = batch.waiters.length;
-    this.markRequired = batch.required;
-  }
-
-  get hasWritten(): boolean {
-    const { batch } = this;
-    if (this.committed) return false;
-    return (
-      batch.operationCount !== this.markCount ||
-      batch.required !== this.markRequired ||
-      this.left !== undefined ||
-      this.hasTooLargeValue
-    );
-  }
-
-  /** False if this evaluation's operations are too large for a batch. */
-  get fits(): boolean {
-    // Only short commands change a held value. The operations may include earlier changes of it.
-    if (this.left !== undefined) return true;
-    return !this.hasTooLargeValue && this.batch.length - this.markLength <= this.scope.maxEffectsBytes;
-  }
-
-  /** False in the committed view. A reading command that needs to write then returns `inLatestView()`. */
-  get mayWrite(): boolean {
-    return !this.committed;
-  }
-
-  /** The open batch was sealed in the middle of a long write, which goes on in the next batch. */
-  staged(): void {
-    this.mark();
-  }
-
-  /**
-   * Tells the listener of every key that this evaluation changes, and of new maps of databases.
-   */
-  tellChanges(listener: ChangeListener): void {
-    this.batch.tellChanges(this.markLength, this.markCount, listener);
-    if (this.left !== undefined) listener.keyChanged(this.left.database, this.left.key, true, true);
-  }
-
-  rollback(): void {
-    assert(this.left === undefined, "a change of a held value cannot be taken back");
-    this.announcements.length = 0;
-    this.observedSequence = 0;
-    if (this.committed) return;
-    const batch = this.batch;
-    if (batch.length !== this.markLength) this.overlay.rollback(this.markLength, this.markCount);
-    batch.waiters.length = this.markWaiters;
-    batch.required = this.markRequired;
-    this.scope.databases.rollback(this.markDatabases);
-  }
-
-  /** The evaluation has succeeded. Runs its announcements. */
-  tellAnnouncements(source: ReleaseSource, sequence: number): void {
-    if (this.announcements.length === 0) return;
-    const awaited = sequence === 0 ? undefined : { source, sequence };
-    const announcements = this.announcements.splice(0);
-    if (this.scope.isVoid?.() === true) return;
-    for (const announcement of announcements) announcement(awaited);
-  }
-
-  /**
-   * Marks a position, so that the effects of one command among several can be taken back. A mark is void after the next
-   * stage.
-   */
-  savepoint(): Savepoint {
-    const { batch } = this;
-    return {
-      length: batch.length,
-      count: batch.operationCount,
-      databases: this.scope.databases.mark,
-      waiters: batch.waiters.length,
-      required: batch.required,
-      announcements: this.announcements.length,
-      observedSequence: this.observedSequence,
-    };
-  }
-
-  rollbackTo(savepoint: Savepoint): void {
-    const { length, count, databases, waiters, required, announcements } = savepoint;
-    const { batch } = this;
-    this.observedSequence = savepoint.observedSequence;
-    this.announcements.length = announcements;
-    if (batch.length !== length) this.overlay.rollback(length, count);
-    batch.waiters.length = waiters;
-    batch.required = required;
-    this.scope.databases.rollback(databases);
-  }
-
-  // ── Writing ───────────────────────────────────────────────────────────────────────────────────────────────────────
-
+export class Session extends SessionEffects<EffectScope & { readonly events: KeyEvents | undefined }> {
   /** Puts a string as a new incarnation, straight from the bytes of the arguments, without reading the key. */
   putInlineString(
     database: number,
@@ -438,7 +270,7 @@ export class Session extends SessionReads<SessionScope> {
    * In one group this is always true, because nothing comes between the reads and the writes of an evaluation.
    */
   claimAllKeys(): boolean {
-    return this.scope.claimAllKeys?.() ?? true;
+    return this.scope.options.claimAllKeys?.() ?? true;
   }
 
   /** Call this before a change of rows that no transaction can have locked one by one, because the group does not own their keys. */
@@ -494,14 +326,6 @@ export class Session extends SessionReads<SessionScope> {
     if (this.committed || operations === 0) return;
     this.batch.put(...authorRow(author, operations));
     this.wrote();
-  }
-
-  /**
-   * Calls `announcement` when the evaluation has succeeded, with the batch that its reply waits for. An evaluation
-   * that is taken back announces nothing.
-   */
-  announce(announcement: Announcement): void {
-    this.announcements.push(announcement);
   }
 
   // ──────────────────────────────────────────────────────────────────────────────────────────────────────────────────

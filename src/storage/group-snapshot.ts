@@ -11,12 +11,11 @@
 //
 // Callbacks follow the rules of `Storage`: they never run during the call, and not at all after `close` or a failure of
 // the storage. A `BasaltError` that a callback receives concerns only that transfer, and the storage goes on.
-import { BasaltError, ByteReader, crc32c, putU16, putU32, putU48, putU64 } from "../base/index";
+import { BasaltError, ByteReader, Layout, bytesOf, crc32c } from "../base/index";
 import type { AppliedRecord, HardStateRecord } from "../addon/index";
 
 export const SNAPSHOT_FORMAT = 1;
 const MAX_SNAPSHOT_FILES = 0xffff;
-const HEAD_BYTES = 41;
 const FILE_BYTES = 13;
 const CRC_BYTES = 4;
 
@@ -119,30 +118,16 @@ export interface GroupSnapshots {
   abandon(group: number): void;
 }
 
-/**
- * Encodes a description: format u8 (1) ‖ group u32 ‖ id u64 ‖ index u64 ‖ term u64 ‖ HLC u64 ‖ number of files u32 ‖
- * for each file: column family u8, bytes u64, CRC32C u32 ‖ CRC32C u32 of everything before it.
- */
+const APPLIED = Layout.of({ index: Layout.u64, term: Layout.u64, hlcMs: Layout.u48, hlcCounter: Layout.u16 });
+const HEAD = Layout.of({ group: Layout.u32, id: Layout.u64, applied: APPLIED, count: Layout.u32 });
+const FILE = Layout.of({ family: Layout.u8, bytes: Layout.u64, checksum: Layout.u32 });
+
+/** Encodes a description: format u8 (1) ‖ head ‖ files ‖ CRC32C u32 of everything before it. */
 export function encodeSnapshotDescription(description: SnapshotDescription): Buffer {
-  const { group, id, applied, files } = description;
-  const bytes = Buffer.alloc(HEAD_BYTES + files.length * FILE_BYTES + CRC_BYTES);
-  bytes[0] = SNAPSHOT_FORMAT;
-  putU32(bytes, 1, group);
-  putU64(bytes, 5, id);
-  putU64(bytes, 13, applied.index);
-  putU64(bytes, 21, applied.term);
-  putU48(bytes, 29, applied.hlcMs);
-  putU16(bytes, 35, applied.hlcCounter);
-  putU32(bytes, 37, files.length);
-  files.forEach((file, at) => {
-    const start = HEAD_BYTES + at * FILE_BYTES;
-    bytes[start] = file.family;
-    putU64(bytes, start + 1, file.bytes);
-    putU32(bytes, start + 9, file.checksum);
-  });
-  const end = bytes.length - CRC_BYTES;
-  putU32(bytes, end, crc32c(bytes, 0, end));
-  return bytes;
+  const { files } = description;
+  const body =
+    HEAD.format(SNAPSHOT_FORMAT).encode({ ...description, count: files.length }) + FILE.list().encode(files);
+  return bytesOf(body + Layout.u32.encode(crc32c(bytesOf(body), 0, body.length)));
 }
 
 /** Throws BasaltError SNAPSHOT_DESCRIPTION if the bytes are damaged or have an unknown format. */
@@ -150,16 +135,10 @@ export function decodeSnapshotDescription(bytes: Uint8Array): SnapshotDescriptio
   const reader = new ByteReader(bytes);
   const format = reader.u8();
   if (format !== SNAPSHOT_FORMAT) throw refused(`format ${format} is unknown`);
-  const group = reader.u32();
-  const id = reader.u64();
-  const applied = { index: reader.u64(), term: reader.u64(), hlcMs: reader.u48(), hlcCounter: reader.u16() };
-  const count = reader.u32();
+  const { count, ...head } = HEAD.read(reader);
   if (reader.failed || count === 0 || count > MAX_SNAPSHOT_FILES) throw refused("its head is damaged");
   if (reader.remaining !== count * FILE_BYTES + CRC_BYTES) throw refused("its length is wrong");
-  const files: SnapshotFile[] = [];
-  while (files.length < count) {
-    files.push({ family: reader.u8(), bytes: reader.u64(), checksum: reader.u32() });
-  }
+  const files = Array.from({ length: count }, () => FILE.read(reader));
   if (
     files.some(({ family }) => family !== SnapshotFamily.keyValues && family !== SnapshotFamily.tombstones)
   ) {
@@ -168,7 +147,7 @@ export function decodeSnapshotDescription(bytes: Uint8Array): SnapshotDescriptio
   const checksum = reader.u32();
   if (reader.failed) throw refused("a number is out of range");
   if (checksum !== crc32c(bytes, 0, bytes.length - CRC_BYTES)) throw refused("its checksum does not match");
-  return { group, id, applied, files };
+  return { ...head, files };
 }
 
 function refused(what: string): BasaltError {

@@ -14,7 +14,7 @@ export interface Canary {
 
 /** The hot rows of lost batches stay in memory. */
 export function keepLostRows(evaluator: Evaluator): void {
-  const overlay = evaluator["overlay"];
+  const overlay = evaluator.overlay;
   const clear = overlay.clear.bind(overlay);
   overlay.clear = (open): void => {
     const { cache } = overlay;
@@ -121,7 +121,7 @@ export const CANARIES: readonly Canary[] = [
       evaluator: (evaluator) => {
         const following = evaluator.following.bind(evaluator);
         evaluator.following = (): void => {
-          const overlay = evaluator["overlay"];
+          const overlay = evaluator.overlay;
           overlay.committedSequence = overlay.open.sequence;
           following();
         };
@@ -165,7 +165,7 @@ export const CANARIES: readonly Canary[] = [
     sabotage: {
       evaluator: (evaluator) => {
         const sealed = (resume: () => void): void => {
-          evaluator["batches"].seal();
+          evaluator.batches.seal();
           if (!evaluator.available) return;
           evaluator.longWrites.session.staged();
           resume();
@@ -208,7 +208,7 @@ export const CANARIES: readonly Canary[] = [
         longWrites.run = (start, done): void => {
           run(start, (sequence) => {
             done(sequence);
-            evaluator["batches"].scheduleSeal();
+            evaluator.batches.scheduleSeal();
           });
         };
         const asIfIdle = (run: () => void): void => {

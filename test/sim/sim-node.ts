@@ -149,7 +149,7 @@ export class SimProcess {
     const propose = raft.propose.bind(raft);
     raft.propose = (payload, term, isAwaited): number => {
       const index = propose(payload, term, isAwaited === true || random.chance(limits.awaited));
-      const { sequence } = evaluator["overlay"].open;
+      const { sequence } = evaluator.overlay.open;
       this.proposals.note(this.epoch, sequence, index === 0 ? undefined : { index, term });
       return index;
     };

@@ -70,27 +70,19 @@ export class LongReads {
     this.stale = staleReadScope(evaluator);
   }
 
-  /** Runs a read over several turns. `done` receives the sequence that the reply waits for. */
+  /**
+   * Runs a read over several turns. `done` receives the sequence that the reply waits for.
+   *
+   * A stale read sees the data that this node has applied, whether or not it leads. Its reply may be older than earlier
+   * replies, even to the same client, and waits for nothing.
+   */
   run(
     client: LongReadClient,
     start: (reader: PinnedReader) => Steps,
     done: (sequence: number) => void,
+    isStale = false,
   ): LongRead {
-    const read = new LongRead(this.evaluator, client, done);
-    read.start(start);
-    return read;
-  }
-
-  /**
-   * Runs a read over the data that this node has applied, whether or not it leads. The reply may be older than earlier
-   * replies, even to the same client. `done` receives 0, since the reply waits for nothing.
-   */
-  runStale(
-    client: LongReadClient,
-    start: (reader: PinnedReader) => Steps,
-    done: (sequence: number) => void,
-  ): LongRead {
-    const read = new LongRead(this.stale, client, done);
+    const read = new LongRead(isStale ? this.stale : this.evaluator, client, done);
     read.start(start);
     return read;
   }

@@ -22,6 +22,7 @@ import { StepRunner } from "./step-runner";
 import type { StepScope } from "./step-runner";
 import type { Steps } from "../steps";
 import type { KeyLocks } from "../locks/key-locks";
+import type { EvaluatorLimits } from "../evaluator-options";
 
 /** The part of the evaluator that long writes use. */
 export interface LongWriteScope {
@@ -30,16 +31,14 @@ export interface LongWriteScope {
   readonly overlay: Overlay;
   readonly hlc: HybridClock;
   readonly locks: KeyLocks;
-  /** Staged rows are logged in entries of about this size. */
-  readonly stageBytes: number;
+  readonly limits: Pick<EvaluatorLimits, "stageBytes">;
   readonly available: boolean;
   readonly isCurrent: boolean;
   readonly congested: boolean;
-  /** Gives the group to a long write, or takes it back. */
   hold(isHeld: boolean): void;
-  /** Proposes the open batch. Afterwards `available` is false if leadership was lost. */
-  seal(): void;
-  finish(session: Session): number;
+  /** `seal` proposes the open batch. Afterwards `available` is false if leadership was lost. */
+  readonly batches: { seal(): void };
+  finishOf(session: Session): number;
   load(session: Session, arrived: () => void): void;
   confirm(resume: (confirmed: boolean) => void): void;
   whenRelieved(resume: () => void): void;
@@ -87,7 +86,7 @@ export class LongWrites {
     // The sealed batch carries the time at which this write judges expiry. A read that begins during the write judges at
     // that time, too, and need not log it again (long-reads.ts).
     evaluator.hlc.nowMs();
-    evaluator.seal();
+    evaluator.batches.seal();
     if (!evaluator.available) return done(effectsNotProposed);
     session.begin(false, "memory", evaluator.hlc.lastReadMs());
     const runner = new StepRunner(this.scope, start(session));
@@ -130,8 +129,8 @@ export class LongWrites {
       },
       pause: (request, resume) => {
         session.readFrom("memory");
-        if (request !== "stage" || overlay.open.length < evaluator.stageBytes) return resume();
-        evaluator.seal();
+        if (request !== "stage" || overlay.open.length < evaluator.limits.stageBytes) return resume();
+        evaluator.batches.seal();
         // Losing leadership has dropped this write.
         if (!evaluator.available) return;
         session.staged();
@@ -146,7 +145,7 @@ export class LongWrites {
     const { evaluator, session } = this;
     // The commit of a write proves that this node still led. A command that only read needs a confirmation.
     const isConfirmed = session.hasWritten || evaluator.isCurrent;
-    const sequence = evaluator.finish(session);
+    const sequence = evaluator.finishOf(session);
     const { current } = this;
     if (isConfirmed || sequence < 0 || !evaluator.available) return this.end(sequence);
     evaluator.confirm((confirmed) => {

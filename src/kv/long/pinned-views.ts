@@ -6,7 +6,6 @@ import type { HybridClock } from "../hybrid-clock";
 import type { Overlay } from "../rows/overlay";
 import type { RowStorage } from "../../storage/index";
 import type { KeyLocks } from "../locks/key-locks";
-import { AppliedWaits } from "./applied-waits";
 import { PinnedView } from "./pinned-view";
 import type { DecodedOwnership } from "./pinned-view";
 
@@ -22,11 +21,11 @@ export interface ViewScope {
   readonly appliedIndex: number;
   readonly available: boolean;
   readonly isCurrent: boolean;
-  /** The time at which the long write under way judges expiry, with its era. Undefined if there is none. */
-  readonly longWriteMs: number | undefined;
+  readonly busy: boolean;
+  readonly longWrites: { readonly session: { readonly stampMs: number } };
   confirm(resume: (confirmed: boolean) => void): void;
-  /** The latest time at which the batches up to a log index judged expiry, with its era. */
-  judgedMsUpTo(index: number): number;
+  /** Knows the latest time at which the batches up to a log index judged expiry, with its era. */
+  readonly batches: { judgedMsUpTo(index: number): number };
 }
 
 type Receiver = (view: PinnedView | undefined) => void;
@@ -35,7 +34,8 @@ export class PinnedViews {
   /** Views that wait until a batch is applied, in this order. */
   private readonly waiting: { readonly sequence: number; readonly run: (available: boolean) => void }[] = [];
 
-  private readonly appliedWaits = new AppliedWaits();
+  /** Reads on a node that does not lead wait here until the node has applied everything that the leader had. */
+  private readonly appliedWaits = new Set<{ readonly index: number; readonly run: () => void }>();
   private readonly ownership: DecodedOwnership = { value: null, row: undefined };
 
   constructor(private readonly scope: ViewScope) {}
@@ -54,16 +54,16 @@ export class PinnedViews {
 
   private pinNow(ready: Receiver): void {
     const { scope } = this;
-    const { hlc, locks, longWriteMs } = scope;
+    const { hlc, locks, busy, longWrites } = scope;
     const { open, appliedSequence } = scope.overlay;
     scope.awaiting.goesOn();
-    const isOpenShown = !open.isEmpty && longWriteMs === undefined;
+    const isOpenShown = !open.isEmpty && !busy;
     const sequence = isOpenShown ? open.sequence : open.sequence - 1;
     // The view judges expiry at the present time, and from now on no evaluation judges at an earlier one. So a key that
     // the view omits as expired has expired for all later commands, too, and the time can still be logged when the read
     // ends. A long write under way judges at the time when it began, so the view uses that time. If the view shows
     // batches that judged later, it judges at their time. kv/README.md has an example.
-    const stampMs = longWriteMs ?? hlc.read().ms;
+    const stampMs = busy ? longWrites.session.stampMs : hlc.read().ms;
     hlc.observe(stampMs, 0);
     let { isCurrent } = scope;
     const run = (available: boolean): void => {
@@ -72,7 +72,8 @@ export class PinnedViews {
         isCurrent = true;
         return scope.confirm((confirmed) => run(confirmed && scope.available));
       }
-      const judgedMs = (index: number): number => timeInEra(Math.max(stampMs, scope.judgedMsUpTo(index)));
+      const judgedMs = (index: number): number =>
+        timeInEra(Math.max(stampMs, scope.batches.judgedMsUpTo(index)));
       const view = new PinnedView(scope.storage, scope.group, judgedMs, this.ownership);
       const again = (): void => this.pin(ready);
       if (locks.agreesWithView(view.nowMs, scope.overlay.appliedSequence, again)) ready(view);
@@ -97,7 +98,9 @@ export class PinnedViews {
     const isApplied = index <= appliedIndex || index <= storage.readApplied(group).index;
     if (!isApplied) {
       storage.hurryApply?.();
-      return this.appliedWaits.add(index, run);
+      const wait = { index, run };
+      this.appliedWaits.add(wait);
+      return () => void this.appliedWaits.delete(wait);
     }
     run();
     return () => undefined;
@@ -105,7 +108,11 @@ export class PinnedViews {
 
   /** The log is applied up to `index`. */
   appliedUpTo(index: number): void {
-    this.appliedWaits.applied(index);
+    for (const wait of this.appliedWaits) {
+      if (wait.index > index) continue;
+      this.appliedWaits.delete(wait);
+      wait.run();
+    }
   }
 
   /** Batches up to this one are applied. */

@@ -30,7 +30,7 @@ export interface LoadScope {
   readonly scheduler: Scheduler;
   readonly overlay: Overlay;
   readonly available: boolean;
-  readonly term: number;
+  readonly leadershipTerm: number;
 }
 
 /** The rows that the evaluations of a turn have missed. */
@@ -49,7 +49,7 @@ export class Loads {
 
   /** Starts the reads that the last evaluation of `session` missed. Calls `arrived` when all of them have finished. */
   load(session: Session, arrived: () => void): void {
-    const { group, storage, scheduler, overlay, term } = this.scope;
+    const { group, storage, scheduler, overlay, leadershipTerm: term } = this.scope;
     const scans = session.missingScans.splice(0);
     const keys = new Set(session.missing.splice(0));
     let waiting = scans.length + keys.size;
@@ -87,7 +87,11 @@ export class Loads {
       // batch may have changed is not cached.
       overlay.indexAll();
       const { scope } = this;
-      if (scope.available && scope.term === missed.term && overlay.cache.forgottenSequence <= missed.begun) {
+      if (
+        scope.available &&
+        scope.leadershipTerm === missed.term &&
+        overlay.cache.forgottenSequence <= missed.begun
+      ) {
         keys.forEach((key, i) => {
           if (!overlay.knows(key)) keep(overlay, key, values[i]!);
         });

@@ -8,7 +8,7 @@
 //   state, outcome            questions after a silence (recovery.ts asks them)
 //
 // An answer waits until everything on which it rests is committed. A leader that has proposed something never denies it.
-import type { Clock, Scheduler } from "../../base/index";
+import type { Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import { isLater, laterIfAny } from "../../kv/index";
 import type { Evaluator, GroupTransactions, Moment } from "../../kv/index";
@@ -29,26 +29,18 @@ import type {
   TransactionKey,
   TransactionParticipant,
   TransactionRequest,
-  TransactionTransport,
 } from "../protocol";
 import { TransactionReads } from "./reads";
 import { nameOf } from "./records";
 import { Recovery } from "./recovery";
+import type { RecoveryOptions } from "./recovery";
 
-export interface ParticipantOptions {
-  readonly group: number;
+export interface ParticipantOptions extends RecoveryOptions {
   readonly storage: Storage;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly transport: TransactionTransport;
-  /** The node that leads a group, as far as this node knows. 0 if it knows none. */
-  leaderOf(group: number): number;
   /** Whether the group owns a key now. Default: it owns all. */
   readonly owns?: (key: TransactionKey) => boolean;
   /** Whether a transaction that locks all keys names all groups. Group 1 knows that. Default: yes. */
   readonly namesAllGroups?: (participants: readonly number[]) => boolean;
-  /** Whether the catalog has removed a group. */
-  isRemoved?(group: number): boolean;
 }
 
 export class Participant implements TransactionParticipant, GroupTransactions {

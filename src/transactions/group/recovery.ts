@@ -23,7 +23,9 @@ export interface RecoveryOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly transport: TransactionTransport;
+  /** The node that leads a group, as far as this node knows. 0 if it knows none. */
   leaderOf(group: number): number;
+  /** Whether the catalog has removed a group. */
   isRemoved?(group: number): boolean;
 }
 

@@ -60,8 +60,8 @@ export class EvaluationNotes {
       this.committedView = committed;
       return begin(committed, attempt, false, mayHold);
     };
-    const finishOf = evaluator["finishOf"].bind(evaluator);
-    evaluator["finishOf"] = (session): number => {
+    const finishOf = evaluator.finishOf.bind(evaluator);
+    evaluator.finishOf = (session): number => {
       const sequence = finishOf(session);
       // A negative sequence: the evaluator kept nothing of this evaluation.
       if (sequence < 0) this.takeBack?.();
@@ -124,7 +124,7 @@ export class EvaluationNotes {
 
   /** The position of a write that is being evaluated now. */
   get openOrder(): Order {
-    return { ...this.order(this.evaluator["overlay"].open.sequence, false), wrote: true };
+    return { ...this.order(this.evaluator.overlay.open.sequence, false), wrote: true };
   }
 
   /** The connection's next command comes from another client. */
@@ -219,7 +219,7 @@ export class EvaluationNotes {
    */
   private evaluated(context: CommandContext, inCommittedView: boolean): void {
     const { session, connection } = context;
-    const { open, committedSequence } = this.evaluator["overlay"];
+    const { open, committedSequence } = this.evaluator.overlay;
     const writes = session.hasWritten || session.observedSequence === open.sequence;
     const seen = inCommittedView ? committedSequence : Math.max(session.observedSequence, committedSequence);
     let order = writes ? this.order(open.sequence, false) : this.order(seen, true);

@@ -250,7 +250,7 @@ export class KvNode {
     do {
       this.endTurn();
       this.commitAll();
-    } while (!this.evaluator["overlay"].open.isEmpty && !this.evaluator.busy);
+    } while (!this.evaluator.overlay.open.isEmpty && !this.evaluator.busy);
     this.apply();
   }
 

@@ -24,16 +24,16 @@ export function* readSteps<T>(context: ReadContext, run: (reader: Reader) => Ste
   const steps = function* (reader: Reader): Steps {
     result = yield* run(reader);
   };
-  const readBy = (way: "run" | "runStale"): Steps<number> =>
+  const readBy = ({ isStale }: { isStale: boolean }): Steps<number> =>
     answerOf<number>((done) => {
-      const read = evaluator.longReads[way](connection, steps, done);
+      const read = evaluator.longReads.run(connection, steps, done, isStale);
       connection.callOff = () => read.callOff();
     });
   if (evaluator.available) {
-    if ((yield* readBy("run")) >= 0) return result;
+    if ((yield* readBy({ isStale: false })) >= 0) return result;
     if (!connection.replies.takeBack()) return undefined;
   }
-  yield* readBy("runStale");
+  yield* readBy({ isStale: true });
   return result;
 }
 

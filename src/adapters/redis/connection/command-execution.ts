@@ -15,7 +15,6 @@ import { SeededRandom, assert, waiting } from "../../../base/index";
 import type { Retries } from "../../../dispatch/index";
 import { effectsTooLarge, notReady, hasUsableReplica } from "../../../kv/index";
 import type { Evaluator, NotReady, Steps } from "../../../kv/index";
-import type { Arguments } from "../../../resp/index";
 import { auditAnswered, auditQueued } from "../access/command-audit";
 import {
   ERR_NOT_PROPOSED,
@@ -32,31 +31,14 @@ import { CommandForwarding } from "./command-forwarding";
 import { ALL_GROUPS } from "./command-site";
 import { CommandWaits } from "./command-waits";
 import type { ExecutingClient } from "./executing-client";
+import { mayChangeHeld, runStepsInTurn } from "./first-turn";
+import type { TooLong } from "./first-turn";
 import { missKeysAhead } from "./keys-ahead";
 import { readLong, readOverGroups, replyTooLarge, runLocally, writeLong } from "./long-forms";
 import { writesReadOnly } from "./read-only";
 import { CommandKeeper } from "./recovery/command-keeper";
 import { SpanningExecution } from "./spanning/spanning-execution";
 import { SpreadCommands } from "./spread-commands";
-
-/**
- * After its first pause, a command may go on for this long in the same turn. Then it starts again as a long read or a
- * long write.
- */
-const SLICE_MS = 1;
-
-/**
- * After this many restarts for missing rows, a generator continues over several turns instead. There, it loads rows where it
- * needs them.
- */
-const MAX_RESTARTS = 2;
-
-/** A longer command does not change a held value. */
-const HELD_MAX_COMMAND_BYTES = 4096;
-
-/** The command takes more than one turn. */
-const tooLong: unique symbol = Symbol("too long");
-type TooLong = typeof tooLong;
 
 export class CommandExecution {
   private readonly connection: ExecutingClient;
@@ -307,7 +289,8 @@ export class CommandExecution {
   ): void | NotReady | TooLong {
     const { statistics } = this.connection.server;
     const { keyspaceHitsTotal, keyspaceMissesTotal } = statistics;
-    const mayHold = definition.mayChangeHeld !== undefined && this.mayChangeHeld(definition.mayChangeHeld);
+    const mayHold =
+      definition.mayChangeHeld !== undefined && mayChangeHeld(this.connection, definition.mayChangeHeld);
     if (committed) evaluator.beginCommitted(attempt, this.momentIsRead);
     else evaluator.beginLatest(attempt, this.momentIsRead, mayHold);
     this.momentIsRead = true;
@@ -318,16 +301,6 @@ export class CommandExecution {
     return outcome;
   }
 
-  /** A long argument may exceed the limit of a row. The changes of a client with a mark must be told from those of others. */
-  private mayChangeHeld(isAllowed: (args: Arguments) => boolean): boolean {
-    const { args, author } = this.connection;
-    return (
-      author === undefined &&
-      args.end(args.count - 1) - args.start(0) <= HELD_MAX_COMMAND_BYTES &&
-      isAllowed(args)
-    );
-  }
-
   private runInTurn({ short, run }: EvaluatedFunction, attempt: number): void | NotReady | TooLong {
     const { connection } = this;
     this.draws = undefined;
@@ -336,24 +309,9 @@ export class CommandExecution {
       if (outcome !== useSteps) return outcome;
     }
     const outcome = run(connection);
-    return outcome === undefined || outcome === notReady ? outcome : this.runStepsInTurn(outcome, attempt);
-  }
-
-  /** Runs a generator to its end in this turn, unless it has to wait or takes too long. */
-  private runStepsInTurn(steps: Steps, attempt: number): void | NotReady | TooLong {
-    const { clock } = this.connection.server;
-    let endMs = 0;
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) return;
-      if (step.value === "pause") {
-        const nowMs = clock.monotonicMs();
-        if (endMs === 0) endMs = nowMs + SLICE_MS;
-        if (nowMs < endMs) continue;
-      }
-      steps.return();
-      return step.value === "load" && attempt < MAX_RESTARTS ? notReady : tooLong;
-    }
+    return outcome === undefined || outcome === notReady
+      ? outcome
+      : runStepsInTurn(connection.server.clock, outcome, attempt);
   }
 
   /** Evaluates a command that has waited. Its keys may belong to another group by now. */

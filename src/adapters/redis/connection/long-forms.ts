@@ -49,9 +49,7 @@ export function readLong(
     // A long write holds the group, so nothing overtakes it. It must not begin within the evaluator's call.
     client.server.scheduler.atTurnEnd("evaluate", () => writeLong(client, command, evaluator, done));
   };
-  const read = isStale
-    ? evaluator.longReads.runStale(client, start, ended)
-    : evaluator.longReads.run(client, start, ended);
+  const read = evaluator.longReads.run(client, start, ended, isStale);
   client.callOff = () => read.callOff();
 }
 

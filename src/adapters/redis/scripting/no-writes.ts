@@ -45,8 +45,7 @@ export function findNoWritesFlags(
   };
   // The read writes no reply.
   const silent = { hasLeft: false, sendPart: (next: () => void) => next(), announce: () => undefined };
-  if (evaluator.available) evaluator.longReads.run(silent, look, end);
-  else evaluator.longReads.runStale(silent, look, end);
+  evaluator.longReads.run(silent, look, end, !evaluator.available);
 }
 
 function* hasFlag(scripts: ScriptEngine, reader: Reader, { command, args }: ScriptCall): Steps<boolean> {

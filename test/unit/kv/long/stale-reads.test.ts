@@ -24,13 +24,14 @@ function write(evaluator: Evaluator, key: string, value: ValueHeader): void {
 /** The value of a key as a stale read shows it, and the sequence that its reply waits for. */
 function readStale(node: KvNode, key: string): [value: string | null | undefined, sequence: number] {
   const answer: { value?: string | null; sequence?: number } = {};
-  node.evaluator.longReads.runStale(
+  node.evaluator.longReads.run(
     CLIENT,
     function* (reader): Steps {
       const found = yield* loaded(() => reader.header(reader.database(0), key));
       answer.value = found === null ? null : found.rest;
     },
     (sequence) => void (answer.sequence = sequence),
+    true,
   );
   node.loadAll();
   expect(answer.sequence).toBeDefined();

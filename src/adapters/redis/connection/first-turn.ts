@@ -1,0 +1,53 @@
+// The limits of a command's first turn. A command that exceeds them is taken back, and continues in long-forms.ts.
+import type { Clock } from "../../../base/index";
+import { notReady } from "../../../kv/index";
+import type { NotReady, Steps } from "../../../kv/index";
+import type { Arguments } from "../../../resp/index";
+import type { ClientContext } from "./client-context";
+
+/**
+ * After its first pause, a command may go on for this long in the same turn. Then it starts again as a long read or a
+ * long write.
+ */
+const SLICE_MS = 1;
+
+/**
+ * After this many restarts for missing rows, a generator continues over several turns instead. There, it loads rows where it
+ * needs them.
+ */
+const MAX_RESTARTS = 2;
+
+/** A longer command does not change a held value. */
+const HELD_MAX_COMMAND_BYTES = 4096;
+
+/** The command takes more than one turn. */
+const tooLong: unique symbol = Symbol("too long");
+export type TooLong = typeof tooLong;
+
+/** Runs a generator to its end in this turn, unless it has to wait or takes too long. */
+export function runStepsInTurn(clock: Clock, steps: Steps, attempt: number): void | NotReady | TooLong {
+  let endMs = 0;
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return;
+    if (step.value === "pause") {
+      const nowMs = clock.monotonicMs();
+      if (endMs === 0) endMs = nowMs + SLICE_MS;
+      if (nowMs < endMs) continue;
+    }
+    steps.return();
+    return step.value === "load" && attempt < MAX_RESTARTS ? notReady : tooLong;
+  }
+}
+
+/** A long argument may exceed the limit of a row. The changes of a client with a mark must be told from those of others. */
+export function mayChangeHeld(
+  { args, author }: ClientContext,
+  isAllowed: (args: Arguments) => boolean,
+): boolean {
+  return (
+    author === undefined &&
+    args.end(args.count - 1) - args.start(0) <= HELD_MAX_COMMAND_BYTES &&
+    isAllowed(args)
+  );
+}

@@ -1,0 +1,178 @@
+// The life of an evaluation: where its effects begin in the open batch, how they are taken back, and its announcements.
+import { assert } from "../base/index";
+import type { ReadTier } from "../storage/index";
+import type { Batch, ChangeListener } from "./batches/batch";
+import type { HeldValue } from "./batches/held-value";
+import type { ReleaseSource } from "./batches/release";
+import type { EvaluatorLimits, EvaluatorOptions } from "./evaluator-options";
+import type { HybridClock } from "./hybrid-clock";
+import type { Announcement } from "./reader";
+import { SessionReads } from "./session-reads";
+import type { ReadScope } from "./session-reads";
+
+/** A position within an evaluation, for `rollbackTo`. */
+export interface Savepoint {
+  readonly length: number;
+  readonly count: number;
+  readonly databases: number;
+  readonly waiters: number;
+  readonly required: boolean;
+  readonly announcements: number;
+  readonly observedSequence: number;
+}
+
+/** The parts of the evaluator that a session uses. The evaluator owns them. */
+export interface EffectScope extends ReadScope {
+  readonly options: Pick<EvaluatorOptions, "claimAllKeys" | "isVoid">;
+  readonly limits: Pick<EvaluatorLimits, "maxEffectsBytes">;
+  readonly hlc: HybridClock;
+}
+
+export abstract class SessionEffects<Scope extends EffectScope> extends SessionReads<Scope> {
+  protected readonly hlc: HybridClock;
+  /** The group may enter the next era during a long write. */
+  private eraMs = 0;
+  protected batch: Batch;
+  private markLength = 0;
+  protected markCount = 0;
+  private markDatabases = 0;
+  private markWaiters = 0;
+  private markRequired = false;
+  protected hasTooLargeValue = false;
+  /** This evaluation may change the held value of the open batch, or leave one to it. */
+  protected mayHold = false;
+  /** The value that this evaluation has left to the batch. */
+  protected left: HeldValue | undefined;
+  private readonly announcements: Announcement[] = [];
+  /** Expired keys that this evaluation deleted. */
+  expiredKeys = 0;
+
+  constructor(scope: Scope) {
+    super(scope);
+    this.hlc = scope.hlc;
+    this.batch = scope.overlay.open;
+  }
+
+  /** `nowMs` must not be before that of the last evaluation. With `mayHold`, the held value of the open batch stays held. */
+  begin(committed: boolean, tier: ReadTier, nowMs: number, mayHold = false): void {
+    this.beginReading(committed, tier, nowMs);
+    this.eraMs = this.hlc.eraMs;
+    this.mayHold = mayHold;
+    this.left = undefined;
+    // The committed view writes nothing, so it has nothing to take back.
+    if (!committed) {
+      if (!mayHold) this.overlay.open.writeHeld();
+      this.mark();
+    }
+    this.hasTooLargeValue = false;
+    this.expiredKeys = 0;
+    if (this.announcements.length > 0) this.announcements.length = 0;
+  }
+
+  /** `nowMs` as the milliseconds of a timestamp. Compare this with versions and commit times. */
+  get stampMs(): number {
+    return this.eraMs + this.nowMs;
+  }
+
+  protected mark(): void {
+    const batch = (this.batch = this.overlay.open);
+    this.markLength = batch.length;
+    this.markCount = batch.operationCount;
+    this.markDatabases = this.scope.databases.mark;
+    this.markWaiters = batch.waiters.length;
+    this.markRequired = batch.required;
+  }
+
+  get hasWritten(): boolean {
+    const { batch } = this;
+    if (this.committed) return false;
+    return (
+      batch.operationCount !== this.markCount ||
+      batch.required !== this.markRequired ||
+      this.left !== undefined ||
+      this.hasTooLargeValue
+    );
+  }
+
+  /** False if this evaluation's operations are too large for a batch. */
+  get fits(): boolean {
+    // Only short commands change a held value. The operations may include earlier changes of it.
+    if (this.left !== undefined) return true;
+    return !this.hasTooLargeValue && this.batch.length - this.markLength <= this.scope.limits.maxEffectsBytes;
+  }
+
+  /** False in the committed view. A reading command that needs to write then returns `inLatestView()`. */
+  get mayWrite(): boolean {
+    return !this.committed;
+  }
+
+  /** The open batch was sealed in the middle of a long write, which goes on in the next batch. */
+  staged(): void {
+    this.mark();
+  }
+
+  /**
+   * Tells the listener of every key that this evaluation changes, and of new maps of databases.
+   */
+  tellChanges(listener: ChangeListener): void {
+    this.batch.tellChanges(this.markLength, this.markCount, listener);
+    if (this.left !== undefined) listener.keyChanged(this.left.database, this.left.key, true, true);
+  }
+
+  rollback(): void {
+    assert(this.left === undefined, "a change of a held value cannot be taken back");
+    this.announcements.length = 0;
+    this.observedSequence = 0;
+    if (this.committed) return;
+    const batch = this.batch;
+    if (batch.length !== this.markLength) this.overlay.rollback(this.markLength, this.markCount);
+    batch.waiters.length = this.markWaiters;
+    batch.required = this.markRequired;
+    this.scope.databases.rollback(this.markDatabases);
+  }
+
+  /** The evaluation has succeeded. Runs its announcements. */
+  tellAnnouncements(source: ReleaseSource, sequence: number): void {
+    if (this.announcements.length === 0) return;
+    const awaited = sequence === 0 ? undefined : { source, sequence };
+    const announcements = this.announcements.splice(0);
+    if (this.scope.options.isVoid?.() === true) return;
+    for (const announcement of announcements) announcement(awaited);
+  }
+
+  /**
+   * Marks a position, so that the effects of one command among several can be taken back. A mark is void after the next
+   * stage.
+   */
+  savepoint(): Savepoint {
+    const { batch } = this;
+    return {
+      length: batch.length,
+      count: batch.operationCount,
+      databases: this.scope.databases.mark,
+      waiters: batch.waiters.length,
+      required: batch.required,
+      announcements: this.announcements.length,
+      observedSequence: this.observedSequence,
+    };
+  }
+
+  rollbackTo(savepoint: Savepoint): void {
+    const { length, count, databases, waiters, required, announcements } = savepoint;
+    const { batch } = this;
+    this.observedSequence = savepoint.observedSequence;
+    this.announcements.length = announcements;
+    if (batch.length !== length) this.overlay.rollback(length, count);
+    batch.waiters.length = waiters;
+    batch.required = required;
+    this.scope.databases.rollback(databases);
+  }
+
+  /**
+   * Calls `announcement` when the evaluation has succeeded, with the batch that its reply waits for. An evaluation
+   * that is taken back announces nothing.
+   */
+  announce(announcement: Announcement): void {
+    this.announcements.push(announcement);
+  }
+}
