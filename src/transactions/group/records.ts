@@ -6,7 +6,7 @@
 //   forgotten floor   only in the home: it may have forgotten the commit of an attempt that started at or before it
 import {
   BasaltError,
-  Layout,
+  ByteReader,
   assert,
   byteString,
   bytesOf,
@@ -16,7 +16,7 @@ import {
   textOf,
 } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { Space, notInMemory, u32String } from "../../storage/index";
+import { Space, notInMemory, packString, u16String, u32String, versionBytes } from "../../storage/index";
 import type { Storage } from "../../storage/index";
 import { FIRST_MOMENT, NAMED_KEY_BYTES, PREPARED_RECORD, isLater } from "../../kv/index";
 import type { Attempt, Moment, TransactionKey } from "../protocol";
@@ -53,6 +53,8 @@ type Row = readonly [key: ByteString, value: ByteString];
 const PAGE = { maxRows: 1000, maxBytes: 4 * 1024 * 1024 } as const;
 
 const FORMAT = 1;
+const FORMAT_WITH_ADDITIONS = 2;
+const REMEMBERED_FLAG = 1;
 const RecordKind = { prepared: PREPARED_RECORD, outcome: 2, floor: 3, forgottenFloor: 4 } as const;
 /** A longer prepared record is cut into several rows. */
 const PART_BYTES = 1024 * 1024;
@@ -62,36 +64,9 @@ export const RECORD_RANGE = {
   upper: String.fromCharCode(Space.transaction + 1),
 } as const;
 
-const TIME = Layout.of({ ms: Layout.u48, counter: Layout.u16 });
-const NAME = Layout.of({ started: TIME, node: Layout.u64, process: Layout.u64, number: Layout.u64 });
-const GROUPS = Layout.u32.list(Layout.u16);
-const FLOOR = TIME.format(FORMAT);
-
-/** A record without additions has format 1, which every release can read. */
-const ADDITIONS = Layout.of({ hasAdditions: Layout.u8.choice([false, true], FORMAT) })
-  .andIf(({ hasAdditions }) => hasAdditions, { isRemembered: Layout.flag, time: TIME })
-  .as<Additions>(
-    ({ time, isRemembered = false }) => ({
-      hasAdditions: time !== undefined || isRemembered,
-      isRemembered,
-      time: time ?? FIRST_MOMENT,
-    }),
-    ({ time, isRemembered = false }) =>
-      time === undefined ? {} : { time: isLater(time, FIRST_MOMENT) ? time : undefined, isRemembered },
-  );
-
-const OUTCOME = ADDITIONS.and({ unfinished: GROUPS });
-const PREPARED = ADDITIONS.and({
-  age: TIME,
-  expiresMs: Layout.u64,
-  participants: GROUPS,
-  read: Layout.of({ database: Layout.u8, userKey: Layout.text(Layout.varint) }).list(Layout.u32),
-  effects: Layout.bytes().as((bytes: Buffer) => byteString(bytes, 0, bytes.length), bytesOf),
-});
-
 const nameBytes = Buffer.alloc(32);
 
-/** Names an attempt among all of the cluster. Names sort by the time when the attempts started. Every message needs one, so this does not use `NAME`. */
+/** Names an attempt among all of the cluster. Names sort by the time when the attempts started. */
 export function nameOf(attempt: Attempt): ByteString {
   const { started, node, number } = attempt;
   putU48(nameBytes, 0, started.ms);
@@ -102,6 +77,10 @@ export function nameOf(attempt: Attempt): ByteString {
   return textOf(nameBytes, 0, nameBytes.length);
 }
 
+function u64String(value: number): ByteString {
+  return u32String(Math.floor(value / 0x1_0000_0000)) + u32String(value % 0x1_0000_0000);
+}
+
 function keyOf(kind: number, attempt: Attempt): ByteString {
   return String.fromCharCode(Space.transaction, kind) + nameOf(attempt);
 }
@@ -109,8 +88,16 @@ function keyOf(kind: number, attempt: Attempt): ByteString {
 // ── Encoding ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export function preparedRows(record: PreparedRecord): Row[] {
-  const { attempt } = record;
-  const value = PREPARED.encode({ ...record, age: attempt.age });
+  const { attempt, participants, read, expiresMs, effects } = record;
+  const head =
+    formatOf(record) +
+    versionBytes(attempt.age.ms, attempt.age.counter) +
+    u64String(expiresMs) +
+    u16String(participants.length) +
+    participants.map(u32String).join("") +
+    u32String(read.length) +
+    read.map(({ database, userKey }) => String.fromCharCode(database) + packString(userKey)).join("");
+  const value = head + byteString(effects, 0, effects.length);
   const key = keyOf(RecordKind.prepared, attempt);
   const rows: Row[] = [];
   for (let at = 0; at < value.length; at += PART_BYTES)
@@ -119,11 +106,25 @@ export function preparedRows(record: PreparedRecord): Row[] {
 }
 
 export function outcomeRow(record: OutcomeRecord): Row {
-  return [keyOf(RecordKind.outcome, record.attempt), OUTCOME.encode(record)];
+  const { attempt, unfinished } = record;
+  const value = formatOf(record) + u16String(unfinished.length) + unfinished.map(u32String).join("");
+  return [keyOf(RecordKind.outcome, attempt), value];
 }
 
-export function floorRow(floor: Moment, kind: "floor" | "forgottenFloor" = "floor"): Row {
-  return [String.fromCharCode(Space.transaction, RecordKind[kind]), FLOOR.encode(floor)];
+/** A record without additions has format 1, which every release can read. */
+function formatOf({ time, isRemembered = false }: Additions): ByteString {
+  if (time === undefined && !isRemembered) return String.fromCharCode(FORMAT);
+  const { ms, counter } = time ?? FIRST_MOMENT;
+  return (
+    String.fromCharCode(FORMAT_WITH_ADDITIONS, isRemembered ? REMEMBERED_FLAG : 0) + versionBytes(ms, counter)
+  );
+}
+
+export function floorRow({ ms, counter }: Moment, kind: "floor" | "forgottenFloor" = "floor"): Row {
+  return [
+    String.fromCharCode(Space.transaction, RecordKind[kind]),
+    String.fromCharCode(FORMAT) + versionBytes(ms, counter),
+  ];
 }
 
 // ── Decoding ────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -188,10 +189,10 @@ export function decodeRecords(rows: readonly Row[]): StoredRecords {
         outcomes.push(decodeOutcome(key, value));
         break;
       case RecordKind.floor:
-        floor = decoded(FLOOR, value);
+        floor = decodeFloor(value);
         break;
       case RecordKind.forgottenFloor:
-        forgottenFloor = decoded(FLOOR, value);
+        forgottenFloor = decodeFloor(value);
         break;
       default:
         throw corrupt();
@@ -205,19 +206,66 @@ export function decodeRecords(rows: readonly Row[]): StoredRecords {
 }
 
 function decodePrepared(key: ByteString, value: ByteString): PreparedRecord {
-  const { age, ...record } = decoded(PREPARED, value);
-  return { ...record, attempt: { ...decoded(NAME, key.slice(2)), age } };
+  const bytes = bytesOf(value);
+  const reader = new ByteReader(bytes);
+  const additions = additionsIn(reader);
+  const age = momentIn(reader);
+  const expiresMs = reader.u64();
+  const participants = Array.from({ length: reader.u16() }, () => reader.u32());
+  const read: TransactionKey[] = [];
+  for (let left = reader.u32(); left > 0 && !reader.failed; left--) {
+    const database = reader.u8();
+    const length = reader.varint();
+    const start = reader.skip(length);
+    read.push({ database, userKey: reader.failed ? "" : byteString(bytes, start, start + length) });
+  }
+  if (reader.failed) throw corrupt();
+  const effects = bytes.subarray(reader.at);
+  return { attempt: attemptIn(key, age), participants, read, expiresMs, effects, ...additions };
 }
 
 function decodeOutcome(key: ByteString, value: ByteString): OutcomeRecord {
-  const name = decoded(NAME, key.slice(2));
-  return { ...decoded(OUTCOME, value), attempt: { ...name, age: name.started } };
+  const reader = new ByteReader(bytesOf(value));
+  const additions = additionsIn(reader);
+  const unfinished = Array.from({ length: reader.u16() }, () => reader.u32());
+  if (reader.failed || reader.remaining > 0) throw corrupt();
+  const attempt = attemptIn(key, FIRST_MOMENT);
+  return { attempt: { ...attempt, age: attempt.started }, unfinished, ...additions };
 }
 
-function decoded<T>(layout: Layout<T>, bytes: ByteString): T {
-  const value = layout.decode(bytes);
-  if (value === undefined) throw corrupt();
-  return value;
+function decodeFloor(value: ByteString): Moment {
+  const reader = new ByteReader(bytesOf(value));
+  if (reader.u8() !== FORMAT) throw corrupt();
+  const floor = momentIn(reader);
+  if (reader.failed || reader.remaining > 0) throw corrupt();
+  return floor;
+}
+
+/** Reads the format of a record, and the additions if it has some. */
+function additionsIn(reader: ByteReader): Additions {
+  const format = reader.u8();
+  if (format === FORMAT) return {};
+  const flags = reader.u8();
+  if (format !== FORMAT_WITH_ADDITIONS || flags > REMEMBERED_FLAG) throw corrupt();
+  const time = momentIn(reader);
+  return { time: isLater(time, FIRST_MOMENT) ? time : undefined, isRemembered: flags === REMEMBERED_FLAG };
+}
+
+function momentIn(reader: ByteReader): Moment {
+  return { ms: reader.u48(), counter: reader.u16() };
+}
+
+function attemptIn(key: ByteString, age: Moment): Attempt {
+  const reader = new ByteReader(bytesOf(key), 2);
+  const attempt = {
+    started: momentIn(reader),
+    node: reader.u64(),
+    process: reader.u64(),
+    number: reader.u64(),
+    age,
+  };
+  if (reader.failed || reader.remaining > 0) throw corrupt();
+  return attempt;
 }
 
 function corrupt(): BasaltError {
