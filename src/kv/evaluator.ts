@@ -46,7 +46,7 @@ import { RowCache } from "./rows/row-cache";
 import { Session } from "./session";
 import type { KeyEvents } from "./session";
 import { KeyLocks } from "./locks/key-locks";
-import type { Moment } from "./locks/attempt";
+import type { HlcTime } from "./locks/attempt";
 
 /** After this many attempts, the next one may block on the disk, so that every command ends. */
 const ATTEMPTS_IN_MEMORY = 3;
@@ -362,13 +362,13 @@ export class Evaluator implements GroupListener {
   }
 
   /** Whether a committed batch has a clock at or above `time`. Then every later write of this group gets a later time, under any leader. */
-  isClosed({ ms, counter }: Moment): boolean {
+  isClosed({ ms, counter }: HlcTime): boolean {
     const { committedClockMs, committedClockCounter } = this.batches;
     return ms < committedClockMs || (ms === committedClockMs && counter <= committedClockCounter);
   }
 
   /** Returns the same as `finish`. The time is closed when that batch is committed. */
-  closeTime({ ms, counter }: Moment): number {
+  closeTime({ ms, counter }: HlcTime): number {
     this.hlc.observe(ms, counter);
     return this.logTime();
   }

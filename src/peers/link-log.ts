@@ -5,7 +5,7 @@ import type { Logger } from "../observability/index";
 
 /** A stranger could otherwise fill the log with ever new reasons. */
 const MAX_REASONS = 100;
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 export class LinkLog {
   /** Reasons that were logged. */
@@ -26,7 +26,7 @@ export class LinkLog {
   failed(address: string, reason: string): void {
     const nowMs = this.clock.monotonicMs();
     this.failedMs ??= nowMs;
-    if (nowMs - this.failedMs < PATIENCE_MS) return;
+    if (nowMs - this.failedMs < TIMEOUT_MS) return;
     if (this.reasons.has(reason) || this.reasons.size >= MAX_REASONS) return;
     this.reasons.add(reason);
     const { node, logger } = this;

@@ -1,7 +1,7 @@
 // Requests and answers of transactions over several groups, as protobuf. A received message has the fields of all kinds.
 import type { Reader, Writer } from "protobufjs/minimal";
 import type { ByteString } from "../base/index";
-import type { Attempt, Moment } from "../kv/index";
+import type { Attempt, HlcTime } from "../kv/index";
 import type {
   CommitMark,
   RowRange,
@@ -45,9 +45,9 @@ const REQUESTS = [
   "finish",
   "state",
   "await",
-  "glance",
+  "optimisticRead",
 ] as const;
-const ANSWERS = ["unanswered", "rows", "done", "refused", "outcome", "notLeader", "glanced"] as const;
+const ANSWERS = ["unanswered", "rows", "done", "refused", "outcome", "notLeader", "headers"] as const;
 const OUTCOMES = ["unknown", "committed", "aborted", "undecided"] as const;
 
 type TransactionRequestFields = AllFields<TransactionRequest>;
@@ -62,13 +62,13 @@ export type TransactionEvent = Event<TransactionRequestFields, TransactionAnswer
 /** An event as it is sent: its message has only the fields of its kind. */
 export type SentTransactionEvent = Event<Partial<TransactionRequestFields>, Partial<TransactionAnswerFields>>;
 
-const MOMENT = new MessageFormat<Moment>({ ms: integer(1), counter: integer(2) });
+const HLC_TIME = new MessageFormat<HlcTime>({ ms: integer(1), counter: integer(2) });
 const ATTEMPT = new MessageFormat<Attempt>({
-  started: nested(1, MOMENT),
+  started: nested(1, HLC_TIME),
   node: integer(2),
   process: integer(3),
   number: integer(4),
-  age: nested(5, MOMENT),
+  age: nested(5, HLC_TIME),
 });
 const MARK = new MessageFormat<CommitMark>({ term: integer(1), sequence: integer(2) });
 const KEY = new MessageFormat<TransactionKey>({ database: integer(1), userKey: text(2) });
@@ -89,7 +89,7 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   rows: repeated(text(6)),
   ranges: repeated(nested(7, RANGE)),
   participants: repeated(integer(8)),
-  clock: nested(9, MOMENT),
+  clock: nested(9, HLC_TIME),
   judgedMs: integer(10),
   effects: binary(11),
   isCommitted: flag(12),
@@ -100,15 +100,15 @@ const REQUEST = new MessageFormat<TransactionRequestFields>({
   since: nested(17, MARK),
   isWatch: flag(18),
   isRemembered: flag(19),
-  time: maybe(20, MOMENT),
+  time: maybe(20, HLC_TIME),
   isBlind: flag(21),
 });
 const ROW = new MessageFormat({ value: optional(text(1)) });
 const PAGE = new MessageFormat<Page>({ keys: repeated(text(1)), values: repeated(text(2)), isDone: flag(3) });
 const ANSWER = new MessageFormat<TransactionAnswerFields>({
   kind: choice(1, ANSWERS),
-  clock: nested(2, MOMENT),
-  floor: nested(3, MOMENT),
+  clock: nested(2, HLC_TIME),
+  floor: nested(3, HLC_TIME),
   headers: repeated(row(4)),
   rows: repeated(row(5)),
   ranges: repeated(nested(6, PAGE)),
@@ -116,7 +116,7 @@ const ANSWER = new MessageFormat<TransactionAnswerFields>({
   readyKey: optional(text(8)),
   mark: nested(9, MARK),
   isTentative: flag(10),
-  time: maybe(11, MOMENT),
+  time: maybe(11, HLC_TIME),
   index: integer(12),
 });
 

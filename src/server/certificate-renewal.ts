@@ -5,13 +5,13 @@ import { errorText } from "../base/index";
 import type { OwnCertificate } from "../config/index";
 import type { Logger } from "../observability/index";
 
-const LOOK_MS = 60_000;
+const POLL_MS = 60_000;
 
 /**
  * Returns the certificate that `read` returns. If the files change, the same object gets the new contents, and listeners of
  * `whenRenewed` are called. If the new files cannot work, the old ones stay in use, and the log says why.
  */
-export function renewed<T extends OwnCertificate>(read: () => T, logger: Logger, lookMs = LOOK_MS): T {
+export function renewed<T extends OwnCertificate>(read: () => T, logger: Logger, lookMs = POLL_MS): T {
   const listeners: (() => void)[] = [];
   const files: T = { ...read(), whenRenewed: (listener: () => void) => void listeners.push(listener) };
   let lastProblem = "";

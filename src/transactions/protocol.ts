@@ -3,9 +3,9 @@
 // `adapters/redis/` runs the command on the *coordinator*, the client's node. `peers/` carries these messages to the *participants*,
 // the leaders of the groups. Keys and rows name the logical database, because each group has its own map of databases.
 import type { ByteString } from "../base/index";
-import type { Attempt, Moment } from "../kv/index";
+import type { Attempt, HlcTime } from "../kv/index";
 
-export type { Attempt, Moment };
+export type { Attempt, HlcTime };
 
 /** A Redis key, or a plain row in the pseudo-database 255 (transaction-keys.ts). */
 export interface TransactionKey {
@@ -43,9 +43,9 @@ export interface CommitMark {
   readonly sequence: number;
 }
 
-/** Asks for committed headers, if they have not changed since a mark. The leader keeps nothing (coordinator/glances.ts). */
-export interface GlanceRequest {
-  readonly kind: "glance";
+/** Asks for committed headers, if they have not changed since a mark. The leader keeps nothing (coordinator/optimistic-reads.ts). */
+export interface OptimisticReadRequest {
+  readonly kind: "optimisticRead";
   readonly keys: readonly TransactionKey[];
   readonly since: CommitMark;
 }
@@ -87,7 +87,7 @@ export interface PrepareRequest {
   /** All groups of the transaction, in rising order. The first one is the home. */
   readonly participants: readonly number[];
   /** Above all versions in `effects`. */
-  readonly clock: Moment;
+  readonly clock: HlcTime;
   /** The changes to make if the transaction is committed. Empty if the group was only read. */
   readonly effects: Buffer;
   /** The attempt has read keys of this group. Then the leader refuses unless it still watches them. */
@@ -108,7 +108,7 @@ export interface CommitRequest {
   readonly kind: "commit";
   readonly attempt: Attempt;
   /** The commit time. Only if the transaction stamps rows. */
-  readonly time?: Moment | undefined;
+  readonly time?: HlcTime | undefined;
 }
 
 /** A group has refused, or the client is gone before the first prepare. Ends the attempt in this group. */
@@ -123,7 +123,7 @@ export interface FinishRequest {
   readonly attempt: Attempt;
   readonly isCommitted: boolean;
   /** The commit time. Only if the transaction stamps rows. */
-  readonly time?: Moment | undefined;
+  readonly time?: HlcTime | undefined;
 }
 
 /** From the home, to learn whether a group has prepared. If it has not, it never will: it raises its floor first. */
@@ -141,7 +141,7 @@ export interface OutcomeRequest {
 }
 
 export type TransactionRequest =
-  | GlanceRequest
+  | OptimisticReadRequest
   | ReadRequest
   | AwaitRequest
   | ConfirmRequest
@@ -157,7 +157,7 @@ export type TransactionAnswer =
   | {
       readonly kind: "rows";
       /** The group's clock. Expiry is judged by the highest clock of all groups. */
-      readonly clock: Moment;
+      readonly clock: HlcTime;
       readonly headers: readonly (ByteString | null)[];
       readonly rows: readonly (ByteString | null)[];
       /** The answer rests on effects that are not committed yet. */
@@ -168,32 +168,32 @@ export type TransactionAnswer =
         readonly isDone: boolean;
       }[];
     }
-  /** To `glance`. There are no headers if one of the keys may have changed. */
+  /** To `optimisticRead`. There are no headers if one of the keys may have changed. */
   | {
-      readonly kind: "glanced";
-      readonly clock: Moment;
+      readonly kind: "headers";
+      readonly clock: HlcTime;
       readonly mark: CommitMark;
       readonly headers: readonly (ByteString | null)[];
     }
   /** Yes. To `confirm`: untouched. To `prepare` and `state`: the record is committed. To the others: it is logged. */
   | {
       readonly kind: "done";
-      readonly clock: Moment;
+      readonly clock: HlcTime;
       /** To `await`: the key that has data, if that is certain. */
       readonly readyKey?: ByteString | null;
       /** To `prepare` and `state`, if the group stamps rows: the time in its record. The latest of these is the commit time. */
-      readonly time?: Moment | undefined;
+      readonly time?: HlcTime | undefined;
       /** To `prepare`: the group's commit index. */
       readonly index?: number;
     }
   /** A definite no: this attempt will never take effect in this group. The next one must start above `floor`. */
-  | { readonly kind: "refused"; readonly floor: Moment }
+  | { readonly kind: "refused"; readonly floor: HlcTime }
   /** To `outcome`. `unknown` if the home may have forgotten a commit. To a participant this means "aborted". */
   | {
       readonly kind: "outcome";
       readonly outcome: "committed" | "aborted" | "undecided" | "unknown";
       /** With `committed`: the commit time, if there is one, and the home's commit index. */
-      readonly time?: Moment | undefined;
+      readonly time?: HlcTime | undefined;
       readonly index?: number;
     }
   /** This node does not lead the group, and has done nothing. */

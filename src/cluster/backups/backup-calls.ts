@@ -1,13 +1,13 @@
 // The requests of backups and restores to the leaders of groups. They travel as those of moves do, and may be repeated, late or lost.
 import type { ByteString } from "../../base/index";
-import type { Moment } from "../../kv/index";
+import type { HlcTime } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 
 export interface Pinned {
   /** The node that keeps the view. */
   readonly node: number;
   readonly keys: KeySet;
-  readonly clock: Moment;
+  readonly clock: HlcTime;
   /** What a new owner of these keys has to know. */
   readonly facts: ByteString;
 }
@@ -43,5 +43,5 @@ export interface BackupCalls {
   /** Writes rows that belong to no key. */
   share(request: WithChunk): true;
   /** Writes the definitions of tables, and serves the keys again. */
-  open(request: WithChunk & { clock: Moment; facts: readonly ByteString[] }): true;
+  open(request: WithChunk & { clock: HlcTime; facts: readonly ByteString[] }): true;
 }

@@ -39,7 +39,7 @@ export async function cutAllGroups(id: string, options: CutOptions): Promise<Cut
       if (isWhole && (await new Promise<LockEvent>((told) => lock.unlock(told))) === "held")
         return { backup, groups };
     } finally {
-      lock.callOff();
+      lock.cancel();
     }
     await new Promise<void>((resume) => options.scheduler.after(PAUSE_MS, resume));
   }

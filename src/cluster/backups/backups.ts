@@ -1,5 +1,5 @@
 // The backups and restores of one node: it answers `basalt backup` and `basalt restore`, and other nodes' requests to its leaders.
-import type { Moment } from "../../kv/index";
+import type { HlcTime } from "../../kv/index";
 import { BasaltError, ERA_MS, LAST_ERA, Level, bytesOf, eraOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { isLater } from "../../kv/index";
@@ -185,7 +185,7 @@ export class Backups {
   }
 
   /** A time that is far ahead would stop expiry here, too. So the restored data begins the next era. */
-  private restoredClock(given: Moment): Moment | Refused {
+  private restoredClock(given: HlcTime): HlcTime | Refused {
     const { evaluator, level } = this.options;
     const isAhead = evaluator.hlc.isFarFuture(given.ms);
     const era = eraOf(given.ms) + (isAhead ? 1 : 0);

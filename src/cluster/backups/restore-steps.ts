@@ -1,5 +1,5 @@
 // The steps of a restore that concern all groups, on the leader of group 1. Each can be repeated after any failure.
-import type { Moment } from "../../kv/index";
+import type { HlcTime } from "../../kv/index";
 import type { Answer } from "../../peers/index";
 import { KeySet, presentGroups } from "../../routing/index";
 import { refused } from "../administration/refusals";
@@ -89,7 +89,7 @@ export class RestoreSteps {
 
   finish(
     restore: OfAttempt,
-    clock: Moment,
+    clock: HlcTime,
     facts: readonly string[],
     tables: Chunk,
   ): Promise<Answer<object>> {

@@ -2,7 +2,7 @@
 import { BasaltError, Layout } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { parseWithKeySets } from "../../kv/index";
-import type { Moment } from "../../kv/index";
+import type { HlcTime } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { BackupCalls, OfAttempt, WithChunk } from "../backups/backup-calls";
 
@@ -49,7 +49,7 @@ export interface MoveCalls extends BackupCalls {
   chunk(request: WithChunk & { number: number; isBulk?: boolean | undefined }): number;
   /** The target pins its rows after this number of chunks, and hashes them. It answers "pending" until it has their digest. */
   validate(request: OfAttempt & { chunks: number; bytesPerSecond: number }): string;
-  own(request: { move: number; clock: Moment; facts: ByteString }): true;
+  own(request: { move: number; clock: HlcTime; facts: ByteString }): true;
   discard(request: Pick<MovePlan, "move" | "targetKeys">): true;
 }
 

@@ -14,7 +14,7 @@ import { eventually } from "../membership/membership-change";
 
 const MEET_AGAIN_MS = 100;
 /** How long the log keeps quiet about first members that are only slow to start. */
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 export interface FirstMeetingOptions extends ClusterScope {
   /** The number of groups of this node. */
@@ -67,7 +67,7 @@ export class FirstMeeting {
     for (;;) {
       for (const [, address] of others) await this.meet(address, introduce);
       if (founding.cluster !== undefined || this.isOver) break;
-      if (!hasWaited && clock.monotonicMs() - startMs > PATIENCE_MS) {
+      if (!hasWaited && clock.monotonicMs() - startMs > TIMEOUT_MS) {
         hasWaited = true;
         logger.info({ missing: founding.missing }, "waiting for the other first members of the cluster");
       }

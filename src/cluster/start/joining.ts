@@ -26,7 +26,7 @@ export interface Joined {
 }
 
 /** The cluster may just be starting, or electing a leader. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const AGAIN_MS = 500;
 
 /** Resolves when a node at one of the `addresses`, or the leader that it knows, has made this node a learner. Rejects with a BasaltError. */
@@ -69,7 +69,7 @@ async function persistently(
 ): Promise<Introduction> {
   // Core 1 is a member, so the address is right. A core that gave up would stop its whole server.
   const endMs =
-    config.core !== undefined && coreOf(config.nodeId) > 1 ? Infinity : clock.monotonicMs() + PATIENCE_MS;
+    config.core !== undefined && coreOf(config.nodeId) > 1 ? Infinity : clock.monotonicMs() + TIMEOUT_MS;
   for (let attempt = 0; ; attempt++) {
     try {
       return await ask(attempt);

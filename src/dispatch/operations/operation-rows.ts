@@ -7,7 +7,7 @@ import { PLAIN_PHYSICAL, isLater, notReady } from "../../kv/index";
 import type {
   Evaluator,
   Markers,
-  Moment,
+  HlcTime,
   NotReady,
   Page,
   ReadOnlyGroups,
@@ -46,13 +46,13 @@ export class OperationRows implements Rows {
   /** The operation has tried to change a row of a read-only group. */
   meetsReadOnly = false;
   /** The operation needs this time to be closed. */
-  unclosed: Moment | undefined;
+  unclosed: HlcTime | undefined;
   /** The operation needs these counts. A later evaluation gets them in `counted`. */
   uncounted: readonly TallyName[] | undefined;
   counted: GroupCounts | undefined;
   /** The first row that the operation could not change, because it is locked. */
   lockedRow: ByteString | undefined;
-  private commitTime: Moment | undefined;
+  private commitTime: HlcTime | undefined;
 
   constructor(
     private readonly place: Place,
@@ -73,7 +73,7 @@ export class OperationRows implements Rows {
     return this.session.stampMs;
   }
 
-  get clock(): Moment {
+  get clock(): HlcTime {
     return this.place.evaluator.hlc.read();
   }
 
@@ -143,12 +143,12 @@ export class OperationRows implements Rows {
     this.session.deleteGarbage(lower, upper);
   }
 
-  isFuture(time: Moment): boolean {
+  isFuture(time: HlcTime): boolean {
     const { clock, hlc } = this.place.evaluator;
     return isLater(time, this.clock) && time.ms > hlc.eraMs + clock.wallMs() + MAX_AHEAD_MS;
   }
 
-  *closeTime(time: Moment): Steps {
+  *closeTime(time: HlcTime): Steps {
     const { evaluator, group } = this.place;
     assert(group !== undefined, "only an operation of one group closes a time");
     if (!evaluator.isClosed(time)) {

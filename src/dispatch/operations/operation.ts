@@ -1,6 +1,6 @@
 // An operation is a request of any protocol, described so that `dispatch/` can run it wherever its rows are.
 import type { ByteString, Span, Tracer } from "../../base/index";
-import type { Markers, Moment, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
+import type { Markers, HlcTime, NotReady, Page, ScanLimits, Session, Steps } from "../../kv/index";
 import type { KeySet } from "../../routing/index";
 import type { RowCount, TallyName } from "../../storage/index";
 import type { Outcome } from "../outcome";
@@ -30,14 +30,14 @@ export interface Rows extends Pick<Session, "get" | "put" | "delete" | "nowMs" |
   /** The keys of this group. undefined if it has never taken part in a move, and so owns what every version of the catalog says. */
   readonly ownedKeys: KeySet | undefined;
   /** The group's clock. It is not below the time of any write that the group has acknowledged. */
-  readonly clock: Moment;
+  readonly clock: HlcTime;
   /** Whether a client's time is above the group's clock, and more than a second ahead of the node's time. */
-  isFuture(time: Moment): boolean;
+  isFuture(time: HlcTime): boolean;
   /**
    * Makes sure that the group never gives a write this time or an earlier one. After it, a `read` waits only for transactions that may
    * commit at or before this time. Only for an operation of one group.
    */
-  closeTime(time: Moment): Steps;
+  closeTime(time: HlcTime): Steps;
   /** Counts the rows of this group, with all that it has acknowledged. Only for an operation of one group, once, and with at least one tally. */
   count(tallies: readonly TallyName[]): Steps<GroupCounts>;
   /** The group that owns a row. */

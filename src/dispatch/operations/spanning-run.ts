@@ -56,7 +56,7 @@ export class SpanningRun<In, Out> implements Run, TransactionCommand {
 
   cancel(): boolean {
     this.isCancelled = true;
-    this.transaction?.callOff();
+    this.transaction?.cancel();
     return this.transaction?.isPreparing === true;
   }
 

@@ -1,4 +1,4 @@
-// Knows the last batch that may have changed a key. Reads over several groups ask this (transactions/coordinator/glances.ts).
+// Knows the last batch that may have changed a key. Reads over several groups ask this (transactions/coordinator/optimistic-reads.ts).
 //
 // Keys share the places of a table, by their hashes. So an answer may be too late, but never too early. The table exists only while
 // somebody asks, because writes pay for it.

@@ -3,7 +3,7 @@ import type { ByteString } from "../../base/index";
 import { Space } from "../../storage/index";
 
 /** A value of a hybrid logical clock. */
-export interface Moment {
+export interface HlcTime {
   readonly ms: number;
   readonly counter: number;
 }
@@ -11,13 +11,13 @@ export interface Moment {
 /** One try of a transaction. A retry is a new attempt. */
 export interface Attempt {
   /** Above the floors that the coordinator knows. Groups refuse an attempt that started at or before their floor. */
-  readonly started: Moment;
+  readonly started: HlcTime;
   readonly node: number;
   /** The coordinator's process. No other process of that node has the same number. */
   readonly process: number;
   readonly number: number;
   /** When the first attempt started. Of two transactions, the older one may wait for the younger. */
-  readonly age: Moment;
+  readonly age: HlcTime;
 }
 
 /** The second byte of the keys of prepared records. */

@@ -18,8 +18,8 @@ import type { ByteString, Scheduler } from "../../base/index";
 import { Space, headerKey, isPlainRow } from "../../storage/index";
 import { PLAIN_PHYSICAL } from "../databases";
 import { KeyIndex } from "../key-events/key-index";
-import { isLater } from "../moments";
-import type { Attempt, Moment } from "./attempt";
+import { isLater } from "../hlc-time";
+import type { Attempt, HlcTime } from "./attempt";
 
 export interface LockedKey {
   /** The physical database. `PLAIN_PHYSICAL` for a plain row. */
@@ -38,7 +38,7 @@ export interface LockRequest {
   /** The transaction has seen a key alive that expires at this time. 0 if there is none. Of several keys, the first one counts. */
   readonly expiresMs: number;
   /** The transaction stamps rows in this group, and its commit time is not below this time. */
-  readonly time?: Moment | undefined;
+  readonly time?: HlcTime | undefined;
 }
 
 /** One transaction's locks. */
@@ -70,7 +70,7 @@ export class KeyLocks {
   /** The attempt for which rows are being read. Its own locks do not stop it. */
   reader: Attempt | undefined;
   /** The closed time at which rows are being read. Transactions that will commit after it do not stop the read. */
-  readTime: Moment | undefined;
+  readTime: HlcTime | undefined;
   /** The `mark` of the present evaluation, if locks of single keys that were added after it do not stop its reads. */
   readMark: number | undefined;
   private lastNumber = 0;

@@ -115,8 +115,8 @@ export class LongRead {
   }
 
   /** The client has left. Counts under way answer immediately, and the read ends at its next step. */
-  callOff(): void {
-    this.reader?.view.callOff();
+  cancel(): void {
+    this.reader?.view.cancel();
   }
 
   private scopeOf(reader: PinnedReader): StepScope {

@@ -28,7 +28,7 @@ export interface ReadView {
   count(logical: number, which: "live" | "lasting", done: (count: number) => void): void;
   sampleSlots(range: SlotRange, done: (samples: readonly SlotSample[]) => void): void;
   /** Counts under way answer immediately. */
-  callOff(): void;
+  cancel(): void;
   release(): void;
 }
 
@@ -100,8 +100,8 @@ export class OwnedView implements ReadView {
     this.view.sampleSlots(range, (samples) => done(samples.filter(({ slot }) => shown.hasSlot(slot))));
   }
 
-  callOff(): void {
-    this.view.callOff();
+  cancel(): void {
+    this.view.cancel();
   }
 
   release(): void {

@@ -47,7 +47,7 @@ export interface DecodedOwnership {
 export class PinnedView {
   private readonly snapshot: Snapshot;
   private readonly counts = new Set<Count>();
-  private calledOff = false;
+  private cancelled = false;
   readonly nowMs: number;
   /** The last log entry that the view shows. */
   readonly index: number;
@@ -113,7 +113,7 @@ export class PinnedView {
   }
 
   count(rows: Omit<CountRequest, "nowMs" | "snapshot">, done: (count: RowCount) => void): void {
-    if (this.calledOff) return done(NO_ROWS);
+    if (this.cancelled) return done(NO_ROWS);
     const { snapshot } = this;
     // An expired item can be read until it is deleted.
     const nowMs = rows.space === Space.header ? this.nowMs : 0;
@@ -129,8 +129,8 @@ export class PinnedView {
     this.storage.sampleSlots(this.group, { ...range, snapshot: this.snapshot }, done);
   }
 
-  callOff(): void {
-    this.calledOff = true;
+  cancel(): void {
+    this.cancelled = true;
     for (const count of [...this.counts]) {
       this.counts.delete(count);
       count.cancel();

@@ -47,7 +47,10 @@ export function addRedisMetrics(metrics: Metrics, redis: RedisServer): void {
       "Always 1; the labels name the versions",
       () => [[{ version: redis.program.version, node: process.versions.node }, 1]],
     ],
-    start_time_seconds: ["Start time of the server, in seconds since 1970", () => redis.database.startedAtMs / 1000],
+    start_time_seconds: [
+      "Start time of the server, in seconds since 1970",
+      () => redis.database.startedAtMs / 1000,
+    ],
   });
 }
 

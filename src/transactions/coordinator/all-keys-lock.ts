@@ -38,8 +38,8 @@ export class AllKeysLock implements TransactionCommand {
   }
 
   /** Gives up the locks, if there are any. */
-  callOff(): void {
-    this.transaction?.callOff();
+  cancel(): void {
+    this.transaction?.cancel();
   }
 
   run({ session }: Evaluator, replied: () => void): void {

@@ -18,7 +18,7 @@ const MAX_RUNNING = 2;
 const MAX_SHARED_EFFECTS = 256;
 
 type Done = (end: TransactionEnd) => void;
-type Begin = (command: TransactionCommand, done: Done) => { callOff(): void };
+type Begin = (command: TransactionCommand, done: Done) => { cancel(): void };
 
 interface Write {
   readonly command: TransactionCommand;
@@ -76,7 +76,7 @@ export class BlindWrites {
       for (const { done } of writes) done(end);
     });
     const left = (): void => {
-      if (writes.every(({ hasLeft }) => hasLeft)) transaction.callOff();
+      if (writes.every(({ hasLeft }) => hasLeft)) transaction.cancel();
     };
     for (const write of writes) write.left = left;
     left();

@@ -5,11 +5,11 @@
 // against younger transactions in the end. After two refusals, it locks its keys before it reads them.
 import { Level } from "../../base/index";
 import type { ByteString, Clock, ClusterLevel, Scheduler, Span } from "../../base/index";
-import { FIRST_MOMENT, isLater, laterMoment, nextMoment } from "../../kv/index";
+import { FIRST_TIME, isLater, laterTime, nextTime } from "../../kv/index";
 import type { EvaluatorStatistics, KeyEvents, Placement, Site } from "../../kv/index";
-import type { Attempt, Moment, TransactionTransport } from "../protocol";
+import type { Attempt, HlcTime, TransactionTransport } from "../protocol";
 import { BlindWrites } from "./blind-writes";
-import { Glances } from "./glances";
+import { OptimisticReads } from "./optimistic-reads";
 import { Habits } from "./habits";
 import { LeaderRequests } from "./leader-requests";
 import { TransactionAttempt } from "./transaction-attempt";
@@ -43,18 +43,18 @@ const MAX_DELAY_MS = 10;
 
 export class Coordinator {
   readonly statistics = { committed: 0, unknown: 0, leaderless: 0, tooLarge: 0, waiting: 0, refused: 0 };
-  readonly glances: Glances;
+  readonly optimisticReads: OptimisticReads;
   readonly blindWrites: BlindWrites;
   private readonly habits = new Habits();
   private readonly attemptScope: AttemptScope;
   private lastNumber = 0;
-  private lastStart = FIRST_MOMENT;
+  private lastStart = FIRST_TIME;
 
   constructor(private readonly options: CoordinatorOptions) {
     const { clock, scheduler, statistics, events, placement, level } = options;
     const remembersOutcomes = (): boolean => level.current >= Level.rememberedOutcomes;
     const requests = new LeaderRequests({ ...options, mayGiveUp: remembersOutcomes });
-    this.glances = new Glances(placement, requests);
+    this.optimisticReads = new OptimisticReads(placement, requests);
     this.blindWrites = new BlindWrites(placement, scheduler, (command, done) => this.run(command, done));
     this.attemptScope = {
       clock,
@@ -78,7 +78,7 @@ export class Coordinator {
    */
   run(command: TransactionCommand, done: (end: TransactionEnd) => void, earlier?: Transaction): Transaction {
     const scope = {
-      newAttempt: (age: Moment | undefined, floor: Moment) => this.newAttempt(age, floor),
+      newAttempt: (age: HlcTime | undefined, floor: HlcTime) => this.newAttempt(age, floor),
       attemptScope: this.attemptScope,
       habits: this.habits,
       refused: () => void this.statistics.refused++,
@@ -96,20 +96,20 @@ export class Coordinator {
   watch(): WatchedKeys {
     const { scheduler } = this.options;
     return new WatchedKeys(scheduler, (ended) => {
-      const attempt = this.newAttempt(undefined, FIRST_MOMENT);
+      const attempt = this.newAttempt(undefined, FIRST_TIME);
       return new TransactionAttempt(this.attemptScope, attempt, "nothing", (end) => {
         // The watches are gone with their leader. EXEC answers as if a key had changed, and the client tries again.
         const isLost = end.kind === "leaderless" && this.attemptScope.remembersOutcomes();
-        ended(isLost ? { kind: "refused", floor: FIRST_MOMENT } : end);
+        ended(isLost ? { kind: "refused", floor: FIRST_TIME } : end);
       });
     });
   }
 
-  private newAttempt(age: Moment | undefined, floor: Moment): Attempt {
+  private newAttempt(age: HlcTime | undefined, floor: HlcTime): Attempt {
     const { node, processNumber, clock } = this.options;
-    const last = laterMoment(this.lastStart, floor);
+    const last = laterTime(this.lastStart, floor);
     const ms = clock.wallMs();
-    const started = ms > last.ms ? { ms, counter: 0 } : nextMoment(last);
+    const started = ms > last.ms ? { ms, counter: 0 } : nextTime(last);
     this.lastStart = started;
     return { started, node, process: processNumber, number: ++this.lastNumber, age: age ?? started };
   }
@@ -118,7 +118,7 @@ export class Coordinator {
 interface TransactionScope {
   readonly attemptScope: AttemptScope;
   readonly habits: Habits;
-  newAttempt(age: Moment | undefined, floor: Moment): Attempt;
+  newAttempt(age: HlcTime | undefined, floor: HlcTime): Attempt;
   refused(): void;
   ended(end: TransactionEnd): void;
 }
@@ -127,8 +127,8 @@ interface TransactionScope {
 export class Transaction {
   /** The commit index of the home, once the command has taken effect. 0 if it had no effects. */
   commitIndex = 0;
-  private age: Moment | undefined;
-  private floor = FIRST_MOMENT;
+  private age: HlcTime | undefined;
+  private floor = FIRST_TIME;
   private refusals = 0;
   /** The rows that the next attempt will probably need: those of the last one, or else the usual ones. */
   private known: readonly ByteString[];
@@ -137,7 +137,7 @@ export class Transaction {
   /** The command reads the keys of whole databases. */
   private needsAllKeys = false;
   private current: TransactionAttempt | undefined;
-  private isCalledOff = false;
+  private isCancelled = false;
   /** Since when all attempts have missed a leader; monotonic. */
   private leaderlessSinceMs: number | undefined;
 
@@ -154,7 +154,7 @@ export class Transaction {
 
   begin(): void {
     const { command, scope } = this;
-    if (this.isCalledOff) return this.end("leaderless");
+    if (this.isCancelled) return this.end("leaderless");
     const attempt = scope.newAttempt(this.age, this.floor);
     this.age = attempt.age;
     const locks = this.refusals >= REFUSALS_BEFORE_LOCKS ? "keys" : "nothing";
@@ -172,12 +172,12 @@ export class Transaction {
   }
 
   /** The client has left. The command still takes effect if its groups are preparing it already. */
-  callOff(): void {
-    this.isCalledOff = true;
-    this.current?.callOff();
+  cancel(): void {
+    this.isCancelled = true;
+    this.current?.cancel();
   }
 
-  /** Whether groups are preparing the command. Otherwise it has no effect once it is called off. */
+  /** Whether groups are preparing the command. Otherwise it has no effect once it is cancelled. */
   get isPreparing(): boolean {
     return this.current?.isPreparing === true;
   }
@@ -231,7 +231,7 @@ export class Transaction {
     }
     if (this.followsHabit && (end.kind === "leaderless" || end.kind === "tooLarge"))
       return this.beginWithoutHabit();
-    if (end.kind !== "leaderless" || this.isCalledOff) return this.end(end.kind);
+    if (end.kind !== "leaderless" || this.isCancelled) return this.end(end.kind);
     const nowMs = clock.monotonicMs();
     if (nowMs - (this.leaderlessSinceMs ??= nowMs) >= MAX_LEADERLESS_MS) return this.end("leaderless");
     const wait = leaderWaits.of(placement.all.find(({ group }) => group === end.group));

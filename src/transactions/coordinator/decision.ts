@@ -9,7 +9,7 @@ import { laterIfAny } from "../../kv/index";
 import type { RowRoutes } from "../../routing/index";
 import { encodeEffects, locksAllKeys } from "../effects";
 import type { Effect } from "../effects";
-import type { Attempt, Moment, PrepareRequest, TransactionOutcome, TransactionRequest } from "../protocol";
+import type { Attempt, HlcTime, PrepareRequest, TransactionOutcome, TransactionRequest } from "../protocol";
 
 export interface DecisionScope {
   readonly scheduler: Scheduler;
@@ -49,7 +49,7 @@ export class Decision {
   private phase: "preparing" | "askingHome" | "decided" = "preparing";
   private unanswered: number;
   /** The latest time in the answers. When all have come, it is the commit time. */
-  private time: Moment | undefined;
+  private time: HlcTime | undefined;
   private index = 0;
   private locksAll = false;
 

@@ -8,7 +8,7 @@ import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { RowRoutes } from "../../routing/index";
 import type { Effect } from "../effects";
-import type { Moment } from "../protocol";
+import type { HlcTime } from "../protocol";
 import { divideEffects } from "./group-effects";
 import type { ReadSet } from "./read-set";
 import { Scratch } from "./scratch";
@@ -29,7 +29,7 @@ export interface EvaluationOutcome {
   /** The command has changed nothing. Or it has, and `commit` was called. */
   replied(): void;
   /** `clock` is above all versions in the effects. */
-  proposed(clock: Moment, byGroup: ReadonlyMap<number, readonly Effect[]>): void;
+  proposed(clock: HlcTime, byGroup: ReadonlyMap<number, readonly Effect[]>): void;
 }
 
 export class Evaluation {

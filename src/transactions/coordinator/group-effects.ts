@@ -29,11 +29,11 @@ import {
 import { LOGICAL_DATABASES, authorOf, authorRow, physicalDatabases } from "../../kv/index";
 import { databaseOfRow, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
-import type { Moment } from "../protocol";
+import type { HlcTime } from "../protocol";
 
 export interface DividedEffects {
   /** Above all versions in the effects. */
-  readonly clock: Moment;
+  readonly clock: HlcTime;
   readonly byGroup: ReadonlyMap<number, readonly Effect[]>;
   /** The header keys of all changed keys, as the transaction's own evaluator names them. */
   readonly headers: ReadonlySet<ByteString>;

@@ -43,10 +43,10 @@ import type {
   Snapshot,
   ValueHeader,
 } from "../../storage/index";
-import { FIRST_MOMENT, LOGICAL_DATABASES, laterMoment, scanName } from "../../kv/index";
+import { FIRST_TIME, LOGICAL_DATABASES, laterTime, scanName } from "../../kv/index";
 import { ownerOfRow } from "../../routing/index";
 import type { RowRoutes } from "../../routing/index";
-import type { Moment, ReadRequest, RowRange, TransactionAnswer, TransactionKey } from "../protocol";
+import type { HlcTime, ReadRequest, RowRange, TransactionAnswer, TransactionKey } from "../protocol";
 import { joinedPage } from "./joined-page";
 import { isKeyRow, keyOfRow, rowOfKey } from "../transaction-keys";
 
@@ -115,7 +115,7 @@ export class ReadSet implements RowStorage {
   /** The present evaluation, if it may guess. */
   private guessing: GuessingEvaluation | undefined;
   /** The latest clock of the groups that have answered. */
-  clock: Moment = FIRST_MOMENT;
+  clock: HlcTime = FIRST_TIME;
   /** The milliseconds of `clock` when the last evaluation began. */
   private beganMs: number | undefined;
   /** A key counts as expired although its group shows it. So the time must be logged before the reply is sent. */
@@ -324,7 +324,7 @@ export class ReadSet implements RowStorage {
       const keys = headers.map((row) => keyOfRow(row)!);
       this.hasEarlyRows ||= !this.isWatching && rows.length + ranges.length > 0 && !scope.hasAllKeys();
       scope.read(group, { keys, rows, ranges }, (found) => {
-        this.clock = laterMoment(this.clock, found.clock);
+        this.clock = laterTime(this.clock, found.clock);
         headers.forEach((key, at) => this.addHeader(key, found.headers[at]!));
         rows.forEach((key, at) => this.add(key, found.rows[at]!, 0));
         ranges.forEach((range, at) => this.addPage(range, found.ranges[at]!));

@@ -9,7 +9,7 @@
 import { assert } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import { FIRST_GROUP, ownerOfRow } from "../../routing/index";
-import { laterMoment } from "../../kv/index";
+import { laterTime } from "../../kv/index";
 import type { KeyWaiter } from "../../kv/index";
 import type { ValueHeader } from "../../storage/index";
 import type { Effect } from "../effects";
@@ -19,7 +19,7 @@ import type { DecisionScope } from "./decision";
 import { Evaluation } from "./evaluation";
 import type { EvaluationSurroundings } from "./evaluation";
 import { LOCK_ALL_KEYS, effectsByGroup } from "./group-effects";
-import type { Attempt, Moment, TransactionAnswer, TransactionKey, TransactionOutcome } from "../protocol";
+import type { Attempt, HlcTime, TransactionAnswer, TransactionKey, TransactionOutcome } from "../protocol";
 import { ReadSet, sizeOf } from "./read-set";
 import type { WantedRows } from "./read-set";
 import type { ShortForm, TransactionCommand } from "./transaction-command";
@@ -28,7 +28,7 @@ import { rowOfKey } from "../transaction-keys";
 export type AttemptEnd =
   | { readonly kind: "committed" }
   /** The attempt has certainly had no effect. The next one must start above `floor`. */
-  | { readonly kind: "refused"; readonly floor: Moment }
+  | { readonly kind: "refused"; readonly floor: HlcTime }
   /** The same, because a group has no leader at present. */
   | { readonly kind: "leaderless"; readonly group?: number }
   /** The same, because the command reads too much. */
@@ -108,7 +108,7 @@ export class TransactionAttempt {
     let unanswered = this.watching.size;
     for (const group of this.watching) {
       this.read(group, NO_ROWS, ({ clock }) => {
-        this.rows.clock = laterMoment(this.rows.clock, clock);
+        this.rows.clock = laterTime(this.rows.clock, clock);
         if (--unanswered === 0) untouched();
       });
     }
@@ -180,7 +180,7 @@ export class TransactionAttempt {
   }
 
   /** The client has left, or watches its keys no more. What is being prepared may still take effect. */
-  callOff(): void {
+  cancel(): void {
     if (this.unanswered === 0 && !this.isPreparing) this.fail({ kind: "leaderless" });
   }
 
@@ -200,7 +200,7 @@ export class TransactionAttempt {
       if (this.hasEnded) return;
       if (outcome.kind !== "rows") return this.refused(outcome, group);
       if (outcome.isTentative === true) this.tentative.add(group);
-      if (locksAll) this.rows.clock = laterMoment(this.rows.clock, outcome.clock);
+      if (locksAll) this.rows.clock = laterTime(this.rows.clock, outcome.clock);
       if (this.mayKeep(sizeOf(outcome))) arrived(outcome);
       else this.fail({ kind: "tooLarge" });
     });
@@ -294,7 +294,7 @@ export class TransactionAttempt {
     return true;
   }
 
-  private prepare(clock: Moment, byGroup: ReadonlyMap<number, readonly Effect[]>): void {
+  private prepare(clock: HlcTime, byGroup: ReadonlyMap<number, readonly Effect[]>): void {
     if (this.hasLostWatchedKey()) return;
     for (const group of byGroup.keys()) this.groups.add(group);
     const locks = this.hasAllKeys ? [LOCK_ALL_KEYS] : [];

@@ -42,7 +42,7 @@ export class WatchedKeys {
 
   end(): void {
     this.cancelCheck?.();
-    if (!this.hasChanged) this.attempt.callOff();
+    if (!this.hasChanged) this.attempt.cancel();
   }
 
   private attemptEnded(end: AttemptEnd): void {

@@ -8,10 +8,10 @@ import type { ByteString, Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { Evaluator, LockRequest } from "../../kv/index";
 import type { GroupWrites } from "./group-writes";
-import { FIRST_MOMENT, KeyLock, isLater, laterMoment } from "../../kv/index";
+import { FIRST_TIME, KeyLock, isLater, laterTime } from "../../kv/index";
 import { applyEffect, changesOf, lockedKeys } from "./physical-rows";
 import type { Changes } from "./physical-rows";
-import type { Attempt, Moment } from "../protocol";
+import type { Attempt, HlcTime } from "../protocol";
 import { floorRow, nameOf, outcomeRow, preparedRows, readRecords } from "./records";
 import type { OutcomeRecord, PreparedRecord } from "./records";
 
@@ -27,7 +27,7 @@ export interface PreparedTransaction {
   /** Only in the home: the groups that are known to have prepared. */
   readonly ready: Set<number>;
   /** The latest time that a group is known to have in its record. When all have prepared, this is the commit time. */
-  time: Moment | undefined;
+  time: HlcTime | undefined;
   /** Only in the home: the coordinator wants a commit to be remembered, and has not confirmed one. */
   isRemembered: boolean;
   /** When this node has prepared it, or last asked others about it. */
@@ -42,7 +42,7 @@ export interface CommittedTransaction {
   readonly isEarly: boolean;
   /** The batch with the outcome. 0 if an earlier leader has logged it. */
   readonly sequence: number;
-  readonly time: Moment | undefined;
+  readonly time: HlcTime | undefined;
   /** The coordinator has not confirmed the commit. */
   isRemembered: boolean;
   /** When this node has logged or loaded the outcome. */
@@ -55,10 +55,10 @@ export class GroupRecords {
   readonly prepared = new Map<ByteString, PreparedTransaction>();
   readonly committed = new Map<ByteString, CommittedTransaction>();
   /** Attempts that started at or before this moment can no longer prepare. */
-  floor: Moment = FIRST_MOMENT;
+  floor: HlcTime = FIRST_TIME;
   private floorSequence = 0;
   /** An attempt that started at or before this moment may have been committed and forgotten, without its coordinator knowing. */
-  forgottenFloor: Moment = FIRST_MOMENT;
+  forgottenFloor: HlcTime = FIRST_TIME;
 
   constructor(
     private readonly evaluator: Evaluator,
@@ -166,8 +166,7 @@ export class GroupRecords {
     // Groups that have locked all keys do not end early, so they wait for this outcome.
     const isCalm = lock.waiters.length === 0 && !changes.locksAll;
     const sequence = writes.write((session) => {
-      if (isCommitted)
-        for (const effect of changes.effects) applyEffect(session, effect, time ?? FIRST_MOMENT);
+      if (isCommitted) for (const effect of changes.effects) applyEffect(session, effect, time ?? FIRST_TIME);
       for (const key of rowKeys) session.delete(key);
       if (hasOutcome) session.put(...outcomeRow(outcome));
     }, isCalm);
@@ -188,7 +187,7 @@ export class GroupRecords {
   forget({ attempt, isRemembered }: CommittedTransaction): number {
     const [key] = outcomeRow({ attempt, unfinished: [] });
     this.committed.delete(nameOf(attempt));
-    if (isRemembered) this.forgottenFloor = laterMoment(this.forgottenFloor, attempt.started);
+    if (isRemembered) this.forgottenFloor = laterTime(this.forgottenFloor, attempt.started);
     return this.writes.write((session) => {
       session.delete(key);
       if (isRemembered) session.put(...floorRow(this.forgottenFloor, "forgottenFloor"));
@@ -196,7 +195,7 @@ export class GroupRecords {
   }
 
   /** From now on, no attempt can prepare that started at or before `moment`. Returns the batch that makes this certain. */
-  raiseFloor(moment: Moment): number {
+  raiseFloor(moment: HlcTime): number {
     if (!isLater(moment, this.floor)) return this.floorSequence;
     this.floor = moment;
     return (this.floorSequence = this.writes.write((session) => session.put(...floorRow(moment))));

@@ -13,7 +13,7 @@ import type { KeyLock, KeyLocks, LockRequest } from "../../kv/index";
 import type { Attempt } from "../protocol";
 import { nameOf } from "./records";
 
-const PATIENCE_MS = 50;
+const TIMEOUT_MS = 50;
 const MAX_CONTENDED_KEYS = 1024;
 /** Of a longer key, only the end is remembered. */
 const REMEMBERED_BYTES = 64;
@@ -67,7 +67,7 @@ export class LockQueue {
       .map(({ userKey }) => userKey.slice(-REMEMBERED_BYTES));
     if (taken.some((key) => contended.has(key))) return refuse();
     let resume: (() => void) | undefined = this.join(attempt, again, refuse);
-    const cancel = this.scheduler.after(PATIENCE_MS, () => {
+    const cancel = this.scheduler.after(TIMEOUT_MS, () => {
       resume = undefined;
       if (contended.size >= MAX_CONTENDED_KEYS) contended.clear();
       for (const key of taken) contended.add(key);

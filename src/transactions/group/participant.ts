@@ -1,7 +1,7 @@
 // One group's side of transactions over several groups: it serves the messages of coordinators and of other groups, on the group's
 // leader. protocol.ts describes the messages, and README.md the rules.
 //
-//   glance                    glance.ts: headers that have not changed lately
+//   optimisticRead            optimistic-read.ts: headers that have not changed lately
 //   read, confirm             reads.ts: rows that are watched until the transaction has prepared
 //   prepare                   locks the keys and logs a record
 //   commit, abort, finish     end a transaction in this group
@@ -11,8 +11,8 @@
 import type { Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import { isLater, laterIfAny } from "../../kv/index";
-import type { Evaluator, GroupTransactions, Moment } from "../../kv/index";
-import { serveGlance } from "./glance";
+import type { Evaluator, GroupTransactions, HlcTime } from "../../kv/index";
+import { serveOptimisticRead } from "./optimistic-read";
 import { GroupRecords } from "./group-records";
 import { GroupWrites } from "./group-writes";
 import type { Answer } from "./group-writes";
@@ -98,7 +98,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   serve(request: TransactionRequest, done: Answer): void {
     const { writes } = this;
     const notLeader = (): void => done({ kind: "notLeader" });
-    if (request.kind === "glance") return serveGlance(writes, this.owns, request, done);
+    if (request.kind === "optimisticRead") return serveOptimisticRead(writes, this.owns, request, done);
     const { attempt } = request;
     switch (request.kind) {
       case "read":
@@ -198,7 +198,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
   }
 
   /** A time above all that this group has closed or stamped. */
-  private freshTime(): Moment {
+  private freshTime(): HlcTime {
     const { hlc } = this.evaluator;
     hlc.nowMs();
     hlc.advance();
@@ -286,7 +286,7 @@ export class Participant implements TransactionParticipant, GroupTransactions {
     const { evaluator, records, writes } = this;
     const tell = (sequence: number, outcome: "aborted" | "unknown"): void =>
       writes.answerAfter(sequence, () => ({ kind: "outcome", outcome }), done);
-    const tellCommitted = (sequence: number, time: Moment | undefined): void =>
+    const tellCommitted = (sequence: number, time: HlcTime | undefined): void =>
       writes.answerAfter(
         sequence,
         () => ({ kind: "outcome", outcome: "committed", time, index: evaluator.committedIndex }),

@@ -14,7 +14,7 @@ import {
   withVersion,
 } from "../../storage/index";
 import { PLAIN_DATABASE, PLAIN_PHYSICAL } from "../../kv/index";
-import type { LockedKey, Moment, Session } from "../../kv/index";
+import type { LockedKey, HlcTime, Session } from "../../kv/index";
 import { databaseOfRow, decodeEffects, rowInDatabase } from "../effects";
 import type { Effect } from "../effects";
 import type { TransactionKey } from "../protocol";
@@ -43,7 +43,7 @@ export function physicalRange(
   };
 }
 
-export function applyEffect(session: Session, effect: Effect, commitTime: Moment): void {
+export function applyEffect(session: Session, effect: Effect, commitTime: HlcTime): void {
   switch (effect.kind) {
     case "put":
       if (needsKeyStamp(effect.key))
@@ -72,7 +72,7 @@ export function applyEffect(session: Session, effect: Effect, commitTime: Moment
 function versioned(
   session: Session,
   { key, value }: { key: ByteString; value: ByteString },
-  commitTime: Moment,
+  commitTime: HlcTime,
 ): ByteString {
   if (needsStamp(key, value)) return stamped(value, commitTime.ms, commitTime.counter);
   if (key.charCodeAt(0) !== Space.header || hasElementRows(decodeValueHeader(value))) return value;

@@ -18,8 +18,8 @@ import {
 import type { ByteString } from "../../base/index";
 import { Space, notInMemory, packString, u16String, u32String, versionBytes } from "../../storage/index";
 import type { Storage } from "../../storage/index";
-import { FIRST_MOMENT, NAMED_KEY_BYTES, PREPARED_RECORD, isLater } from "../../kv/index";
-import type { Attempt, Moment, TransactionKey } from "../protocol";
+import { FIRST_TIME, NAMED_KEY_BYTES, PREPARED_RECORD, isLater } from "../../kv/index";
+import type { Attempt, HlcTime, TransactionKey } from "../protocol";
 
 export interface PreparedRecord {
   readonly attempt: Attempt;
@@ -30,7 +30,7 @@ export interface PreparedRecord {
   readonly expiresMs: number;
   readonly effects: Buffer;
   /** Only if the effects stamp rows: a fresh value of the group's clock. */
-  readonly time?: Moment | undefined;
+  readonly time?: HlcTime | undefined;
   /** The home remembers a commit until the coordinator has confirmed it. */
   readonly isRemembered?: boolean;
 }
@@ -40,7 +40,7 @@ export interface OutcomeRecord {
   /** The groups that have not logged the end yet. */
   readonly unfinished: readonly number[];
   /** The commit time, if the transaction stamps rows. */
-  readonly time?: Moment | undefined;
+  readonly time?: HlcTime | undefined;
   /** The coordinator has not confirmed the commit, and may still ask for it. */
   readonly isRemembered?: boolean;
 }
@@ -114,13 +114,13 @@ export function outcomeRow(record: OutcomeRecord): Row {
 /** A record without additions has format 1, which every release can read. */
 function formatOf({ time, isRemembered = false }: Additions): ByteString {
   if (time === undefined && !isRemembered) return String.fromCharCode(FORMAT);
-  const { ms, counter } = time ?? FIRST_MOMENT;
+  const { ms, counter } = time ?? FIRST_TIME;
   return (
     String.fromCharCode(FORMAT_WITH_ADDITIONS, isRemembered ? REMEMBERED_FLAG : 0) + versionBytes(ms, counter)
   );
 }
 
-export function floorRow({ ms, counter }: Moment, kind: "floor" | "forgottenFloor" = "floor"): Row {
+export function floorRow({ ms, counter }: HlcTime, kind: "floor" | "forgottenFloor" = "floor"): Row {
   return [
     String.fromCharCode(Space.transaction, RecordKind[kind]),
     String.fromCharCode(FORMAT) + versionBytes(ms, counter),
@@ -133,8 +133,8 @@ export function floorRow({ ms, counter }: Moment, kind: "floor" | "forgottenFloo
 export interface StoredRecords {
   readonly prepared: readonly (PreparedRecord & { readonly rowKeys: readonly ByteString[] })[];
   readonly outcomes: readonly OutcomeRecord[];
-  readonly floor: Moment;
-  readonly forgottenFloor: Moment;
+  readonly floor: HlcTime;
+  readonly forgottenFloor: HlcTime;
 }
 
 /** Reads what this node's replica of a group remembers. */
@@ -173,8 +173,8 @@ export function takesPart(
 export function decodeRecords(rows: readonly Row[]): StoredRecords {
   const parts = new Map<ByteString, Row[]>();
   const outcomes: OutcomeRecord[] = [];
-  let floor = FIRST_MOMENT;
-  let forgottenFloor = FIRST_MOMENT;
+  let floor = FIRST_TIME;
+  let forgottenFloor = FIRST_TIME;
   for (const row of rows) {
     const [key, value] = row;
     switch (key.charCodeAt(1)) {
@@ -209,7 +209,7 @@ function decodePrepared(key: ByteString, value: ByteString): PreparedRecord {
   const bytes = bytesOf(value);
   const reader = new ByteReader(bytes);
   const additions = additionsIn(reader);
-  const age = momentIn(reader);
+  const age = timeIn(reader);
   const expiresMs = reader.u64();
   const participants = Array.from({ length: reader.u16() }, () => reader.u32());
   const read: TransactionKey[] = [];
@@ -229,14 +229,14 @@ function decodeOutcome(key: ByteString, value: ByteString): OutcomeRecord {
   const additions = additionsIn(reader);
   const unfinished = Array.from({ length: reader.u16() }, () => reader.u32());
   if (reader.failed || reader.remaining > 0) throw corrupt();
-  const attempt = attemptIn(key, FIRST_MOMENT);
+  const attempt = attemptIn(key, FIRST_TIME);
   return { attempt: { ...attempt, age: attempt.started }, unfinished, ...additions };
 }
 
-function decodeFloor(value: ByteString): Moment {
+function decodeFloor(value: ByteString): HlcTime {
   const reader = new ByteReader(bytesOf(value));
   if (reader.u8() !== FORMAT) throw corrupt();
-  const floor = momentIn(reader);
+  const floor = timeIn(reader);
   if (reader.failed || reader.remaining > 0) throw corrupt();
   return floor;
 }
@@ -247,18 +247,18 @@ function additionsIn(reader: ByteReader): Additions {
   if (format === FORMAT) return {};
   const flags = reader.u8();
   if (format !== FORMAT_WITH_ADDITIONS || flags > REMEMBERED_FLAG) throw corrupt();
-  const time = momentIn(reader);
-  return { time: isLater(time, FIRST_MOMENT) ? time : undefined, isRemembered: flags === REMEMBERED_FLAG };
+  const time = timeIn(reader);
+  return { time: isLater(time, FIRST_TIME) ? time : undefined, isRemembered: flags === REMEMBERED_FLAG };
 }
 
-function momentIn(reader: ByteReader): Moment {
+function timeIn(reader: ByteReader): HlcTime {
   return { ms: reader.u48(), counter: reader.u16() };
 }
 
-function attemptIn(key: ByteString, age: Moment): Attempt {
+function attemptIn(key: ByteString, age: HlcTime): Attempt {
   const reader = new ByteReader(bytesOf(key), 2);
   const attempt = {
-    started: momentIn(reader),
+    started: timeIn(reader),
     node: reader.u64(),
     process: reader.u64(),
     number: reader.u64(),

@@ -10,7 +10,7 @@
 //
 // Only the home decides. An "unknown" is safe: the home has first raised its floor, so it can no longer prepare.
 import type { Clock, Scheduler } from "../../base/index";
-import { FIRST_MOMENT, laterIfAny } from "../../kv/index";
+import { FIRST_TIME, laterIfAny } from "../../kv/index";
 import { NO_GROUP } from "../../routing/index";
 import type { CommittedTransaction, GroupRecords, PreparedTransaction } from "./group-records";
 import type { GroupWrites } from "./group-writes";
@@ -41,7 +41,7 @@ const REMEMBER_MS = 60_000;
 export class Recovery {
   /** Simulations shorten this time. */
   rememberMs = REMEMBER_MS;
-  private cancelLook: (() => void) | undefined;
+  private cancelPoll: (() => void) | undefined;
   private isStopped = false;
   /**
    * The time in which records were committed lately. On a busy cluster, questions after a fixed time would do harm: a group that has not
@@ -59,7 +59,7 @@ export class Recovery {
   /** Looks for silent transactions from now on, while there are any transactions. */
   watch(): void {
     if (this.isStopped) return;
-    this.cancelLook ??= this.options.scheduler.after(SILENCE_MS, () => this.look());
+    this.cancelPoll ??= this.options.scheduler.after(SILENCE_MS, () => this.look());
   }
 
   /** The group has committed a prepared record in this time. */
@@ -73,11 +73,11 @@ export class Recovery {
 
   stop(): void {
     this.isStopped = true;
-    this.cancelLook?.();
+    this.cancelPoll?.();
   }
 
   private look(): void {
-    this.cancelLook = undefined;
+    this.cancelPoll = undefined;
     const { records, reads } = this;
     const { recentChanges, releasedSequence } = this.writes.evaluator;
     reads.forgetSilent();
@@ -211,6 +211,6 @@ export class Recovery {
 
 /** A group is removed only when it remembers no transaction, and prepares no keys any more. So it has either finished, or never prepared. */
 function answerOfRemoved({ kind }: TransactionRequest): TransactionOutcome {
-  if (kind === "finish") return { kind: "done", clock: FIRST_MOMENT };
-  return kind === "outcome" ? { kind, outcome: "aborted" } : { kind: "refused", floor: FIRST_MOMENT };
+  if (kind === "finish") return { kind: "done", clock: FIRST_TIME };
+  return kind === "outcome" ? { kind, outcome: "aborted" } : { kind: "refused", floor: FIRST_TIME };
 }

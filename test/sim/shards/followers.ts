@@ -9,7 +9,7 @@ import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 
 interface Waiting {
   /** The client's connection keeps this function while it waits. Nothing else tells whose command it is. */
-  readonly callOff: () => void;
+  readonly cancel: () => void;
   /** The position among the waiting commands of that client. */
   readonly position: number;
 }
@@ -22,9 +22,9 @@ export function watchFollowers(
   const waiting = new WeakMap<PipelinedCommand, Waiting>();
   const wait = hotKeys.wait.bind(hotKeys);
   hotKeys.wait = (name, sharer) => {
-    const callOff = wait(name, sharer);
-    sharer.commands.forEach((command, position) => waiting.set(command, { callOff, position }));
-    return callOff;
+    const cancel = wait(name, sharer);
+    sharer.commands.forEach((command, position) => waiting.set(command, { cancel, position }));
+    return cancel;
   };
   return (command) => {
     if (!(command instanceof SpanningCommand) || command["together"] === undefined) return [];
@@ -33,7 +33,7 @@ export function watchFollowers(
       const origin =
         waited === undefined
           ? process.originOf((command["client"] as Connection).id)
-          : process.findOrigin(({ connection }) => connection.callOff === waited.callOff);
+          : process.findOrigin(({ connection }) => connection.cancel === waited.cancel);
       assert(origin !== undefined, "only the client's own node joins its commands");
       return origin.operations[origin.runningAt + (waited?.position ?? at)]!;
     });

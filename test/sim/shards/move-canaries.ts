@@ -123,7 +123,7 @@ export const MOVE_CANARIES: readonly ShardCanary[] = [
       const lock = {
         lock: (told: Told) => told("locked"),
         unlock: (told: Told) => told("held"),
-        callOff: () => undefined,
+        cancel: () => undefined,
       };
       const askLate = async (...[group, name, ...rest]: Parameters<typeof ask>) => {
         if (name === "pin") await new Promise<void>((resume) => life.post(group * SLOW_PIN_MS, resume));

@@ -1,7 +1,7 @@
 // Schedules that break simpler versions of a move. Each must pass, and must fail with the canary that takes its rule away.
 import { SLOT_COUNT } from "../../../src/base/index";
 import { KeySet } from "../../../src/routing/index";
-import { FIRST_MOMENT, KeyLock } from "../../../src/kv/index";
+import { FIRST_TIME, KeyLock } from "../../../src/kv/index";
 import { Space } from "../../../src/storage/index";
 import { MOVE_CANARIES } from "./move-canaries";
 import { ScriptedCluster } from "./scripted-cluster";
@@ -244,7 +244,7 @@ test("imported rows invalidate no client's cache", async () => {
 test("a lock that lasts does not let a waiting cutover stop other transactions", async () => {
   const cluster = await ScriptedCluster.start();
   const { locks } = cluster.process(2).replicas[1]!.evaluator;
-  const attempt = { started: FIRST_MOMENT, age: FIRST_MOMENT, node: 1, process: 1, number: 1 };
+  const attempt = { started: FIRST_TIME, age: FIRST_TIME, node: 1, process: 1, number: 1 };
   const lock = new KeyLock({ attempt, keys: [], locksAll: false, expiresMs: 0 });
   locks.add(lock);
   const job = await cluster.move(KEY, 3);

@@ -148,7 +148,7 @@ export const SHARD_CANARIES: readonly ShardCanary[] = [
     }),
   },
   {
-    name: "a glance does not notice that a key has changed",
+    name: "an optimistic read does not notice that a key has changed",
     isRare: true,
     sabotage: ({ replicas }) => {
       for (const { evaluator } of replicas) evaluator.recentChanges.lastChangeOf = (): number => 0;

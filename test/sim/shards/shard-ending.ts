@@ -2,7 +2,7 @@
 // history and the rows of all groups are checked together.
 import { assert } from "../../../src/base/index";
 import { MetaField, Space, metaKey } from "../../../src/storage/index";
-import { FIRST_MOMENT } from "../../../src/kv/index";
+import { FIRST_TIME } from "../../../src/kv/index";
 import { floorRow } from "../../../src/transactions/group/records";
 import type { ClusterProcess } from "../cluster/nodes/cluster-process";
 import type { ClusterNode } from "../cluster/nodes/cluster-node";
@@ -21,7 +21,7 @@ import type { ShardWorld } from "./shard-world";
 import { Subscribers } from "./subscribers";
 
 /** The groups remember up to which time they have refused or forgotten attempts. All other records of transactions must be gone. */
-const FLOORS = [floorRow(FIRST_MOMENT)[0], floorRow(FIRST_MOMENT, "forgottenFloor")[0]];
+const FLOORS = [floorRow(FIRST_TIME)[0], floorRow(FIRST_TIME, "forgottenFloor")[0]];
 /** Each group has a copy of these rows. */
 const SHARED_ROWS = [MetaField.library, MetaField.script, MetaField.table].map((field) => metaKey(field));
 /** The bank and the clients of the table check these rows by reading them. */

@@ -28,7 +28,7 @@ const READ_HERE: ReadonlySet<string> = new Set(["MGET", "EXISTS"]);
 /** More commands than ever share a transaction. */
 const MAX_SHARING = 1024;
 
-interface Glance {
+interface OptimisticRead {
   readonly place: number;
   /** The latest time that a group has told. */
   nowMs: number;
@@ -48,8 +48,8 @@ export class TransactionNotes {
   /** Commands that have joined the transaction of an earlier one. */
   private readonly followers = new WeakSet<Operation>();
   private readonly firstWaits = new WeakMap<Operation, Pick<Operation, "nowMs" | "order">>();
-  /** The glance that is being answered. */
-  private glanced: Glance | undefined;
+  /** The read that is being answered. */
+  private answering: OptimisticRead | undefined;
 
   constructor(
     private readonly order: GlobalOrder,
@@ -69,11 +69,11 @@ export class TransactionNotes {
   /** Follows the transactions of a process's clients, and those that end in its groups. */
   watch(process: ClusterProcess): void {
     this.watchCoordinator(process);
-    this.watchGlances(process);
+    this.watchOptimisticReads(process);
     const { router } = process.transactions;
     const request = router.request.bind(router);
     router.request = (node, group, message, done): void => {
-      if (message.kind === "glance") return request(node, group, message, done);
+      if (message.kind === "optimisticRead") return request(node, group, message, done);
       this.checkEnd(message);
       if (message.kind === "commit" || message.kind === "confirm") this.decide(message.attempt);
       const operation = this.operations.get(nameOf(message.attempt));
@@ -108,25 +108,25 @@ export class TransactionNotes {
       assert(!this.committed.has(nameOf(message.attempt)), "a committed attempt is not aborted");
   }
 
-  /** A glance takes its place where its last round began. */
-  private watchGlances({ server, transactions: { router } }: ClusterProcess): void {
-    const { glances } = server.coordinator!;
-    let beginning: Glance;
+  /** An optimistic read takes its place where its last round began. */
+  private watchOptimisticReads({ server, transactions: { router } }: ClusterProcess): void {
+    const { optimisticReads } = server.coordinator!;
+    let beginning: OptimisticRead;
     const request = router.request.bind(router);
     router.request = (node, group, message, done): void => {
-      const glance = beginning;
+      const current = beginning;
       request(node, group, message, (outcome) => {
-        if (outcome.kind === "glanced") glance.nowMs = Math.max(glance.nowMs, timeInEra(outcome.clock.ms));
+        if (outcome.kind === "headers") current.nowMs = Math.max(current.nowMs, timeInEra(outcome.clock.ms));
         done(outcome);
       });
     };
-    const read = glances.read.bind(glances);
-    glances.read = (keys, done, round): void => {
-      const glance = (beginning = { place: this.order.next(), nowMs: 0 });
+    const read = optimisticReads.read.bind(optimisticReads);
+    optimisticReads.read = (keys, done, round): void => {
+      const current = (beginning = { place: this.order.next(), nowMs: 0 });
       const ended: typeof done = (headers) => {
-        if (headers !== undefined) this.glanced ??= glance;
+        if (headers !== undefined) this.answering ??= current;
         done(headers);
-        this.glanced = undefined;
+        this.answering = undefined;
       };
       read(keys, ended, round);
     };
@@ -211,14 +211,14 @@ export class TransactionNotes {
     };
   }
 
-  /** Notes a read without a transaction: a glance, or the read of a node that leads all of its groups. */
+  /** Notes a read without a transaction: an optimistic read, or the read of a node that leads all of its groups. */
   replying(process: ClusterProcess, operation: Operation): void {
     if (operation.nowMs !== undefined || !READ_HERE.has(operation.words[0]!)) return;
     if (this.followers.has(operation)) return;
-    if (this.glanced !== undefined) {
-      operation.nowMs = this.glanced.nowMs;
-      operation.order = this.newOrder(this.glanced.place);
-      this.glanced = undefined;
+    if (this.answering !== undefined) {
+      operation.nowMs = this.answering.nowMs;
+      operation.order = this.newOrder(this.answering.place);
+      this.answering = undefined;
       return;
     }
     const times = new Map(

@@ -164,17 +164,17 @@ export abstract class MemoryReads {
     // A load keeps the image of its snapshot, even if the snapshot is released in the meantime.
     const pinned = snapshot && this.imageOf(snapshot);
     this.loadsTotal++;
-    let calledOff = false;
+    let cancelled = false;
     this.loads.add(() => {
-      if (calledOff) return () => undefined;
+      if (cancelled) return () => undefined;
       const answer = read(pinned ?? this.image);
       return () => {
-        if (!calledOff) done(answer);
+        if (!cancelled) done(answer);
       };
     });
     this.driver.onPending?.();
     return () => {
-      calledOff = true;
+      cancelled = true;
     };
   }
 }

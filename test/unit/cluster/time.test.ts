@@ -2,7 +2,7 @@
 import { ERA_MS } from "../../../src/base/index";
 import { ERAS } from "../../../src/cluster/time/group-times";
 import { HybridClock } from "../../../src/kv/hybrid-clock";
-import { nextMoment } from "../../../src/kv/index";
+import { nextTime } from "../../../src/kv/index";
 import { NodeTime } from "../../../src/raft/host/time/node-time";
 import { PeerClocks } from "../../../src/raft/host/time/peer-clocks";
 import { Timekeeper } from "../../../src/raft/host/time/timekeeper";
@@ -82,8 +82,8 @@ test("a new era takes back a time that is far ahead, keeps one that is right, an
 });
 
 test("the counter of a moment stays within 16 bits", () => {
-  expect(nextMoment({ ms: 5, counter: 0xfffe })).toEqual({ ms: 5, counter: 0xffff });
-  expect(nextMoment({ ms: 5, counter: 0xffff })).toEqual({ ms: 6, counter: 0 });
+  expect(nextTime({ ms: 5, counter: 0xfffe })).toEqual({ ms: 5, counter: 0xffff });
+  expect(nextTime({ ms: 5, counter: 0xffff })).toEqual({ ms: 6, counter: 0 });
 });
 
 test("the row of eras is as in its vector, and a damaged one is refused", () => {

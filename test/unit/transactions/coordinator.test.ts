@@ -403,7 +403,7 @@ test("a command whose client leaves between two attempts does not run any more",
   groups.answer = () => ({ kind: "notSent" });
   const transaction = groups.coordinator.run(setBoth, (end) => (groups.ended = end));
   groups.scheduler.pass(1);
-  transaction.callOff();
+  transaction.cancel();
   groups.answer = () => undefined;
   groups.scheduler.pass(STEP_MS);
   expect([groups.ended, groups.of("prepare")]).toEqual(["leaderless", []]);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { bytesOf } from "../../../src/base/index";
 import { decodeEffects, encodeEffects } from "../../../src/transactions/effects";
 import type { Effect } from "../../../src/transactions/effects";
-import type { Attempt, Moment } from "../../../src/transactions/protocol";
+import type { Attempt, HlcTime } from "../../../src/transactions/protocol";
 import {
   decodeRecords,
   floorRow,
@@ -22,7 +22,7 @@ interface Row {
 
 /** Only in format 2. */
 interface Additions {
-  readonly time?: Moment;
+  readonly time?: HlcTime;
   readonly isRemembered?: boolean;
 }
 
@@ -40,7 +40,7 @@ interface TransactionVectors {
   readonly outcomes: readonly (Row &
     Additions & { readonly attempt: Attempt; readonly unfinished: readonly number[] })[];
   readonly forgottenFloors: TransactionVectors["floors"];
-  readonly floors: readonly (Row & { readonly floor: Moment })[];
+  readonly floors: readonly (Row & { readonly floor: HlcTime })[];
 }
 
 const file = join(vectorsFolder(), "transactions.json");

@@ -187,7 +187,7 @@ test("a group that commits slowly waits longer before it asks others", () => {
   }
   groups.ask(HOME, preparing(attemptOf(99), BOTH, [putting("a", "1")]));
   const hasAsked = (): boolean =>
-    groups.messages.some(({ request }) => request.kind !== "glance" && request.attempt.number === 99);
+    groups.messages.some(({ request }) => request.kind !== "optimisticRead" && request.attempt.number === 99);
   groups.pass(SILENCE_MS);
   groups.pass(SILENCE_MS);
   expect(hasAsked()).toBe(false);

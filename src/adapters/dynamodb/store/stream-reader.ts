@@ -7,7 +7,7 @@
 //   2. Close the latest of these times in every group, and read up to it.
 import type { ByteString } from "../../../base/index";
 import { isLater } from "../../../kv/index";
-import type { Moment } from "../../../kv/index";
+import type { HlcTime } from "../../../kv/index";
 import { notFound } from "./errors";
 import type { RecordPage, ShardEnd, ShardPart } from "./operations/streams";
 import { positionAfter, timeOfPosition } from "./rows/stream-rows";
@@ -58,7 +58,7 @@ function* pagesOf(
   task: Task,
   shard: StreamShard,
   from: ByteString,
-  until: Moment,
+  until: HlcTime,
   limit: number,
 ): Flow<readonly RecordPage[]> {
   return yield* fromAllGroups(task, function* (owners) {

@@ -5,9 +5,9 @@
 // its way, and would never be answered. Silent clients are not waited for.
 import type { Clock, Scheduler } from "../../../base/index";
 
-const LOOK_EVERY_MS = 10;
+const POLL_MS = 10;
 const SILENCE_MS = 100;
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 export interface DrainedConnection {
   readonly isStandIn: boolean;
@@ -27,10 +27,10 @@ export async function drain(
   scheduler: Scheduler,
 ): Promise<void> {
   const clients = (): DrainedConnection[] => [...connections.values()].filter((each) => !each.isStandIn);
-  const endMs = clock.monotonicMs() + PATIENCE_MS;
+  const endMs = clock.monotonicMs() + TIMEOUT_MS;
   for (const each of clients()) each.leave();
   while (clients().length > 0 && clock.monotonicMs() < endMs) {
-    await new Promise<void>((resolve) => void scheduler.after(LOOK_EVERY_MS, resolve));
+    await new Promise<void>((resolve) => void scheduler.after(POLL_MS, resolve));
     const silentSinceMs = clock.monotonicMs() - SILENCE_MS;
     for (const each of clients()) {
       if (!each.isBusy && each.lastInteractionMs < silentSinceMs) each.finishAndClose();

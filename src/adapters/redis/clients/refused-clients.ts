@@ -5,7 +5,7 @@ import type { OutputBlockPool } from "../../../resp/index";
 import type { ClientSocket, SocketHandler } from "../sockets/socket-layer";
 
 /** How long a client may take to read the reason. */
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 /** Each has a file descriptor. Beyond this number, the oldest is disconnected at once. */
 const MAX_LINGERING = 64;
 
@@ -30,7 +30,7 @@ export class RefusedClients {
       this.sockets.delete(oldest!);
       oldest!.destroy();
     }
-    const cancel = this.scheduler.after(PATIENCE_MS, () => socket.destroy());
+    const cancel = this.scheduler.after(TIMEOUT_MS, () => socket.destroy());
     return {
       chunk: () => undefined,
       drained: () => undefined,

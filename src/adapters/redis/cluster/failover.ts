@@ -31,7 +31,7 @@ interface Run {
   isForced: boolean;
 }
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** Clients wait while the next leader gets its last entries, so there must be few. */
 const MAX_MISSING_ENTRIES = 1000;
 
@@ -85,7 +85,7 @@ export class Failover {
       const next = this.nextLeader(led, run, isLastAttempt);
       if (next !== undefined) topology.view.handOver(group, next);
     }
-    scheduler.after(LOOK_MS, () => this.advance(run));
+    scheduler.after(POLL_MS, () => this.advance(run));
   }
 
   private nextLeader(

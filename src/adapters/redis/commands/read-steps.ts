@@ -27,7 +27,7 @@ export function* readSteps<T>(context: ReadContext, run: (reader: Reader) => Ste
   const readBy = ({ isStale }: { isStale: boolean }): Steps<number> =>
     answerOf<number>((done) => {
       const read = evaluator.longReads.run(connection, steps, done, isStale);
-      connection.callOff = () => read.callOff();
+      connection.cancel = () => read.cancel();
     });
   if (evaluator.available) {
     if ((yield* readBy({ isStale: false })) >= 0) return result;

@@ -66,7 +66,7 @@ export class ClientState {
   /** When the present or the last command began to run; monotonic. */
   commandStartedMs = 0;
   /** Set during a long read. Called when the client leaves, so that a long count of rows ends early. */
-  callOff: (() => void) | undefined;
+  cancel: (() => void) | undefined;
 
   /** A command waits for an event, or for the end of CLIENT PAUSE. */
   get isBlocked(): boolean {

@@ -383,7 +383,7 @@ export class CommandExecution {
     start((sequence) => {
       assert(this.isSuspended, "a command is done once");
       this.isSuspended = false;
-      connection.callOff = undefined;
+      connection.cancel = undefined;
       if (connection.isClosed) return connection.reply.discard();
       this.startedMs = startedMs;
       if (isInside) this.finished(command, sequence);

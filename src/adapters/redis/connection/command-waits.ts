@@ -10,7 +10,7 @@ import type { Command } from "../table/context";
 import type { ExecutingClient } from "./executing-client";
 
 /** How long a blocked command waits before it looks for a leader again. */
-const LEADER_LOOK_MS = 100;
+const LEADER_POLL_MS = 100;
 
 /** The execution of the connection's commands. */
 interface SuspendableExecution {
@@ -63,7 +63,7 @@ export class CommandWaits {
     if (blocked === undefined || (blocked.hasEnded && blocked.over === undefined)) return false;
     const { scheduler } = connection.server;
     this.suspend(command, (resume) =>
-      blocked.waitElsewhere((answered) => scheduler.after(LEADER_LOOK_MS, answered), resume),
+      blocked.waitElsewhere((answered) => scheduler.after(LEADER_POLL_MS, answered), resume),
     );
     return true;
   }
@@ -83,7 +83,7 @@ export class CommandWaits {
   }
 
   /** The connection must end. Returns false if a command is under way that must end first. */
-  callOff(): boolean {
+  cancel(): boolean {
     if (this.blocked?.isWaiting !== true) return false;
     this.end();
     this.execution.isSuspended = false;

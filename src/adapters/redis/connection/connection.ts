@@ -196,7 +196,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
    * arrive.
    */
   leave(): void {
-    if (this.execution.waits.callOff()) return this.finishAndClose();
+    if (this.execution.waits.cancel()) return this.finishAndClose();
     this.leavesAfterMs = this.isBusy ? 0 : this.server.clock.monotonicMs();
     this.shared?.review();
   }
@@ -209,8 +209,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   /** `closeAfterReply` for callers outside this connection's commands. A command under way still gets its reply. */
   finishAndClose(): void {
     this.closing = true;
-    this.execution.waits.callOff();
-    this.recovery?.callOff();
+    this.execution.waits.cancel();
+    this.recovery?.cancel();
     if (!this.running) this.flush();
   }
 
@@ -291,8 +291,8 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
   peerEnded(): void {
     this.inputEnded = true;
     // As in Redis, a client that waits for data has left when it closes its side.
-    if (this.execution.waits.callOff()) this.closing = true;
-    this.recovery?.callOff();
+    if (this.execution.waits.cancel()) this.closing = true;
+    this.recovery?.cancel();
     this.run();
   }
 
@@ -311,7 +311,7 @@ export class Connection extends ClientState implements SocketHandler, IntakeClie
     this.recovery?.close();
     this.trace?.check();
     this.server.forget(this);
-    this.callOff?.();
+    this.cancel?.();
     this.pace.resume();
   }
 

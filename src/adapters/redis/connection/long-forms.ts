@@ -50,7 +50,7 @@ export function readLong(
     client.server.scheduler.atTurnEnd("evaluate", () => writeLong(client, command, evaluator, done));
   };
   const read = evaluator.longReads.run(client, start, ended, isStale);
-  client.callOff = () => read.callOff();
+  client.cancel = () => read.cancel();
 }
 
 /** Undefined if no transaction over several groups can make the read inconsistent. */

@@ -46,7 +46,7 @@ export interface ReadingClient extends AskingClient, LongReadClient {
   /** READONLY: data that this node has applied are good enough. */
   readonly acceptsStaleReads: boolean;
   readonly replies: { takeBack(): boolean };
-  callOff: (() => void) | undefined;
+  cancel: (() => void) | undefined;
 }
 
 export class GroupReads {
@@ -81,8 +81,8 @@ export class GroupReads {
     groups: readonly PinnedGroup[],
     start: (views: readonly GroupView[]) => Steps,
   ): Steps<boolean> {
-    client.callOff = () => {
-      for (const { reader } of groups) reader.view.callOff();
+    client.cancel = () => {
+      for (const { reader } of groups) reader.view.cancel();
     };
     const steps = start(groups);
     try {
@@ -202,7 +202,7 @@ export class GroupReads {
       }
       return event === "held" ? groups : undefined;
     } finally {
-      lock.callOff();
+      lock.cancel();
       if (event !== "held") release(groups);
     }
   }

@@ -69,7 +69,7 @@ export class RemoteView implements ReadView {
     this.ask({ kind: "sample", range }, [], (answer) => done(answer?.head ?? []));
   }
 
-  callOff(): void {
+  cancel(): void {
     this.cancelKeeping?.();
     this.stream.cancel();
   }

@@ -39,7 +39,7 @@ export class ViewService {
     this.views = new OpenStreams(scheduler, VIEW_EXPIRY_MS, (open) => {
       open.isClosed = true;
       if (open.reads === 0) open.view?.release();
-      else open.view?.callOff();
+      else open.view?.cancel();
     });
   }
 
@@ -58,7 +58,7 @@ export class ViewService {
     open.reads++;
     read(open.view, head, strings, (...parts) => {
       if (--open.reads === 0 && open.isClosed) open.view?.release();
-      // A count that was called off has a wrong result.
+      // A count that was cancelled has a wrong result.
       if (open.isClosed || open.site.evaluator !== open.evaluator) answer(null);
       else answer(...parts);
     });

@@ -199,7 +199,7 @@ type Choices = Pick<
 /** The course of the current command. */
 type Progress = Pick<
   ClientState,
-  "awaitsAllNodes" | "callOff" | "inputEnded" | "isBlocked" | "reachesFar" | "unblock"
+  "awaitsAllNodes" | "cancel" | "inputEnded" | "isBlocked" | "reachesFar" | "unblock"
 >;
 
 interface Output {

@@ -21,7 +21,7 @@ interface Listed {
 }
 
 /** After this many ticks without an answer, the groups send their own heartbeats again. */
-const PATIENCE_TICKS = 5;
+const TIMEOUT_TICKS = 5;
 
 export class OutgoingPulses {
   private readonly listed = new Map<number, Listed>();
@@ -67,7 +67,7 @@ export class OutgoingPulses {
 
   /** Whether the pulses are as good as heartbeats of the group now. */
   standFor(group: LeadingGroup): boolean {
-    return this.ticksSinceAnswer < PATIENCE_TICKS && this.answeredFor(group) > 0;
+    return this.ticksSinceAnswer < TIMEOUT_TICKS && this.answeredFor(group) > 0;
   }
 
   get isSilent(): boolean {
@@ -103,8 +103,7 @@ export class OutgoingPulses {
   /** `isDue`: it is time for a pulse. */
   tick(isDue: boolean): void {
     this.ticksSinceContact++;
-    if (++this.ticksSinceAnswer === PATIENCE_TICKS)
-      for (const { group } of this.listed.values()) group.wake();
+    if (++this.ticksSinceAnswer === TIMEOUT_TICKS) for (const { group } of this.listed.values()) group.wake();
     if (this.isSilent) {
       // When the node is back, it answers heartbeats before its groups are listed again.
       this.listed.clear();
@@ -120,7 +119,7 @@ export class OutgoingPulses {
    * come.
    */
   private get mustTellEnd(): boolean {
-    return (this.isChanged || !this.isKnown) && this.ticksSinceAnswer < PATIENCE_TICKS;
+    return (this.isChanged || !this.isKnown) && this.ticksSinceAnswer < TIMEOUT_TICKS;
   }
 
   private send(): void {

@@ -21,7 +21,7 @@ const SILENT_TICKS = 100;
 /** Ticks after which the parts of an interrupted transfer are deleted: one minute. */
 const KEPT_PARTS_TICKS = 1200;
 /** After a start, every group may have parts. So they are not looked at in each tick. */
-const LOOK_AT_PARTS_TICKS = 100;
+const POLL_PARTS_TICKS = 100;
 
 const NOT_NEEDED = "the log has passed it, or another node leads by now";
 
@@ -172,9 +172,9 @@ export class IncomingSnapshots {
     if (transfer?.phase === "opening" || transfer?.phase === "receiving") {
       if (++transfer.silentTicks >= KEPT_PARTS_TICKS) this.stop(transfer, "the leader does not continue it");
     }
-    if (++this.ticks % LOOK_AT_PARTS_TICKS !== 0) return;
+    if (++this.ticks % POLL_PARTS_TICKS !== 0) return;
     for (const [group, ticks] of this.parts) {
-      if (ticks + LOOK_AT_PARTS_TICKS < KEPT_PARTS_TICKS) this.parts.set(group, ticks + LOOK_AT_PARTS_TICKS);
+      if (ticks + POLL_PARTS_TICKS < KEPT_PARTS_TICKS) this.parts.set(group, ticks + POLL_PARTS_TICKS);
       else this.deleteParts(group);
     }
   }

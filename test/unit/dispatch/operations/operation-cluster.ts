@@ -5,7 +5,7 @@ import type { ByteString } from "../../../../src/base/index";
 import { Operations } from "../../../../src/dispatch/index";
 import type { Operation, Outcome, Rows, RunOptions, Target } from "../../../../src/dispatch/index";
 import { allReady, isLater, loaded } from "../../../../src/kv/index";
-import type { Evaluator, Moment, Steps } from "../../../../src/kv/index";
+import type { Evaluator, HlcTime, Steps } from "../../../../src/kv/index";
 import { COMMIT_TIME, Space } from "../../../../src/storage/index";
 import { newShardedCluster } from "../../adapters/redis/redis-cluster";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
@@ -117,7 +117,7 @@ export function operationOf<Out>(
 }
 
 export interface Version {
-  readonly time: Moment;
+  readonly time: HlcTime;
   readonly value: ByteString;
 }
 
@@ -165,7 +165,7 @@ export function adding(amounts: Readonly<Record<ByteString, number>>): Operation
 }
 
 /** The keys of a group whose heads were written at or before a time. */
-export function scanningAt(group: number, time: Moment): Operation<void, ByteString[]> {
+export function scanningAt(group: number, time: HlcTime): Operation<void, ByteString[]> {
   return operationOf("read", [{ group }], function* (rows) {
     yield* rows.closeTime(time);
     const upper = String.fromCharCode(Space.ordered + 1);

@@ -1,15 +1,15 @@
 // Commit times, and reads at a time.
 import { isLater, loaded } from "../../../../src/kv/index";
-import type { Moment } from "../../../../src/kv/index";
+import type { HlcTime } from "../../../../src/kv/index";
 import { keepPrepared } from "../../adapters/redis/several-groups/prepared-transactions";
 import { OperationCluster, getting, operationOf, putting, scanningAt } from "./operation-cluster";
 
 /** A time that is `aheadMs` ahead of the clock of group 1. */
-function timeIn(cluster: OperationCluster, aheadMs: number): Moment {
+function timeIn(cluster: OperationCluster, aheadMs: number): HlcTime {
   return { ms: cluster.evaluator(1).hlc.read().ms + aheadMs, counter: 7 };
 }
 
-function timesOf(cluster: OperationCluster, node: number, ...keys: string[]): Moment[] {
+function timesOf(cluster: OperationCluster, node: number, ...keys: string[]): HlcTime[] {
   return cluster.run(node, getting(...keys)).map((head) => head!.time);
 }
 

@@ -141,13 +141,13 @@ test("counts read one moment, can be cancelled, and do not hold up a load", asyn
     { length: 4 },
     (_, at) =>
       new Promise<number>((resolve) => {
-        const callOff = node.storage.countRows(GROUP, { ...COUNT, snapshot }, (count) => {
+        const cancel = node.storage.countRows(GROUP, { ...COUNT, snapshot }, (count) => {
           answers.push(`count ${at}`);
           resolve(count.rows);
         });
         if (at === 1) {
-          callOff();
-          callOff();
+          cancel();
+          cancel();
           resolve(-1);
         }
       }),
@@ -161,9 +161,9 @@ test("counts read one moment, can be cancelled, and do not hold up a load", asyn
   expect(await Promise.all(counting)).toEqual([150_000, -1, 150_000, 150_000]);
   expect(answers[0]).toBe("load");
   snapshot.release();
-  const callOff = node.storage.countRows(GROUP, COUNT, () => answers.push("called off"));
+  const cancel = node.storage.countRows(GROUP, COUNT, () => answers.push("called off"));
   await node.storage.close();
-  callOff();
+  cancel();
   expect(answers).not.toContain("called off");
 });
 

@@ -3,7 +3,7 @@ import { prefixEnd } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import type { Rows } from "../../../../dispatch/index";
 import { loaded } from "../../../../kv/index";
-import type { Moment, Steps } from "../../../../kv/index";
+import type { HlcTime, Steps } from "../../../../kv/index";
 import { COMMIT_TIME } from "../../../../storage/index";
 import {
   RETENTION_MS,
@@ -28,7 +28,7 @@ export interface ShardEnd {
   readonly newest: ByteString | null;
   /** The group will write no further record. */
   readonly hasEnded: boolean;
-  readonly clock: Moment;
+  readonly clock: HlcTime;
   readonly routesVersion: number;
 }
 
@@ -36,7 +36,7 @@ export interface RecordsRequest extends ShardPart {
   /** The first position that is wanted. */
   readonly from: ByteString;
   /** The last commit time that is wanted. It is closed first. */
-  readonly until: Moment;
+  readonly until: HlcTime;
   readonly maxRows: number;
   readonly maxBytes: number;
 }

@@ -3,7 +3,7 @@
 // A record's key is the prefix of its shard, followed by its *position*. Positions sort by commit time, and are the sequence numbers.
 import { bytesOf, keyHashOfString } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import type { Moment } from "../../../../kv/index";
+import type { HlcTime } from "../../../../kv/index";
 import {
   COMMIT_TIME,
   Space,
@@ -55,11 +55,11 @@ export function positionAt(ms: number): ByteString {
 }
 
 /** Sorts after all records of this time, and before all later ones. */
-export function positionAfter({ ms, counter }: Moment): ByteString {
+export function positionAfter({ ms, counter }: HlcTime): ByteString {
   return versionBytes(ms, counter).padEnd(POSITION_BYTES + 1, "\xff");
 }
 
-export function timeOfPosition(position: ByteString): Moment {
+export function timeOfPosition(position: ByteString): HlcTime {
   const bytes = bytesOf(position.slice(0, VERSION_BYTES));
   return { ms: bytes.readUIntBE(0, 6), counter: bytes.readUInt16BE(6) };
 }

@@ -27,7 +27,7 @@ type WaitContext = ContextWith<
 > & { readonly connection: AskingClient };
 
 /** How often the members' progress is looked at. */
-const LOOK_MS = 5;
+const POLL_MS = 5;
 /** Timers count in 31 bits. */
 const LONGEST_WAIT_MS = 2 ** 30;
 /** Another leader that did not answer is asked again after this time. */
@@ -52,17 +52,17 @@ function* synced(context: WaitContext, wanted: bigint, timeoutMs: bigint): Steps
   const endMs = timeoutMs < LONGEST_WAIT_MS ? Number(timeoutMs) : LONGEST_WAIT_MS;
   const cancel = timeoutMs === 0n ? undefined : scheduler.after(endMs, () => void (wait.endedBy = "time"));
   connection.unblock = (withError) => void (wait.endedBy = withError ? "error" : "time");
-  let patienceMs = LAST_ANSWERS_MS;
+  let graceMs = LAST_ANSWERS_MS;
   try {
     for (;;) {
       others?.ask(clock.monotonicMs());
       const count = Math.min(own.value, others?.value ?? Infinity);
       if (wait.endedBy === "error") return undefined;
-      const isLate = wait.endedBy === "time" && (patienceMs -= LOOK_MS) < 0;
+      const isLate = wait.endedBy === "time" && (graceMs -= POLL_MS) < 0;
       const isKnown = others?.areComplete !== false;
       if (isKnown && (BigInt(count) >= wanted || wait.endedBy === "time")) return count;
       if (isLate || connection.inputEnded || connection.isClosing) return Math.min(count, majorityOf(server));
-      yield (resume) => void scheduler.after(LOOK_MS, resume);
+      yield (resume) => void scheduler.after(POLL_MS, resume);
     }
   } finally {
     cancel?.();

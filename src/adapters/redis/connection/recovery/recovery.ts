@@ -87,7 +87,7 @@ export class Recovery implements ReleaseSource {
   }
 
   /** The client has left, or has to. A blocking command must not take data that nobody will receive. */
-  callOff(): void {
+  cancel(): void {
     if (this.repetition?.commands[0]!.mayBlock === true) this.client.cutOff();
   }
 

@@ -1,7 +1,7 @@
 // Runs a connection's command that concerns several groups. It waits until the client's earlier commands are committed. Later ones wait until
 // the transaction has ended, or run in the same one (spanning-pipeline.ts). So may those of other clients (hot-keys.ts).
 import { assert } from "../../../../base/index";
-import { MAX_GLANCED_KEYS } from "../../../../transactions/index";
+import { MAX_OPTIMISTIC_KEYS } from "../../../../transactions/index";
 import type { AttemptEnd, Transaction } from "../../../../transactions/index";
 import type { Evaluator } from "../../../../kv/index";
 import type { ForwardAnswer } from "../../../../dispatch/index";
@@ -100,8 +100,8 @@ export class SpanningExecution {
     }
     if (together.length > 0) return this.transactTogether(together);
     const { keys, short } = spanning;
-    if (command.isRead && short !== undefined && keys.length <= MAX_GLANCED_KEYS)
-      this.glance(command, spanning, short);
+    if (command.isRead && short !== undefined && keys.length <= MAX_OPTIMISTIC_KEYS)
+      this.readOptimistically(command, spanning, short);
     else if (short?.isBlind === true && spanning.span === undefined) this.writeBlindly(command, spanning);
     else this.transactAlone(command, spanning);
   }
@@ -109,15 +109,15 @@ export class SpanningExecution {
   private writeBlindly(command: Command, spanning: SpanningCommand): void {
     const { connection } = this;
     const { blindWrites } = connection.server.coordinator!;
-    const start = (ended: Ended): void => void (connection.callOff = blindWrites.run(spanning, ended));
+    const start = (ended: Ended): void => void (connection.cancel = blindWrites.run(spanning, ended));
     this.suspend(spanning, start, (answer) => this.reply(command, answer));
   }
 
-  private glance(command: Command, spanning: SpanningCommand, short: ShortCommand): void {
+  private readOptimistically(command: Command, spanning: SpanningCommand, short: ShortCommand): void {
     let isRead = false;
     this.execution.suspend(
       (resume) =>
-        this.connection.server.coordinator!.glances.read(spanning.keys, (headers) => {
+        this.connection.server.coordinator!.optimisticReads.read(spanning.keys, (headers) => {
           isRead = headers !== undefined && short.effectsOf(headers) !== undefined;
           resume();
         }),
@@ -147,7 +147,7 @@ export class SpanningExecution {
   private start(spanning: SpanningCommand, ended: Ended, earlier?: Transaction): Transaction {
     const { connection } = this;
     const running = connection.server.coordinator!.run(spanning, ended, earlier);
-    connection.callOff = () => running.callOff();
+    connection.cancel = () => running.cancel();
     return running;
   }
 
@@ -180,10 +180,10 @@ export class SpanningExecution {
     const wait = (resume: () => void): void => {
       const answered = (given: SharedAnswer): void => {
         answer = given;
-        connection.callOff = undefined;
+        connection.cancel = undefined;
         resume();
       };
-      connection.callOff = hotKeys.wait(hotKey, { commands, run, answered });
+      connection.cancel = hotKeys.wait(hotKey, { commands, run, answered });
     };
     execution.suspend(wait, () => this.replyToAll(commands, answer));
   }
@@ -230,7 +230,7 @@ export class SpanningExecution {
         start((end) => {
           // The stand-in must end, even if the client has left.
           answer = end === "committed" ? spanning.takeReply() : end;
-          connection.callOff = undefined;
+          connection.cancel = undefined;
           this.leaveKey?.();
           this.leaveKey = undefined;
           resume();

@@ -5,8 +5,8 @@ import { RedisNode } from "../redis-node";
 type Words = readonly string[];
 
 const LONG = "x".repeat(2_000_000);
-const MOMENT = { ms: 1, counter: 0 };
-const attempt = { started: MOMENT, node: 1, process: 1, number: 1, age: MOMENT };
+const HLC_TIME = { ms: 1, counter: 0 };
+const attempt = { started: HLC_TIME, node: 1, process: 1, number: 1, age: HLC_TIME };
 
 /** A node with keys of every type. */
 function filled(key = ""): RedisNode {

@@ -182,7 +182,7 @@ describe("clients of one node that change the same key", () => {
     jest.spyOn(coordinator, "run").mockImplementation((command, done) => {
       if (command.keys.length === 2) return run(command, done);
       const refused = run(command, () => done("tooLarge"));
-      refused.callOff();
+      refused.cancel();
       return refused;
     });
     clients.forEach((client, data) => client.send(...addJob(data)));

@@ -1,11 +1,11 @@
 // Reads the headers of keys in several groups in one round, without a transaction. MGET and EXISTS try this first.
 //
-// Every answer of a leader carries a *mark*: its last committed batch. The next glance asks for keys that have not changed since that mark.
-// The mark is older than the glance. So if all leaders agree, all values were current at the moment when the glance began:
+// Every answer of a leader carries a *mark*: its last committed batch. The next read asks for keys that have not changed since that mark.
+// The mark is older than the read. So if all leaders agree, all values were current at the moment when the read began:
 //
 //   group 1     mark ├────────── a is unchanged ──────────┤ read a
 //   group 2            mark ├─── b is unchanged ───┤ read b
-//                                   ▲ the glance begins
+//                                   ▲ the read begins
 //
 // No clock is needed for this. A locked key is read only when its transaction has ended. If a key has changed, the answer brings a newer
 // mark for a second round. If that fails too, a transaction runs the command.
@@ -16,14 +16,14 @@ import type { Placement, Site } from "../../kv/index";
 import type { CommitMark, TransactionKey, TransactionTransport } from "../protocol";
 
 /** More keys need a transaction, which limits the memory of its reads. */
-export const MAX_GLANCED_KEYS = 256;
+export const MAX_OPTIMISTIC_KEYS = 256;
 const ROUNDS = 2;
 const NO_MARK: CommitMark = { term: 0, sequence: 0 };
 
 /** Receives the headers in the order of the keys, or undefined if a transaction must read them. */
 type Done = (headers: readonly (ValueHeader | null)[] | undefined) => void;
 
-export class Glances {
+export class OptimisticReads {
   private readonly marks = new Map<number, CommitMark>();
 
   constructor(
@@ -49,9 +49,9 @@ export class Glances {
     };
     for (const [{ group, leader }, its] of positions) {
       const since = this.marks.get(group) ?? NO_MARK;
-      const request = { kind: "glance", keys: its.map((at) => keys[at]!), since } as const;
+      const request = { kind: "optimisticRead", keys: its.map((at) => keys[at]!), since } as const;
       this.transport.request(leader, group, request, (outcome) => {
-        if (outcome.kind === "glanced") {
+        if (outcome.kind === "headers") {
           this.marks.set(group, outcome.mark);
           latestMs = Math.max(latestMs, timeInEra(outcome.clock.ms));
           hasChanged ||= outcome.headers.length === 0;

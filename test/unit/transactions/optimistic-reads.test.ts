@@ -1,14 +1,14 @@
 // Reads over several groups in one round. Key "a" is in group 1, key "b" in group 2.
 import { slotOfString } from "../../../src/base/index";
-import { Glances } from "../../../src/transactions/coordinator/glances";
+import { OptimisticReads } from "../../../src/transactions/coordinator/optimistic-reads";
 import { Groups, attemptOf, keysOf, preparing, putting } from "./groups";
 
-class Glancing extends Groups {
+class Reading extends Groups {
   requests = 0;
-  /** The result of the last glance. */
+  /** The result of the last read. */
   values: (string | null)[] | "needs a transaction" | undefined;
   private readonly sites = [1, 2].map((group) => ({ group, leader: 1, term: 1, evaluator: undefined }));
-  private readonly glances = new Glances(
+  private readonly optimisticReads = new OptimisticReads(
     {
       only: undefined,
       all: this.sites,
@@ -35,7 +35,7 @@ class Glancing extends Groups {
 
   begin(): void {
     this.values = undefined;
-    this.glances.read(keysOf("a", "b"), (headers) => {
+    this.optimisticReads.read(keysOf("a", "b"), (headers) => {
       this.values = headers?.map((header) => header?.rest ?? null) ?? "needs a transaction";
     });
   }
@@ -47,7 +47,7 @@ class Glancing extends Groups {
 }
 
 test("unchanged keys need one round, also while other keys change", () => {
-  const groups = new Glancing();
+  const groups = new Reading();
   groups.set(1, "other", "1");
   groups.begin();
   groups.deliver();
@@ -59,7 +59,7 @@ test.each<[string, (groups: Groups) => void]>([
   ["the leader changes", (groups) => groups.replaceLeader(2)],
   ["the leader forgets its recent changes", (groups) => [1, 2, 3].forEach(() => groups.pass(1000))],
 ])("a late request does not join an old value with a newer one, if %s", (_name, meanwhile) => {
-  const groups = new Glancing();
+  const groups = new Reading();
   groups.begin();
   groups.deliverFirst();
   groups.set(1, "a", "1");
@@ -71,16 +71,16 @@ test.each<[string, (groups: Groups) => void]>([
   expect(groups.values).toBe("needs a transaction");
 });
 
-test("a key that changed before the glance costs a second round", () => {
-  const groups = new Glancing();
+test("a key that changed before the read costs a second round", () => {
+  const groups = new Reading();
   groups.set(1, "a", "1");
   groups.begin();
   groups.deliver();
   expect(groups).toMatchObject({ values: ["1", "0"], requests: 4 });
 });
 
-test("a glance waits for a prepared transaction, whose client may have its reply", () => {
-  const groups = new Glancing();
+test("an optimistic read waits for a prepared transaction, whose client may have its reply", () => {
+  const groups = new Reading();
   groups.answerTo(1, preparing(attemptOf(1), [1], [putting("a", "1")]));
   groups.begin();
   groups.deliver();
@@ -91,7 +91,7 @@ test("a glance waits for a prepared transaction, whose client may have its reply
 });
 
 test.each([1, 2])("a key that has expired by the clock of group %i needs a transaction", (group) => {
-  const groups = new Glancing();
+  const groups = new Reading();
   groups.set(1, "a", "1", groups.node(1).clock.wall + 100);
   groups.settle();
   groups.node(group).clock.wall += 200;

@@ -1,42 +1,42 @@
-// A leader's side of a glance: it reads committed headers, and finds out whether they have changed since the coordinator's mark.
-// coordinator/glances.ts explains why that is enough.
+// A leader's side of an optimistic read: it reads committed headers, and finds out whether they have changed since the coordinator's mark.
+// coordinator/optimistic-reads.ts explains why that is enough.
 import type { ByteString } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
-import { FIRST_MOMENT, notReady } from "../../kv/index";
-import type { GlanceRequest, TransactionAnswer, TransactionKey } from "../protocol";
+import { FIRST_TIME, notReady } from "../../kv/index";
+import type { OptimisticReadRequest, TransactionAnswer, TransactionKey } from "../protocol";
 import type { Answer, GroupWrites } from "./group-writes";
 
 type Owns = (key: TransactionKey) => boolean;
 
-export function serveGlance(
+export function serveOptimisticRead(
   writes: GroupWrites,
   owns: Owns,
-  request: GlanceRequest,
+  request: OptimisticReadRequest,
   done: Answer,
   tries = 0,
 ): void {
   writes.whenCurrent(
-    () => glanceNow(writes, owns, request, done, tries),
+    () => readNow(writes, owns, request, done, tries),
     () => done({ kind: "notLeader" }),
   );
 }
 
-function glanceNow(
+function readNow(
   writes: GroupWrites,
   owns: Owns,
-  request: GlanceRequest,
+  request: OptimisticReadRequest,
   done: Answer,
   tries: number,
 ): void {
   const { evaluator } = writes;
   const { keys, since } = request;
-  if (!keys.every(owns)) return done({ kind: "refused", floor: FIRST_MOMENT });
+  if (!keys.every(owns)) return done({ kind: "refused", floor: FIRST_TIME });
   let changedIn = 0;
   for (const { userKey } of keys)
     changedIn = Math.max(changedIn, evaluator.recentChanges.lastChangeOf(userKey));
-  // After the commit, the answer has a mark with which the next glance can succeed.
+  // After the commit, the answer has a mark with which the next read can succeed.
   if (since.term !== evaluator.leadershipTerm || changedIn > since.sequence)
-    return writes.answerAfter(changedIn, () => glanced(evaluator, []), done);
+    return writes.answerAfter(changedIn, () => answerOf(evaluator, []), done);
   const session = evaluator.beginCommitted(tries);
   const headers: (ByteString | null)[] = [];
   for (const { database, userKey } of keys) {
@@ -44,19 +44,19 @@ function glanceNow(
     if (header !== notReady) headers.push(header?.value ?? null);
   }
   if (session.latestNeeded) {
-    // A key has expired, and a glance cannot delete it.
+    // A key has expired, and an optimistic read cannot delete it.
     evaluator.abandon();
-    done({ kind: "refused", floor: FIRST_MOMENT });
+    done({ kind: "refused", floor: FIRST_TIME });
   } else if (headers.length < keys.length) {
-    evaluator.loadThen(() => serveGlance(writes, owns, request, done, tries + 1));
+    evaluator.loadThen(() => serveOptimisticRead(writes, owns, request, done, tries + 1));
   } else {
     evaluator.finish();
-    done(glanced(evaluator, headers));
+    done(answerOf(evaluator, headers));
   }
 }
 
-function glanced(evaluator: Evaluator, headers: readonly (ByteString | null)[]): TransactionAnswer {
+function answerOf(evaluator: Evaluator, headers: readonly (ByteString | null)[]): TransactionAnswer {
   if (!evaluator.available) return { kind: "notLeader" };
   const mark = { term: evaluator.leadershipTerm, sequence: evaluator.releasedSequence };
-  return { kind: "glanced", clock: evaluator.hlc.read(), mark, headers };
+  return { kind: "headers", clock: evaluator.hlc.read(), mark, headers };
 }
