@@ -1,16 +1,20 @@
 // Tests that bytes leave the queue in the order in which they came, whether they waited in memory or in files.
-import { readdirSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import os from "node:os";
+import { join } from "node:path";
 import { SeededRandom } from "../../../src/base/index";
 import { SpillQueue } from "../../../src/cli/transfer/spill-queue";
 
-function directories(): string[] {
-  return readdirSync(tmpdir()).filter((name) => name.startsWith("basalt-import-"));
-}
+// Imports of other tests use the shared folder at the same time.
+const folder = mkdtempSync(join(os.tmpdir(), "basalt-spill-"));
+jest.spyOn(os, "tmpdir").mockReturnValue(folder);
+afterAll(() => {
+  jest.restoreAllMocks();
+  rmSync(folder, { recursive: true });
+});
 
 test("bytes keep their order, and no file is left", () => {
   const random = new SeededRandom(5);
-  const before = directories();
   const queue = new SpillQueue({ memoryBytes: 100, fileBytes: 50 });
   let [pushed, taken] = ["", ""];
   let mostFiles = 0;
@@ -18,7 +22,7 @@ test("bytes keep their order, and no file is left", () => {
     const text = String(step).repeat(random.below(8));
     queue.push(Buffer.from(text));
     pushed += text;
-    mostFiles = Math.max(mostFiles, directories().length - before.length);
+    mostFiles = Math.max(mostFiles, readdirSync(folder).length);
     if (random.chance(0.3)) taken += queue.take()?.toString() ?? "";
     expect(queue.bytes).toBe(pushed.length - taken.length);
   }
@@ -26,7 +30,7 @@ test("bytes keep their order, and no file is left", () => {
   for (let bytes = queue.take(); bytes !== undefined; bytes = queue.take()) taken += bytes.toString();
   expect(taken).toBe(pushed);
   queue.clear();
-  expect(directories()).toEqual(before);
+  expect(readdirSync(folder)).toEqual([]);
 });
 
 test("a reader that waits is woken by new bytes", async () => {
