@@ -4,7 +4,6 @@ export type { ServerConfig } from "./server-config";
 export { readAuthority, readOwnCertificate, readTlsFiles } from "./certificate-files";
 export type { OwnCertificate, TlsCertificates, TlsFiles } from "./certificate-files";
 export { rewriteConfigFile, tomlText } from "./file-rewrite";
-export type { FileChange } from "./file-rewrite";
 export { badOption, unknownName } from "./sources";
 export type { GivenValue } from "./sources";
 export { loadOptions } from "./option-values";

@@ -8,12 +8,10 @@ export { redisParameters, shownText, textOfBytes } from "./settings/redis-parame
 export type { ChangedParameter, ConfigRewriter, SetFailure } from "./settings/parameter-registry";
 export type { Parameter } from "./settings/parameter";
 export { UNMEASURED_DISK } from "./disk-space";
-export type { ClusterBus } from "./bus/cluster-bus";
 export { ParameterRegistry } from "./settings/parameter-registry";
 export { AccessControl } from "./users/access-control";
 export { Broadcasts } from "./bus/broadcasts";
 export { Confirmation, Confirmations } from "./bus/confirmations";
-export { SharedSettings } from "./settings/shared-settings";
 export { KeyspaceEvent } from "./settings/keyspace-events";
 export type { OutputBufferLimit } from "./settings/live-settings";
 export type { DeniedAccess } from "./users/access-log";

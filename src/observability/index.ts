@@ -2,8 +2,8 @@
 export { createLogger, flushLogger } from "./logger";
 export { LogWriter } from "./log-writer";
 export { readableLine } from "./readable-line";
-export type { LogDestination, LogLevel, Logger } from "./logger";
+export type { Logger } from "./logger";
 export { Metrics, byLabel, countsBy } from "./metrics";
-export type { MetricTable, Series } from "./metrics";
+export type { Series } from "./metrics";
 export type { Labels } from "./histogram-export";
 export { CallStatistics } from "./call-statistics";

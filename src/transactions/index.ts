@@ -9,19 +9,9 @@ export type { ShortForm, TransactionCommand, TransactionEnd } from "./coordinato
 export { TransactionRouter } from "./coordinator/transaction-router";
 export { WatchedKeys } from "./coordinator/watched-keys";
 export type { Effect } from "./effects";
-export type { Answer } from "./group/group-writes";
 export { Overtaking } from "./group/overtaking";
 export { Participant } from "./group/participant";
 export { takesPart } from "./group/records";
-export type {
-  CommitMark,
-  RowRange,
-  TransactionAnswer,
-  TransactionKey,
-  TransactionOutcome,
-  TransactionParticipant,
-  TransactionRequest,
-  TransactionTransport,
-} from "./protocol";
+export type { CommitMark, RowRange, TransactionAnswer, TransactionKey, TransactionOutcome, TransactionRequest, TransactionTransport } from "./protocol";
 export { keyOfRow, rowOfKey } from "./transaction-keys";
 export { rowInDatabase } from "./effects";

@@ -14,7 +14,6 @@ export type {
 } from "./sockets/socket-layer";
 export { StandIns } from "./forwarding/stand-ins";
 export { groupFigures } from "./accounting/group-figures";
-export type { GroupFigures } from "./accounting/group-figures";
 export { memoryFigures } from "./accounting/memory-figures";
 export { CommandRequests } from "./requests/command-requests";
 export { ParsedCommand } from "./requests/parsed-command";
