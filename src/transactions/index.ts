@@ -12,6 +12,14 @@ export type { Effect } from "./effects";
 export { Overtaking } from "./group/overtaking";
 export { Participant } from "./group/participant";
 export { takesPart } from "./group/records";
-export type { CommitMark, RowRange, TransactionAnswer, TransactionKey, TransactionOutcome, TransactionRequest, TransactionTransport } from "./protocol";
+export type {
+  CommitMark,
+  RowRange,
+  TransactionAnswer,
+  TransactionKey,
+  TransactionOutcome,
+  TransactionRequest,
+  TransactionTransport,
+} from "./protocol";
 export { keyOfRow, rowOfKey } from "./transaction-keys";
 export { rowInDatabase } from "./effects";

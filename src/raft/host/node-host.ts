@@ -21,7 +21,7 @@ import { NodePulses } from "./pulses/node-pulses";
 import { ReadyGroups } from "./ready-groups";
 import { IncomingSnapshots } from "./snapshots/incoming-snapshots";
 import { SnapshotObserver } from "./snapshots/snapshot-events";
-import type { SnapshotEvent , SnapshotStatistics } from "./snapshots/snapshot-events";
+import type { SnapshotEvent, SnapshotStatistics } from "./snapshots/snapshot-events";
 import { DEFAULT_SNAPSHOT_LIMITS, SendBudget } from "./snapshots/snapshot-limits";
 import type { SnapshotLimits } from "./snapshots/snapshot-limits";
 import type { SnapshotMessage } from "./snapshots/snapshot-message";

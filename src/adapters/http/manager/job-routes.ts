@@ -26,7 +26,7 @@ function shownJob({ clock }: ManagerScope, job: ManagedJob): ShownJob {
   return {
     id: String(job.id),
     type: job.kind,
-    origin: job.origin as ShownJob["origin"],
+    origin: job.origin,
     source_shards: job.sources.map(String),
     target_shards: job.targets.map(String),
     status: status as ShownJob["status"],

@@ -41,7 +41,7 @@ class CatalogNode extends KvNode {
 function feedOf(node: KvNode, engine: RouteEngine): CatalogFeed {
   const { storage, scheduler } = node;
   const feed = new CatalogFeed({ storage, scheduler, group: GROUP, engine });
-  feed.start();
+  void feed.start();
   return feed;
 }
 
