@@ -55,7 +55,7 @@ export function* replconf(context: SyncContext): Steps {
       connection.dumpFileParts = new Set(parts.map((part) => part.toLowerCase()));
     }
     if (
-      args.isWord(at, "ONE-HLC_TIME") &&
+      args.isWord(at, "ONE-MOMENT") &&
       server.placement.only === undefined &&
       !server.level.understands(Level.commonMoment)
     ) {
