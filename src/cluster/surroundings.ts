@@ -1,4 +1,4 @@
-// What every part of the control plane gets from its machine. `ClusterScope` adds the parts themselves.
+// The services of the machine, for every part of the control plane. `ClusterScope` adds the parts themselves.
 import type { Clock, Scheduler } from "../base/index";
 import type { Logger } from "../observability/index";
 import type { Storage } from "../storage/index";

@@ -12,7 +12,7 @@ export interface Identity {
   /** Nodes refuse connections from another cluster. "" until this node belongs to one: then it accepts only introductions. */
   readonly clusterId: () => string;
   readonly secret: string;
-  /** What a hello says about this node at the moment. */
+  /** This node's present state, for a hello. */
   readonly place: () => Pick<
     Hello,
     "incarnation" | "start" | "address" | "redisAddress" | "lastIndex" | "otherLogs"

@@ -20,7 +20,7 @@ export const CONFIRMATION = Layout.of({ group: Layout.u32, epoch: Layout.u32 }).
 /** After this time, a voter of group 1 that does not answer is replaced by a learner. That copies no data, so it need not wait long. */
 const SILENT_MS = 30_000;
 
-/** What the membership of the cluster needs to know of groups that are on some nodes only. */
+/** Groups that are on some nodes only, as the membership of the cluster sees them. */
 export type PlacedGroups = Omit<Replication, "control" | "upkeep" | "start" | "stop" | "receive">;
 
 export class Replication {

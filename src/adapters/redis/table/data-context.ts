@@ -1,4 +1,4 @@
-// What the commands on values see of their client and their server. They cannot reach users, other clients, the cluster or the
+// The client and the server, as the commands on values see them. They cannot reach users, other clients, the cluster or the
 // socket. context.ts has the services that other families may ask for.
 import type { Arguments, ReplyWriter } from "../../../resp/index";
 import type { Evaluator, Reader, Session } from "../../../kv/index";

@@ -12,7 +12,7 @@ import type { RoutesVersion } from "./routes-version";
 export const STALE = "stale";
 export type Stale = typeof STALE;
 
-/** What the operations on one node share. */
+/** The parts that the operations on one node share. */
 export interface OperationScope {
   readonly definitions: Definitions;
   readonly routesVersion: RoutesVersion;

@@ -1,4 +1,4 @@
-// What the commands see that describe the cluster, or hand its leadership over.
+// The context of the commands that describe the cluster, or hand its leadership over.
 import type { ContextWith } from "../../table/context";
 
 export type ClusterContext = ContextWith<

@@ -1,4 +1,4 @@
-// What the commands for all types must know about one of them. Each type has one such object in its own folder.
+// Describes one type to the commands that work on all types. Each type has one such object in its own folder.
 import type { ValueHeader } from "../../../../storage/index";
 import type { LiveHash, NotReady, Reader, Session, Steps } from "../../../../kv/index";
 import type { LiveSettings } from "../../../../database/index";
