@@ -106,16 +106,16 @@ schedule(
   /leave out a new group/,
   async (cluster) => {
     await cluster.send(2, ...STRINGS.map((key) => `SET ${key} 1`));
-    const { feed } = cluster.process(3).shards as unknown as {
-      feed: { take(changes: readonly string[]): void; readAtIndex: number };
-    };
-    const take = feed.take.bind(feed);
-    feed.take = (): void => undefined;
+    const { shards } = cluster.process(3);
+    const { engine } = shards["options"];
+    const change = engine.change.bind(engine);
+    engine.change = (): void => undefined;
     await cluster.ended(await cluster.submit({ kind: "split", shard: 1 }));
     await cluster.ended(await cluster.move(KEY, 4));
     const flush = cluster.begin(3, "FLUSHALL");
     await cluster.world.runFor(300);
-    Object.assign(feed, { take, readAtIndex: -1 });
+    engine.change = change;
+    shards["readAtIndex"] = -1;
     expect(await flush.reply()).toBe("OK");
     expect(await cluster.send(1, `GET ${KEY}`)).toBe("nil");
   },
