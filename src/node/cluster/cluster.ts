@@ -287,6 +287,7 @@ export class Cluster {
   async leave({ protocols }: Database): Promise<void> {
     const { replicas, scheduler, logger } = this.options;
     if (this.first.isAlone || this.first.failed) return;
+    this.standing.noteAcceptance();
     this.balancing.stop();
     this.reporter.announceStop();
     await leave({

@@ -70,13 +70,18 @@ export class Standing {
   poll(): void {
     const { replicas, network, clock } = this.options;
     const first = replicas[0]!.raft;
-    if (first.leader !== 0) {
-      network.starts.used();
-      this.takenMs = undefined;
-    }
+    this.noteAcceptance();
     const unheardMs =
       first.leader === 0 && network.clusterId !== "" ? clock.monotonicMs() - this.startedMs : 0;
     if ((first.report().lastContactMs ?? unheardMs) > SILENCE_MS && !this.isAsking) void this.ask();
+  }
+
+  /** A node that knows a leader was accepted. A stop calls this, too, because a copy of the directory often follows it. */
+  noteAcceptance(): void {
+    const { replicas, network } = this.options;
+    if (replicas[0]!.raft.leader === 0) return;
+    network.starts.used();
+    this.takenMs = undefined;
   }
 
   private async ask(): Promise<void> {
