@@ -38,9 +38,6 @@ function tasks({ storage }: StorageNode): MicroTask[] {
   return [
     inTurns(`get, random of ${KEYS} rows`, present, one),
     inTurns("get, absent", absent, one),
-    inTurns(`multiGet of ${READS}`, present, (keys) => {
-      sink.sum += storage.multiGet(GROUP, keys, "memory").length;
-    }),
     {
       name: `scan of ${READS} rows`,
       operations: READS,

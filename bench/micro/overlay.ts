@@ -3,7 +3,8 @@
 import { Batch } from "../../src/kv/batches/batch";
 import { Overlay } from "../../src/kv/rows/overlay";
 import { RowCache } from "../../src/kv/rows/row-cache";
-import { elementPrefix, hashedSubKey, versionBytes } from "../../src/storage/index";
+import { elementPrefix, versionBytes } from "../../src/storage/index";
+import { hashedSubKey } from "../../src/storage/keys";
 import { stringHeader, userKey } from "./rows";
 import { sink } from "./suite";
 import type { MicroSuite, MicroTask } from "./suite";

@@ -6,10 +6,10 @@ import {
   LogBatch,
   PAYLOAD_HEADER_BYTES,
   elementPrefix,
-  hashedSubKey,
   headerKey,
   versionBytes,
 } from "../../src/storage/index";
+import { hashedSubKey } from "../../src/storage/keys";
 import { TERM, stringHeader, userKey } from "./rows";
 import type { MicroSuite, MicroTask } from "./suite";
 

@@ -9,6 +9,7 @@ export type {
   PackedAnswer,
   RunningFaults,
   ScanArguments,
+  SharedParts,
   TestFaults,
 } from "./native-addon";
 export { ScriptRequest } from "./native-scripts";

@@ -93,7 +93,6 @@ export interface NativeEngine {
 
   getter(): NativeGet;
   getterBehind(): NativeGetBehind;
-  multiGet(group: number, keys: Uint8Array, count: number, tier: number): PackedAnswer;
   scan(tier: number, ...request: ScanArguments): PackedAnswer;
   pinSnapshot(): number;
   releaseSnapshot(id: number): void;
@@ -191,14 +190,10 @@ export interface SystemCalls {
   dieWithParent(): void;
 }
 
+export type SharedParts = [scratch: Uint8Array, result: Uint8Array, events: Float64Array, wake: () => void];
+
 export interface NativeAddon {
-  readonly Engine: new (
-    options: EngineOptions,
-    scratch: Uint8Array,
-    result: Uint8Array,
-    events: Float64Array,
-    wake: () => void,
-  ) => NativeEngine;
+  readonly Engine: new (options: EngineOptions, ...shared: SharedParts) => NativeEngine;
   readonly Sockets: NativeSocketSetConstructor;
   readonly ScriptState: NativeScriptStateConstructor;
   readonly allocator: Allocator;

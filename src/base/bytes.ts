@@ -100,7 +100,8 @@ export class ByteReader {
     return this.end - this.at;
   }
 
-  private take(length: number): number {
+  /** Skips `length` bytes and returns the offset at which they begin, or -1 on failure. */
+  skip(length: number): number {
     const at = this.at;
     if (this.failed || length > this.end - at) {
       this.failed = true;
@@ -111,28 +112,28 @@ export class ByteReader {
   }
 
   u8(): number {
-    const at = this.take(1);
+    const at = this.skip(1);
     return at < 0 ? 0 : this.bytes[at]!;
   }
 
   u16(): number {
-    const at = this.take(2);
+    const at = this.skip(2);
     return at < 0 ? 0 : getU16(this.bytes, at);
   }
 
   u32(): number {
-    const at = this.take(4);
+    const at = this.skip(4);
     return at < 0 ? 0 : getU32(this.bytes, at);
   }
 
   u48(): number {
-    const at = this.take(6);
+    const at = this.skip(6);
     return at < 0 ? 0 : getU48(this.bytes, at);
   }
 
   /** Fails on a value that a JavaScript number cannot hold exactly. */
   u64(max = Number.MAX_SAFE_INTEGER): number {
-    const at = this.take(8);
+    const at = this.skip(8);
     if (at < 0) return 0;
     const value = getU64(this.bytes, at);
     if (value > max) {
@@ -147,7 +148,7 @@ export class ByteReader {
     let value = 0;
     let scale = 1;
     for (let length = 0; length < 8; length++) {
-      const at = this.take(1);
+      const at = this.skip(1);
       if (at < 0) return 0;
       const byte = this.bytes[at]!;
       value += (byte & 0x7f) * scale;
@@ -169,11 +170,6 @@ export class ByteReader {
   /** The same as a varint. */
   replicaIdVarint(): number {
     return this.varint(maxReplicaId(this.bytes[this.at] ?? 0));
-  }
-
-  /** Skips `length` bytes and returns the offset at which they begin, or -1 on failure. */
-  skip(length: number): number {
-    return this.take(length);
   }
 }
 

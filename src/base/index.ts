@@ -17,16 +17,7 @@ export {
   varintLength,
 } from "./bytes";
 export type { ByteString } from "./bytes";
-export {
-  KEY_HASH_SEED,
-  SLOT_COUNT,
-  crc32c,
-  keyHash,
-  keyHashOfString,
-  murmur3,
-  slotOf,
-  slotOfString,
-} from "./hashes";
+export { SLOT_COUNT, crc32c, keyHash, keyHashOfString, murmur3, slotOf, slotOfString } from "./hashes";
 export { Layout, StoredFormat } from "./layout";
 export type { LaidOut } from "./layout";
 export { Periodic } from "./periodic";
@@ -42,7 +33,7 @@ export { WaitingRoom } from "./waiting-room";
 export { LatencyHistogram } from "./latency-histogram";
 export { ERA_MS, LAST_ERA, ONE_ERA, eraOf, timeInEra } from "./eras";
 export type { Eras } from "./eras";
-export { HIGHEST_LEVEL, Level, fixedLevel } from "./level";
+export { HIGHEST_LEVEL, Level } from "./level";
 export type { ClusterLevel } from "./level";
 export { Glob } from "./glob";
 export { indexOfText } from "./text-search";

@@ -73,9 +73,3 @@ export interface ClusterLevel {
    */
   use(level: number): boolean;
 }
-
-/** A level that does not change. */
-export function fixedLevel(current: number): ClusterLevel {
-  const isReached = (level: number): boolean => level <= current;
-  return { current, isKnown: true, understands: isReached, use: isReached };
-}

@@ -1,5 +1,5 @@
 // Makes files survive a loss of power. A new or renamed file needs two syncs: one for its bytes, and one for its name, which is part of its folder.
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fsyncSync, openSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
 /** Some file systems cannot sync a folder, and a folder that may only be written cannot be opened. Nothing more can be done there. */
@@ -38,5 +38,14 @@ export function replaceFile(path: string, content: string | Buffer): void {
   } catch (error) {
     rmSync(partial, { force: true });
     throw error;
+  }
+}
+
+/** The names in a folder. None if it is missing or cannot be read: the code that opens it reports that. */
+export function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
   }
 }

@@ -1,5 +1,5 @@
 // The public interface of config/.
-export { loadServerConfig, serverConfigWith, startWarnings } from "./server-config";
+export { loadServerConfig, startWarnings } from "./server-config";
 export type { ServerConfig } from "./server-config";
 export { readAuthority, readOwnCertificate, readTlsFiles } from "./certificate-files";
 export type { OwnCertificate, TlsCertificates, TlsFiles } from "./certificate-files";
@@ -32,7 +32,7 @@ export type { MirrorUrl } from "./mirror-url";
 export { DEFAULT_METRICS_PORT, routerOptions } from "./router-options";
 export type { RouterConfig } from "./router-options";
 export { decodeText, utf8Of, wideEncodingOf } from "./file-text";
-export { publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
+export { namesIn, publishFile, replaceFile, syncFile, syncFolder } from "./durable-files";
 export { OPTIONS_BY_REDIS_NAME, whyNoCounterpart } from "./redis-names";
 export { packageVersion } from "./package-version";
 export { ioThreadsOf } from "./io-threads";

@@ -81,13 +81,6 @@ export function loadServerConfig({ flags, environment }: ConfigSources): ServerC
   return Object.freeze(config);
 }
 
-/** The defaults with some values replaced, for tests and tools. The values are not checked. */
-export function serverConfigWith(values: Partial<ServerConfig> = {}): ServerConfig {
-  const config = { ...(resolveOptions(serverOptions, []) as ServerConfig), ...values };
-  if (values.advertiseHost === undefined) config.advertiseHost = config.host;
-  return Object.freeze(config);
-}
-
 /** Warnings to log at start, for values that are dangerous, ignored or guessed. */
 export function startWarnings(config: ServerConfig): string[] {
   const dangers = Object.entries<OptionTable[string]>(serverOptions).flatMap(([key, { warning }]) =>

@@ -8,9 +8,8 @@
 //
 // The map is kept decoded, as a list of versions: first the committed one, then one for each change that is not
 // committed yet.
-import { BasaltError, ByteReader, assert, bytesOf } from "../base/index";
+import { Layout, StoredFormat, assert } from "../base/index";
 import type { ByteString } from "../base/index";
-import { u32String } from "../storage/index";
 
 export const LOGICAL_DATABASES = 16;
 
@@ -23,7 +22,11 @@ export const PLAIN_DATABASE = 255;
 export const PLAIN_PHYSICAL = -1;
 /** Ids are never reused, and the next one is stored in four bytes. */
 const MAX_NEXT_ID = 0xffff_ffff;
-const FORMAT = 1;
+const COUNT = Layout.u8.choice<number>([LOGICAL_DATABASES], LOGICAL_DATABASES);
+const MAP = new StoredFormat(
+  Layout.of({ nextId: Layout.u32, physical: Layout.u32.list(COUNT) }).format(1),
+  "The stored map of databases",
+);
 
 interface Version {
   readonly sequence: number;
@@ -38,7 +41,7 @@ export class Databases {
 
   /** Takes the stored row, or null if none was ever written. Throws BasaltError CORRUPT_ROW. */
   constructor(row: ByteString | null) {
-    this.versions = [row === null ? initial() : decode(row)];
+    this.versions = [row === null ? initial() : { sequence: 0, ...MAP.decode(row) }];
   }
 
   private latest(): Version {
@@ -107,7 +110,7 @@ export class Databases {
 
   private add(version: Version): ByteString {
     this.versions.push(version);
-    return encode(version);
+    return MAP.encode(version);
   }
 
   /** The number of versions ever made: a mark for `rollback`. It stays valid while older versions are committed. */
@@ -131,30 +134,10 @@ export class Databases {
 
 /** Decodes the physical ids of the logical databases from a stored map. */
 export function physicalDatabases(row: ByteString): readonly number[] {
-  return decode(row).physical;
+  return MAP.decode(row).physical;
 }
 
 function initial(): Version {
   const physical = Array.from({ length: LOGICAL_DATABASES }, (_, index) => index);
   return { sequence: 0, nextId: LOGICAL_DATABASES, physical };
-}
-
-function encode(version: Version): ByteString {
-  const head =
-    String.fromCharCode(FORMAT) + u32String(version.nextId) + String.fromCharCode(version.physical.length);
-  return head + version.physical.map(u32String).join("");
-}
-
-function decode(row: ByteString): Version {
-  const reader = new ByteReader(bytesOf(row));
-  const format = reader.u8();
-  const nextId = reader.u32();
-  const physical = Array.from({ length: reader.u8() }, () => reader.u32());
-  if (reader.failed || reader.remaining !== 0 || format !== FORMAT || physical.length !== LOGICAL_DATABASES) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The stored map of databases cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  return { sequence: 0, nextId, physical };
 }

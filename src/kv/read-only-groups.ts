@@ -1,25 +1,22 @@
 // The groups that an operator has closed for clients' writes. They are one row of group 1, of which each node keeps a copy.
 //
 // Both the node that takes a request and the leader that runs it ask here. Expiry and other upkeep go on.
-import { BasaltError } from "../base/index";
+import { Layout, StoredFormat } from "../base/index";
 import type { ByteString } from "../base/index";
 import { FIRST_GROUP } from "../routing/index";
-import { MetaField, getU32String, metaKey, u32String } from "../storage/index";
+import { MetaField, metaKey } from "../storage/index";
 import type { Storage } from "../storage/index";
 
 export const READ_ONLY_ROW = metaKey(MetaField.readOnlyGroups);
-const FORMAT = "\x01";
+const LIST = new StoredFormat(Layout.u32.list().format(1), "The list of read-only shards");
 
 export function encodeReadOnly(groups: readonly number[]): ByteString {
-  return FORMAT + groups.map(u32String).join("");
+  return LIST.encode(groups);
 }
 
 /** Throws BasaltError CORRUPT_ROW. */
-export function decodeReadOnly(row: ByteString | null): number[] {
-  if (row === null) return [];
-  if (!row.startsWith(FORMAT) || row.length % 4 !== 1)
-    throw new BasaltError("CORRUPT_ROW", "The list of read-only shards has an unknown format.");
-  return Array.from({ length: row.length >>> 2 }, (_, at) => getU32String(row, 1 + 4 * at));
+export function decodeReadOnly(row: ByteString | null): readonly number[] {
+  return row === null ? [] : LIST.decode(row);
 }
 
 export class ReadOnlyGroups {

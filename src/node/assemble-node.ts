@@ -77,8 +77,8 @@ export function assembleNode<M extends Makers>(machine: NodeOptions, makers: M):
     const database = newDatabase(shards, cluster, { settings, diskSpace, commands, ...dispatch }, options);
     const operations = newOperations(database, dispatch.receiver);
     const access = newAccess(database, operations, shards.times, options);
-    const parts = { shards, monitor, cluster, database, operations, access };
-    const node = (above.node = new Node(parts, loneControl, options));
+    const node = new Node(shards, monitor, cluster, database, operations, access, loneControl, options);
+    above.node = node;
     const protocols = Object.fromEntries(made.map(([name, protocol]) => [name, protocol.attach(node)]));
     database.protocols.push(...Object.values(protocols));
     above.protocols = database.protocols;
@@ -188,19 +188,7 @@ function newCluster(
   above: Above,
 ): Cluster | undefined {
   if (network === undefined) return undefined;
-  const {
-    host,
-    groups,
-    placement,
-    foundedCount,
-    transactions,
-    catalog,
-    offers,
-    moves,
-    calls,
-    reports,
-    times,
-  } = shards;
+  const { host, groups, placement, catalog, offers, moves, calls, reports, times } = shards;
   return new Cluster({
     ...{ config, logger, clock, scheduler, processNumber, tracer },
     ...disk,
@@ -209,7 +197,7 @@ function newCluster(
     replicas: groups.all,
     sites: placement.all,
     otherLogs: () => groups.otherLogs,
-    shards: foundedCount,
+    shards: shards.foundedCount,
     moveBytes: tuning?.moves?.moveBytes,
     troubles: () => above.node!.troubles,
     processor: processor ?? { busyMs: () => 0, spareCores: () => 0 },
@@ -222,7 +210,7 @@ function newCluster(
     traffic: () => above.node!.traffic,
     spread: (index) => above.node!.spread(index),
     balancerTuning: tuning?.balancer,
-    transactions: transactions.router,
+    transactions: shards.transactions.router,
     ...shared,
     failed: (error) => above.node?.fail(error),
   });

@@ -20,17 +20,7 @@ import type { NodeShards } from "./node-shards";
 import { whyMostAreLeaderless, whyNotReady, whyOneIsLeaderless } from "./readiness";
 import { loadRedisTable, tellOfStoredSettings } from "./configured-settings";
 
-export type NodeParts = Pick<Node, "shards" | "monitor" | "cluster" | "database" | "operations" | "access">;
-
 export class Node {
-  readonly shards: NodeShards;
-  readonly monitor: DiskSpaceMonitor | undefined;
-  /** Undefined if the node has no network. */
-  readonly cluster: Cluster | undefined;
-  readonly database: Database;
-  /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
-  readonly operations: Operations;
-  readonly access: NodeAccess;
   /** The samples of the last minutes, oldest first. The server takes them. */
   traffic: readonly TrafficSample[] = [];
   /** Resolves only if the node cannot continue: its disk has failed, or the cluster does not accept it. */
@@ -47,17 +37,18 @@ export class Node {
   private readonly isAlone: boolean;
 
   constructor(
-    { shards, monitor, cluster, database, operations, access }: NodeParts,
+    readonly shards: NodeShards,
+    readonly monitor: DiskSpaceMonitor | undefined,
+    /** Undefined if the node has no network. */
+    readonly cluster: Cluster | undefined,
+    readonly database: Database,
+    /** Runs the requests of all protocols other than Redis. Their adapters register their operations here. */
+    readonly operations: Operations,
+    readonly access: NodeAccess,
     /** Builds the control plane for a node without a network. */
     private readonly loneControl: () => Cluster,
     readonly options: NodeOptions,
   ) {
-    this.shards = shards;
-    this.monitor = monitor;
-    this.cluster = cluster;
-    this.database = database;
-    this.operations = operations;
-    this.access = access;
     this.crashes = new CrashCount(options.disk.storage, options.scheduler);
     this.failed = new Promise((resolve) => (this.fail = resolve));
     this.isAlone = options.disk.start.kind === "member" && shards.first.raft.isAlone;

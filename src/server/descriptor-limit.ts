@@ -3,8 +3,9 @@
 // Connections share this limit with RocksDB's table files. A table that cannot be opened counts as a failed disk, so
 // clients must leave room for them. Node.js raises the soft limit to the hard limit when it starts, so no more can be
 // gained here.
-import { readFileSync, readdirSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { namesIn } from "../config/index";
 import { SEGMENT_FILE } from "../storage/index";
 
 /**
@@ -27,15 +28,8 @@ export function openFilesLimit(limits: () => string = readOwnLimits): number | u
 
 /** The number of tables and segments in the data directory. */
 export function tablesIn(dataDirectory: string): number {
-  return filesIn(join(dataDirectory, "data"), /\.sst$/) + filesIn(join(dataDirectory, "log"), SEGMENT_FILE);
-}
-
-function filesIn(folder: string, pattern: RegExp): number {
-  try {
-    return readdirSync(folder).filter((name) => pattern.test(name)).length;
-  } catch {
-    return 0;
-  }
+  const tables = namesIn(join(dataDirectory, "data")).filter((name) => name.endsWith(".sst"));
+  return tables.length + namesIn(join(dataDirectory, "log")).filter((name) => SEGMENT_FILE.test(name)).length;
 }
 
 /** The number of clients to allow: `wanted`, or fewer if the limit requires it, but at least a quarter of the limit. */

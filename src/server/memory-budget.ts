@@ -20,16 +20,12 @@ const MAX_WRITE_BUFFER_BYTES = 64 * MIB;
 const MAX_HOT_ROWS_BYTES = 2 ** 34;
 const WRITE_BUFFER_SHARE = 1 / 32;
 
-export interface MemoryShares {
-  readonly writeBufferBytes: number;
-  readonly hotRowsBytes: number;
-  readonly cacheBytes: number;
-}
+type Share = "writeBufferBytes" | "hotRowsBytes" | "cacheBytes";
 
 export function memoryShares(
-  options: Pick<ServerConfig, "memory" | "writeBufferBytes" | "hotRowsBytes" | "cacheBytes">,
+  options: Pick<ServerConfig, "memory" | Share>,
   usableBytes = usableMemory(),
-): MemoryShares {
+): Record<Share, number> {
   const { memory = defaultMemory(1, usableBytes) } = options;
   const writeBuffer = Math.min(MAX_WRITE_BUFFER_BYTES, wholeMebibytes(memory * WRITE_BUFFER_SHARE));
   const rest = memory - WRITE_BUFFERS * writeBuffer;

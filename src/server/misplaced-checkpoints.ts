@@ -1,6 +1,7 @@
 // Finds checkpoints that were meant to be the data directory, but lie inside it. `cp -r backup data` puts one there if `data` exists.
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { namesIn } from "../config/index";
 import type { Logger } from "../observability/index";
 
 /** Call this before the storage is opened, because that makes a new directory look used. */
@@ -19,10 +20,5 @@ export function warnOfMisplacedCheckpoints(dataDir: string, logger: Pick<Logger,
 }
 
 function entriesOf(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder).map((name) => join(folder, name));
-  } catch {
-    // The folder does not exist yet. If it cannot be read, opening the storage says so.
-    return [];
-  }
+  return namesIn(folder).map((name) => join(folder, name));
 }

@@ -5,21 +5,15 @@ import * as path from "node:path";
 import { errorText } from "../base/index";
 import { badOption, replaceFile, utf8Of } from "../config/index";
 import type { ServerConfig } from "../config/index";
-import type { Database } from "../database/index";
+import type { Database, DatabaseOptions } from "../database/index";
 import type { Logger } from "../observability/index";
-import type { UserFile, UserSource } from "../access/index";
-
-export interface ConfiguredUsers {
-  /** The file of ACL LOAD and ACL SAVE. */
-  readonly userFile?: UserFile;
-  readonly configuredUsers?: UserSource;
-}
+import type { UserFile } from "../access/index";
 
 /** Throws BasaltError BAD_OPTION if users are defined in both places. */
 export function configuredUsers(
   { aclfile, configFile = "", redisUsers }: ServerConfig,
   logger: Logger,
-): ConfiguredUsers {
+): Pick<DatabaseOptions, "userFile" | "configuredUsers"> {
   const hasTable = redisUsers !== undefined && redisUsers.size > 0;
   if (aclfile === undefined && !hasTable) return {};
   if (aclfile === undefined) {

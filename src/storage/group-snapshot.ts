@@ -52,6 +52,9 @@ export interface RestoredState {
   readonly hardState: HardStateRecord;
 }
 
+/** Hears the result of a call, or why there is none. */
+export type Outcome<Result = undefined> = (result: Result | BasaltError) => void;
+
 export interface GroupSnapshots {
   /**
    * Writes all rows of the group to files. The rows are those of this moment, however long the export takes. Returns
@@ -60,21 +63,11 @@ export interface GroupSnapshots {
    * The files remain until `release`. Those of an earlier process are deleted when the storage opens. Error:
    * SNAPSHOT_FAILED.
    */
-  export(
-    group: number,
-    options: ExportOptions,
-    done: (result: SnapshotDescription | BasaltError) => void,
-  ): AppliedRecord;
+  export(group: number, options: ExportOptions, done: Outcome<SnapshotDescription>): AppliedRecord;
   /**
    * Reads up to `maxBytes` of an exported file, and fewer only at its end. Errors: SNAPSHOT_UNKNOWN, SNAPSHOT_FAILED.
    */
-  readChunk(
-    id: number,
-    file: number,
-    offset: number,
-    maxBytes: number,
-    done: (result: Uint8Array | BasaltError) => void,
-  ): void;
+  readChunk(id: number, file: number, offset: number, maxBytes: number, done: Outcome<Uint8Array>): void;
   /** Deletes the files of an export. Does nothing if the id is unknown. */
   release(id: number): void;
 
@@ -83,25 +76,19 @@ export interface GroupSnapshots {
    * many bytes of each file are already here. Drops the parts of any other snapshot of the same group. Errors:
    * SNAPSHOT_FAILED.
    */
-  receive(description: SnapshotDescription, done: (received: readonly number[] | BasaltError) => void): void;
+  receive(description: SnapshotDescription, done: Outcome<readonly number[]>): void;
   /**
    * Appends bytes to a file. They must continue it, so submit the next chunk of a file when the last one is done.
    * Errors: SNAPSHOT_UNKNOWN, SNAPSHOT_MISPLACED (the bytes do not continue the file; nothing was written),
    * SNAPSHOT_FAILED (call `receive` to learn how much was written).
    */
-  writeChunk(
-    id: number,
-    file: number,
-    offset: number,
-    bytes: Uint8Array,
-    done: (failure: BasaltError | undefined) => void,
-  ): void;
+  writeChunk(id: number, file: number, offset: number, bytes: Uint8Array, done: Outcome): void;
   /**
    * Checks the received files and syncs them. Reads every byte, so it can take seconds. Errors: SNAPSHOT_UNKNOWN,
    * SNAPSHOT_INCOMPLETE, SNAPSHOT_FAILED, and SNAPSHOT_DAMAGED: the damaged files were deleted, so `receive` answers 0
    * for them and they can be sent again.
    */
-  verify(id: number, done: (failure: BasaltError | undefined) => void): void;
+  verify(id: number, done: Outcome): void;
   /**
    * Replaces the group by a verified snapshot: its rows, its applied record, its log, its configuration and its hard
    * state. After a crash, all of them are old or all are new. Afterwards the log is empty and begins behind the
@@ -113,7 +100,7 @@ export interface GroupSnapshots {
    * The error SNAPSHOT_OUTDATED means that entries at or above the snapshot's applied entry were already submitted to
    * be applied. Then nothing has changed. A failed write ends the storage, as everywhere.
    */
-  restore(id: number, state: RestoredState, done: (failure: BasaltError | undefined) => void): void;
+  restore(id: number, state: RestoredState, done: Outcome): void;
   /** Deletes what was received for the group, whether complete or not. */
   abandon(group: number): void;
 }

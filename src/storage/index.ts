@@ -17,7 +17,6 @@ export {
   elementPrefix,
   elementPrefixLength,
   getU32String,
-  hashedSubKey,
   headerKey,
   headerKeyOfElement,
   parseElementKey,
@@ -47,12 +46,10 @@ export { decodeSnapshotDescription, encodeSnapshotDescription } from "./group-sn
 export type { SnapshotDescription, SnapshotFile } from "./group-snapshot";
 export { LogBatch } from "./log-batch";
 export {
-  MAX_PAYLOAD_BYTES,
   OperationReader,
   OperationTag,
   PAYLOAD_HEADER_BYTES,
   PayloadFlag,
-  endsBatch,
   putPayloadHeader,
   readPayloadHeader,
 } from "./payload";
@@ -97,7 +94,6 @@ export type {
   Snapshot,
   Storage,
   StorageListener,
-  StoredEntry,
 } from "./types";
 export {
   INLINE_STRING_MAX_BYTES,

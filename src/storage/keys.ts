@@ -153,9 +153,8 @@ export function elementPrefixLength(key: ByteString): number {
 
 /** Splits an element key, or an element prefix, which has an empty sub-key. undefined if `key` is neither. */
 export function parseElementKey(key: ByteString): ElementKeyParts | undefined {
-  if (key.charCodeAt(0) !== Space.element || key.length < ELEMENT_KEY_PREFIX_BYTES) return undefined;
-  const userKeyEnd = ELEMENT_KEY_PREFIX_BYTES + getU32String(key, HEADER_KEY_PREFIX_BYTES);
-  if (userKeyEnd + VERSION_BYTES > key.length) return undefined;
+  const userKeyEnd = elementPrefixLength(key) - VERSION_BYTES;
+  if (userKeyEnd < 0) return undefined;
   return {
     db: databaseOfKey(key),
     userKey: key.slice(ELEMENT_KEY_PREFIX_BYTES, userKeyEnd),
@@ -188,9 +187,4 @@ export function collectionTombstoneKey(prefix: ByteString): ByteString {
 /** The tombstone for a flushed physical database. */
 export function databaseTombstoneKey(db: number): ByteString {
   return String.fromCharCode(Space.tombstone, TombstoneKind.database) + u32String(db) + "\0\0";
-}
-
-/** The tombstone for an expired key. `header` is its header key. */
-export function keyTombstoneKey(header: ByteString): ByteString {
-  return String.fromCharCode(Space.tombstone, TombstoneKind.key) + header.slice(1);
 }

@@ -239,7 +239,6 @@ export interface Storage extends RowStorage {
   /** The same for large deletions, removed groups and compacted log entries alone. Call it from time to time: it is cheap. */
   reclaimDeletions(): void;
 
-  multiGet(group: number, keys: readonly ByteString[], tier: ReadTier): (ByteString | null | NotInMemory)[];
   findGarbage(group: number, request: GarbageRequest, done: (garbage: Garbage) => void): void;
   /** The tallies that have rows, by rising id. They come from memory, and include expired rows. */
   readTallies(group: number, space: number): Tally[];

@@ -22,6 +22,7 @@ import {
   varintLength,
 } from "../base/index";
 import type { ByteString } from "../base/index";
+import { getU32String } from "./keys";
 
 export const VALUE_HEADER_FORMAT = 1;
 export const ValueType = { string: 1, hash: 2, list: 3, set: 4, sortedSet: 5, stream: 6 } as const;
@@ -97,14 +98,7 @@ export function changedHeader(header: ValueHeader, changes: Partial<ValueHeader>
 const head = Buffer.alloc(VALUE_HEADER_MAX_BYTES);
 
 function u48At(text: ByteString, at: number): number {
-  return (
-    ((text.charCodeAt(at) << 8) | text.charCodeAt(at + 1)) * 0x1_0000_0000 +
-    ((text.charCodeAt(at + 2) << 24) |
-      (text.charCodeAt(at + 3) << 16) |
-      (text.charCodeAt(at + 4) << 8) |
-      text.charCodeAt(at + 5)) +
-    (text.charCodeAt(at + 2) >= 0x80 ? 0x1_0000_0000 : 0)
-  );
+  return ((text.charCodeAt(at) << 8) | text.charCodeAt(at + 1)) * 0x1_0000_0000 + getU32String(text, at + 2);
 }
 
 function corrupt(what: string): BasaltError {

@@ -2,7 +2,8 @@
 // within a bounded number of ordinary seeds. A canary that is not found is a hole in the simulator.
 import type { Evaluator } from "../../src/kv/index";
 import { PAYLOAD_HEADER_BYTES, PayloadFlag } from "../../src/storage/index";
-import type { StorageListener, StoredEntry } from "../../src/storage/index";
+import type { StorageListener } from "../../src/storage/index";
+import type { StoredEntry } from "../../src/storage/types";
 import type { Sabotage } from "./sim-node";
 
 export interface Canary {

@@ -9,7 +9,6 @@ import type { Connection } from "../../src/adapters/redis/connection/connection"
 import type { RedisServer } from "../../src/adapters/redis/index";
 import { NodeLevel } from "../../src/cluster/index";
 import type { OpenGroup } from "../../src/cluster/index";
-import { serverConfigWith } from "../../src/config/index";
 import type { Evaluator, Sweeper } from "../../src/kv/index";
 import { assembleNode } from "../../src/node/index";
 import type { NodeDisk } from "../../src/node/index";
@@ -18,6 +17,7 @@ import type { FullNode } from "../../src/protocols/index";
 import { allProtocols } from "../../src/protocols/index";
 import type { RaftGroup } from "../../src/raft/host/index";
 import { OutputBlockPool } from "../../src/resp/index";
+import { serverConfigWith } from "../support/server-config";
 import type { CommittedLog } from "./checks/committed-log";
 import { EvaluationNotes } from "./checks/evaluation-notes";
 import type { Operation, Order } from "./checks/history";

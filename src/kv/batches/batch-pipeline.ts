@@ -282,7 +282,7 @@ export class BatchPipeline {
   /** Leadership was lost, and with it every batch that is not committed. */
   lost(): void {
     const { open, committedSequence } = this.overlay;
-    const proposed = drain(this.uncommitted);
+    const proposed = Array.from({ length: this.uncommitted.length }, () => this.uncommitted.shift()!);
     const lost = [...proposed, open];
     const indexes = proposed.map(({ index }) => index);
     const { leadershipTerm: term } = this.owner;
@@ -302,10 +302,4 @@ export class BatchPipeline {
     this.stopLingering();
     this.overlay.clear(firstBatch(this.overlay.open.sequence + 1));
   }
-}
-
-function drain<T>(queue: RingQueue<T>): T[] {
-  const items: T[] = [];
-  for (let item = queue.shift(); item !== undefined; item = queue.shift()) items.push(item);
-  return items;
 }

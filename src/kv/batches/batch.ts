@@ -25,7 +25,7 @@ import {
   putValueHeader,
   valueHeaderLength,
 } from "../../storage/index";
-import type { PayloadHeader, ValueHeader } from "../../storage/index";
+import type { ValueHeader } from "../../storage/index";
 import type { HybridClock } from "../hybrid-clock";
 import type { ReleaseWaiter } from "./release";
 import { HELD_CHANGE_BYTES, HELD_MAX_BYTES } from "./held-value";
@@ -272,24 +272,9 @@ export class Batch implements ViewedBytes {
     }
   }
 
-  /** Adds the changed elements in [lower, upper) to `found`. Both bounds lie within a prefix of `prefixBytes` bytes. */
-  collectElements(lower: ByteString, upper: ByteString, prefixBytes: number, found: Set<ByteString>): void {
-    if (this.operationCount === 0) return;
-    this.changedElements ??= new ChangedElements();
-    this.changedElements.collect(this, lower, upper, prefixBytes, found);
-  }
-
-  /** Adds the numbers of changed elements under `prefix` to `counts`, by the first byte of their sub-keys. */
-  countElements(prefix: ByteString, counts: Uint32Array): void {
-    if (this.operationCount > 0)
-      (this.changedElements ??= new ChangedElements()).countByByte(this, prefix, counts);
-  }
-
-  /** Adds the changed plain rows in [lower, upper) to `found`. */
-  collectPlainRows(lower: ByteString, upper: ByteString, found: Set<ByteString>): void {
-    if (this.operationCount === 0) return;
-    this.changedElements ??= new ChangedElements();
-    this.changedElements.collectPlain(this, lower, upper, found);
+  /** The elements and plain rows that the batch changes. */
+  get changed(): ChangedElements {
+    return (this.changedElements ??= new ChangedElements(this));
   }
 
   /** Drops the operations after the mark, which is a length and a count taken earlier. */
@@ -315,40 +300,22 @@ export class Batch implements ViewedBytes {
    */
   seal(term: number, routeEpoch: number, hlc: HybridClock, maxEntryBytes: number): Buffer[] {
     const operations = latestOperations(this);
-    const { bytes, length, operationCount: total } = operations;
-    if (length <= maxEntryBytes) {
+    const { bytes, length } = operations;
+    const withHead = (payload: Buffer, flags: number, operationCount: number, fragment: number): Buffer => {
       hlc.advance();
-      this.putHead(bytes, term, routeEpoch, hlc, { flags: 0, operationCount: total, fragment: 0 });
-      this.clockMs = hlc.ms;
-      this.clockCounter = hlc.counter;
-      return [bytes.subarray(0, length)];
-    }
-    const cuts = cutsOf(operations, maxEntryBytes);
-    const payloads = cuts.map(({ start, end, operationCount }, fragment) => {
+      const hlcMs = (this.clockMs = hlc.ms);
+      const hlcCounter = (this.clockCounter = hlc.counter);
+      putPayloadHeader(payload, 0, { flags, term, routeEpoch, hlcMs, hlcCounter, operationCount, fragment });
+      return payload;
+    };
+    if (length <= maxEntryBytes)
+      return [withHead(bytes.subarray(0, length), 0, operations.operationCount, 0)];
+    return cutsOf(operations, maxEntryBytes).map(({ start, end, operationCount }, fragment, cuts) => {
       const payload = Buffer.allocUnsafeSlow(PAYLOAD_HEADER_BYTES + end - start);
       const last = fragment === cuts.length - 1 ? PayloadFlag.lastFragment : 0;
-      hlc.advance();
-      this.putHead(payload, term, routeEpoch, hlc, {
-        flags: PayloadFlag.fragment | last,
-        operationCount,
-        fragment,
-      });
       bytes.copy(payload, PAYLOAD_HEADER_BYTES, start, end);
-      return payload;
+      return withHead(payload, PayloadFlag.fragment | last, operationCount, fragment);
     });
-    this.clockMs = hlc.ms;
-    this.clockCounter = hlc.counter;
-    return payloads;
-  }
-
-  private putHead(
-    payload: Buffer,
-    term: number,
-    routeEpoch: number,
-    { ms: hlcMs, counter: hlcCounter }: HybridClock,
-    part: Pick<PayloadHeader, "flags" | "operationCount" | "fragment">,
-  ): void {
-    putPayloadHeader(payload, 0, { term, routeEpoch, hlcMs, hlcCounter, ...part });
   }
 
   private putKeyed(tag: number, key: ByteString): number {

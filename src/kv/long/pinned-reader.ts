@@ -50,7 +50,7 @@ export class PinnedReader implements Reader {
 
   constructor(
     readonly view: ReadView,
-    private readonly tell: (announcement: Announcement) => void,
+    readonly announce: (announcement: Announcement) => void,
   ) {
     this.nowMs = view.nowMs;
   }
@@ -117,11 +117,16 @@ export class PinnedReader implements Reader {
   }
 
   scan(lower: ByteString, upper: ByteString, limits: ScanLimits): Page | NotReady {
-    const page = this.answerTo({ lower, upper, limits });
-    if (page === notReady) return notReady;
-    const { keys, values } = page;
+    const name = scanName(lower, upper, limits);
+    const answer = this.pages.get(name);
+    if (answer === undefined) {
+      this.missingPages.set(name, { lower, upper, limits });
+      return notReady;
+    }
+    answer.isUsed = true;
+    const { keys, values, done } = answer.page;
     const last = keys[keys.length - 1];
-    if (page.done || last === undefined) return { keys, values, next: undefined };
+    if (done || last === undefined) return { keys, values, next: undefined };
     return { keys, values, next: limits.reverse === true ? last : last + "\0" };
   }
 
@@ -140,21 +145,6 @@ export class PinnedReader implements Reader {
 
   fixTime(): void {
     this.needsFixedTime = true;
-  }
-
-  announce(announcement: Announcement): void {
-    this.tell(announcement);
-  }
-
-  private answerTo(request: Request): ScanPage | NotReady {
-    const name = scanName(request.lower, request.upper, request.limits);
-    const answer = this.pages.get(name);
-    if (answer === undefined) {
-      this.missingPages.set(name, request);
-      return notReady;
-    }
-    answer.isUsed = true;
-    return answer.page;
   }
 }
 

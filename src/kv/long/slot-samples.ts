@@ -1,15 +1,13 @@
 // Samples the slots of a database through a session. Storage cannot do this, because it does not see the session's own
 // effects.
 import type { ByteString } from "../../base/index";
-import { getU32String, slotPrefix } from "../../storage/index";
+import { HEADER_KEY_PREFIX_BYTES, getU32String, slotOfHeaderKey, slotPrefix } from "../../storage/index";
 import type { SlotSample } from "../../storage/index";
 import type { Reader, SlotRange } from "../reader";
 import { loaded } from "../steps";
 import type { Page, Steps } from "../steps";
 
 const SAMPLE_BYTES = 256 * 1024;
-/** A header's key is: space, database (4 bytes), slot (2), hash (4), user key. */
-const SLOT_AT = 5;
 
 export function* sampleByPages(
   reader: Reader,
@@ -35,7 +33,7 @@ export function* sampleByPages(
 }
 
 function addTo(samples: SlotSample[], headerKey: ByteString): void {
-  const slot = (headerKey.charCodeAt(SLOT_AT) << 8) | headerKey.charCodeAt(SLOT_AT + 1);
+  const slot = slotOfHeaderKey(headerKey);
   const rows = samples[samples.length - 1]?.slot === slot ? samples.pop()!.rows : 0;
-  samples.push({ slot, rows: rows + 1, lastHash: getU32String(headerKey, SLOT_AT + 2) });
+  samples.push({ slot, rows: rows + 1, lastHash: getU32String(headerKey, HEADER_KEY_PREFIX_BYTES - 4) });
 }

@@ -51,10 +51,7 @@ export class StepRunner {
   advance(): void {
     if (this.isDropped) return;
     const { scope, steps } = this;
-    if (scope.mustEnd) {
-      steps.return();
-      return scope.ended();
-    }
+    if (scope.mustEnd) return this.endEarly();
     scope.turnBegins();
     const sliceEndMs = this.sliceEndMs();
     for (;;) {
@@ -66,10 +63,7 @@ export class StepRunner {
         return;
       }
       this.loads = 0;
-      if (scope.mustEnd) {
-        steps.return();
-        return scope.ended();
-      }
+      if (scope.mustEnd) return this.endEarly();
       const wait =
         typeof request === "function" ? request : (resume: () => void) => scope.pause(request, resume);
       if (!this.isDoneAtOnce(wait)) return;
@@ -82,6 +76,11 @@ export class StepRunner {
         return;
       }
     }
+  }
+
+  private endEarly(): void {
+    this.steps.return();
+    this.scope.ended();
   }
 
   private sliceEndMs(): number {

@@ -13,13 +13,7 @@ import {
   elementPrefixLength,
   isPlainSpace,
 } from "../../storage/index";
-
-/** The part of a batch that is read here. */
-interface Operations {
-  readonly bytes: Buffer;
-  readonly length: number;
-  readonly operationCount: number;
-}
+import type { EncodedOperations } from "../batches/latest-operations";
 
 /** The keys under one element prefix, by the byte that follows the prefix. */
 type Siblings = Map<number, ByteString[]>;
@@ -31,18 +25,14 @@ export class ChangedElements {
   private length = PAYLOAD_HEADER_BYTES;
   private count = 0;
 
+  constructor(private readonly operations: EncodedOperations) {}
+
   /**
    * Adds the changed keys in [lower, upper) to `found`. Both bounds lie within one element prefix of `prefixBytes` bytes.
    * Also finds keys whose change was taken back.
    */
-  collect(
-    operations: Operations,
-    lower: ByteString,
-    upper: ByteString,
-    prefixBytes: number,
-    found: Set<ByteString>,
-  ): void {
-    if (this.length < operations.length) this.extend(operations);
+  collect(lower: ByteString, upper: ByteString, prefixBytes: number, found: Set<ByteString>): void {
+    this.extend();
     const prefix = lower.slice(0, prefixBytes);
     const siblings = this.collections.get(prefix);
     if (siblings === undefined) return;
@@ -56,16 +46,16 @@ export class ChangedElements {
   }
 
   /** The same for a range of plain rows. */
-  collectPlain(operations: Operations, lower: ByteString, upper: ByteString, found: Set<ByteString>): void {
-    if (this.length < operations.length) this.extend(operations);
+  collectPlain(lower: ByteString, upper: ByteString, found: Set<ByteString>): void {
+    this.extend();
     const { plainRows } = this;
     for (let at = firstFrom(plainRows, lower); at < plainRows.length && plainRows[at]! < upper; at++)
       found.add(plainRows[at]!);
   }
 
   /** Adds the numbers of changed keys under an element prefix to `counts`, by the byte that follows it. */
-  countByByte(operations: Operations, prefix: ByteString, counts: Uint32Array): void {
-    if (this.length < operations.length) this.extend(operations);
+  countByByte(prefix: ByteString, counts: Uint32Array): void {
+    this.extend();
     for (const [byte, { length }] of this.collections.get(prefix) ?? []) counts[byte]! += length;
   }
 
@@ -76,7 +66,9 @@ export class ChangedElements {
     this.count = operationCount;
   }
 
-  private extend({ bytes, length, operationCount }: Operations): void {
+  private extend(): void {
+    const { bytes, length, operationCount } = this.operations;
+    if (this.length >= length) return;
     const reader = new OperationReader(bytes, this.length, length, operationCount - this.count);
     while (reader.next()) {
       const { tag, keyStart, keyEnd } = reader;

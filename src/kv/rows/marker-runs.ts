@@ -5,6 +5,7 @@
 // change is cut out of it before the next scan. The runs live in the leader's memory, and may be forgotten at any time.
 import { bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
+import type { RowRange } from "../../storage/index";
 import { notReady } from "../steps";
 import type { NotReady, Page } from "../steps";
 import type { ScanLimits } from "./scan";
@@ -24,16 +25,11 @@ export interface Markers {
   readonly upTo: ByteString | undefined;
 }
 
-interface Range {
-  readonly lower: ByteString;
-  readonly upper: ByteString;
-}
-
-interface Run extends Range {
+interface Run extends RowRange {
   /** Of its newest marker. */
   readonly time: ByteString;
   /** Contains all rows that have changed since the last scan. */
-  changed?: Range;
+  changed?: RowRange;
 }
 
 interface Scanner {
@@ -79,12 +75,12 @@ export class MarkerRuns {
   }
 
   /** The same as a scan of the session, but it may leave out markers. The caller has checked the locks of the whole range. */
-  scan(session: Scanner, range: Range, limits: ScanLimits, markers: Markers): Page | NotReady {
+  scan(session: Scanner, range: RowRange, limits: ScanLimits, markers: Markers): Page | NotReady {
     this.cutOutChanges();
     const reverse = limits.reverse === true;
     const [keys, values]: [ByteString[], ByteString[]] = [[], []];
     let [rest, { maxRows, maxBytes }] = [range, limits];
-    const after = (border: ByteString): Range =>
+    const after = (border: ByteString): RowRange =>
       reverse ? { ...rest, upper: border } : { ...rest, lower: border };
     for (let reads = maxRows + SPARE_READS; rest.lower < rest.upper; reads--) {
       if (Math.min(reads, maxRows, maxBytes) <= 0)
@@ -111,7 +107,7 @@ export class MarkerRuns {
     return { keys, values, next: undefined };
   }
 
-  private nextRun({ lower, upper }: Range, reverse: boolean, { upTo }: Markers): Run | undefined {
+  private nextRun({ lower, upper }: RowRange, reverse: boolean, { upTo }: Markers): Run | undefined {
     const run =
       this.runs[
         reverse
@@ -122,7 +118,7 @@ export class MarkerRuns {
     return upTo === undefined || run.time <= upTo ? run : undefined;
   }
 
-  private learn(part: Range, { keys, values, next }: Page, reverse: boolean, markers: Markers): void {
+  private learn(part: RowRange, { keys, values, next }: Page, reverse: boolean, markers: Markers): void {
     let [lower, time, count] = [reverse ? (next ?? part.lower) : part.lower, "", 0];
     for (let step = 0; step < keys.length; step++) {
       const at = reverse ? keys.length - 1 - step : step;

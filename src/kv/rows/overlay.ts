@@ -236,8 +236,8 @@ export class Overlay {
     const collection = collectionOf(lower, upper);
     for (let i = 0; i <= this.unapplied.length; i++) {
       const batch = i === this.unapplied.length ? this.open : this.unapplied.at(i)!;
-      if (collection !== undefined) batch.collectElements(lower, upper, collection.length, keys);
-      else if (isPlainRow(lower)) batch.collectPlainRows(lower, upper, keys);
+      if (collection !== undefined) batch.changed.collect(lower, upper, collection.length, keys);
+      else if (isPlainRow(lower)) batch.changed.collectPlain(lower, upper, keys);
       else collectKeys(batch, lower, upper, keys);
     }
     const rows: OverlayRow[] = [];
@@ -266,8 +266,8 @@ export class Overlay {
     if (last - first < 2) return undefined;
     this.indexAll();
     const counts = new Uint32Array(256);
-    for (let i = 0; i < this.unapplied.length; i++) this.unapplied.at(i)!.countElements(prefix, counts);
-    this.open.countElements(prefix, counts);
+    for (let i = 0; i < this.unapplied.length; i++) this.unapplied.at(i)!.changed.countByByte(prefix, counts);
+    this.open.changed.countByByte(prefix, counts);
     if (counts.includes(0)) return undefined;
     for (let byte = first, rows = 0; byte + 1 < last; byte++)
       if ((rows += counts[byte]!) >= MAX_ROWS_A_PAGE) return prefix + u32String((byte + 1) * 2 ** 24);

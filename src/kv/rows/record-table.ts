@@ -297,7 +297,7 @@ export abstract class RecordTable {
 
   /** Calls `keep` for the row of each slot, and removes the row if the answer is false. `keep` must not add rows. */
   retain(keep: (row: HeaderRow) => boolean): void {
-    this.recent = new Generation(RECENT_EPOCH);
+    this.dropRecent();
     for (const generation of [this.young, this.old]) {
       for (const slot of generation.filled()) if (!keep(generation.at(slot))) generation.remove(slot);
     }
@@ -312,11 +312,11 @@ export abstract class RecordTable {
     spare.length = Math.min(spare.length, this.old.segments.length);
     this.young = new Generation(this.old.epoch + 1, spare);
     this.ghosts.resize(this.old.rows);
-    this.recent = new Generation(RECENT_EPOCH);
+    this.dropRecent();
   }
 
   clear(): void {
-    this.recent = new Generation(RECENT_EPOCH);
+    this.dropRecent();
     const { epoch } = this.young;
     this.old = new Generation(epoch + 1);
     this.young = new Generation(epoch + 2);

@@ -4,17 +4,11 @@
 //   overlay         b deleted  bb=7
 //   result    a=1              bb=7 c=3
 import type { ByteString } from "../../base/index";
-import type { ScanPage } from "../../storage/index";
+import type { ScanPage, ScanRequest } from "../../storage/index";
 import type { Overlay } from "./overlay";
 
-export interface ScanLimits {
-  /** The most rows to read from storage. The overlay can make the result somewhat longer or shorter. */
-  readonly maxRows: number;
-  readonly maxBytes: number;
-  readonly reverse?: boolean;
-  readonly isBulk?: boolean;
-  readonly valuePrefixBytes?: number;
-}
+/** `maxRows` counts the rows of storage. The overlay can make the result somewhat longer or shorter. */
+export type ScanLimits = Omit<ScanRequest, "lower" | "upper" | "snapshot">;
 
 export interface ScanResult {
   readonly keys: ByteString[];

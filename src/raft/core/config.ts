@@ -76,16 +76,12 @@ const NO_LIMIT = Number.POSITIVE_INFINITY;
 export function settings(config: RaftConfig): RaftSettings {
   const maxMessageBytes = config.maxMessageBytes ?? NO_LIMIT;
   const filled: RaftSettings = {
-    id: config.id,
-    electionTicks: config.electionTicks,
-    heartbeatTicks: config.heartbeatTicks,
-    storage: config.storage,
+    ...config,
     applied: config.applied ?? 0,
     asyncStorageWrites: config.asyncStorageWrites ?? false,
     maxMessageBytes,
     maxCommittedBytesPerReady: config.maxCommittedBytesPerReady || maxMessageBytes,
     maxUncommittedBytes: config.maxUncommittedBytes || NO_LIMIT,
-    maxInflightMessages: config.maxInflightMessages,
     maxInflightBytes: config.maxInflightBytes || NO_LIMIT,
     checkQuorum: config.checkQuorum ?? false,
     preVote: config.preVote ?? false,
@@ -94,7 +90,6 @@ export function settings(config: RaftConfig): RaftSettings {
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     voteRequestsBeforeSync: config.voteRequestsBeforeSync ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
-    random: config.random,
     log: config.log ?? null,
   };
   const problem = problemOf(filled);

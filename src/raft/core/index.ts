@@ -4,34 +4,12 @@ export type { LogSink, RaftConfig, RandomSource } from "./config";
 export { isTransferCampaign } from "./election";
 export { encodedSize } from "./log/entry-size";
 export type { LogGap, RaftStorage } from "./log/storage";
-export { confStateText } from "./membership";
-export { MESSAGE_TYPE_NAMES, Message, MessageType, isStorageThread, messageTypeName } from "./message";
-export {
-  ConfChangeTransition,
-  ConfChangeType,
-  confChangeText,
-  decodeConfChange,
-  encodeConfChange,
-  isLeaveJoint,
-  usesJoint,
-} from "./quorum/conf-change";
+export { Message, MessageType } from "./message";
+export { ConfChangeTransition, ConfChangeType, decodeConfChange } from "./quorum/conf-change";
 export type { ConfChange, ConfChangeSingle } from "./quorum/conf-change";
 export { EVERY_INDEX, VoteResult, jointCommitted, jointVote } from "./quorum/quorum";
 export type { AckedIndexes } from "./quorum/quorum";
-export type { StepResult } from "./raft";
 export { RawNode } from "./raw-node";
-export type { Ready } from "./ready";
 export type { ProgressStatus, RaftStatus } from "./status";
-export {
-  APPEND_THREAD,
-  APPLY_THREAD,
-  EMPTY_CONF_STATE,
-  EMPTY_SNAPSHOT,
-  EntryType,
-  NO_NODE,
-  STATE_NAMES,
-  StateType,
-  isEmptyHardState,
-  isEmptySnapshot,
-} from "./types";
+export { APPEND_THREAD, APPLY_THREAD, EntryType, NO_NODE, StateType } from "./types";
 export type { ConfState, Entry, HardState, LogIndex, NodeId, ReadState, Snapshot, Term } from "./types";

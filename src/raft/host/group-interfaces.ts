@@ -3,7 +3,7 @@ import type { Clock } from "../../base/index";
 import type { Storage } from "../../storage/index";
 import type { Entry, Message, NodeId, RaftStatus, RandomSource } from "../core/index";
 import type { CompactionLimits } from "./log/compaction";
-import type { LogWriter } from "./log/log-work";
+import type { LogBatches } from "./log/log-batches";
 import type { IncomingSnapshots } from "./snapshots/incoming-snapshots";
 import type { OutgoingScope } from "./snapshots/outgoing-snapshots";
 import type { NodeTime } from "./time/node-time";
@@ -109,7 +109,7 @@ export interface DiskRoom {
 export interface WorkingGroup {
   /** There is work for `process`. */
   readonly hasReady: boolean;
-  process(writer: LogWriter): void;
+  process(writer: LogBatches): void;
   /** Something waits until more of the log is synced. */
   readonly awaitsSync: boolean;
   /** The log is durable up to `ticket`. */

@@ -17,9 +17,9 @@ import { coreSettings } from "./core-settings";
 import { ElectionCounter } from "./leadership/election-counter";
 import type { GroupListener, GroupSurroundings, WorkingGroup } from "./group-interfaces";
 import { Leadership } from "./leadership/leadership";
+import type { LogBatches } from "./log/log-batches";
 import { LogStore } from "./log/log-store";
 import { LogWork } from "./log/log-work";
-import type { LogWriter } from "./log/log-work";
 import { GroupRest } from "./pulses/group-rest";
 import type { ReceivingGroup } from "./snapshots/incoming-snapshots";
 import { OutgoingSnapshots } from "./snapshots/outgoing-snapshots";
@@ -35,13 +35,12 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   readonly node: RawNode;
   private readonly logWork: LogWork;
   readonly applyWork: ApplyWork;
-  private readonly restoreWork: RestoreWork;
-  private readonly outgoing: OutgoingSnapshots;
+  readonly restoreWork: RestoreWork;
+  readonly outgoing: OutgoingSnapshots;
   readonly leadership: Leadership;
   readonly candidacy: Candidacy;
   readonly rest: GroupRest;
   private readonly spare = new SpareFollowers();
-  private listener: GroupListener | undefined;
   persistedIndex: number;
   isClosed = false;
 
@@ -59,7 +58,12 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     this.logWork = new LogWork(id, this.log, this.log.initialState().hardState);
     this.applyWork = new ApplyWork(id, storage, this.log.configuration, (change) => this.adopt(change));
     this.persistedIndex = this.applyWork.appliedIndex;
-    this.restoreWork = this.newRestoreWork();
+    this.restoreWork = new RestoreWork({
+      logWork: this.logWork,
+      restore: (snapshot, state, done) => surroundings.snapshots.restore(id, snapshot, state, done),
+      ready: () => this.wake(),
+      restored: (snapshot, configuration) => this.restored(snapshot, configuration),
+    });
     this.outgoing = this.newOutgoing();
     this.node = new RawNode({
       ...coreSettings(surroundings),
@@ -81,16 +85,6 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
       },
     });
     this.rest = new GroupRest(this);
-  }
-
-  private newRestoreWork(): RestoreWork {
-    const { surroundings } = this;
-    return new RestoreWork({
-      logWork: this.logWork,
-      restore: (snapshot, state, done) => surroundings.snapshots.restore(this.id, snapshot, state, done),
-      ready: () => this.wake(),
-      restored: (snapshot, configuration) => this.restored(snapshot, configuration),
-    });
   }
 
   private newOutgoing(): OutgoingSnapshots {
@@ -117,8 +111,8 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     });
   }
 
-  listen(listener: GroupListener): void {
-    this.listener = this.leadership.listener = listener;
+  private get listener(): GroupListener | undefined {
+    return this.leadership.listener;
   }
 
   wake(): void {
@@ -174,7 +168,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   step(message: Message): void {
     // It may be meant for an earlier replica on this node.
     if (message.to !== this.replicaId) return;
-    if (this.isClosed || !isExpected(message) || this.candidacy.forbids(message)) return;
+    if (this.isClosed || !isExpected(message) || this.candidacy.promise.forbids(message)) return;
     const { type, from, term, stamp } = message;
     if (type === MessageType.appResp && term === this.node.term && this.node.isLeader)
       this.spare.answered(message, this.node.committed);
@@ -228,16 +222,6 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
     if (!this.isClosed) this.outgoing.answered(memberOn(this.configuration, from), message);
   }
 
-  /** Bytes of snapshots that this leader still has to send. */
-  get unsentSnapshotBytes(): number {
-    return this.outgoing.unsentBytes;
-  }
-
-  /** Calls `run` when storage replaces the group by no snapshot. */
-  whenRestored(run: () => void): void {
-    this.restoreWork.whenIdle(run);
-  }
-
   private restored({ index, term }: Snapshot, configuration: StoredConfiguration): void {
     this.log.restored(index, term);
     this.applyWork.restored(index, configuration);
@@ -250,7 +234,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
   // ── Work ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** Does all the work of one Ready. */
-  process(writer: LogWriter): void {
+  process(writer: LogBatches): void {
     if (this.restoreWork.isReady) this.restoreWork.finish(writer);
     if (this.leadership.wantsRound) this.leadership.beginRound();
     const ready = this.node.ready();
@@ -258,7 +242,7 @@ export class GroupWork implements ReceivingGroup, WorkingGroup {
       this.elections.observe(ready.softState.state, this.node.leader);
       this.leadership.follow(ready.softState.state);
     }
-    if (ready.readStates.length > 0) this.leadership.roundsAnswered(ready.readStates);
+    if (ready.readStates.length > 0) this.leadership.confirmation.answered(ready.readStates);
     for (const message of ready.messages) {
       if (message.to === APPEND_THREAD) {
         this.restoreWork.append(message, writer);

@@ -33,7 +33,7 @@ export class RaftGroup implements GroupHandle {
   }
 
   listen(listener: GroupListener): void {
-    this.work.listen(listener);
+    this.leadership.listener = listener;
   }
 
   /** The disk has failed, or the group was removed from this node. */

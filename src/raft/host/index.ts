@@ -6,12 +6,10 @@ export { decodeClusterRecord, encodeClusterRecord } from "./identity/cluster-rec
 export type { ClusterRecord } from "./identity/cluster-record";
 export { Founding } from "./identity/founding";
 export type { FoundingRefusal, Introduction } from "./identity/founding";
-export type { CompactionLimits } from "./log/compaction";
 export type { GroupMessage, PeerBatch, PeerTransport } from "./messages/transport";
 export { NodeHost } from "./node-host";
 export type { NodeHostOptions } from "./node-host";
 export type { Pulse, PulseAnswer } from "./pulses/pulse";
 export type { SnapshotEvent } from "./snapshots/snapshot-events";
-export type { SnapshotLimits } from "./snapshots/snapshot-limits";
 export type { SnapshotMessage } from "./snapshots/snapshot-message";
 export type { TimeEvent } from "./time/timekeeper";

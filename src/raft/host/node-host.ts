@@ -7,7 +7,7 @@
 import { assert, nodeOfReplica, replicaIdOf } from "../../base/index";
 import type { Clock, Scheduler } from "../../base/index";
 import type { Storage, StorageListener } from "../../storage/index";
-import type { Message, NodeId, RandomSource } from "../core/index";
+import type { NodeId, RandomSource } from "../core/index";
 import { DEFAULT_COMPACTION } from "./log/compaction";
 import type { CompactionLimits } from "./log/compaction";
 import { encodeConfiguration } from "./configuration-record";
@@ -57,7 +57,6 @@ export interface NodeHostOptions {
   readonly failed: (error: Error) => void;
 }
 
-const UNLIMITED_ROOM: DiskRoom = { takesEntries: () => true, takesSnapshot: () => true };
 const TICK_MS = 50;
 /**
  * In ticks: the election timeout, the time between heartbeats, and how much shorter the leader's lease is than the
@@ -114,8 +113,8 @@ export class NodeHost implements StorageListener {
     this.budget = new SendBudget((limits.bytesPerSecond * TICK_MS) / 1000);
     const observer = new SnapshotObserver(clock, options.snapshotEvent);
     this.snapshotStatistics = observer.statistics;
-    const sendSnapshot = (to: NodeId, message: SnapshotMessage): void =>
-      this.outbox.sendSnapshot(to, message);
+    const sendSnapshot = (to: NodeId, snapshot: SnapshotMessage): void =>
+      this.outbox.sendNow(to, { snapshot });
     const groupOf = (id: number): GroupWork | undefined => this.groups.get(id);
     this.incoming = new IncomingSnapshots({ storage, clock, observer, groupOf, send: sendSnapshot });
     this.pulses = new NodePulses({
@@ -123,11 +122,7 @@ export class NodeHost implements StorageListener {
       random,
       timing: DEFAULT_TIMING,
       groupOf: (id) => groupOf(id)?.rest,
-      sender: {
-        sendPulse: (to, pulse) => this.outbox.sendPulse(to, pulse),
-        answerPulse: (to, answer) => this.outbox.answerPulse(to, answer),
-        probe,
-      },
+      sender: { sendNow: (to, part) => this.outbox.sendNow(to, part), probe },
     });
     this.surroundings = {
       nodeId,
@@ -144,11 +139,11 @@ export class NodeHost implements StorageListener {
         limits,
         budget: this.budget,
         observer,
-        takesSnapshot: (node) => this.room.takesSnapshot(node),
+        takesSnapshot: (node) => options.diskRoom?.takesSnapshot(node) ?? true,
         send: sendSnapshot,
         restore: (group, snapshot, state, done) => this.incoming.restore(group, snapshot, state, done),
       },
-      send: (group: number, message: Message, mayWait: boolean) => this.outbox.add(group, message, mayWait),
+      send: (group, message, mayWait) => this.outbox.appends.add(group, message, mayWait),
       probeClock: (node: NodeId) => this.outbox.probe(node),
       wake: (group) => this.wakeGroup(group),
       get logIsBusy() {
@@ -222,7 +217,7 @@ export class NodeHost implements StorageListener {
     this.ticking.delete(group);
     this.incoming.closed(id);
     this.isAlone = undefined;
-    group.whenRestored(remove);
+    group.restoreWork.whenIdle(remove);
   }
 
   /** Starts the ticker. A node that is a group's only voter becomes its leader at once. */
@@ -244,7 +239,7 @@ export class NodeHost implements StorageListener {
   stop(): void {
     this.stopped = true;
     this.cancelTick?.();
-    this.outbox.end();
+    this.outbox.appends.end();
     this.incoming.end();
   }
 
@@ -267,7 +262,7 @@ export class NodeHost implements StorageListener {
     }
     for (const { group, message } of batch.messages) {
       if (nodeOfReplica(message.from) !== batch.from) continue;
-      if (message.entries.length === 0 || this.room.takesEntries(group))
+      if (message.entries.length === 0 || this.options.diskRoom?.takesEntries(group) !== false)
         this.groups.get(group)?.step(message);
     }
     if (batch.pulseAnswer !== undefined) this.pulses.answered(batch.from, batch.pulseAnswer);
@@ -279,18 +274,14 @@ export class NodeHost implements StorageListener {
 
   private receiveSnapshot(from: NodeId, message: SnapshotMessage): void {
     if (message.kind === "position") this.groups.get(message.group)?.snapshotAnswered(from, message);
-    else if (message.kind === "cancel" || this.room.takesSnapshot(this.options.nodeId))
+    else if (message.kind === "cancel" || this.surroundings.snapshots.takesSnapshot(this.options.nodeId))
       this.incoming.receive(from, message);
-  }
-
-  private get room(): DiskRoom {
-    return this.options.diskRoom ?? UNLIMITED_ROOM;
   }
 
   /** Bytes that running transfers of snapshots still have to send and to receive. */
   get snapshotProgress(): { unsentBytes: number; missingBytes: number } {
     let unsentBytes = 0;
-    for (const group of this.groups.values()) unsentBytes += group.unsentSnapshotBytes;
+    for (const group of this.groups.values()) unsentBytes += group.outgoing.unsentBytes;
     return { unsentBytes, missingBytes: this.incoming.missingBytes };
   }
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, w
 import { join } from "node:path";
 import { decodeMemberRecord, encodeMemberRecord } from "../../cluster/index";
 import type { MemberRecord } from "../../cluster/index";
-import { syncFile } from "../../config/index";
+import { publishFile, syncFile } from "../../config/index";
 import { SEGMENT_FILE } from "../../storage/index";
 
 /** Older segments hold little else than values of the data. */
@@ -28,9 +28,7 @@ export class MemberDirectory {
   write(record: MemberRecord): void {
     const unfinished = join(this.path, `${RECORD}.unfinished`);
     writeFileSync(unfinished, encodeMemberRecord(record));
-    syncFile(unfinished);
-    renameSync(unfinished, join(this.path, RECORD));
-    syncFile(this.path);
+    publishFile(unfinished, join(this.path, RECORD));
   }
 
   /** Deletes the log that an earlier repair has kept. */

@@ -70,11 +70,7 @@ export class Repair {
   /** For `clusterStart`, once the directory was emptied. */
   get returning(): StartSurroundings["returning"] {
     if (this.stage !== "joining") return undefined;
-    return { addresses: this.record!.addresses, isStopping: () => this.isStopping };
-  }
-
-  private get isStopping(): boolean {
-    return this.restart.isStopping;
+    return { addresses: this.record!.addresses, isStopping: () => this.restart.isStopping };
   }
 
   /** Opens the storage. If it is damaged, this waits until the cluster has released the node, and opens an empty one. */
@@ -82,7 +78,7 @@ export class Repair {
     const record = this.directory.read();
     this.record = record?.node === this.options.config.nodeId ? record : undefined;
     if (this.record?.damage !== undefined) this.restart.watchSignals();
-    if (this.stage === "released") this.whileLocked(() => this.empty());
+    if (this.stage === "released") await this.emptyIf(() => Promise.resolve(true));
     const storage = await this.openOrReplace(openStorage);
     this.isOpening = false;
     return storage;
@@ -112,12 +108,7 @@ export class Repair {
         if (!isDamage(error)) throw error;
       });
     }
-    const unlock = this.lock();
-    try {
-      if (await this.awaitRelease(storage !== undefined)) this.empty();
-    } finally {
-      unlock();
-    }
+    await this.emptyIf(() => this.awaitRelease(storage !== undefined));
     // A compaction may meet the damage at once.
     if (this.mayAsk) this.isOpening = false;
     return openStorage();
@@ -134,7 +125,7 @@ export class Repair {
     this.restart.watchSignals();
     const waitMs = canRun ? Math.min(FIRST_WAIT_MS * 2 ** (stops - 1), LONGEST_WAIT_MS) : Infinity;
     let endMs = clock.monotonicMs() + waitMs;
-    while (!this.isStopping) {
+    while (!this.restart.isStopping) {
       const { kind } = await this.ask(0);
       if (kind === "released") return true;
       if (kind === "leaving") endMs = clock.monotonicMs() + waitMs;
@@ -269,10 +260,11 @@ export class Repair {
     this.record = record;
   }
 
-  private whileLocked(change: () => void): void {
+  /** Holds the lock of the directory meanwhile. */
+  private async emptyIf(isReleased: () => Promise<boolean>): Promise<void> {
     const unlock = this.lock();
     try {
-      change();
+      if (await isReleased()) this.empty();
     } finally {
       unlock();
     }

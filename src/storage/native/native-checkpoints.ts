@@ -2,10 +2,11 @@
 //
 // During the copy, no group reports entries as persisted, so the raft host does not compact the log. Otherwise the copied log
 // could begin after the end of the copied data, and a node could not start from the copy.
-import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { BasaltError, assert } from "../../base/index";
 import type { NativeEngine } from "../../addon/index";
+import { namesIn } from "../../config/index";
+import type { AddLoad } from "./native-snapshots";
 
 const NAME = /^[A-Za-z0-9-]+$/;
 
@@ -19,7 +20,7 @@ export class NativeCheckpoints {
   constructor(
     private readonly directory: string,
     private readonly engine: NativeEngine,
-    private readonly addLoad: (unpack: (packed: Buffer) => void) => number | undefined,
+    private readonly addLoad: AddLoad,
   ) {}
 
   make(name: string, kept: number, done: Made): void {
@@ -43,15 +44,8 @@ export class NativeCheckpoints {
   }
 
   names(): string[] {
-    const path = join(this.directory, "checkpoints");
-    if (!existsSync(path)) return [];
-    try {
-      return readdirSync(path)
-        .filter((name) => NAME.test(name))
-        .sort();
-    } catch {
-      // Not a directory, or no permission to read it. The next checkpoint reports the error.
-      return [];
-    }
+    return namesIn(join(this.directory, "checkpoints"))
+      .filter((name) => NAME.test(name))
+      .sort();
   }
 }

@@ -1,7 +1,7 @@
 // Opens the addon's engine for a data directory.
 import { assert } from "../../base/index";
 import { asBasaltError, loadAddon } from "../../addon/index";
-import type { NativeEngine, TestFaults } from "../../addon/index";
+import type { NativeEngine, SharedParts, TestFaults } from "../../addon/index";
 
 export interface NativeStorageOptions {
   readonly directory: string;
@@ -26,16 +26,8 @@ export interface NativeStorageOptions {
 
 const MIB = 1024 * 1024;
 
-/** The buffers that JavaScript and the addon share, and the call that announces events. */
-export interface SharedParts {
-  readonly scratch: Buffer;
-  readonly result: Buffer;
-  readonly events: Float64Array;
-  readonly wake: () => void;
-}
-
-/** Throws the errors of `openNativeStorage`. */
-export function openEngine(options: NativeStorageOptions, shared: SharedParts): NativeEngine {
+/** `shared` are the buffers that JavaScript and the addon share. Throws the errors of `openNativeStorage`. */
+export function openEngine(options: NativeStorageOptions, ...shared: SharedParts): NativeEngine {
   const { directory, nodeId, fsync = "always" } = options;
   assert(Number.isSafeInteger(nodeId) && nodeId > 0, "a node id is a positive integer");
   const addon = loadAddon(options.addonPath);
@@ -50,7 +42,7 @@ export function openEngine(options: NativeStorageOptions, shared: SharedParts): 
     ...(options.testFaults && { faults: options.testFaults }),
   };
   try {
-    return new addon.Engine(engineOptions, shared.scratch, shared.result, shared.events, shared.wake);
+    return new addon.Engine(engineOptions, ...shared);
   } catch (error) {
     throw asBasaltError(error);
   }

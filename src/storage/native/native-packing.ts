@@ -8,9 +8,8 @@ import type { ByteString } from "../../base/index";
 import type { ExpiringPage, RowCount, Tally } from "../tallies";
 import type { Garbage, ScanPage, SlotSample, StoredEntry } from "../types";
 
-/** Special lengths, for values that do not exist or are not in memory. */
-export const ABSENT = 0xffff_ffff;
-export const NOT_IN_MEMORY = 0xffff_fffe;
+/** The length of a value that does not exist. */
+const ABSENT = 0xffff_ffff;
 
 /** Packs keys: first all lengths, then all bytes. */
 export function packKeys(keys: readonly ByteString[]): Buffer {
@@ -42,19 +41,13 @@ export function unpackPage(packed: Buffer): ScanPage {
   return { keys, values, done: packed.readUInt32LE(4) === 1 };
 }
 
-/** Decodes the values of a page without keys. `missing` converts the special lengths ABSENT and NOT_IN_MEMORY. */
-export function unpackValues<T>(packed: Buffer, missing: (length: number) => T): (ByteString | T)[] {
+/** Decodes the values of a page without keys. */
+export function unpackValues(packed: Buffer): (ByteString | null)[] {
   const rows = packed.readUInt32LE(0);
-  const values: (ByteString | T)[] = new Array<ByteString | T>(rows);
-  let at = 8 + rows * 8;
-  for (let row = 0; row < rows; row++) {
+  const values = new Array<ByteString | null>(rows);
+  for (let row = 0, at = 8 + rows * 8; row < rows; row++) {
     const length = packed.readUInt32LE(12 + row * 8);
-    if (length >= NOT_IN_MEMORY) {
-      values[row] = missing(length);
-    } else {
-      values[row] = packed.toString("latin1", at, at + length);
-      at += length;
-    }
+    values[row] = length === ABSENT ? null : packed.toString("latin1", at, (at += length));
   }
   return values;
 }

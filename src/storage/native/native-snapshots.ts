@@ -6,7 +6,13 @@ import { assert, getU64 } from "../../base/index";
 import type { BasaltError } from "../../base/index";
 import type { AppliedRecord, NativeEngine } from "../../addon/index";
 import { decodeSnapshotDescription, encodeSnapshotDescription, snapshotError } from "../group-snapshot";
-import type { ExportOptions, GroupSnapshots, RestoredState, SnapshotDescription } from "../group-snapshot";
+import type {
+  ExportOptions,
+  GroupSnapshots,
+  Outcome,
+  RestoredState,
+  SnapshotDescription,
+} from "../group-snapshot";
 
 /** Registers a load and returns its number. undefined after a failure of the storage: the load is never answered. */
 export type AddLoad = (unpack: (packed: Buffer) => void) => number | undefined;
@@ -32,23 +38,13 @@ export class NativeSnapshots implements GroupSnapshots {
     private readonly isOpen: () => boolean,
   ) {}
 
-  export(
-    group: number,
-    options: ExportOptions,
-    done: (result: SnapshotDescription | BasaltError) => void,
-  ): AppliedRecord {
+  export(group: number, options: ExportOptions, done: Outcome<SnapshotDescription>): AppliedRecord {
     const load = this.addLoad((packed) => done(unpack(packed, decodeSnapshotDescription)));
     if (load === undefined) return NOT_APPLIED;
     return this.engine.exportSnapshot(load, group, options.maxBytesPerSecond ?? 0);
   }
 
-  readChunk(
-    id: number,
-    file: number,
-    offset: number,
-    maxBytes: number,
-    done: (result: Uint8Array | BasaltError) => void,
-  ): void {
+  readChunk(id: number, file: number, offset: number, maxBytes: number, done: Outcome<Uint8Array>): void {
     const load = this.addLoad((packed) => done(unpack(packed, (bytes) => bytes)));
     if (load !== undefined) this.engine.readSnapshotChunk(load, id, file, offset, maxBytes);
   }
@@ -57,28 +53,22 @@ export class NativeSnapshots implements GroupSnapshots {
     if (this.isOpen()) this.engine.releaseSnapshotExport(id);
   }
 
-  receive(description: SnapshotDescription, done: (received: readonly number[] | BasaltError) => void): void {
+  receive(description: SnapshotDescription, done: Outcome<readonly number[]>): void {
     const load = this.addLoad((packed) => done(unpack(packed, lengthsOf)));
     if (load !== undefined) this.engine.receiveSnapshot(load, encodeSnapshotDescription(description));
   }
 
-  writeChunk(
-    id: number,
-    file: number,
-    offset: number,
-    bytes: Uint8Array,
-    done: (failure: BasaltError | undefined) => void,
-  ): void {
+  writeChunk(id: number, file: number, offset: number, bytes: Uint8Array, done: Outcome): void {
     const load = this.addOutcome(done);
     if (load !== undefined) this.engine.writeSnapshotChunk(load, id, file, offset, bytes);
   }
 
-  verify(id: number, done: (failure: BasaltError | undefined) => void): void {
+  verify(id: number, done: Outcome): void {
     const load = this.addOutcome(done);
     if (load !== undefined) this.engine.verifySnapshot(load, id);
   }
 
-  restore(id: number, state: RestoredState, done: (failure: BasaltError | undefined) => void): void {
+  restore(id: number, state: RestoredState, done: Outcome): void {
     const load = this.addOutcome(done);
     const { term, vote, commit } = state.hardState;
     if (load !== undefined) this.engine.restoreSnapshot(load, id, state.configuration, term, vote, commit);
@@ -96,7 +86,7 @@ export class NativeSnapshots implements GroupSnapshots {
     if (load !== undefined) this.engine.removeGroup(load, group);
   }
 
-  private addOutcome(done: (failure: BasaltError | undefined) => void): number | undefined {
+  private addOutcome(done: Outcome): number | undefined {
     return this.addLoad((packed) => done(unpack(packed, () => undefined)));
   }
 }

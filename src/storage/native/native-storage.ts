@@ -18,7 +18,6 @@ import type {
   NativeEngine,
   NativeGet,
   NativeGetBehind,
-  PackedAnswer,
   RunningFaults,
   ScanArguments,
 } from "../../addon/index";
@@ -27,7 +26,6 @@ import { NativeCheckpoints } from "./native-checkpoints";
 import { openEngine } from "./native-engine";
 import type { NativeStorageOptions } from "./native-engine";
 import {
-  ABSENT,
   packKeys,
   unpackCount,
   unpackEntries,
@@ -39,7 +37,7 @@ import {
   unpackValues,
 } from "./native-packing";
 import { NativeSnapshots } from "./native-snapshots";
-import { PinnedSnapshot } from "./pinned-snapshot";
+import type { AddLoad } from "./native-snapshots";
 import { MAX_ROW_KEY_BYTES, checkRange, checkRowKey } from "../row-limits";
 import { EXPIRY_KINDS } from "../tallies";
 import type { ExpiringPage, ExpiringRequest, RowCount, Tally } from "../tallies";
@@ -71,6 +69,10 @@ const MAX_EVENTS = 256;
 
 /** open → failed → closing → closed, or open → closing → closed. `failed` means that the listener has been told. */
 type Phase = "open" | "failed" | "closing" | "closed";
+
+function tierOf(tier: ReadTier): number {
+  return tier === "memory" ? Tier.memory : Tier.anywhere;
+}
 
 /**
  * Opens a data directory, and creates it if it does not exist. Blocks while RocksDB recovers. Throws BasaltError
@@ -110,19 +112,14 @@ export class NativeStorage implements Storage {
 
   /** Use `openNativeStorage`. */
   constructor(options: NativeStorageOptions) {
-    const { scratch, result, events } = this;
-    this.engine = openEngine(options, { scratch, result, events, wake: () => this.wake() });
+    this.engine = openEngine(options, this.scratch, this.result, this.events, () => this.wake());
     this.damaged = options.damaged;
     this.getRow = this.engine.getter();
     this.getRowBehind = this.engine.getterBehind();
     this.nodeId = options.nodeId;
     this.incarnation = this.engine.incarnation();
-    this.groupSnapshots = new NativeSnapshots(
-      this.engine,
-      (unpack) => this.addLoad(unpack),
-      () => this.isOpen,
-    );
-    this.copies = new NativeCheckpoints(options.directory, this.engine, (unpack) => this.addLoad(unpack));
+    this.groupSnapshots = new NativeSnapshots(this.engine, this.addLoad, () => this.isOpen);
+    this.copies = new NativeCheckpoints(options.directory, this.engine, this.addLoad);
   }
 
   listen(listener: StorageListener): void {
@@ -132,23 +129,19 @@ export class NativeStorage implements Storage {
   }
 
   readMetadata(name: string): ByteString | undefined {
-    this.checkUsable();
-    return this.guard(() => this.engine.readMetadata(name));
+    return this.guard(() => this.usable.readMetadata(name));
   }
 
   writeMetadata(name: string, value: ByteString): void {
-    this.checkUsable();
-    this.guard(() => this.engine.writeMetadata(name, value));
+    this.guard(() => this.usable.writeMetadata(name, value));
   }
 
   groups(): number[] {
-    this.checkUsable();
-    return this.engine.groups();
+    return this.usable.groups();
   }
 
   readLogState(group: number): GroupLogState {
-    this.checkUsable();
-    return this.guard(() => this.engine.readLogState(group));
+    return this.guard(() => this.usable.readLogState(group));
   }
 
   readEntries(group: number, low: number, high: number, maxBytes: number): StoredEntry[] {
@@ -162,52 +155,44 @@ export class NativeStorage implements Storage {
   }
 
   submitLog(batch: LogBatch): number {
-    this.checkUsable();
     assert(this.listener !== undefined, "a storage has a listener before anything is submitted");
-    return this.engine.submitLog(batch.control, batch.length, batch.payloads);
+    return this.usable.submitLog(batch.control, batch.length, batch.payloads);
   }
 
   submitLogInPlace(batch: LogBatch): boolean {
-    this.checkUsable();
     assert(this.listener !== undefined, "a storage has a listener before anything is submitted");
-    return this.engine.submitLogInPlace(batch.control, batch.length, batch.payloads);
+    return this.usable.submitLogInPlace(batch.control, batch.length, batch.payloads);
   }
 
   readApplied(group: number): AppliedRecord {
-    this.checkUsable();
-    return this.engine.readApplied(group);
+    return this.usable.readApplied(group);
   }
 
   submitApply(group: number, lastIndex: number): void {
-    this.checkUsable();
-    this.engine.submitApply(group, lastIndex);
+    this.usable.submitApply(group, lastIndex);
   }
 
   hurryApply(): void {
-    this.checkUsable();
-    this.engine.hurryApply();
+    this.usable.hurryApply();
   }
 
   flush(): void {
-    this.checkUsable();
-    this.engine.flush();
+    this.usable.flush();
   }
 
   reclaimSpace(): void {
-    this.checkUsable();
-    this.engine.reclaimSpace();
+    this.usable.reclaimSpace();
   }
 
   reclaimDeletions(): void {
-    this.checkUsable();
-    this.engine.reclaimDeletions();
+    this.usable.reclaimDeletions();
   }
 
   get(group: number, key: ByteString, tier: ReadTier): ByteString | null | NotInMemory {
     this.checkUsable();
     checkRowKey(key);
     try {
-      const answer = this.getRow(group, key, tier === "memory" ? Tier.memory : Tier.anywhere);
+      const answer = this.getRow(group, key, tierOf(tier));
       return typeof answer === "number" ? notInMemory : answer;
     } catch (error) {
       throw this.noted(asBasaltError(error));
@@ -217,39 +202,23 @@ export class NativeStorage implements Storage {
   getBehind(group: number, buffer: Buffer, keyStart: number, keyEnd: number, tier: ReadTier): number {
     this.checkUsable();
     try {
-      return this.getRowBehind(
-        group,
-        buffer,
-        keyStart,
-        keyEnd,
-        tier === "memory" ? Tier.memory : Tier.anywhere,
-      );
+      return this.getRowBehind(group, buffer, keyStart, keyEnd, tierOf(tier));
     } catch (error) {
       throw this.noted(asBasaltError(error));
     }
   }
 
-  multiGet(group: number, keys: readonly ByteString[], tier: ReadTier): (ByteString | null | NotInMemory)[] {
-    this.checkUsable();
-    if (keys.length === 0) return [];
-    keys.forEach(checkRowKey);
-    const nativeTier = tier === "memory" ? Tier.memory : Tier.anywhere;
-    const packed = this.guard(() => this.engine.multiGet(group, packKeys(keys), keys.length, nativeTier));
-    return unpackValues(this.answerBytes(packed), (length) => (length === ABSENT ? null : notInMemory));
-  }
-
   scan(group: number, request: ScanRequest, tier: ReadTier): ScanPage | NotInMemory {
-    this.checkUsable();
-    const nativeTier = tier === "memory" ? Tier.memory : Tier.anywhere;
     const scanArguments = this.scanArguments(group, request);
-    const packed = this.guard(() => this.engine.scan(nativeTier, ...scanArguments));
-    return packed === NOT_IN_MEMORY_ANSWER ? notInMemory : unpackPage(this.answerBytes(packed));
+    const packed = this.guard(() => this.usable.scan(tierOf(tier), ...scanArguments));
+    if (packed === NOT_IN_MEMORY_ANSWER) return notInMemory;
+    return unpackPage(typeof packed === "number" ? this.result.subarray(0, packed) : packed);
   }
 
   pinSnapshot(): Snapshot {
-    this.checkUsable();
+    const id = this.usable.pinSnapshot();
     // `close` releases all snapshots on another thread, so they must not be released here after that.
-    return new PinnedSnapshot(this.engine.pinSnapshot(), this.engine, () => this.isOpen);
+    return { id, release: () => void (this.isOpen && this.engine.releaseSnapshot(id)) };
   }
 
   loadMany(
@@ -258,7 +227,7 @@ export class NativeStorage implements Storage {
     done: (values: (ByteString | null)[]) => void,
     snapshot?: Snapshot,
   ): void {
-    const load = this.addLoad((packed) => done(unpackValues(packed, () => null)));
+    const load = this.addLoad((packed) => done(unpackValues(packed)));
     keys.forEach(checkRowKey);
     if (load !== undefined) this.engine.loadMany(load, group, packKeys(keys), keys.length, snapshot?.id ?? 0);
   }
@@ -269,8 +238,7 @@ export class NativeStorage implements Storage {
   }
 
   readTallies(group: number, space: number): Tally[] {
-    this.checkUsable();
-    return unpackTallies(this.engine.readTallies(group, space));
+    return unpackTallies(this.usable.readTallies(group, space));
   }
 
   findExpiring(group: number, request: ExpiringRequest, done: (page: ExpiringPage) => void): void {
@@ -397,6 +365,11 @@ export class NativeStorage implements Storage {
     return this.phase === "open" || this.phase === "failed";
   }
 
+  private get usable(): NativeEngine {
+    this.checkUsable();
+    return this.engine;
+  }
+
   private checkUsable(): void {
     if (this.phase === "open") return;
     if (this.phase === "failed") {
@@ -421,31 +394,22 @@ export class NativeStorage implements Storage {
     return error;
   }
 
-  private answerBytes(answer: PackedAnswer): Buffer {
-    return typeof answer === "number" ? this.result.subarray(0, answer) : answer;
-  }
-
-  private writeBounds(lower: ByteString, upper: ByteString): void {
-    checkRange(lower, upper);
-    this.scratch.write(lower, 0, "latin1");
-    this.scratch.write(upper, lower.length, "latin1");
-  }
-
   private scanArguments(group: number, request: ScanRequest): ScanArguments {
     const { lower, upper, maxRows, maxBytes, reverse, valuePrefixBytes = -1, snapshot } = request;
     assert(maxRows >= 1, "a scan asks for at least one row");
-    this.writeBounds(lower, upper);
+    checkRange(lower, upper);
+    this.scratch.write(lower, 0, "latin1");
+    this.scratch.write(upper, lower.length, "latin1");
     const flags = (reverse ? 1 : 0) | (request.isBulk ? 2 : 0);
     return [group, lower.length, upper.length, maxRows, maxBytes, flags, valuePrefixBytes, snapshot?.id ?? 0];
   }
 
-  /** Registers a load and returns its number. After a failure, returns undefined: the load is never answered. */
-  private addLoad(unpack: (packed: Buffer) => void): number | undefined {
+  private readonly addLoad: AddLoad = (unpack) => {
     if (this.phase === "failed") return undefined;
     this.checkUsable();
     this.loads.set(++this.lastLoad, unpack);
     return this.lastLoad;
-  }
+  };
 
   private wake(): void {
     for (;;) {

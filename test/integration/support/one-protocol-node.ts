@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { SeededRandom } from "../../../src/base/random";
 import { NodeLevel } from "../../../src/cluster/level/node-level";
 import { clusterStart } from "../../../src/cluster/start/cluster-start";
-import { serverConfigWith } from "../../../src/config/server-config";
 import type { ProtocolMaker } from "../../../src/node/assemble-node";
 import { assembleNode } from "../../../src/node/assemble-node";
 import { createLogger } from "../../../src/observability/logger";
@@ -14,6 +13,7 @@ import { EventLoopScheduler, SystemClock } from "../../../src/server/event-loop"
 import { memoryShares } from "../../../src/server/memory-budget";
 import type { NodeRouter } from "../../../src/server/router/node-router";
 import { openNativeStorage } from "../../../src/storage/native/native-storage";
+import { serverConfigWith } from "../../support/server-config";
 
 const SILENT = createLogger("silent");
 

@@ -2,13 +2,7 @@
 // off, crash and return. The configuration changes, and logs are compacted. One seed decides everything.
 //
 // After each step, the cluster checks the properties of Raft's figure 3, and that reads are linearizable.
-import {
-  ConfChangeTransition,
-  ConfChangeType,
-  EMPTY_CONF_STATE,
-  Message,
-  MessageType,
-} from "../../../src/raft/core/index";
+import { ConfChangeTransition, ConfChangeType, Message, MessageType } from "../../../src/raft/core/index";
 import type {
   ConfChangeSingle,
   LogIndex,
@@ -18,6 +12,7 @@ import type {
   Term,
 } from "../../../src/raft/core/index";
 import type { SeededRandom } from "../../../src/base/index";
+import { EMPTY_CONF_STATE } from "../../../src/raft/core/types";
 import { Member, NOTHING_APPLIED } from "./member";
 import type { AppliedState, MemberWatcher } from "./member";
 

@@ -3,14 +3,7 @@
 //
 // The state machine is a running checksum over the applied entries. After a crash it may return to an earlier state,
 // like a database that replays its log.
-import {
-  APPEND_THREAD,
-  EMPTY_CONF_STATE,
-  EntryType,
-  RawNode,
-  decodeConfChange,
-  isStorageThread,
-} from "../../../src/raft/core/index";
+import { APPEND_THREAD, EntryType, RawNode, decodeConfChange } from "../../../src/raft/core/index";
 import type {
   ConfState,
   Entry,
@@ -23,6 +16,8 @@ import type {
   Snapshot,
   Term,
 } from "../../../src/raft/core/index";
+import { isStorageThread } from "../../../src/raft/core/message";
+import { EMPTY_CONF_STATE } from "../../../src/raft/core/types";
 import { MemoryRaftStorage } from "../memory-storage";
 
 /** The state machine after the entry at `index`. */

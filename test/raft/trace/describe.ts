@@ -4,11 +4,7 @@ import {
   APPLY_THREAD,
   EntryType,
   NO_NODE,
-  STATE_NAMES,
-  confStateText,
   decodeConfChange,
-  isEmptySnapshot,
-  messageTypeName,
 } from "../../../src/raft/core/index";
 import type {
   ConfChangeSingle,
@@ -17,9 +13,12 @@ import type {
   Message,
   NodeId,
   ReadState,
-  Ready,
   Snapshot,
 } from "../../../src/raft/core/index";
+import { confStateText } from "../../../src/raft/core/membership";
+import { messageTypeName } from "../../../src/raft/core/message";
+import type { Ready } from "../../../src/raft/core/ready";
+import { STATE_NAMES, isEmptySnapshot } from "../../../src/raft/core/types";
 import { goQuote } from "./go-quote";
 
 const ENTRY_TYPE_NAMES = ["EntryNormal", "EntryConfChange", "EntryConfChangeV2"];

@@ -3,16 +3,11 @@
 //
 // Election timeouts have their greatest value unless a script sets them, so that ticks do not start an election by
 // surprise.
-import {
-  APPEND_THREAD,
-  ConfChangeTransition,
-  MESSAGE_TYPE_NAMES,
-  Message,
-  MessageType,
-  STATE_NAMES,
-  isStorageThread,
-} from "../../../src/raft/core/index";
-import type { NodeId, RaftConfig, StepResult } from "../../../src/raft/core/index";
+import { APPEND_THREAD, ConfChangeTransition, Message, MessageType } from "../../../src/raft/core/index";
+import type { NodeId, RaftConfig } from "../../../src/raft/core/index";
+import { MESSAGE_TYPE_NAMES, isStorageThread } from "../../../src/raft/core/message";
+import type { StepResult } from "../../../src/raft/core/raft";
+import { STATE_NAMES } from "../../../src/raft/core/types";
 import {
   ScriptError,
   bareNumbers,

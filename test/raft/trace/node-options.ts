@@ -1,7 +1,7 @@
 // Reads the arguments of `add-nodes`: the number of nodes, the snapshot that they start with, and the options of the
 // core.
-import { EMPTY_CONF_STATE, EMPTY_SNAPSHOT } from "../../../src/raft/core/index";
 import type { NodeId, RaftConfig, Snapshot } from "../../../src/raft/core/index";
+import { EMPTY_CONF_STATE, EMPTY_SNAPSHOT } from "../../../src/raft/core/types";
 import { ScriptError, firstNumber, keyedValues, toBoolean, toNumber } from "./arguments";
 import type { Argument } from "./script";
 

@@ -1,7 +1,7 @@
 // One node of an interaction trace with its surroundings: storage, the queues of its two storage threads, and the
 // history of its state machine. The state machine simply appends everything that is applied. The node sends its newest
 // state as a snapshot.
-import { EntryType, RawNode, decodeConfChange, isEmptyHardState } from "../../../src/raft/core/index";
+import { EntryType, RawNode, decodeConfChange } from "../../../src/raft/core/index";
 import type {
   ConfState,
   Entry,
@@ -10,6 +10,7 @@ import type {
   RaftConfig,
   Snapshot,
 } from "../../../src/raft/core/index";
+import { isEmptyHardState } from "../../../src/raft/core/types";
 import { MemoryRaftStorage } from "../memory-storage";
 import { ScriptError } from "./arguments";
 

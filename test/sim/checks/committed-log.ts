@@ -3,7 +3,7 @@
 // applied to an empty disk.
 import { SeededRandom, assert } from "../../../src/base/index";
 import { LogBatch } from "../../../src/storage/index";
-import type { StoredEntry } from "../../../src/storage/index";
+import type { StoredEntry } from "../../../src/storage/types";
 import { MemoryDisk } from "../storage/memory-disk";
 import { MemoryStorage } from "../storage/memory-storage";
 

@@ -3,7 +3,7 @@
 import { notReady } from "../../../src/kv/index";
 import type { Evaluator, Sweeper } from "../../../src/kv/index";
 import { databaseOfKey, parseElementKey, userKeyOfHeader } from "../../../src/storage/index";
-import type { StoredEntry } from "../../../src/storage/index";
+import type { StoredEntry } from "../../../src/storage/types";
 import type { MemoryStorage } from "../storage/memory-storage";
 import { DATABASES } from "../workload/workload";
 

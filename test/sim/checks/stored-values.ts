@@ -8,13 +8,13 @@ import {
   ValueType,
   elementPrefix,
   PackedCursor,
-  hashedSubKey,
   nameSubKey,
   u32String,
   unpackStrings,
   versionBytes,
 } from "../../../src/storage/index";
 import type { ValueHeader } from "../../../src/storage/index";
+import { hashedSubKey } from "../../../src/storage/keys";
 import { endOf } from "../reference/state";
 import type { Value } from "../reference/state";
 import { longList, treeElements } from "./stored-lists";

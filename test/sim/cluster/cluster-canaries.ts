@@ -121,16 +121,19 @@ export const CLUSTER_CANARIES: readonly ClusterCanary[] = [
   },
   {
     name: "a restarted node forgets that it may have promised not to vote",
-    sabotage: ({ group }) => group["work"].candidacy["promise"].waive(),
+    sabotage: ({ group }) => group["work"].candidacy.promise.waive(),
   },
   {
     name: "a node claims to follow in all groups for which it is sent pulses",
     sabotage: ({ host }) => {
       const { pulses } = host["surroundings"];
       const { sender } = pulses["options"];
-      const answerPulse = sender.answerPulse.bind(sender);
-      sender.answerPulse = (to, { pulseMs }): void =>
-        answerPulse(to, { pulseMs, hasList: true, exceptions: [] });
+      const sendNow = sender.sendNow.bind(sender);
+      sender.sendNow = (to, part): void =>
+        sendNow(
+          to,
+          "pulse" in part ? part : { pulseAnswer: { ...part.pulseAnswer, hasList: true, exceptions: [] } },
+        );
     },
   },
   {

@@ -1,6 +1,7 @@
 // The simulator of a sharded cluster: three nodes, three groups that share the keys, and clients whose commands concern several
 // groups. All of it is production code, as in ../cluster. At the end, one order of all commands must explain every reply.
 import { Level, SeededRandom, assert, slotOf } from "../../../src/base/index";
+import type { StoredEntry } from "../../../src/storage/types";
 import { GroupChecks } from "../cluster/checks/group-checks";
 import type { Replica } from "../cluster/checks/replica";
 import { ClusterClients } from "../cluster/clients/cluster-clients";
@@ -18,7 +19,6 @@ import { randomReplicationLimits } from "../cluster/nodes/replication-limits";
 import { ShardReplica } from "../cluster/nodes/shard-replica";
 import type { NotedGroup, ShardRecords, Sharding } from "../cluster/nodes/shard-replica";
 import { usesTrunks } from "../cluster/nodes/wired-links";
-import type { StoredEntry } from "../../../src/storage/index";
 import { SimulatedCluster } from "../cluster/simulated-cluster";
 import { randomLimits } from "../node-limits";
 import type { NodeLimits } from "../node-limits";

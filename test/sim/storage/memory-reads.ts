@@ -84,10 +84,6 @@ export abstract class MemoryReads {
     return value.length;
   }
 
-  multiGet(group: number, keys: readonly ByteString[], tier: ReadTier): (ByteString | null | NotInMemory)[] {
-    return keys.map((key) => this.get(group, key, tier));
-  }
-
   scan(group: number, request: ScanRequest, tier: ReadTier): ScanPage | NotInMemory {
     this.checkUsable();
     const image = this.imageOf(request.snapshot);

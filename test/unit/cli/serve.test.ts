@@ -3,8 +3,8 @@ import { EventEmitter } from "node:events";
 import { AssertionFailure, BasaltError } from "../../../src/base/index";
 import { serve } from "../../../src/cli/index";
 import type { RunningServer } from "../../../src/server/index";
-import { serverConfigWith } from "../../../src/config/index";
 import { createLogger } from "../../../src/observability/index";
+import { serverConfigWith } from "../../support/server-config";
 
 const never = new Promise<never>(() => undefined);
 

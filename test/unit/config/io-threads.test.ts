@@ -1,4 +1,5 @@
-import { ioThreadsOf, serverConfigWith } from "../../../src/config/index";
+import { ioThreadsOf } from "../../../src/config/index";
+import { serverConfigWith } from "../../support/server-config";
 
 test("the default number of I/O threads follows the cores", () => {
   const counts = [1, 2, 3, 4, 6, 8, 64].map((cores) => ioThreadsOf(serverConfigWith(), cores));

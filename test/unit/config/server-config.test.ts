@@ -3,14 +3,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  environmentName,
-  optionName,
-  serverConfigWith,
-  serverOptions,
-  startWarnings,
-} from "../../../src/config/index";
+import { environmentName, optionName, serverOptions, startWarnings } from "../../../src/config/index";
 import type { OptionTable, ServerConfig } from "../../../src/config/index";
+import { serverConfigWith } from "../../support/server-config";
 import { configOf as load } from "../cli/runner";
 
 const table: OptionTable = serverOptions;

@@ -5,7 +5,8 @@ import { effectsNotProposed, effectsTooLarge, notReady } from "../../../src/kv/i
 import { Batch } from "../../../src/kv/batches/batch";
 import { Overlay } from "../../../src/kv/rows/overlay";
 import { RowCache } from "../../../src/kv/rows/row-cache";
-import { MAX_PAYLOAD_BYTES, Space, databaseRange, readPayloadHeader } from "../../../src/storage/index";
+import { Space, databaseRange, readPayloadHeader } from "../../../src/storage/index";
+import { MAX_PAYLOAD_BYTES } from "../../../src/storage/payload";
 import { put, setHeader } from "./evaluated-rows";
 import { GROUP, KvNode } from "./kv-node";
 

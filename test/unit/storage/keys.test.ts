@@ -14,7 +14,6 @@ import {
   hashedSubKey,
   headerKey,
   headerKeyOfElement,
-  keyTombstoneKey,
   parseElementKey,
   putHeaderKey,
   u16String,
@@ -60,7 +59,7 @@ describe("golden vectors", () => {
             )
           : kind === TombstoneKind.database
             ? databaseTombstoneKey(db)
-            : keyTombstoneKey(headerKey(db, textOf(userKey)));
+            : `\x40${String.fromCharCode(TombstoneKind.key)}${headerKey(db, textOf(userKey)).slice(1)}`;
       expect(made).toBe(textOf(key));
     }
   });

@@ -1,7 +1,8 @@
 // Tests the rows of long names against golden vectors.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { contentInRow, hashedSubKey, nameInRow, nameSubKey, namedValue } from "../../../src/storage/index";
+import { contentInRow, nameInRow, nameSubKey, namedValue } from "../../../src/storage/index";
+import { hashedSubKey } from "../../../src/storage/keys";
 
 interface LongName {
   readonly unit: string;

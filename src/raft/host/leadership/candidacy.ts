@@ -3,14 +3,14 @@
 // - the promise to the present leader, on which that leader's lease rests (`promise.ts`);
 // - a wall clock that is wrong, or that no majority has confirmed since the start. The leader decides when keys expire (`../time/`).
 import { nodeOfReplica } from "../../../base/index";
-import type { ConfState, Message, RawNode } from "../../core/index";
+import type { ConfState, RawNode } from "../../core/index";
 import { NO_NODE, StateType } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
 import type { GroupSurroundings } from "../group-interfaces";
 import { VotePromise } from "./promise";
 
 export class Candidacy {
-  private readonly promise: VotePromise;
+  readonly promise: VotePromise;
   /** When the leader's last heartbeat came; monotonic. undefined if there was none since this node has started. */
   heartbeatMs: number | undefined;
   private clockIsOff = false;
@@ -57,23 +57,13 @@ export class Candidacy {
     return this.promise.isRestarting || this.clockIsOff;
   }
 
-  /** True if handling this message would break the promise to the leader. */
-  forbids(message: Message): boolean {
-    return this.promise.forbids(message);
-  }
-
   /** The leader's heartbeat was accepted. */
   heardLeader(): void {
     this.promise.renew();
     this.heartbeatMs = this.surroundings.clock.monotonicMs();
   }
 
-  /** From now on, pulses stand for the heartbeats of the leader. */
-  hearPulses(): void {
-    this.promise.hold();
-  }
-
-  /** Pulses no longer do. The last one came at `heardMs`. */
+  /** Pulses no longer stand for the heartbeats of the leader. The last one came at `heardMs`. */
   heardLastPulse(heardMs: number): void {
     this.promise.release();
     this.heartbeatMs = heardMs;

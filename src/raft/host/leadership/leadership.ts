@@ -8,7 +8,7 @@
 // The listener hears `leading` when the leadership is announced, and only then evaluates commands.
 import { assert } from "../../../base/index";
 import { Message, MessageType, NO_NODE, StateType } from "../../core/index";
-import type { ConfState, LogIndex, NodeId, RawNode, ReadState, Term } from "../../core/index";
+import type { ConfState, LogIndex, NodeId, RawNode, Term } from "../../core/index";
 import type { ApplyWork } from "../log/apply-work";
 import { isAlone, otherMembers } from "../member-nodes";
 import { Confirmation } from "./confirmation";
@@ -53,7 +53,7 @@ export class Leadership {
   private firstIndex: LogIndex = 0;
   /** This leader's clock is wrong, and it has already tried to hand leadership over. */
   private triedToYield = false;
-  private readonly confirmation = new Confirmation();
+  readonly confirmation = new Confirmation();
   private handover: Handover | undefined;
   private readonly replicaId: NodeId;
 
@@ -141,10 +141,6 @@ export class Leadership {
     // A single voter has nobody to ask.
     if (isAlone(this.configuration, this.replicaId)) this.confirmation.end(true);
     else this.scope.node.readIndex(this.confirmation.begin());
-  }
-
-  roundsAnswered(states: readonly ReadState[]): void {
-    this.confirmation.answered(states);
   }
 
   /** The listener knows the current commit index. */

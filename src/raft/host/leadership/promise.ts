@@ -12,8 +12,8 @@ import type { Message } from "../../core/index";
 export class VotePromise {
   private restartTicks: number;
   private heartbeatTicks = 0;
-  /** Pulses renew the promise. They stand for the heartbeats of the leader. */
-  private isHeld = false;
+  /** Pulses renew the promise until `release`. They stand for the heartbeats of the leader. */
+  isHeld = false;
 
   constructor(private readonly electionTicks: number) {
     this.restartTicks = electionTicks;
@@ -27,11 +27,6 @@ export class VotePromise {
   /** A leader's heartbeat was accepted. */
   renew(): void {
     this.heartbeatTicks = this.electionTicks;
-  }
-
-  /** From now on, pulses renew the promise, until `release`. */
-  hold(): void {
-    this.isHeld = true;
   }
 
   /** The last pulse has renewed the promise once more. */

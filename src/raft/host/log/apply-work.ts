@@ -11,7 +11,7 @@ import { EntryType, decodeConfChange } from "../../core/index";
 import type { ConfChange, ConfState, Entry, LogIndex, Message } from "../../core/index";
 import { encodeConfiguration } from "../configuration-record";
 import type { StoredConfiguration } from "../configuration-record";
-import type { LogWriter } from "./log-work";
+import type { LogBatches } from "./log-batches";
 
 interface Awaited {
   readonly index: number;
@@ -55,7 +55,7 @@ export class ApplyWork {
   }
 
   /** Does the work of one `storageApply` message. */
-  apply({ entries, responses }: Message, writer: LogWriter, deliver: (response: Message) => void): void {
+  apply({ entries, responses }: Message, writer: LogBatches, deliver: (response: Message) => void): void {
     const { batchEnds } = this;
     for (const entry of entries) {
       if (entry.type !== EntryType.normal) this.change(entry, writer);
@@ -71,7 +71,7 @@ export class ApplyWork {
     if (batchEnds.last <= this.appliedIndex) this.answer(deliver);
   }
 
-  private change(entry: Entry, writer: LogWriter): void {
+  private change(entry: Entry, writer: LogBatches): void {
     // After a restart, the stored configuration may be newer than the applied data.
     if (entry.index <= this.configuration.index) return;
     const state = this.adopt(decodeConfChange(entry));

@@ -6,7 +6,6 @@ import { assert } from "../../../base/index";
 import type { Clock } from "../../../base/index";
 import { LogBatch } from "../../../storage/index";
 import type { Storage } from "../../../storage/index";
-import type { LogWriter } from "./log-work";
 
 /**
  * A log batch that reaches this size is submitted before the turn ends. The log thread syncs it as a whole, and the
@@ -28,8 +27,9 @@ const LONG_SYNC_MS = 2;
 const MIN_BATCHES_AFTER_LONG_SYNC = 16;
 const MAX_BATCHES_AFTER_LONG_SYNC = 1024;
 
-export class LogBatches implements LogWriter {
+export class LogBatches {
   readonly batch = new LogBatch();
+  /** Ticket of the log batch that was submitted last. The current one will get the next ticket. */
   lastTicket = 0;
   syncedTicket = 0;
   /** Payload bytes that were submitted since the data were last flushed. */
@@ -62,6 +62,7 @@ export class LogBatches implements LogWriter {
     if (isAwaited) this.awaitedEntries++;
   }
 
+  /** Submits the log batch if it is large, and begins a new one. */
   submitLarge(): void {
     if (this.batch.payloadBytes >= MAX_BATCH_BYTES) this.submit();
   }

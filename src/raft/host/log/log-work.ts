@@ -3,20 +3,9 @@
 // A commit index alone is not worth a sync. It waits here for the next write and may be lost in a crash: a new leader
 // finds it again.
 import { RingQueue } from "../../../base/index";
-import type { LogBatch } from "../../../storage/index";
 import type { HardState, LogIndex, Message } from "../../core/index";
+import type { LogBatches } from "./log-batches";
 import type { LogStore } from "./log-store";
-
-/** Access to the log thread, shared by all groups of a node. */
-export interface LogWriter {
-  readonly batch: LogBatch;
-  /** Ticket of the log batch that was submitted last. The current one will get the next ticket. */
-  readonly lastTicket: number;
-  /** Submits the log batch if it is large, and begins a new one. */
-  submitLarge(): void;
-  /** Submits the log batch now, unless it is empty. */
-  submit(): void;
-}
 
 interface Awaited {
   readonly ticket: number;
@@ -45,7 +34,7 @@ export class LogWork {
    * Does the work of one `storageAppend` message. Its entries may be spread over several log batches. Responses to a
    * message without writes wait for the writes before them.
    */
-  append(message: Message, writer: LogWriter): void {
+  append(message: Message, writer: LogBatches): void {
     const { entries } = message;
     const { batch } = writer;
     const hasState = message.term !== 0 || message.vote !== 0 || message.commit !== 0;

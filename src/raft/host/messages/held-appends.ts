@@ -38,7 +38,7 @@ export class HeldAppends {
     private readonly outbox: { collect(group: number, message: Message): void; flush(): void },
   ) {}
 
-  /** Passes a message on to the outbox, now or later. */
+  /** Passes a message on to the outbox, now or later. `isSpare`: no commit needs the message. */
   add(group: number, message: Message, isSpare: boolean): void {
     if (message.type !== MessageType.app) return this.outbox.collect(group, message);
     const isNotice = message.entries.length === 0;

@@ -6,8 +6,6 @@ import type { Message, NodeId } from "../../core/index";
 import { HeldAppends } from "./held-appends";
 import type { PeerClocks } from "../time/peer-clocks";
 import { laneOf } from "./transport";
-import type { Pulse, PulseAnswer } from "../pulses/pulse";
-import type { SnapshotMessage } from "../snapshots/snapshot-message";
 import type { GroupMessage, Lane, PeerBatch, PeerTransport } from "./transport";
 
 interface Pending {
@@ -21,7 +19,7 @@ export class Outbox {
   /** Nodes whose clocks this node wants to measure, and nodes that want to measure this node's clock. */
   private readonly probed = new Set<NodeId>();
   private readonly answered = new Set<NodeId>();
-  private readonly appends: HeldAppends;
+  readonly appends: HeldAppends;
 
   constructor(
     private readonly nodeId: NodeId,
@@ -30,23 +28,10 @@ export class Outbox {
     scheduler: Scheduler,
     private readonly clocks: PeerClocks,
   ) {
-    this.appends = new HeldAppends(scheduler, {
-      collect: (group, message) => this.collect(group, message),
-      flush: () => this.flush(),
-    });
+    this.appends = new HeldAppends(scheduler, this);
   }
 
-  /** Drops the messages that are held back. */
-  end(): void {
-    this.appends.end();
-  }
-
-  /** `mayWait`: no commit needs the message. */
-  add(group: number, message: Message, mayWait: boolean): void {
-    this.appends.add(group, message, mayWait);
-  }
-
-  private collect(group: number, message: Message): void {
+  collect(group: number, message: Message): void {
     const to = nodeOfReplica(message.to);
     const lane = laneOf(message);
     // There are at most two message batches per peer, which is too few for a map.
@@ -72,18 +57,10 @@ export class Outbox {
     this.answered.add(to);
   }
 
-  /** Sends a pulse at once, because it says what this node leads at this moment. */
-  sendPulse(to: NodeId, pulse: Pulse): void {
-    this.transport.send({ pulse, ...this.batchOf(to, "urgent", this.clocks.latestFrom(to), []) });
-  }
-
-  answerPulse(to: NodeId, pulseAnswer: PulseAnswer): void {
-    this.transport.send({ pulseAnswer, ...this.batchOf(to, "urgent", this.clocks.latestFrom(to), []) });
-  }
-
-  /** Sends a part of a snapshot at once. */
-  sendSnapshot(to: NodeId, snapshot: SnapshotMessage): void {
-    this.transport.send({ snapshot, ...this.batchOf(to, "bulk", this.clocks.latestFrom(to), []) });
+  /** Sends a pulse or its answer at once, because it says what this node leads at this moment. So does a part of a snapshot. */
+  sendNow(to: NodeId, part: Pick<PeerBatch, "pulse" | "pulseAnswer" | "snapshot">): void {
+    const lane = part.snapshot === undefined ? "urgent" : "bulk";
+    this.transport.send({ ...part, ...this.batchOf(to, lane, this.clocks.latestFrom(to), []) });
   }
 
   flush(): void {

@@ -71,12 +71,6 @@ export function isExpected({ type }: Message): boolean {
   }
 }
 
-export function laneOf(message: Message): Lane {
-  switch (message.type) {
-    case MessageType.app:
-    case MessageType.appResp:
-      return "bulk";
-    default:
-      return "urgent";
-  }
+export function laneOf({ type }: Message): Lane {
+  return type === MessageType.app || type === MessageType.appResp ? "bulk" : "urgent";
 }

@@ -67,7 +67,7 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
     }
     this.pulses = pulses;
     this.pulsesTerm = term;
-    this.scope.candidacy.hearPulses();
+    this.scope.candidacy.promise.isHeld = true;
   }
 
   /** A busy group sends heartbeats, too. They extend the leader's lease, so the promise must count from the last one. */
@@ -103,7 +103,7 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
   heartbeatAnswered(member: NodeId, sentMs: number): void {
     const { surroundings, node } = this.scope;
     if (sentMs > (this.answeredMs.get(member) ?? 0)) this.answeredMs.set(member, sentMs);
-    surroundings.pulses.add(this, node.term, nodeOfReplica(member));
+    surroundings.pulses.to(nodeOfReplica(member)).add(this, node.term);
   }
 
   notFollowed(): void {
@@ -123,7 +123,7 @@ export class GroupRest implements LeadingGroup, FollowingGroup {
     const { node, configuration, surroundings } = this.scope;
     const { pulses, clock } = surroundings;
     const members = otherMembers(configuration, node.id);
-    const answering = members.filter((member) => !pulses.isSilent(nodeOfReplica(member)));
+    const answering = members.filter((member) => !pulses.to(nodeOfReplica(member)).isSilent);
     const { lastIndex } = node;
     const isComplete =
       lastIndex === this.lastIndex &&

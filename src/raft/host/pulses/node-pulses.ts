@@ -1,6 +1,6 @@
 // All pulses of a node: to and from every other node. pulse.ts explains pulses.
 import type { Clock } from "../../../base/index";
-import type { NodeId, RandomSource, Term } from "../../core/index";
+import type { NodeId, RandomSource } from "../../core/index";
 import { IncomingPulses } from "./incoming-pulses";
 import type { FollowingGroup } from "./incoming-pulses";
 import { OutgoingPulses } from "./outgoing-pulses";
@@ -59,16 +59,11 @@ export class NodePulses {
   sendAnswers(): void {
     for (const [node, pulses] of this.incoming) {
       const answer = pulses.takeAnswer();
-      if (answer !== undefined) this.options.sender.answerPulse(node, answer);
+      if (answer !== undefined) this.options.sender.sendNow(node, { pulseAnswer: answer });
     }
   }
 
   // ── For groups that this node leads ────────────────────────────────────────────────────────────────────────────────
-
-  /** The member has answered a heartbeat of this term. */
-  add(group: LeadingGroup, term: Term, member: NodeId): void {
-    this.to(member).add(group, term);
-  }
 
   /** The leadership has ended, or the group's members have changed. */
   remove(group: LeadingGroup): void {
@@ -80,10 +75,6 @@ export class NodePulses {
     return this.outgoing.get(member)?.answeredFor(group) ?? 0;
   }
 
-  isSilent(member: NodeId): boolean {
-    return this.to(member).isSilent;
-  }
-
   /** Returns true if pulses replace the group's heartbeats. The group is woken up when that ends. */
   replaceHeartbeats(group: LeadingGroup, members: readonly NodeId[]): boolean {
     const nodes = members.map((member) => this.to(member));
@@ -92,7 +83,7 @@ export class NodePulses {
     return true;
   }
 
-  private to(member: NodeId): OutgoingPulses {
+  to(member: NodeId): OutgoingPulses {
     const { sender, clock, random, timing } = this.options;
     let pulses = this.outgoing.get(member);
     if (pulses === undefined) {

@@ -131,6 +131,6 @@ export class OutgoingPulses {
     const groups = this.isKnown
       ? undefined
       : Array.from(this.listed.values(), ({ group, term }) => ({ group: group.id, term }));
-    this.sender.sendPulse(this.to, { list: this.list, groups });
+    this.sender.sendNow(this.to, { pulse: { list: this.list, groups } });
   }
 }

@@ -38,8 +38,7 @@ export interface PulseAnswer {
 
 /** Messages leave at once, so that their send times are exact. */
 export interface PulseSender {
-  sendPulse(to: NodeId, pulse: Pulse): void;
-  answerPulse(to: NodeId, answer: PulseAnswer): void;
+  sendNow(to: NodeId, part: { readonly pulse: Pulse } | { readonly pulseAnswer: PulseAnswer }): void;
   /** Asks for a sign of life, in a way that earlier releases understand, too. */
   probe(to: NodeId): void;
 }

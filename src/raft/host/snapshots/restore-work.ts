@@ -5,7 +5,8 @@
 import type { HardStateRecord } from "../../../storage/index";
 import type { Message, Snapshot } from "../../core/index";
 import type { StoredConfiguration } from "../configuration-record";
-import type { LogWork, LogWriter } from "../log/log-work";
+import type { LogBatches } from "../log/log-batches";
+import type { LogWork } from "../log/log-work";
 
 export interface RestoreScope {
   readonly logWork: LogWork;
@@ -35,14 +36,14 @@ export class RestoreWork {
   }
 
   /** Does the work of one `storageAppend` message. */
-  append(message: Message, writer: LogWriter): void {
+  append(message: Message, writer: LogBatches): void {
     const { snapshot } = message;
     if (this.isUnderWay) this.held.push(message);
     else if (snapshot === null) this.scope.logWork.append(message, writer);
     else this.begin(message, snapshot, writer);
   }
 
-  private begin(message: Message, snapshot: Snapshot, writer: LogWriter): void {
+  private begin(message: Message, snapshot: Snapshot, writer: LogBatches): void {
     this.held.push(message);
     // Storage waits only for writes that were submitted.
     writer.submit();
@@ -60,7 +61,7 @@ export class RestoreWork {
   }
 
   /** Continues with the messages that have waited. The first one may have entries that follow the snapshot. */
-  finish(writer: LogWriter): void {
+  finish(writer: LogBatches): void {
     const { configuration } = this;
     const [first, ...later] = this.held.splice(0);
     if (configuration === undefined || first === undefined || first.snapshot === null) return;

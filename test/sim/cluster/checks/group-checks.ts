@@ -1,6 +1,6 @@
 // The permanent checks of one Raft group: Raft's guarantees, and the equality of the nodes' states.
 import type { PeerBatch } from "../../../../src/raft/host/index";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import { RaftChecks } from "./raft-checks";
 import type { Replica } from "./replica";
 import { StateChecks } from "./state-checks";

@@ -11,7 +11,7 @@ import { EntryType } from "../../../../src/raft/core/index";
 import type { Entry } from "../../../../src/raft/core/index";
 import { COMPACTED } from "../../../../src/raft/core/log/raft-log";
 import { decodeConfiguration } from "../../../../src/raft/host/configuration-record";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import { AppliedRows } from "../../storage/applied-rows";
 import { CommittedLog } from "../../checks/committed-log";
 import { ClaimChecks } from "./claim-checks";

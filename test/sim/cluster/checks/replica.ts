@@ -1,6 +1,6 @@
 // One Raft group on one process, as the checks see it.
 import type { NodeHost, RaftGroup } from "../../../../src/raft/host/index";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import type { Proposals } from "../../checks/proposals";
 import type { MemoryStorage } from "../../storage/memory-storage";
 import type { ClusterNode } from "../nodes/cluster-node";

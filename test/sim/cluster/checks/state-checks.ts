@@ -6,7 +6,7 @@
 // These images share the rows that they have in common.
 import { SeededRandom, assert } from "../../../../src/base/index";
 import { LogBatch, u32String } from "../../../../src/storage/index";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import { MemoryDisk } from "../../storage/memory-disk";
 import { MemoryStorage } from "../../storage/memory-storage";
 import type { RowImage } from "../../storage/ordered-map";

@@ -1,12 +1,12 @@
 // One node of the cluster: a disk and clocks that stay, and one process after another on them.
 import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
-import { serverConfigWith } from "../../../../src/config/index";
 import type { ServerConfig } from "../../../../src/config/index";
 import { createLogger } from "../../../../src/observability/index";
 import { askForRelease } from "../../../../src/cluster/index";
 import type { MemberRecord } from "../../../../src/cluster/index";
 import { clusterStart } from "../../../../src/cluster/start/cluster-start";
+import { serverConfigWith } from "../../../support/server-config";
 import { configuredLimits } from "../../node-limits";
 import { MemoryDisk } from "../../storage/memory-disk";
 import type { Agenda } from "../agenda";

@@ -23,7 +23,7 @@ import { allProtocols } from "../../../../src/protocols/index";
 import { StateType } from "../../../../src/raft/core/index";
 import type { NodeHost, RaftGroup, SnapshotEvent } from "../../../../src/raft/host/index";
 import { OutputBlockPool } from "../../../../src/resp/index";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import { EvaluationNotes } from "../../checks/evaluation-notes";
 import { unrecordedOperation } from "../../checks/history";
 import type { Operation, Order } from "../../checks/history";

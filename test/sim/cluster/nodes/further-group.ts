@@ -3,7 +3,7 @@ import type { OpenGroup } from "../../../../src/cluster/index";
 import type { Evaluator } from "../../../../src/kv/index";
 import { StateType } from "../../../../src/raft/core/index";
 import type { NodeHost, RaftGroup } from "../../../../src/raft/host/index";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import type { Proposals } from "../../checks/proposals";
 import type { MemoryStorage } from "../../storage/memory-storage";
 import type { GroupChecks } from "../checks/group-checks";

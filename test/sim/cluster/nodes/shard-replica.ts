@@ -5,7 +5,7 @@ import type { Evaluator, Sweeper } from "../../../../src/kv/index";
 import type { CommandSpec } from "../../../../src/adapters/redis/index";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import type { CommandContext, EvaluatedFunction } from "../../../../src/adapters/redis/table/context";
-import type { StoredEntry } from "../../../../src/storage/index";
+import type { StoredEntry } from "../../../../src/storage/types";
 import { EvaluationNotes } from "../../checks/evaluation-notes";
 import type { EvaluationNumbers, NotedProcess } from "../../checks/evaluation-notes";
 import type { Operation, Order } from "../../checks/history";

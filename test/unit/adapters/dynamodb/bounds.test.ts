@@ -2,10 +2,11 @@
 import { entryRow, itemRow } from "../../../../src/adapters/dynamodb/store/index";
 import type { Item } from "../../../../src/adapters/dynamodb/store/index";
 import { cursorPrefix } from "../../../../src/adapters/dynamodb/store/operations/backfill";
-import { Level, fixedLevel } from "../../../../src/base/index";
+import { Level } from "../../../../src/base/index";
 import { KeyLock, PLAIN_PHYSICAL } from "../../../../src/kv/index";
 import { ownerOfRow } from "../../../../src/routing/index";
 import { Space, u32String } from "../../../../src/storage/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { TICK_MS } from "../../raft/host/host-cluster";
 import {
   GROUPS,

@@ -1,9 +1,10 @@
 // Schedules that break simpler versions of tables, and what clients hear when nodes fail.
 import { TOKEN_LIFE_MS } from "../../../../src/adapters/dynamodb/store/operations/tokens";
-import { SLOT_COUNT, SeededRandom, fixedLevel } from "../../../../src/base/index";
+import { SLOT_COUNT, SeededRandom } from "../../../../src/base/index";
 import type { Operation, Outcome } from "../../../../src/dispatch/index";
 import { FIRST_CATALOG, KeySet } from "../../../../src/routing/index";
 import { Space } from "../../../../src/storage/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { ELECTION_MS, TICK_MS } from "../../raft/host/host-cluster";
 import { setOwnership } from "../redis/redis-cluster";
 import {

@@ -7,11 +7,12 @@ import type { Json } from "../../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError, TableStore, itemRow } from "../../../../src/adapters/dynamodb/store/index";
 import type { Item, Table } from "../../../../src/adapters/dynamodb/store/index";
 import { decodeTable, definitionRow } from "../../../../src/adapters/dynamodb/store/rows/table-rows";
-import { HIGHEST_LEVEL, assert, bytesOf, fixedLevel } from "../../../../src/base/index";
+import { HIGHEST_LEVEL, assert, bytesOf } from "../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../src/base/index";
 import { FIRST_CATALOG, ownerOfRow } from "../../../../src/routing/index";
 import type { Catalog } from "../../../../src/routing/index";
 import { notInMemory } from "../../../../src/storage/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { OperationCluster } from "../../dispatch/operations/operation-cluster";
 import { TICK_MS } from "../../raft/host/host-cluster";
 

@@ -1,6 +1,7 @@
 // Items are found by their expiry and counted by storage's tallies, once every node knows how.
-import { HIGHEST_LEVEL, Level, fixedLevel } from "../../../../src/base/index";
+import { HIGHEST_LEVEL, Level } from "../../../../src/base/index";
 import { Space } from "../../../../src/storage/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { GROUPS, N, S, TableCluster, tableRequest } from "./table-cluster";
 
 const TableName = "things";

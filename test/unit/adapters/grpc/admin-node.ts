@@ -1,6 +1,6 @@
 // A gRPC port with the services of administration. The node behind them is a fake that records what it is asked. This file is
 // shared by the tests of this folder and holds no test.
-import { HIGHEST_LEVEL, fixedLevel } from "../../../../src/base/index";
+import { HIGHEST_LEVEL } from "../../../../src/base/index";
 import { RaftState } from "../../../../src/base/raft-state";
 import type { AdministeredNode } from "../../../../src/cluster/administration/administered-node";
 import type { NodeReplicas, StatusResponse } from "../../../../src/cluster/administration/group-status";
@@ -13,6 +13,7 @@ import type { ShardAdministrationOptions } from "../../../../src/cluster/shards/
 import type { Answer, NodeLinksOptions } from "../../../../src/peers/index";
 import { adminServices } from "../../../../src/adapters/grpc/index";
 import { ShardCatalog } from "../../../../src/cluster/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { GROUP, KvNode } from "../../kv/kv-node";
 import { startNode } from "../../peers/linked-node";
 import type { LinkedNode } from "../../peers/linked-node";

@@ -1,10 +1,11 @@
 // The Distribution service over a real connection, in front of a catalog in memory.
 import { Client, credentials } from "@grpc/grpc-js";
-import { Level, fixedLevel } from "../../../../src/base/index";
+import { Level } from "../../../../src/base/index";
 import { AdminClient } from "../../../../src/cli/admin-client";
 import { CLIENT_OPTIONS } from "../../../../src/peers/peer-service";
 import { definitionOf, readSchema } from "../../../../src/peers/admin/schema-file";
 import { split } from "../../../../src/routing/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { KvNode } from "../../kv/kv-node";
 import { stopNodes } from "../../peers/linked-node";
 import { FakeAdministration, FakeReplicas, distributionOf, startAdminNode } from "./admin-node";

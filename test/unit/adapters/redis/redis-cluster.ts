@@ -3,7 +3,7 @@
 // so. This file is shared by tests and holds no test.
 import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
 import type { RedisServer } from "../../../../src/adapters/redis/redis-server";
-import { HIGHEST_LEVEL, SeededRandom, assert, fixedLevel, slotOfString } from "../../../../src/base/index";
+import { HIGHEST_LEVEL, SeededRandom, assert, slotOfString } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
 import type { ClusterBus } from "../../../../src/database/bus/cluster-bus";
 import type { ClusterMember, ClusterView, LedGroup } from "../../../../src/database/cluster-view";
@@ -20,6 +20,7 @@ import { ALL_COMMANDS, CommandTable } from "../../../../src/adapters/redis/index
 import type { SocketHandler } from "../../../../src/adapters/redis/index";
 import { OutputBlockPool, ReplyError, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { Reply } from "../../../../src/resp/index";
+import { fixedLevel } from "../../../support/fixed-level";
 import { TestScheduler } from "../../kv/kv-node";
 import { ELECTION_MS, HostCluster, TICK_MS } from "../../raft/host/host-cluster";
 import type { HostNode } from "../../raft/host/host-node";

@@ -1,12 +1,13 @@
 // A Redis server on a database of its own, without a node around them.
 import { RedisServer } from "../../../../src/adapters/redis/redis-server";
 import type { RedisServerOptions } from "../../../../src/adapters/redis/redis-server-options";
-import { HIGHEST_LEVEL, fixedLevel } from "../../../../src/base/level";
+import { HIGHEST_LEVEL } from "../../../../src/base/level";
 import { Database } from "../../../../src/database/database";
 import type { DatabaseOptions } from "../../../../src/database/database";
 import { UNMEASURED_DISK } from "../../../../src/database/disk-space";
 import { LeaderWaits } from "../../../../src/dispatch/leader-waits";
 import { SinglePlacement } from "../../../../src/kv/placement";
+import { fixedLevel } from "../../../support/fixed-level";
 
 type Defaulted = "level" | "diskSpace" | "placement" | "leaderWaits" | "commands";
 type Options = Omit<DatabaseOptions, Defaulted> &

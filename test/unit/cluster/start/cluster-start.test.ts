@@ -1,6 +1,5 @@
 // Tests which directories may start alone. A mistake here would split a cluster in two.
 import { SeededRandom } from "../../../../src/base/index";
-import { serverConfigWith } from "../../../../src/config/index";
 import type { ServerConfig } from "../../../../src/config/index";
 import { storeNodes } from "../../../../src/cluster/index";
 import { createLogger } from "../../../../src/observability/index";
@@ -10,6 +9,7 @@ import { NodeLevel } from "../../../../src/cluster/level/node-level";
 import { LogBatch } from "../../../../src/storage/index";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { MemoryStorage } from "../../../sim/storage/memory-storage";
+import { serverConfigWith } from "../../../support/server-config";
 import { TestScheduler } from "../../kv/kv-node";
 
 const CLOCK = { wallMs: () => 0, monotonicMs: () => 0 };

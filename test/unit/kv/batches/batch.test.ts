@@ -11,10 +11,10 @@ import {
   ValueType,
   decodeValueHeader,
   encodeValueHeader,
-  endsBatch,
   headerKey,
   readPayloadHeader,
 } from "../../../../src/storage/index";
+import { endsBatch } from "../../../../src/storage/payload";
 
 type Operation = readonly [tag: number, key: ByteString, value: ByteString];
 

@@ -27,7 +27,7 @@ test.each([1, 2, 3])("a scan finds all changed elements in its range, and no oth
     const lower = prefix + subKey();
     const upper = random.chance(0.3) ? prefixEnd(prefix)! : prefix + subKey();
     const found = new Set<ByteString>();
-    batch.collectElements(lower, upper, prefix.length, found);
+    batch.changed.collect(lower, upper, prefix.length, found);
     const isInRange = (key: ByteString): boolean => key >= lower && key < upper;
     expect(keys.filter((key) => isInRange(key) && !found.has(key))).toEqual([]);
     expect([...found].filter((key) => !isInRange(key) || !everPut.has(key))).toEqual([]);

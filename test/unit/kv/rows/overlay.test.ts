@@ -15,6 +15,7 @@ import {
 import { Batch } from "../../../../src/kv/batches/batch";
 import { Overlay } from "../../../../src/kv/rows/overlay";
 import { RowCache } from "../../../../src/kv/rows/row-cache";
+import { rowsOf } from "../../../support/rows-of";
 import { KvNode } from "../kv-node";
 
 const PREFIX = elementPrefix(0, "k", versionBytes(1, 1));
@@ -162,7 +163,7 @@ describe("a load that was overtaken", () => {
       // A load reads its rows immediately but reports them only when the test says so.
       const { storage } = this;
       storage.loadMany = (group, keys, done) => {
-        const values = storage.multiGet(group, keys, "anywhere").map((value) => value as ByteString | null);
+        const values = rowsOf(storage, group, keys, "anywhere").map((value) => value as ByteString | null);
         this.report = () => done(values);
       };
     }

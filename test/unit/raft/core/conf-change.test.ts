@@ -4,13 +4,15 @@ import {
   ConfChangeTransition,
   ConfChangeType,
   EntryType,
-  confChangeText,
   decodeConfChange,
+} from "../../../../src/raft/core/index";
+import type { ConfChange } from "../../../../src/raft/core/index";
+import {
+  confChangeText,
   encodeConfChange,
   isLeaveJoint,
   usesJoint,
-} from "../../../../src/raft/core/index";
-import type { ConfChange } from "../../../../src/raft/core/index";
+} from "../../../../src/raft/core/quorum/conf-change";
 
 const SEED = Number(process.env["RAFT_SEED"] ?? 17);
 

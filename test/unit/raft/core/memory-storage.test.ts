@@ -1,6 +1,6 @@
 // Tests that the storage used by tests keeps the promises of RaftStorage.
-import { EMPTY_CONF_STATE } from "../../../../src/raft/core/index";
 import type { Entry } from "../../../../src/raft/core/index";
+import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
 import { MemoryRaftStorage } from "../../../raft/memory-storage";
 
 function entries(first: number, ...terms: number[]): Entry[] {

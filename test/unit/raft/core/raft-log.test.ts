@@ -1,7 +1,7 @@
 // Tests the log made of stored and unstable entries: matching, conflicts, and the limit on entries being applied.
 import { COMPACTED, RaftLog, UNAVAILABLE } from "../../../../src/raft/core/log/raft-log";
-import { EMPTY_CONF_STATE } from "../../../../src/raft/core/index";
 import type { Entry } from "../../../../src/raft/core/index";
+import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
 import { MemoryRaftStorage } from "../../../raft/memory-storage";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;

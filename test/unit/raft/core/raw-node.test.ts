@@ -2,13 +2,14 @@
 import {
   APPEND_THREAD,
   APPLY_THREAD,
-  EMPTY_CONF_STATE,
   EntryType,
   Message,
   MessageType,
   RawNode,
 } from "../../../../src/raft/core/index";
-import type { RaftConfig, Ready } from "../../../../src/raft/core/index";
+import type { RaftConfig } from "../../../../src/raft/core/index";
+import type { Ready } from "../../../../src/raft/core/ready";
+import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
 import { MemoryRaftStorage } from "../../../raft/memory-storage";
 
 function storageOf(...voters: number[]): MemoryRaftStorage {

@@ -1,8 +1,8 @@
 // Tests the unstable log: which entries are handed out for writing, when they count as stable, and how a new leader
 // overwrites them.
 import { UNKNOWN_TERM, UnstableLog } from "../../../../src/raft/core/log/unstable-log";
-import { EMPTY_CONF_STATE } from "../../../../src/raft/core/index";
 import type { Entry, Snapshot } from "../../../../src/raft/core/index";
+import { EMPTY_CONF_STATE } from "../../../../src/raft/core/types";
 
 function entries(...terms: number[]): Entry[] {
   return terms.map((term, at) => ({ term, index: 5 + at, type: 0, data: null }));

@@ -209,7 +209,7 @@ test("a heartbeat after the last pulse binds its follower for a whole election t
   const request = new Message(MessageType.preVote, 2);
   expect(cluster.node(1).group.hasLease).toBe(true);
   while (cluster.node(1).group.hasLease) {
-    expect(cluster.node(2).group["work"].candidacy.forbids(request)).toBe(true);
+    expect(cluster.node(2).group["work"].candidacy.promise.forbids(request)).toBe(true);
     cluster.pass(TICK_MS);
   }
 });

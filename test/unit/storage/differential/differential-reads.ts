@@ -51,7 +51,7 @@ export class PairReader {
       case 0:
         return this.get(group, randomKey(random));
       case 1:
-        return this.multiGet(
+        return this.getMany(
           group,
           Array.from({ length: random.below(12) }, () => randomKey(random)),
         );
@@ -152,14 +152,8 @@ export class PairReader {
     );
   }
 
-  private async multiGet(group: number, keys: readonly ByteString[]): Promise<void> {
-    const twin = this.twin.multiGet(group, keys, "memory");
-    const native = this.native.multiGet(group, keys, "memory");
-    // Values that the native storage does not have in memory are compared by the loads below.
-    const known = native.map((value, at) => (value === notInMemory ? twin[at] : value));
-    this.notInMemory += native.filter((value) => value === notInMemory).length;
-    this.equal("multiGet", known, twin);
-    this.equal("multiGet anywhere", this.native.multiGet(group, keys, "anywhere"), twin);
+  private async getMany(group: number, keys: readonly ByteString[]): Promise<void> {
+    for (const key of keys) await this.get(group, key);
     await this.load("loadMany", (storage, done: (values: (ByteString | null)[]) => void) => {
       storage.loadMany(group, keys, done);
     });

@@ -14,6 +14,7 @@ import { notInMemory } from "../../../../src/storage/types";
 import type { ScanRequest } from "../../../../src/storage/types";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { MemoryStorage } from "../../../sim/storage/memory-storage";
+import { rowsOf } from "../../../support/rows-of";
 import { payloadOf, put, remove, removeRange } from "../log-builder";
 import type { TestOperation } from "../log-builder";
 import { TEST_ADDON } from "../native/native-node";
@@ -126,8 +127,7 @@ test("a read from memory is correct or says that the rows are not in memory", as
     const { native, twin } = pair;
     for (let round = 0; round < rounds; round++) {
       const keys = Array.from({ length: random.below(10) }, () => keyOf(random.below(KEYS)));
-      const truth = twin.multiGet(GROUP, keys, "anywhere");
-      native.multiGet(GROUP, keys, "memory").forEach((value, at) => check(value, truth[at]));
+      const truth = rowsOf(twin, GROUP, keys, "anywhere");
       keys.forEach((key, at) => check(native.get(GROUP, key, "memory"), truth[at]));
       const request = randomScan(random);
       const page = twin.scan(GROUP, request, "anywhere");

@@ -8,6 +8,7 @@ import { notInMemory } from "../../../../src/storage/types";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import type { MemoryDriver } from "../../../sim/storage/memory-driver";
 import { MemoryStorage } from "../../../sim/storage/memory-storage";
+import { rowsOf } from "../../../support/rows-of";
 import { payloadOf, put, remove, removeRange } from "../log-builder";
 import { GROUP, MemoryNode, TERM } from "./memory-node";
 
@@ -20,7 +21,7 @@ describe("apply", () => {
     node.write(removeRange("\x10b", "\x10d"), put("\x10c", "2"), remove("\x10a"), put("\x40t", "x"));
     node.apply();
     const { storage } = node;
-    expect(storage.multiGet(GROUP, ["\x10a", "\x10b", "\x10c", "\x10d", "\x40t"], "anywhere")).toEqual([
+    expect(rowsOf(storage, GROUP, ["\x10a", "\x10b", "\x10c", "\x10d", "\x40t"], "anywhere")).toEqual([
       null,
       null,
       "2",
@@ -67,7 +68,7 @@ describe("apply", () => {
     fragment(2, 3, 12);
     node.apply();
     expect(node.storage.readApplied(GROUP)).toEqual({ index: 3, term: TERM, hlcMs: 12, hlcCounter: 0 });
-    expect(node.storage.multiGet(GROUP, ["\x100", "\x101", "\x102"], "anywhere")).toEqual(["f", "f", "f"]);
+    expect(rowsOf(node.storage, GROUP, ["\x100", "\x101", "\x102"], "anywhere")).toEqual(["f", "f", "f"]);
   });
 
   test("fragments are dropped when an entry of another term follows them", () => {
@@ -77,7 +78,7 @@ describe("apply", () => {
     node.append(payloadOf([put("\x101", "g")], { term: 2, hlcMs: 10 }), 2);
     node.apply();
     expect(node.storage.readApplied(GROUP)).toEqual({ index: 3, term: 2, hlcMs: 10, hlcCounter: 0 });
-    expect(node.storage.multiGet(GROUP, ["\x100", "\x101"], "anywhere")).toEqual([null, "g"]);
+    expect(rowsOf(node.storage, GROUP, ["\x100", "\x101"], "anywhere")).toEqual([null, "g"]);
   });
 
   test("entries without operations may stand between fragments, and a newer term's fragment drops older ones", () => {
@@ -98,11 +99,7 @@ describe("apply", () => {
     fragment(2, 2, 3);
     node.apply();
     expect(node.storage.readApplied(GROUP)).toEqual({ index: 6, term: 2, hlcMs: 12, hlcCounter: 0 });
-    expect(node.storage.multiGet(GROUP, ["\x1010", "\x1020", "\x1022"], "anywhere")).toEqual([
-      null,
-      "f",
-      "f",
-    ]);
+    expect(rowsOf(node.storage, GROUP, ["\x1010", "\x1020", "\x1022"], "anywhere")).toEqual([null, "f", "f"]);
   });
 
   test("a flush may be reported before the entries in it are reported as applied", () => {
@@ -233,7 +230,7 @@ describe("reads", () => {
 
   test("rows that are not in memory can be loaded", () => {
     const { storage } = filled({ isInMemory: (_, key) => key !== "\x10b" });
-    expect(storage.multiGet(GROUP, ["\x10a", "\x10b"], "memory")).toEqual(["aaa", notInMemory]);
+    expect(rowsOf(storage, GROUP, ["\x10a", "\x10b"], "memory")).toEqual(["aaa", notInMemory]);
     expect(storage.get(GROUP, "\x10b", "anywhere")).toBe("bbb");
     const request = { lower: "\x10b", upper: "\x11", maxRows: 1, maxBytes: 100 };
     expect(storage.scan(GROUP, request, "memory")).toBe(notInMemory);
@@ -342,7 +339,7 @@ test("a key or bound that is longer than any row's is refused", () => {
   const longest = "\x10".padEnd(MAX_ROW_KEY_BYTES, "k");
   expect(storage.get(GROUP, longest, "anywhere")).toBeNull();
   expect(() => storage.get(GROUP, `${longest}k`, "anywhere")).toThrow("no longer");
-  expect(() => storage.multiGet(GROUP, [`${longest}k`], "anywhere")).toThrow("no longer");
+  expect(() => rowsOf(storage, GROUP, [`${longest}k`], "anywhere")).toThrow("no longer");
   expect(() => storage.loadMany(GROUP, [`${longest}k`], () => undefined)).toThrow("no longer");
   const request = { upper: "\x11", maxRows: 1, maxBytes: 1 };
   expect(storage.scan(GROUP, { ...request, lower: rowBound(`${longest}kk`) }, "anywhere")).toMatchObject({

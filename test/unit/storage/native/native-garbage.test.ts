@@ -9,12 +9,12 @@ import {
   elementPrefix,
   encodeValueHeader,
   getU32String,
-  hashedSubKey,
   headerKey,
   tombstoneValue,
   versionBytes,
 } from "../../../../src/storage/index";
 import type { Garbage, SlotSample } from "../../../../src/storage/index";
+import { hashedSubKey } from "../../../../src/storage/keys";
 import { put } from "../log-builder";
 import type { TestOperation } from "../log-builder";
 import { GROUP, NativeNode, TemporaryDirectory } from "./native-node";

@@ -8,6 +8,7 @@ import {
   rowBound,
 } from "../../../../src/storage/index";
 import type { ScanPage } from "../../../../src/storage/index";
+import { rowsOf } from "../../../support/rows-of";
 import { put, removeRange } from "../log-builder";
 import { ALL_HEADERS, GROUP, NativeNode, TEST_ADDON, TemporaryDirectory, row } from "./native-node";
 
@@ -37,13 +38,13 @@ test("values of any length and content are read back", () => {
   expect(node.get(row("long"))).toBe(long);
   expect(node.get(row("empty"))).toBe("");
   expect(node.get(row("bytes\u0000\u00ff"))).toBe("\u00ff\u0000");
-  expect(node.storage.multiGet(GROUP, [row("long"), row("00"), row("no"), row("empty")], "memory")).toEqual([
+  expect(rowsOf(node.storage, GROUP, [row("long"), row("00"), row("no"), row("empty")], "memory")).toEqual([
     long,
     "value 0",
     null,
     "",
   ]);
-  expect(node.storage.multiGet(GROUP, [], "memory")).toEqual([]);
+  expect(rowsOf(node.storage, GROUP, [], "memory")).toEqual([]);
 });
 
 test("a value is written behind its key if there is room", () => {
@@ -117,7 +118,7 @@ test("rows that are only on disk can be read from memory after a load", async ()
   expect(node.storage.get(GROUP, key, "memory")).toBe(notInMemory);
   const buffer = Buffer.from(`....${key}`, "latin1");
   expect(node.storage.getBehind(GROUP, buffer, 4, buffer.length, "memory")).toBe(NOT_IN_MEMORY_LENGTH);
-  expect(node.storage.multiGet(GROUP, [key], "memory")).toEqual([notInMemory]);
+  expect(rowsOf(node.storage, GROUP, [key], "memory")).toEqual([notInMemory]);
   expect(node.storage.scan(GROUP, { ...ALL_HEADERS, upper: row("20") }, "memory")).toBe(notInMemory);
   const values = await new Promise((resolve) =>
     node.storage.loadMany(GROUP, [key, row("no"), row("empty")], resolve),
@@ -136,7 +137,7 @@ test("a key or bound that is longer than any row's is refused", () => {
   const bound = rowBound(`${longest}kk`);
   expect(storage.get(GROUP, longest, "anywhere")).toBeNull();
   expect(() => storage.get(GROUP, `${longest}k`, "anywhere")).toThrow("no longer");
-  expect(() => storage.multiGet(GROUP, [`${longest}k`], "anywhere")).toThrow("no longer");
+  expect(() => rowsOf(storage, GROUP, [`${longest}k`], "anywhere")).toThrow("no longer");
   expect(() => storage.loadMany(GROUP, [`${longest}k`], () => undefined)).toThrow("no longer");
   expect(node.scan({ lower: bound }).keys[0]).toBe(row("long"));
   expect(node.scan({ lower: bound, upper: bound })).toEqual({ keys: [], values: [], done: true });

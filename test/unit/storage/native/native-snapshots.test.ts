@@ -3,6 +3,7 @@
 import { SeededRandom } from "../../../../src/base/index";
 import type { BasaltError } from "../../../../src/base/index";
 import type { SnapshotDescription } from "../../../../src/storage/group-snapshot";
+import { rowsOf } from "../../../support/rows-of";
 import { exportGroup, nativeSide, sendSnapshot, verifySnapshot } from "../group-transfer";
 import type { Side } from "../group-transfer";
 import { put } from "../log-builder";
@@ -99,7 +100,7 @@ test("the rows and log of other groups survive a restore and a removal", async (
   const side = nativeSide(storage);
   const check = (): void => {
     for (const group of [GROUP - 1, GROUP + 1]) {
-      expect(storage.multiGet(group, ["\x10a"], "anywhere")).toEqual([`of ${group}`]);
+      expect(rowsOf(storage, group, ["\x10a"], "anywhere")).toEqual([`of ${group}`]);
       expect(storage.get(group, "\x40a", "anywhere")).toBe(`of ${group}`);
       expect(storage.readLogState(group).lastIndex).toBe(1);
     }

@@ -9,11 +9,12 @@ import type {
   Result,
   ScanRequest,
 } from "../../../../../src/adapters/grpc/ordered/index";
-import { HIGHEST_LEVEL, assert, fixedLevel } from "../../../../../src/base/index";
+import { HIGHEST_LEVEL, assert } from "../../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../../src/base/index";
 import type { OperationRunner } from "../../../../../src/dispatch/index";
 import { onlyGroupOf } from "../../../../../src/dispatch/operations/targets";
 import { notInMemory } from "../../../../../src/storage/index";
+import { fixedLevel } from "../../../../support/fixed-level";
 import { OperationCluster } from "../../../dispatch/operations/operation-cluster";
 import { TICK_MS } from "../../../raft/host/host-cluster";
 

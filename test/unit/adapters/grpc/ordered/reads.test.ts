@@ -1,5 +1,6 @@
 // Writes, reads at a time, and scans over several groups.
-import { SeededRandom, fixedLevel } from "../../../../../src/base/index";
+import { SeededRandom } from "../../../../../src/base/index";
+import { fixedLevel } from "../../../../support/fixed-level";
 import { keepPrepared } from "../../redis/several-groups/prepared-transactions";
 import { OrderedCluster, RETENTION_MS } from "./ordered-cluster";
 

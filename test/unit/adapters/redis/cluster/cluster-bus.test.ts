@@ -1,8 +1,8 @@
 // Tests that messages, keyspace events and pauses reach the clients of every node, and the format in which they travel.
-import { fixedLevel } from "../../../../../src/base/index";
 import { decodeBusMessage, encodeBusMessage } from "../../../../../src/database/bus/bus-message";
 import { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import type { AwaitedBatch } from "../../../../../src/kv/index";
+import { fixedLevel } from "../../../../support/fixed-level";
 import { KvNode } from "../../../kv/kv-node";
 import { RedisCluster } from "../redis-cluster";
 

@@ -1,6 +1,6 @@
 // State that nodes keep outside the log: settings, users, subscriptions, scripts of EVAL. A change must hold on every node when it is
 // acknowledged.
-import { bytesOf, fixedLevel } from "../../../../../src/base/index";
+import { bytesOf } from "../../../../../src/base/index";
 import { decodeBusMessage, encodeBusMessage } from "../../../../../src/database/bus/bus-message";
 import { Broadcasts } from "../../../../../src/database/bus/broadcasts";
 import { settingsWith } from "../../../../../src/database/settings/live-settings";
@@ -11,6 +11,7 @@ import { decodeCopy, encodeCopy } from "../../../../../src/database/settings/sto
 import { AccessControl } from "../../../../../src/database/users/access-control";
 import { CommandParser } from "../../../../../src/resp/index";
 import { versionBytes } from "../../../../../src/storage/index";
+import { fixedLevel } from "../../../../support/fixed-level";
 import { ELECTION_MS, TICK_MS } from "../../../raft/host/host-cluster";
 import { newShardedCluster } from "../redis-cluster";
 import type { ClusterClient, RedisCluster, RedisClusterOptions } from "../redis-cluster";

@@ -1,9 +1,10 @@
 // The commands and options that are newer than Debian's redis-server, apart from those for fields that expire.
 // test/long/current-servers.test.ts compares them with Redis 8 and Valkey 9.
 import { withoutCurrentCommands } from "../../../../../src/access/absent-commands";
-import { Level, fixedLevel } from "../../../../../src/base/index";
+import { Level } from "../../../../../src/base/index";
 import type { Reply } from "../../../../../src/resp/index";
 import { MetaField, metaKey } from "../../../../../src/storage/index";
+import { fixedLevel } from "../../../../support/fixed-level";
 import { RedisNode } from "../redis-node";
 import type { CommandClient } from "../redis-node";
 

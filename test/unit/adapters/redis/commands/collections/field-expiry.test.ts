@@ -1,9 +1,10 @@
 // Fields of hashes that expire. The clock moves only when a test moves it. test/long/current-servers.test.ts compares the replies with those of
 // Redis and Valkey.
-import { Level, SeededRandom, fixedLevel } from "../../../../../../src/base/index";
+import { Level, SeededRandom } from "../../../../../../src/base/index";
 import { Sweeper } from "../../../../../../src/kv/index";
 import type { Reply } from "../../../../../../src/resp/index";
 import { Space } from "../../../../../../src/storage/index";
+import { fixedLevel } from "../../../../../support/fixed-level";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient, RedisNodeOptions } from "../../redis-node";
 

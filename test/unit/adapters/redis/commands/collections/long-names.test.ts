@@ -1,8 +1,9 @@
 // Fields and members of more than 64 KiB. Most tests run a list of commands twice, with short names and with long ones, and
 // expect the same replies.
-import { Level, fixedLevel } from "../../../../../../src/base/index";
+import { Level } from "../../../../../../src/base/index";
 import type { Reply } from "../../../../../../src/resp/index";
 import { Space, nameSubKey } from "../../../../../../src/storage/index";
+import { fixedLevel } from "../../../../../support/fixed-level";
 import { RedisNode } from "../../redis-node";
 import type { CommandClient, RedisNodeOptions } from "../../redis-node";
 
