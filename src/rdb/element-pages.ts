@@ -12,13 +12,25 @@ const PAGE_BYTES = 256 * 1024;
 /** The two kinds of parts in the newer quicklist. */
 const QuicklistPart = { plain: 1, packed: 2 } as const;
 
-export interface ElementPage {
+/** Collects strings and says when it is full. */
+export class ElementPage {
   /** Elements of a list, members of a set or sorted set, or field, value, field, value … of a hash. */
-  readonly strings: ByteString[];
+  readonly strings: ByteString[] = [];
   /** The scores of a sorted set's members. Otherwise empty. */
-  readonly scores: number[];
+  readonly scores: number[] = [];
   /** When each field of a hash expires, in milliseconds since the epoch, or 0. Empty unless `hasFieldExpiries(type)`. */
-  readonly expiries: number[];
+  readonly expiries: number[] = [];
+  private bytes = 0;
+
+  add(text: ByteString): this {
+    this.strings.push(text);
+    this.bytes += text.length;
+    return this;
+  }
+
+  get isFull(): boolean {
+    return this.strings.length >= PAGE_ELEMENTS || this.bytes >= PAGE_BYTES;
+  }
 }
 
 type Pages = Generator<ElementPage, void, void>;
@@ -65,36 +77,19 @@ export function* elementPages(input: RdbInput, type: number): Pages {
   }
 }
 
-/** Collects strings and says when a page is full. */
-class Page implements ElementPage {
-  readonly strings: ByteString[] = [];
-  readonly scores: number[] = [];
-  readonly expiries: number[] = [];
-  private bytes = 0;
-
-  add(text: ByteString): void {
-    this.strings.push(text);
-    this.bytes += text.length;
-  }
-
-  get isFull(): boolean {
-    return this.strings.length >= PAGE_ELEMENTS || this.bytes >= PAGE_BYTES;
-  }
-}
-
 /** `addNext` adds one element to the page. It returns false if there is none left. */
-function* paged(addNext: (page: Page) => boolean): Pages {
-  let page = new Page();
+function* paged(addNext: (page: ElementPage) => boolean): Pages {
+  let page = new ElementPage();
   while (addNext(page)) {
     if (!page.isFull) continue;
     yield page;
-    page = new Page();
+    page = new ElementPage();
   }
   yield page;
 }
 
 /** Elements behind their number. Each begins with a string, and `addRest` adds what follows it. */
-function separateElements(input: RdbInput, addRest?: (page: Page) => void): Pages {
+function separateElements(input: RdbInput, addRest?: (page: ElementPage) => void): Pages {
   let left = input.length();
   return paged((page) => {
     if (left-- === 0) return false;
@@ -105,7 +100,7 @@ function separateElements(input: RdbInput, addRest?: (page: Page) => void): Page
 }
 
 /** The same for a packed collection. */
-function packedElements(form: PackedForm, addRest?: (page: Page, form: PackedForm) => void): Pages {
+function packedElements(form: PackedForm, addRest?: (page: ElementPage, form: PackedForm) => void): Pages {
   return paged((page) => {
     const text = form.next();
     if (text === undefined) return false;
@@ -115,11 +110,11 @@ function packedElements(form: PackedForm, addRest?: (page: Page, form: PackedFor
   });
 }
 
-function addValue(page: Page, form: PackedForm): void {
+function addValue(page: ElementPage, form: PackedForm): void {
   page.add(presentOr(form.next(), "a field of a hash has no value"));
 }
 
-function addScore(page: Page, form: PackedForm): void {
+function addScore(page: ElementPage, form: PackedForm): void {
   page.scores.push(scoreFrom(presentOr(form.next(), "a member of a sorted set has no score")));
 }
 
@@ -159,7 +154,7 @@ function fieldsOfValkey(input: RdbInput): Pages {
 function* quicklist(input: RdbInput, hasPlainParts: boolean): Pages {
   for (let left = input.length(); left > 0; left--) {
     const kind = hasPlainParts ? input.length() : QuicklistPart.packed;
-    if (kind === QuicklistPart.plain) yield { strings: [input.string()], scores: [], expiries: [] };
+    if (kind === QuicklistPart.plain) yield new ElementPage().add(input.string());
     else if (kind !== QuicklistPart.packed) throw damaged("a part of a list has an unknown form");
     else yield* packedElements(hasPlainParts ? new Listpack(input.packed()) : new Ziplist(input.packed()));
   }

@@ -1,7 +1,9 @@
 // Writes the parts of a dump file beside the values themselves. file-reader.ts shows how they follow one another.
 import type { ByteString } from "../base/index";
 import type { Crc64 } from "./crc64";
+import { damaged } from "./errors";
 import { Opcode, WRITTEN_VERSION } from "./format";
+import type { RdbInput } from "./rdb-input";
 import type { RdbOutput } from "./rdb-output";
 
 /** The beginning of the file. `facts` are pairs of names and values, such as redis-ver. */
@@ -37,4 +39,20 @@ export function keyHead(output: RdbOutput, type: number, name: ByteString, expir
 export function fileEnd(sum: Crc64): Buffer {
   const end = Buffer.of(Opcode.end);
   return Buffer.concat([end, sum.add(end).digest()]);
+}
+
+/** FUNCTION DUMP and dump files have libraries in the same form: f5 ‖ code, one after another. */
+export function writeLibrary(output: RdbOutput, code: ByteString): void {
+  output.byte(Opcode.function);
+  output.string(code);
+}
+
+/** The code of all libraries up to the end of the input. */
+export function readLibraries(input: RdbInput): ByteString[] {
+  const codes: ByteString[] = [];
+  while (input.at < input.end) {
+    if (input.byte() !== Opcode.function) throw damaged("something else than a function was found");
+    codes.push(input.string());
+  }
+  return codes;
 }

@@ -77,45 +77,29 @@ export const Opcode = {
 /** The types that a client sees, by the names of the command TYPE. */
 export type ValueKind = "string" | "list" | "set" | "zset" | "hash" | "stream";
 
-const KINDS: ReadonlyMap<number, ValueKind> = new Map<number, ValueKind>([
-  [RdbType.string, "string"],
-  [RdbType.list, "list"],
-  [RdbType.listZiplist, "list"],
-  [RdbType.listQuicklist, "list"],
-  [RdbType.listQuicklist2, "list"],
-  [RdbType.set, "set"],
-  [RdbType.setIntset, "set"],
-  [RdbType.setListpack, "set"],
-  [RdbType.sortedSetText, "zset"],
-  [RdbType.sortedSet, "zset"],
-  [RdbType.sortedSetZiplist, "zset"],
-  [RdbType.sortedSetListpack, "zset"],
-  [RdbType.hash, "hash"],
-  [RdbType.hashZipmap, "hash"],
-  [RdbType.hashZiplist, "hash"],
-  [RdbType.hashListpack, "hash"],
-  [RdbType.hashWithExpiries, "hash"],
-  [RdbType.hashListpackWithExpiries, "hash"],
-  [RdbType.valkeyHashWithExpiries, "hash"],
-  [RdbType.stream, "stream"],
-  [RdbType.stream2, "stream"],
-  [RdbType.stream3, "stream"],
-  [RdbType.stream4, "stream"],
-  [RdbType.stream5, "stream"],
-]);
+const EXPIRING_HASHES: readonly number[] = [
+  RdbType.hashWithExpiries,
+  RdbType.hashListpackWithExpiries,
+  RdbType.valkeyHashWithExpiries,
+];
+
+const KINDS: Readonly<Record<ValueKind, readonly number[]>> = {
+  string: [RdbType.string],
+  list: [RdbType.list, RdbType.listZiplist, RdbType.listQuicklist, RdbType.listQuicklist2],
+  set: [RdbType.set, RdbType.setIntset, RdbType.setListpack],
+  zset: [RdbType.sortedSetText, RdbType.sortedSet, RdbType.sortedSetZiplist, RdbType.sortedSetListpack],
+  hash: [RdbType.hash, RdbType.hashZipmap, RdbType.hashZiplist, RdbType.hashListpack, ...EXPIRING_HASHES],
+  stream: [RdbType.stream, RdbType.stream2, RdbType.stream3, RdbType.stream4, RdbType.stream5],
+};
 
 /** Undefined for arrays, for the values of modules, and for unknown types. */
 export function kindOf(type: number): ValueKind | undefined {
-  return KINDS.get(type);
+  return (Object.keys(KINDS) as ValueKind[]).find((kind) => KINDS[kind].includes(type));
 }
 
 /** Whether the fields of a hash of this type can expire. */
 export function hasFieldExpiries(type: number): boolean {
-  return (
-    type === RdbType.hashWithExpiries ||
-    type === RdbType.hashListpackWithExpiries ||
-    type === RdbType.valkeyHashWithExpiries
-  );
+  return EXPIRING_HASHES.includes(type);
 }
 
 /** Redis takes -1 for "never", and Basalt 0. Any other time at or before the epoch has passed, and must not be mistaken for 0. */

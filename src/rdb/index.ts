@@ -17,11 +17,9 @@ export {
   writeStreamPart,
   writeStreamState,
 } from "./stream-writer";
-export { readLibraries, writeLibrary } from "./libraries";
 export { skipValue } from "./value-end";
 export { PAYLOAD_END_BYTES, hasChecksum, payloadEnd, payloadType } from "./payload";
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";
-export { fileEnd, fileHead, keyHead, sectionHead } from "./file-parts";
-export { FIELD_EXPIRY_VERSION, writeExpiringHash } from "./hash-writer";
-export { withFieldExpiries } from "./field-expiries";
+export { fileEnd, fileHead, keyHead, readLibraries, sectionHead, writeLibrary } from "./file-parts";
+export { FIELD_EXPIRY_VERSION, withFieldExpiries, writeExpiringHash } from "./hash-writer";

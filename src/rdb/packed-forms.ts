@@ -13,14 +13,9 @@ import { damaged, tooLong } from "./errors";
 import { MAX_TEXT_BYTES } from "./format";
 import type { ByteRange } from "./rdb-input";
 
-export interface PackedForm {
-  /** The next element, or undefined behind the last one. */
-  next(): ByteString | undefined;
-}
-
 const END = 0xff;
 
-abstract class Form implements PackedForm {
+export abstract class PackedForm {
   protected readonly bytes: Buffer;
   protected readonly end: number;
   protected at: number;
@@ -33,6 +28,7 @@ abstract class Form implements PackedForm {
     this.skip(head);
   }
 
+  /** The next element, or undefined behind the last one. */
   abstract next(): ByteString | undefined;
 
   /** Passes over `count` bytes and returns where they begin. */
@@ -67,7 +63,14 @@ abstract class Form implements PackedForm {
   }
 }
 
-export class Listpack extends Form {
+/** An element of a listpack ends with its own length, in 7 bits per byte. This is the number of these bytes. */
+export function backwardLengthBytes(length: number): number {
+  let bytes = 1;
+  while (bytes < 5 && length >= 2 ** (7 * bytes) - (bytes > 1 ? 1 : 0)) bytes++;
+  return bytes;
+}
+
+export class Listpack extends PackedForm {
   constructor(range: ByteRange) {
     super(range, 6);
     if (range.bytes.readUInt32LE(range.start) !== range.end - range.start)
@@ -78,19 +81,7 @@ export class Listpack extends Form {
     if (this.isAtEnd()) return undefined;
     const start = this.at;
     const element = this.element(this.byte());
-    // The element ends with its own length, in 7 bits per byte.
-    const length = this.at - start;
-    this.skip(
-      length < 0x80
-        ? 1
-        : length < 0x4000 - 1
-          ? 2
-          : length < 0x20_0000 - 1
-            ? 3
-            : length < 0x1000_0000 - 1
-              ? 4
-              : 5,
-    );
+    this.skip(backwardLengthBytes(this.at - start));
     return element;
   }
 
@@ -106,7 +97,7 @@ export class Listpack extends Form {
   }
 }
 
-export class Ziplist extends Form {
+export class Ziplist extends PackedForm {
   constructor(range: ByteRange) {
     super(range, 10);
     if (range.bytes.readUInt32LE(range.start) !== range.end - range.start)
@@ -140,7 +131,7 @@ export class Ziplist extends Form {
   }
 }
 
-export class Intset extends Form {
+export class Intset extends PackedForm {
   private readonly width: number;
 
   constructor(range: ByteRange) {
@@ -157,7 +148,7 @@ export class Intset extends Form {
   }
 }
 
-export class Zipmap extends Form {
+export class Zipmap extends PackedForm {
   private isValue = false;
 
   constructor(range: ByteRange) {

@@ -24,15 +24,11 @@ export interface ByteRange {
 }
 
 export class RdbInput {
-  bytes: Buffer;
-  at: number;
-  end: number;
-
-  constructor(bytes: Buffer, at = 0, end = bytes.length) {
-    this.bytes = bytes;
-    this.at = at;
-    this.end = end;
-  }
+  constructor(
+    public bytes: Buffer,
+    public at = 0,
+    public end = bytes.length,
+  ) {}
 
   /** Passes over `count` bytes and returns where they begin. */
   skip(count: number): number {

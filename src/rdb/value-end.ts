@@ -1,6 +1,6 @@
 // Finds the end of a value without decoding it. So a value can be passed on as it is.
 import { unsupported } from "./errors";
-import { RdbType } from "./format";
+import { RdbType, kindOf } from "./format";
 import type { RdbInput } from "./rdb-input";
 
 /** The bytes of an entry's or consumer's id: milliseconds u64 ‖ sequence u64. */
@@ -13,7 +13,9 @@ const ArrayTag = { string: 0, integer: 1, double: 2, shortString: 3 } as const;
 
 /** Moves the input behind the value, which follows the byte of its type. */
 export function skipValue(input: RdbInput, type: number): void {
+  if (kindOf(type) === "stream") return skipStream(input, type);
   switch (type) {
+    case RdbType.listQuicklist:
     case RdbType.list:
     case RdbType.set:
       return skipStrings(input, input.length());
@@ -50,35 +52,19 @@ export function skipValue(input: RdbInput, type: number): void {
         if (length < 253) input.skip(length);
       }
       return;
-    case RdbType.listQuicklist:
-      return skipStrings(input, input.length());
     case RdbType.listQuicklist2:
       for (let left = input.length(); left > 0; left--) {
         input.length();
         input.skipString();
       }
       return;
-    case RdbType.stream:
-    case RdbType.stream2:
-    case RdbType.stream3:
-    case RdbType.stream4:
-    case RdbType.stream5:
-      return skipStream(input, type);
     case RdbType.module:
       input.length64();
       return skipModule(input);
-    case RdbType.string:
-    case RdbType.hashZipmap:
-    case RdbType.listZiplist:
-    case RdbType.setIntset:
-    case RdbType.sortedSetZiplist:
-    case RdbType.hashZiplist:
-    case RdbType.hashListpack:
-    case RdbType.sortedSetListpack:
-    case RdbType.setListpack:
-      return input.skipString();
     default:
-      throw unsupported(`A value of type ${type % 256}`);
+      if (kindOf(type) === undefined) throw unsupported(`A value of type ${type % 256}`);
+      // A string, or a collection that is packed into one.
+      return input.skipString();
   }
 }
 

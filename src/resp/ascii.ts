@@ -1,7 +1,5 @@
 // Names for the bytes that have a meaning in RESP.
 
-export const BELL = 0x07;
-export const BACKSPACE = 0x08;
 export const TAB = 0x09;
 export const LINE_FEED = 0x0a;
 export const VERTICAL_TAB = 0x0b;
@@ -26,11 +24,6 @@ export const EQUALS = 0x3d;
 export const GREATER = 0x3e;
 export const BACKSLASH = 0x5c;
 export const UNDERSCORE = 0x5f;
-export const LOWER_A = 0x61;
-export const LOWER_B = 0x62;
-export const LOWER_N = 0x6e;
-export const LOWER_R = 0x72;
-export const LOWER_T = 0x74;
 export const LOWER_X = 0x78;
 export const BAR = 0x7c;
 export const TILDE = 0x7e;

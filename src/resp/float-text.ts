@@ -48,24 +48,16 @@ function hexadecimalFloat(
   let mantissa = BigInt(`0x${whole}${fraction}`);
   let exponent = power - 4 * fraction.length;
   if (mantissa === 0n) return negative ? -0 : 0;
-  // Keep 53 bits, or fewer if the result is subnormal, and round once according to the dropped bits.
   const bits = mantissa.toString(2).length;
-  const topExponent = bits + exponent;
-  if (topExponent > 1024) return undefined;
-  if (topExponent < -1074) return undefined;
-  const kept = Math.min(53, topExponent + 1074);
-  const dropped = bits - kept;
-  if (dropped > 0) {
-    const shift = BigInt(dropped);
-    const rest = mantissa & ((1n << shift) - 1n);
-    const half = 1n << (shift - 1n);
-    mantissa >>= shift;
-    if (rest > half || (rest === half && (mantissa & 1n) === 1n)) mantissa += 1n;
-    exponent += dropped;
-  }
-  // Scale in two steps, because 2 ** (-1074 - 53) is not representable. Both products are exact.
-  const scaled = Number(mantissa) * 2 ** Math.max(exponent, -1022) * 2 ** Math.min(0, exponent + 1022);
-  return inRange(negative ? -scaled : scaled, true);
+  if (bits + exponent > 1024 || bits + exponent < -1074) return undefined;
+  // Of the bits far below the 53 of a double, it only matters whether any is set.
+  const dropped = BigInt(Math.max(0, bits - 64));
+  mantissa = (mantissa >> dropped) | (mantissa % (1n << dropped) === 0n ? 0n : 1n);
+  exponent += Number(dropped);
+  // 2^-n is 5^n × 10^-n, so the decimal text is exact.
+  const decimal =
+    exponent >= 0 ? mantissa << BigInt(exponent) : `${mantissa * 5n ** BigInt(-exponent)}e${exponent}`;
+  return inRange(Number(decimal) * (negative ? -1 : 1), true);
 }
 
 /**

@@ -4,7 +4,7 @@ export { CommandParser, ParseStatus } from "./command-parser";
 export { encodeCommand, roomFor, writeArguments } from "./command-encoder";
 export { floatOf, formatFloat, formatSeventeenDigits, isDecimal } from "./float-text";
 export { splitInline } from "./inline-request";
-export { bigIntegerOf } from "./integer-text";
+export { INT64_MAX, INT64_MIN, bigIntegerOf, safeIntegerOf } from "./integer-text";
 export { DEFAULT_LIMITS } from "./limits";
 export type { ParserLimits } from "./limits";
 export { OutputBlock, OutputBlockPool } from "./output-blocks";

@@ -8,23 +8,18 @@
 import type { Arguments } from "./arguments";
 import {
   BACKSLASH,
-  BACKSPACE,
-  BELL,
   CARRIAGE_RETURN,
   DOUBLE_QUOTE,
   FORM_FEED,
-  LINE_FEED,
-  LOWER_A,
-  LOWER_B,
-  LOWER_N,
-  LOWER_R,
-  LOWER_T,
   LOWER_X,
   SINGLE_QUOTE,
   SPACE,
   TAB,
   VERTICAL_TAB,
 } from "./ascii";
+
+/** The letters that may follow a backslash, and the bytes that they stand for. */
+const [ESCAPES, ESCAPED] = [Buffer.from("nrtba"), Buffer.from("\n\r\t\b\x07")];
 
 /**
  * Splits the line [from, to) into `args`, which must be empty. Returns false if the quotes are unbalanced. `withQuotes` receives the
@@ -86,9 +81,9 @@ function splitQuoted(
         } else if (byte === SINGLE_QUOTE) {
           target[written++] = line[at] === SINGLE_QUOTE ? line[at++]! : BACKSLASH;
         } else {
-          const hexadecimal =
-            line[at] === LOWER_X && at + 2 < to ? hexByte(line[at + 1]!, line[at + 2]!) : -1;
-          target[written++] = hexadecimal >= 0 ? hexadecimal : unescape(line[at]!);
+          const hexadecimal = line[at] === LOWER_X && at + 2 < to ? hexByte(line, at + 1) : -1;
+          target[written++] =
+            hexadecimal >= 0 ? hexadecimal : (ESCAPED[ESCAPES.indexOf(line[at]!)] ?? line[at]!);
           at += hexadecimal >= 0 ? 3 : 1;
         }
       }
@@ -110,31 +105,8 @@ function endsArgument(byte: number): boolean {
   return isSpace(byte) && byte !== VERTICAL_TAB && byte !== FORM_FEED;
 }
 
-function unescape(byte: number): number {
-  switch (byte) {
-    case LOWER_N:
-      return LINE_FEED;
-    case LOWER_R:
-      return CARRIAGE_RETURN;
-    case LOWER_T:
-      return TAB;
-    case LOWER_B:
-      return BACKSPACE;
-    case LOWER_A:
-      return BELL;
-    default:
-      return byte;
-  }
-}
-
-function hexByte(high: number, low: number): number {
-  const upper = hexDigit(high);
-  const lower = hexDigit(low);
-  return upper < 0 || lower < 0 ? -1 : upper * 16 + lower;
-}
-
-function hexDigit(byte: number): number {
-  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
-  const letter = byte | 0x20;
-  return letter >= 0x61 && letter <= 0x66 ? letter - 0x57 : -1;
+/** The byte that the two digits at `at` name; -1 if they are not hexadecimal. */
+function hexByte(line: Buffer, at: number): number {
+  const digits = line.toString("latin1", at, at + 2);
+  return /^[0-9a-f]{2}$/i.test(digits) ? parseInt(digits, 16) : -1;
 }

@@ -4,11 +4,12 @@ import { DIGIT_0, DIGIT_1, MINUS } from "./ascii";
 
 /** The length of "-9223372036854775808". Longer texts are refused without parsing, as in Redis. */
 const MAX_INT64_LENGTH = 20;
+const INTEGER = /^(?:0|-?[1-9][0-9]*)$/;
 /** The digits of 2^53. */
 const MAX_SAFE_DIGITS = 16;
 
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
+export const INT64_MIN = -(2n ** 63n);
+export const INT64_MAX = 2n ** 63n - 1n;
 
 /**
  * Parses the bytes [start, end). Returns undefined if they are not an integer, or if a JavaScript number cannot hold
@@ -39,19 +40,9 @@ export function safeIntegerOf(bytes: Uint8Array, start: number, end: number): nu
 
 /** Parses the bytes [start, end) as a 64-bit integer. Returns undefined if they are not one. */
 export function bigIntegerOf(bytes: Uint8Array, start: number, end: number): bigint | undefined {
-  const length = end - start;
-  if (length <= 0 || length > MAX_INT64_LENGTH) return undefined;
-  let at = start;
-  const negative = bytes[at] === MINUS;
-  if (negative) at++;
-  if (at === end) return undefined;
-  if (bytes[at] === DIGIT_0) return length === 1 ? 0n : undefined;
-  let text = negative ? "-" : "";
-  for (; at < end; at++) {
-    const digit = bytes[at]! - DIGIT_0;
-    if (digit < 0 || digit > 9) return undefined;
-    text += digit;
-  }
+  if (end - start > MAX_INT64_LENGTH) return undefined;
+  const text = String.fromCharCode(...bytes.subarray(start, end));
+  if (!INTEGER.test(text)) return undefined;
   const value = BigInt(text);
   return value < INT64_MIN || value > INT64_MAX ? undefined : value;
 }

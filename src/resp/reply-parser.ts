@@ -45,15 +45,13 @@ interface Frame {
   left: number;
 }
 
+/** Returned for the head of an aggregate whose elements follow. */
+const OPENED = Symbol("opened");
 const INTEGER = /^[+-]?\d+$/;
 
 export class ReplyParser {
   /** The elements that aggregates have announced. The caller may reset it. */
   elements = 0;
-  private readonly maxElements: number;
-  private readonly typedStatuses: boolean;
-  private readonly buffers: boolean;
-  private readonly typed: boolean;
   private buffer: Buffer = NO_BYTES;
   private position = 0;
   private end = 0;
@@ -63,12 +61,7 @@ export class ReplyParser {
   private searched = 0;
   private readonly stack: Frame[] = [];
 
-  constructor(options: ReplyParserOptions = {}) {
-    this.buffers = options.buffers ?? false;
-    this.typed = options.typed ?? false;
-    this.typedStatuses = options.typedStatuses ?? false;
-    this.maxElements = options.maxElements ?? Infinity;
-  }
+  constructor(private readonly options: ReplyParserOptions = {}) {}
 
   push(chunk: Buffer): void {
     if (this.position === this.end) {
@@ -86,12 +79,12 @@ export class ReplyParser {
 
   /** Returns the next complete reply, or undefined if more bytes are needed. */
   next(): Reply | undefined {
-    while (this.elements <= this.maxElements) {
+    while (this.elements <= (this.options.maxElements ?? Infinity)) {
       let value = this.element();
       if (value === undefined) return undefined;
       // Add the value to its aggregate. If that is now complete, it is the next value to add.
       for (;;) {
-        if (value instanceof Opened) break;
+        if (value === OPENED) break;
         const frame = this.stack.at(-1);
         if (frame === undefined) return value;
         frame.items.push(value);
@@ -105,7 +98,7 @@ export class ReplyParser {
   }
 
   /** Reads one scalar, or the head of an aggregate. If it is incomplete, consumes nothing and returns undefined. */
-  private element(): Reply | Opened | undefined {
+  private element(): Reply | typeof OPENED | undefined {
     const lineEnd = this.findLineEnd();
     if (lineEnd < 0) return undefined;
     const type = this.buffer[this.position]!;
@@ -144,7 +137,7 @@ export class ReplyParser {
   private scalar(type: number, behind: number, value: Reply): Reply {
     this.position = behind;
     this.searched = behind;
-    return this.typed || (type === PLUS && this.typedStatuses)
+    return this.options.typed || (type === PLUS && this.options.typedStatuses)
       ? new TypedReply(String.fromCharCode(type), value)
       : value;
   }
@@ -157,13 +150,13 @@ export class ReplyParser {
       return this.scalar(type, end + 2, new ReplyError(textOf(this.buffer, start, end)));
     // A verbatim string begins with its format and a colon, as in "txt:".
     const from = type === EQUALS ? Math.min(start + 4, end) : start;
-    const value = this.buffers
+    const value = this.options.buffers
       ? Buffer.from(this.buffer.subarray(from, end))
       : textOf(this.buffer, from, end);
     return this.scalar(type, end + 2, value);
   }
 
-  private open(type: number, count: number, behind: number): Reply | Opened {
+  private open(type: number, count: number, behind: number): Reply | typeof OPENED {
     if (count < 0) return this.scalar(type, behind, null);
     this.position = behind;
     this.searched = behind;
@@ -175,7 +168,7 @@ export class ReplyParser {
   }
 
   private aggregate(type: number, items: Reply[]): Reply {
-    if (this.typed) return new TypedReply(String.fromCharCode(type), items);
+    if (this.options.typed) return new TypedReply(String.fromCharCode(type), items);
     switch (type) {
       case PERCENT: {
         const map = new Map<Reply, Reply>();
@@ -234,12 +227,6 @@ export class ReplyParser {
     this.end = rest;
   }
 }
-
-/** Returned for the head of an aggregate whose elements follow. */
-class Opened {
-  readonly opened = true;
-}
-const OPENED = new Opened();
 
 function doubleOf(text: ByteString): number {
   if (text === "inf") return Infinity;

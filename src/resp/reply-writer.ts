@@ -22,7 +22,6 @@ import {
   EQUALS,
   GREATER,
   HASH,
-  LEFT_PARENTHESIS,
   LINE_FEED,
   MINUS,
   PERCENT,
@@ -266,12 +265,6 @@ export class ReplyWriter {
     else this.head(COLON, value ? 1 : 0);
   }
 
-  /** An integer of any size. In RESP2, a bulk string. */
-  bigNumber(value: bigint): void {
-    if (this.protocol === 3) this.line(LEFT_PARENTHESIS, value.toString());
-    else this.bulk(value.toString());
-  }
-
   /** Text for people. `format` has three characters: "txt" or "mkd". */
   verbatim(format: ByteString, text: ByteString): void {
     if (this.protocol === 2) {
@@ -381,10 +374,7 @@ export class ReplyWriter {
 
   /** Moves to a block of twice the size or more, with room for `count` more bytes. */
   private grow(count: number): void {
-    this.moveTo(Math.max(this.position + count, Math.min(this.bytes.length * 2, MAX_DOUBLED_BYTES)));
-  }
-
-  private moveTo(size: number): void {
+    const size = Math.max(this.position + count, Math.min(this.bytes.length * 2, MAX_DOUBLED_BYTES));
     const old = this.block;
     const block = this.pool.acquire(size);
     if (old !== undefined) {

@@ -7,10 +7,9 @@
 //
 //   version     field a → "1"      field b → "2"
 //   companion   time of b → 1500   (1500, b) → nothing      the second kind is sorted by time
-import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
 import { VERSION_BYTES, getU32String, u32String } from "./keys";
-import { ValueEncoding, ValueType, changedHeader } from "./value-header";
+import { ValueEncoding, ValueType, changedHeader, corruptRow } from "./value-header";
 import type { ValueHeader } from "./value-header";
 
 const FORMAT = 1;
@@ -63,12 +62,7 @@ export function hasFieldTimes({ encoding }: ValueHeader): boolean {
 export function fieldTimesOf(header: ValueHeader): FieldTimes {
   if (!hasFieldTimes(header)) return noFieldTimes(header.expiryMs);
   const { rest } = header;
-  if (rest.length < At.end || rest.charCodeAt(0) !== FORMAT) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "A stored row cannot be decoded (the times of a hash's fields). Restore this node from another copy.",
-    );
-  }
+  if (rest.length < At.end || rest.charCodeAt(0) !== FORMAT) throw corruptRow("the times of a hash's fields");
   return {
     firstMs: timeIn(rest, At.firstMs),
     firstHash: getU32String(rest, At.firstHash),

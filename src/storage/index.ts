@@ -101,6 +101,7 @@ export {
   ValueEncoding,
   ValueType,
   changedHeader,
+  corruptRow,
   decodeValueHeader,
   encodeValueHeader,
   expiryOfValue,

@@ -6,8 +6,8 @@
 //   04 6e616d65 03 616461 03 616765 02 3336        "name" "ada" "age" "36"
 //
 // The meaning of the strings depends on the type of the value. README.md, "Packed collections", lists them.
-import { BasaltError } from "../base/index";
 import type { ByteString } from "../base/index";
+import { corruptRow } from "./value-header";
 
 /** A collection with more elements gets rows of its own for them. Larger packed collections stay readable. */
 export const PACKED_MAX_ELEMENTS = 128;
@@ -62,12 +62,7 @@ export class PackedCursor {
     this.start = at;
     this.end = at + length;
     // A varint that is cut short has made `length` NaN, which fails this comparison, too.
-    if (!(this.end <= packed.length)) {
-      throw new BasaltError(
-        "CORRUPT_ROW",
-        "A stored row cannot be decoded (a packed collection is cut short). Restore this node from another copy.",
-      );
-    }
+    if (!(this.end <= packed.length)) throw corruptRow("a packed collection is cut short");
     return true;
   }
 

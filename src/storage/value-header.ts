@@ -101,7 +101,7 @@ function u48At(text: ByteString, at: number): number {
   return ((text.charCodeAt(at) << 8) | text.charCodeAt(at + 1)) * 0x1_0000_0000 + getU32String(text, at + 2);
 }
 
-function corrupt(what: string): BasaltError {
+export function corruptRow(what: string): BasaltError {
   return new BasaltError(
     "CORRUPT_ROW",
     `A stored row cannot be decoded (${what}). Restore this node from another copy.`,
@@ -109,9 +109,9 @@ function corrupt(what: string): BasaltError {
 }
 
 function checkNumbers(flags: number, expiryMs: number, length: number): void {
-  if (flags > EXPIRY_FLAG) throw corrupt("value header has unknown flags");
+  if (flags > EXPIRY_FLAG) throw corruptRow("value header has unknown flags");
   if (!Number.isSafeInteger(expiryMs) || !Number.isSafeInteger(length))
-    throw corrupt("value header is out of range");
+    throw corruptRow("value header is out of range");
 }
 
 /**
@@ -119,14 +119,15 @@ function checkNumbers(flags: number, expiryMs: number, length: number): void {
  * Throws BasaltError CORRUPT_ROW.
  */
 export function restOfValue(source: Uint8Array, start: number, end: number): number {
-  if (end - start < FIXED_BYTES + 1 || source[start] !== VALUE_HEADER_FORMAT) throw corrupt("value header");
+  if (end - start < FIXED_BYTES + 1 || source[start] !== VALUE_HEADER_FORMAT)
+    throw corruptRow("value header");
   const flags = source[start + 3]!;
   let at = start + FIXED_BYTES;
   if (flags & EXPIRY_FLAG) at += EXPIRY_BYTES;
   const lengthAt = at;
-  do if (at >= end) throw corrupt("value header is cut short");
+  do if (at >= end) throw corruptRow("value header is cut short");
   while (source[at++]! >= 0x80);
-  if (source[at - 1] === 0 && at - 1 > lengthAt) throw corrupt("a length is not in its shortest form");
+  if (source[at - 1] === 0 && at - 1 > lengthAt) throw corruptRow("a length is not in its shortest form");
   if (flags !== 0 || at - lengthAt > 4) {
     checkNumbers(flags, expiryOfValue(source, start), lengthOfValue(source, start));
   }
@@ -164,7 +165,7 @@ export function withVersion(row: ByteString, versionMs: number, versionCounter: 
 
 /** Throws BasaltError CORRUPT_ROW. */
 export function decodeValueHeader(row: ByteString): ValueHeader {
-  if (row.length < 13 || row.charCodeAt(0) !== VALUE_HEADER_FORMAT) throw corrupt("value header");
+  if (row.length < 13 || row.charCodeAt(0) !== VALUE_HEADER_FORMAT) throw corruptRow("value header");
   const flags = row.charCodeAt(3);
   let at = 12;
   let expiryMs = 0;
@@ -176,10 +177,10 @@ export function decodeValueHeader(row: ByteString): ValueHeader {
   let scale = 1;
   for (;;) {
     const byte = row.charCodeAt(at++);
-    if (Number.isNaN(byte)) throw corrupt("value header is cut short");
+    if (Number.isNaN(byte)) throw corruptRow("value header is cut short");
     length += (byte & 0x7f) * scale;
     if (byte < 0x80) {
-      if (byte === 0 && scale > 1) throw corrupt("a length is not in its shortest form");
+      if (byte === 0 && scale > 1) throw corruptRow("a length is not in its shortest form");
       break;
     }
     scale *= 0x80;

@@ -47,12 +47,6 @@ test.each<[string, (writer: ReplyWriter) => void, resp2: string, resp3: string]>
   ["infinity", (w) => w.double(-Infinity), "$4\r\n-inf\r\n", ",-inf\r\n"],
   ["true", (w) => w.boolean(true), ":1\r\n", "#t\r\n"],
   ["false", (w) => w.boolean(false), ":0\r\n", "#f\r\n"],
-  [
-    "bigNumber",
-    (w) => w.bigNumber(-(10n ** 20n)),
-    "$22\r\n-100000000000000000000\r\n",
-    "(-100000000000000000000\r\n",
-  ],
   ["verbatim", (w) => w.verbatim("txt", "hello"), "$5\r\nhello\r\n", "=9\r\ntxt:hello\r\n"],
   ["raw", (w) => w.raw(":1\r\n"), ":1\r\n", ":1\r\n"],
   ["bytesFrom", (w) => w.bytesFrom(BYTES, 48, 50), "01", "01"],

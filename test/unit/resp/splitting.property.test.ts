@@ -112,7 +112,7 @@ function write(writer: ReplyWriter, value: Reply): void {
   if (value === null) writer.null();
   else if (typeof value === "string") writer.bulk(value);
   else if (typeof value === "boolean") writer.boolean(value);
-  else if (typeof value === "bigint") writer.bigNumber(value);
+  else if (typeof value === "bigint") writer.raw(`(${value}\r\n`);
   else if (typeof value === "number" && Number.isSafeInteger(value)) writer.integer(value);
   else if (typeof value === "number") writer.double(value);
   else if (Array.isArray(value)) {

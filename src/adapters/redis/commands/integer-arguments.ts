@@ -3,8 +3,6 @@ import type { Arguments } from "../../../resp/index";
 import { LOGICAL_DATABASES } from "../../../kv/index";
 import { ERR_NOT_INT32, ERR_NOT_INTEGER } from "../errors";
 
-export const INT64_MIN = -(2n ** 63n);
-export const INT64_MAX = 2n ** 63n - 1n;
 const INT32_MAX = 0x7fff_ffff;
 
 /** A 32-bit integer, or the error to reply with. */

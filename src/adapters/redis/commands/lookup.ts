@@ -1,7 +1,7 @@
 // Shared by commands on single keys: the check of the type, and the statistics and events of lookups.
 import type { ByteString } from "../../../base/index";
 import { loaded, notReady } from "../../../kv/index";
-import type { NotReady, Steps } from "../../../kv/index";
+import type { HeldValue, NotReady, Session, Steps } from "../../../kv/index";
 import type { ReplyWriter } from "../../../resp/index";
 import type { ValueHeader } from "../../../storage/index";
 import { ERR_WRONG_TYPE } from "../errors";
@@ -69,6 +69,14 @@ export function isWrongType(context: DataContext, header: ValueHeader | null, ty
   if (header === null || header.type === type) return false;
   context.reply.error(ERR_WRONG_TYPE);
   return true;
+}
+
+/** The key in argument `keyAt`, whatever its type. The lookup is not counted. */
+export function placeOfKey({ args, connection, reader }: DataContext, keyAt = 1): ValuePlace | NotReady {
+  const database = reader.database(connection.database);
+  const key = args.string(keyAt);
+  const header = reader.header(database, key);
+  return header === notReady ? notReady : { database, key, header };
 }
 
 /**
@@ -145,5 +153,26 @@ export function lengthCommand(type: number): DataFunction {
     if (header === notReady) return notReady;
     countLookup(context, header !== null);
     if (!isWrongType(context, header, type)) reply.integer(header === null ? 0 : header.length);
+  };
+}
+
+type EditorClass<Editor> = new (
+  session: Session,
+  database: number,
+  key: ByteString,
+  header: ValueHeader | null,
+) => Editor;
+
+/** Opens an editor for argument `keyAt`, or finds the held one (kv/batches/held-value.ts). Returns undefined after replying that the key holds another type. */
+export function opener<Editor extends HeldValue>(type: number, Editor: EditorClass<Editor>) {
+  return (context: DataContext, keyAt = 1): Editor | undefined | NotReady => {
+    const { args, connection, session } = context;
+    const database = session.database(connection.database);
+    const key = args.string(keyAt);
+    const held = session.held(database, key);
+    if (held instanceof Editor) return held;
+    const header = session.header(database, key);
+    if (header === notReady) return notReady;
+    return isWrongType(context, header, type) ? undefined : new Editor(session, database, key, header);
   };
 }

@@ -24,12 +24,20 @@ export function writeReply(reply: ReplyWriter, value: NestedReply): void {
     reply.array(value.length);
     for (const item of value) writeReply(reply, item);
   } else {
-    const fields = Object.entries(value).filter(([, field]) => field !== undefined);
-    reply.map(fields.length);
-    for (const [name, field] of fields) {
-      reply.bulk(name);
-      writeReply(reply, field!);
-    }
+    reply.map(Object.values(value).filter((field) => field !== undefined).length);
+    writeFields(reply, value);
+  }
+}
+
+/** The names and values of a map whose head is written. */
+export function writeFields(
+  reply: ReplyWriter,
+  fields: { readonly [name: string]: NestedReply | undefined },
+): void {
+  for (const [name, field] of Object.entries(fields)) {
+    if (field === undefined) continue;
+    reply.bulk(name);
+    writeReply(reply, field);
   }
 }
 
@@ -48,4 +56,16 @@ export function setOf(items: readonly NestedReply[]): NestedReply {
 /** A set of simple strings. */
 export function wordSet(words: readonly string[]): NestedReply {
   return setOf(words.map((word) => (reply) => reply.simple(word)));
+}
+
+/** A map whose names are not known in advance, or are no texts. */
+export function mapOf(pairs: readonly (readonly [NestedReply, NestedReply])[]): NestedReply {
+  return (reply) => {
+    reply.map(pairs.length);
+    for (const pair of pairs) for (const item of pair) writeReply(reply, item);
+  };
+}
+
+export function double(value: number): NestedReply {
+  return (reply) => reply.double(value);
 }

@@ -21,9 +21,9 @@ export class Pace {
     return true;
   }
 
-  /** Adds an item of this size. A thousand short items are a step, and so is one long item. */
-  isSpentByItem(bytes: number): boolean {
-    return this.isSpent(ITEM_BYTES + bytes);
+  /** Adds items with this many bytes. A thousand short items are a step, and so is one long item. */
+  isSpentByItem(bytes: number, items = 1): boolean {
+    return this.isSpent(items * ITEM_BYTES + bytes);
   }
 }
 

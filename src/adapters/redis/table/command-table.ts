@@ -68,11 +68,11 @@ export class CommandTable<Context> {
    * The command that a request names. For a container such as CONFIG it is the subcommand, if there is one of that
    * name.
    */
-  resolve(args: Arguments): Command<Context> | undefined {
-    const command = this.find(args.buffer, args.start(0), args.end(0));
-    if (command === undefined || command.subcommands.length === 0 || args.count < 2) return command;
+  resolve(args: Arguments, nameAt = 0): Command<Context> | undefined {
+    const command = this.find(args.buffer, args.start(nameAt), args.end(nameAt));
+    if (command === undefined || command.subcommands.length === 0 || args.count < nameAt + 2) return command;
     for (const subcommand of command.subcommands) {
-      if (args.isWord(1, subcommand.word)) return subcommand;
+      if (args.isWord(nameAt + 1, subcommand.word)) return subcommand;
     }
     return command;
   }

@@ -156,13 +156,9 @@ const COMMAND_AT = 3;
 export function dryrun({ args, reply, server }: AclContext): void {
   const user = server.access.users.get(args.string(2));
   if (user === undefined) return reply.error(userNotFound(args.string(2)));
-  const container = server.table.find(args.buffer, args.start(COMMAND_AT), args.end(COMMAND_AT));
-  const isContainer =
-    container !== undefined && container.subcommands.length > 0 && args.count > COMMAND_AT + 1;
-  const command = isContainer
-    ? container.subcommands.find(({ word }) => args.isWord(COMMAND_AT + 1, word))
-    : container;
-  if (command === undefined) return reply.error(commandNotFound(args.string(COMMAND_AT)));
+  const command = server.table.resolve(args, COMMAND_AT);
+  if (command === undefined || (command.subcommands.length > 0 && args.count > COMMAND_AT + 1))
+    return reply.error(commandNotFound(args.string(COMMAND_AT)));
   const { arity } = command.spec;
   const wordCount = args.count - COMMAND_AT;
   if (arity >= 0 ? wordCount !== arity : wordCount < -arity) return reply.error(wrongArity(command.name));

@@ -1,6 +1,6 @@
 // Reads and writes integers of 1 to 64 bits at any bit offset of a string, and handles overflow. Fields of up to 32
 // bits are numbers. Wider ones are bigints, so they are exact.
-import { INT64_MAX } from "../integer-arguments";
+import { INT64_MAX } from "../../../../resp/index";
 
 /** Signed types have 1 to 64 bits, unsigned ones 1 to 63. */
 export interface FieldType {
@@ -57,41 +57,17 @@ export function fitted(
     const limit = 2 ** (isSigned ? bits - 1 : bits);
     if (sum < limit && sum >= (isSigned ? -limit : 0)) return sum;
   }
-  return isSigned
-    ? fittedSigned(bits, BigInt(value), BigInt(increment), overflow)
-    : // Like Redis, treat a negative value as an unsigned one of 64 bits.
-      fittedUnsigned(bits, BigInt.asUintN(64, BigInt(value)), BigInt(increment), overflow);
-}
-
-function fittedSigned(
-  bits: number,
-  value: bigint,
-  increment: bigint,
-  overflow: Overflow,
-): FieldValue | undefined {
-  const max = 2n ** BigInt(bits - 1) - 1n;
-  const min = -max - 1n;
-  const sum = value + increment;
+  const max = 2n ** BigInt(isSigned ? bits - 1 : bits) - 1n;
+  const min = isSigned ? -max - 1n : 0n;
+  // Like Redis, treat a negative value as an unsigned one of 64 bits.
+  const old = isSigned ? BigInt(value) : BigInt.asUintN(64, BigInt(value));
+  const sum = old + BigInt(increment);
   // Redis computes the room above a value in 64 bits. Where that overflows, a value far below the range counts as far
   // above it.
-  const isAbove = sum > max || (bits < 64 && max - value > INT64_MAX);
+  const isAbove = sum > max || (bits < 64 && max - old > INT64_MAX);
   if (!isAbove && sum >= min) return sum;
-  if (overflow === "wrap") return BigInt.asIntN(bits, sum);
+  if (overflow === "wrap") return isSigned ? BigInt.asIntN(bits, sum) : BigInt.asUintN(bits, sum);
   if (overflow === "saturate") return isAbove ? max : min;
-  return undefined;
-}
-
-function fittedUnsigned(
-  bits: number,
-  value: bigint,
-  increment: bigint,
-  overflow: Overflow,
-): FieldValue | undefined {
-  const max = 2n ** BigInt(bits) - 1n;
-  const sum = value + increment;
-  if (sum >= 0n && sum <= max) return sum;
-  if (overflow === "wrap") return BigInt.asUintN(bits, sum);
-  if (overflow === "saturate") return sum > max ? max : 0n;
   return undefined;
 }
 

@@ -5,7 +5,6 @@ import { loaded, notReady } from "../../../../kv/index";
 import type { Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import {
   ERR_BITFIELD_OVERFLOW,
   ERR_BITFIELD_RO,
@@ -16,7 +15,8 @@ import {
 } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
-import { countLookup, isWrongType } from "../lookup";
+import { countLookup, isWrongType, placeOfKey } from "../lookup";
+import { integerOf } from "../strings/counters";
 import { StringPatch } from "../strings/string-patch";
 import { CHUNK_BYTES } from "../strings/string-values";
 import { fitted, readField, writeField } from "./bit-field";
@@ -98,26 +98,24 @@ function offsetOf(args: Arguments, index: number, bits: number, maxBits: number)
 
 /** Like Redis, multiply in 64 bits and ignore an overflow. */
 function multipliedOffset(text: ByteString, bits: number): number | undefined {
-  if (!/^(?:0|-?[1-9][0-9]{0,18})$/.test(text)) return undefined;
-  const number = BigInt(text);
-  if (BigInt.asIntN(64, number) !== number) return undefined;
-  return Number(BigInt.asIntN(64, number * BigInt(bits)));
+  const number = integerOf(text);
+  return number === undefined ? undefined : Number(BigInt.asIntN(64, BigInt(number) * BigInt(bits)));
 }
 
 // ── Commands ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export function* bitfield(context: DataContext, isReadOnly: boolean): Steps {
-  const { args, connection, reader, reply, session } = context;
-  const operations = checked(yield* operationsOf(context), isReadOnly);
+  const { reader, reply, session } = context;
+  const operations = yield* operationsOf(context);
   if (typeof operations === "string") return reply.error(operations);
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => reader.header(database, key));
-  if (isWrongType(context, header, ValueType.string)) return;
   const hasWrites = operations.some(writes);
+  if (hasWrites && isReadOnly) return reply.error(ERR_BITFIELD_RO);
+  const place = yield* loaded(() => placeOfKey(context));
+  const { database, key, header } = place;
+  if (isWrongType(context, header, ValueType.string)) return;
   if (!hasWrites) countLookup(context, header !== null);
 
-  const patch = new StringPatch(reader, database, key, header);
+  const patch = new StringPatch(reader, place);
   const length = bytesOf(operations);
   let isChanged = false;
   reply.array(operations.length);
@@ -126,7 +124,7 @@ export function* bitfield(context: DataContext, isReadOnly: boolean): Steps {
     const step = operations.slice(from, to);
     yield* loaded(() => areOpen(patch, step) || notReady);
     for (const operation of step) {
-      if (execute(context, patch, operation, isLonger(header, length))) isChanged = true;
+      if (execute(context, patch, operation, length > (header?.length ?? 0))) isChanged = true;
     }
     if (hasWrites) {
       yield* loaded(() => session.beforePut(database, key));
@@ -137,17 +135,6 @@ export function* bitfield(context: DataContext, isReadOnly: boolean): Steps {
     if (to < operations.length) yield "pause";
   }
   if (isChanged) notify(context, NotificationClass.string, "setbit", key);
-}
-
-/** Whether writing makes the string longer. */
-function isLonger(header: ValueHeader | null, length: number): boolean {
-  return length > (header === null ? 0 : header.length);
-}
-
-/** The operations, or the error to reply with. */
-function checked(operations: Operation[] | string, isReadOnly: boolean): Operation[] | string {
-  if (typeof operations === "string" || !isReadOnly) return operations;
-  return operations.some(writes) ? ERR_BITFIELD_RO : operations;
 }
 
 function writes({ kind }: Operation): boolean {

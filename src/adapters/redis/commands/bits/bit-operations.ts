@@ -3,10 +3,9 @@
 //
 // Shorter sources are extended with zeros. A chunk of the result that contains only zeros is not written.
 import type { ByteString } from "../../../../base/index";
-import { loaded } from "../../../../kv/index";
+import { eachPage, loaded } from "../../../../kv/index";
 import type { Session, Steps } from "../../../../kv/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import { ERR_BITOP_NOT, ERR_SYNTAX, ERR_WRONG_TYPE } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
@@ -15,17 +14,13 @@ import { isPauseDue } from "../many-arguments";
 import { Pace } from "../pace";
 import { CHUNK_BYTES, chunkNumber, elementsOf } from "../strings/string-values";
 import { nextHeader } from "../types/stored-value";
+import type { ValuePlace } from "../types/stored-value";
 
 /** Bytes of the result that are computed at a time. */
 const WINDOW_BYTES = 16 * CHUNK_BYTES;
 
 type Operation = "AND" | "OR" | "XOR" | "NOT";
 const OPERATIONS: readonly Operation[] = ["AND", "OR", "XOR", "NOT"];
-
-interface Source {
-  readonly key: ByteString;
-  readonly header: ValueHeader | null;
-}
 
 export function* bitop(context: DataContext): Steps {
   const { args, reply, session } = context;
@@ -54,14 +49,14 @@ export function* bitop(context: DataContext): Steps {
 }
 
 /** Reads the headers of the sources, up to the first that is not a string. Publishes events of missing keys. */
-function* readSources(context: DataContext, database: number): Steps<readonly Source[]> {
+function* readSources(context: DataContext, database: number): Steps<readonly ValuePlace[]> {
   const { args, session } = context;
   yield* loadHeaders(context, database, 3, args.count);
-  const sources: Source[] = [];
+  const sources: ValuePlace[] = [];
   for (let i = 3; i < args.count; i++) {
     const key = args.string(i);
     const header = yield* loaded(() => session.header(database, key));
-    sources.push({ key, header });
+    sources.push({ database, key, header });
     if (isPauseDue(i)) yield* pauseForHeaders(context, database, i + 1, args.count);
     if (header === null) {
       if (tellsMisses(context)) notifyMiss(context, key);
@@ -74,7 +69,7 @@ function* putResult(
   session: Session,
   database: number,
   target: ByteString,
-  sources: readonly Source[],
+  sources: readonly ValuePlace[],
   operation: Operation,
   length: number,
 ): Steps {
@@ -94,7 +89,7 @@ function* putResult(
         if (pace.isSpent(operation === "AND" ? to - from : 1)) yield "pause";
         continue;
       }
-      yield* readWindow(session, database, source, i === 0 ? result : operand, from, to);
+      yield* readWindow(session, source, i === 0 ? result : operand, from, to);
       if (operation === "NOT") result.invert();
       else if (i > 0) result.combine(operation, operand);
       if (pace.isSpent(to - from) || isPauseDue(i)) yield "pause";
@@ -111,8 +106,7 @@ function* putResult(
 /** Fills `window` with the bytes [from, to) of a source. */
 function* readWindow(
   session: Session,
-  database: number,
-  { key, header }: Source,
+  { database, key, header }: ValuePlace,
   window: Words,
   from: number,
   to: number,
@@ -125,16 +119,12 @@ function* readWindow(
   }
   const prefix = elementsOf(database, key, header);
   const upper = prefix + u32String(Math.ceil(to / CHUNK_BYTES));
-  let lower: ByteString | undefined = prefix + u32String(from / CHUNK_BYTES);
-  while (lower !== undefined) {
-    const bound: ByteString = lower;
-    const page = yield* loaded(() => session.scan(bound, upper, { maxRows: 16, maxBytes: WINDOW_BYTES }));
-    for (let i = 0; i < page.keys.length; i++) {
-      const at = chunkNumber(page.keys[i]!, key.length) * CHUNK_BYTES - from;
-      window.bytes.write(page.values[i]!, at, "latin1");
-    }
-    lower = page.next;
-  }
+  const lower = prefix + u32String(from / CHUNK_BYTES);
+  yield* eachPage(session, lower, upper, { maxRows: 16, maxBytes: WINDOW_BYTES }, ({ keys, values }) => {
+    keys.forEach((row, i) =>
+      window.bytes.write(values[i]!, chunkNumber(row, key.length) * CHUNK_BYTES - from, "latin1"),
+    );
+  });
 }
 
 /** Puts the chunks of a window, except those that contain only zeros. Returns their number. */

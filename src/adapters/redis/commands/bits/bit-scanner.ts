@@ -24,8 +24,13 @@ export class BitScanner {
     );
   }
 
-  /** Finds the first bit with the value `bit` among the bits [from, to) of `text`. Returns -1 if there is none. */
+  /** Finds the first bit with the value `bit` among the bits [from, to) of `text`, which zeros follow. Returns -1 if there is none. */
   find(text: ByteString, bit: 0 | 1, from: number, to: number): number {
+    const found = this.findWithin(text, bit, from, Math.min(to, text.length * 8));
+    return found >= 0 || bit === 1 ? found : inside(Math.max(from, text.length * 8), to);
+  }
+
+  private findWithin(text: ByteString, bit: 0 | 1, from: number, to: number): number {
     if (from >= to) return -1;
     const first = Math.floor(from / 8);
     const last = Math.floor((to - 1) / 8);
@@ -97,42 +102,4 @@ function leading(byte: number): number {
 
 function inside(bit: number, to: number): number {
   return bit < to ? bit : -1;
-}
-
-/** Searches for a bit in a string that is given part by part, in order. Gaps between the parts are zeros. */
-export class BitSearch {
-  private readonly scanner = new BitScanner();
-  private at: number;
-
-  /** Searches the bits [from, to). */
-  constructor(
-    private readonly bit: 0 | 1,
-    from: number,
-    private readonly to: number,
-  ) {
-    this.at = from;
-  }
-
-  /**
-   * Searches the next part, which begins at bit `start`. Returns the position of the bit, or -1 if it was not found
-   * yet.
-   */
-  look(start: number, text: ByteString): number {
-    const gapEnd = Math.min(start, this.to);
-    if (this.at < gapEnd) {
-      if (this.bit === 0) return this.at;
-      this.at = gapEnd;
-    }
-    const end = Math.min(this.to, start + text.length * 8);
-    if (this.at >= end) return -1;
-    const found = this.scanner.find(text, this.bit, this.at - start, end - start);
-    if (found >= 0) return start + found;
-    this.at = end;
-    return -1;
-  }
-
-  /** Call this after the last part. A 0 may lie in the zeros after it. */
-  end(): number {
-    return this.bit === 0 && this.at < this.to ? this.at : -1;
-  }
 }

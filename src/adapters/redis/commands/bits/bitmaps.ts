@@ -8,11 +8,11 @@ import { ERR_BIT_ARGUMENT, ERR_BIT_OFFSET, ERR_BIT_VALUE, ERR_NOT_INTEGER, ERR_S
 import type { DataContext } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { integerWithin, isAbove } from "../integer-arguments";
-import { countLookup, isWrongType, lookUpOr } from "../lookup";
+import { countLookup, isWrongType, lookUpOr, placeOfKey, placeToChange } from "../lookup";
 import { eachChunk } from "../strings/string-chunks";
 import { CHUNK_BYTES, chunkOf, writeString } from "../strings/string-values";
 import type { ValuePlace } from "../types/stored-value";
-import { BitScanner, BitSearch } from "./bit-scanner";
+import { BitScanner } from "./bit-scanner";
 
 // ── Single bits ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -36,13 +36,11 @@ export function setbit(context: DataContext): void | NotReady {
   if (offset === undefined) return reply.error(ERR_BIT_OFFSET);
   const bit = args.safeInteger(3);
   if (bit !== 0 && bit !== 1) return reply.error(ERR_BIT_VALUE);
-  const database = session.database(context.connection.database);
-  const key = args.string(1);
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.string)) return;
+  const place = placeToChange(context, ValueType.string);
+  if (place === notReady || place === undefined) return place;
+  const { database, key, header } = place;
   const at = Math.floor(offset / 8);
-  const byte = byteAt(session, { database, key, header }, at);
+  const byte = byteAt(session, place, at);
   if (byte === notReady) return notReady;
   const mask = 0x80 >> (offset % 8);
   const old = (byte & mask) === 0 ? 0 : 1;
@@ -55,17 +53,15 @@ export function setbit(context: DataContext): void | NotReady {
 }
 
 export function getbit(context: DataContext): void | NotReady {
-  const { args, reader, reply } = context;
+  const { reader, reply } = context;
   const offset = bitOffset(context, 2);
   if (offset === undefined) return reply.error(ERR_BIT_OFFSET);
-  const database = reader.database(context.connection.database);
-  const key = args.string(1);
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.string)) return;
-  const byte = byteAt(reader, { database, key, header }, Math.floor(offset / 8));
+  const place = placeOfKey(context);
+  if (place === notReady) return notReady;
+  if (isWrongType(context, place.header, ValueType.string)) return;
+  const byte = byteAt(reader, place, Math.floor(offset / 8));
   if (byte === notReady) return notReady;
-  countLookup(context, header !== null);
+  countLookup(context, place.header !== null);
   reply.integer((byte & (0x80 >> (offset % 8))) === 0 ? 0 : 1);
 }
 
@@ -158,10 +154,17 @@ export function* bitpos(context: DataContext): Steps {
   const range = searchedRange(args, header.length);
   if (typeof range === "string") return reply.error(range);
 
-  const search = new BitSearch(bit, range.from, range.to);
+  const scanner = new BitScanner();
   let found = -1;
   const look = (start: number, bytes: ByteString): boolean => {
-    found = search.look(start * 8, bytes);
+    const startBit = start * 8;
+    const at = scanner.find(
+      bytes,
+      bit,
+      Math.max(0, range.from - startBit),
+      Math.min(CHUNK_BYTES * 8, range.to - startBit),
+    );
+    if (at >= 0) found = startBit + at;
     return found < 0;
   };
   // The bit is often near the beginning, however long the range is.
@@ -170,6 +173,5 @@ export function* bitpos(context: DataContext): Steps {
   const nearEnd = Math.min(end, (Math.floor(first / CHUNK_BYTES) + 1) * CHUNK_BYTES);
   yield* eachChunk(reader, string, first, nearEnd, look);
   if (found < 0) yield* eachChunk(reader, string, nearEnd, end, look);
-  if (found < 0) found = search.end();
   reply.integer(found < 0 ? notFound(args, bit, header.length, range) : found);
 }

@@ -2,6 +2,7 @@
 import type { Steps } from "../../../../kv/index";
 import { clientTypeNamed } from "../../clients/client-listing";
 import type { ClientType } from "../../clients/client-listing";
+import type { LocalRun } from "../../table/command";
 import type { ContextWith } from "../../table/context";
 import { isMeant, parseFilter } from "../../clients/client-filter";
 import type { ClientFilter } from "../../clients/client-filter";
@@ -141,26 +142,13 @@ function replyMode({ args, reply, connection }: OwnContext): void {
   else reply.error(ERR_SYNTAX);
 }
 
-/** Reads ON or OFF after the subcommand. For any other word, replies with an error and returns undefined. */
-function switchOf({ args, reply }: OwnContext): boolean | undefined {
-  if (args.isWord(2, "ON")) return true;
-  if (args.isWord(2, "OFF")) return false;
-  reply.error(ERR_SYNTAX);
-  return undefined;
-}
-
-function noEvict(context: OwnContext): void {
-  const isOn = switchOf(context);
-  if (isOn === undefined) return;
-  context.connection.noEvict = isOn;
-  context.reply.ok();
-}
-
-function noTouch(context: OwnContext): void {
-  const isOn = switchOf(context);
-  if (isOn === undefined) return;
-  context.connection.noTouch = isOn;
-  context.reply.ok();
+/** A subcommand that takes ON or OFF. */
+function switching(choice: "noEvict" | "noTouch"): LocalRun<OwnContext> {
+  return ({ args, connection, reply }) => {
+    if (!args.isWord(2, "ON") && !args.isWord(2, "OFF")) return reply.error(ERR_SYNTAX);
+    connection[choice] = args.isWord(2, "ON");
+    reply.ok();
+  };
 }
 
 /** CLIENT UNBLOCK id [TIMEOUT | ERROR]. */
@@ -187,8 +175,8 @@ export const CLIENT = container<OwnContext & ControlContext & TrackingContext>("
   local("pause", -3, Flags.administration, pause),
   local("unpause", 2, Flags.administration, unpause),
   local("reply", 3, Flags.connection, replyMode),
-  local("no-evict", 3, Flags.administration, noEvict),
-  local("no-touch", 3, Flags.connection, noTouch),
+  local("no-evict", 3, Flags.administration, switching("noEvict")),
+  local("no-touch", 3, Flags.connection, switching("noTouch")),
   local("unblock", -3, Flags.administration, unblock),
   local("tracking", -3, Flags.connection, tracking),
   local("caching", 3, Flags.connection, caching),

@@ -1,8 +1,8 @@
-// PING, ECHO and SELECT. They concern only their own connection and touch no data.
+// PING, ECHO, SELECT and MONITOR. They concern only their own connection and touch no data.
 import type { ByteString } from "../../../../base/index";
 import type { ContextWith } from "../../table/context";
 import { wrongArity } from "../../dispatch-errors";
-import { ERR_DATABASE, ERR_SELECT_IN_CLUSTER } from "../../errors";
+import { ERR_DATABASE, ERR_MONITOR_IN_MULTI, ERR_SELECT_IN_CLUSTER } from "../../errors";
 import { int32Of, isDatabase } from "../integer-arguments";
 import type { DataContext } from "../../table/data-context";
 
@@ -35,5 +35,13 @@ export function select({ args, reply, connection, server }: DataContext): void {
   if (server.settings.clusterMode && database !== 0) return reply.error(ERR_SELECT_IN_CLUSTER);
   if (!isDatabase(database)) return reply.error(ERR_DATABASE);
   connection.database = database;
+  reply.ok();
+}
+
+/** From now on, the client sees every command that runs. See src/adapters/redis/clients/monitors.ts. */
+export function monitor({ connection, reply, server }: ContextWith<"isMonitor" | "push", "monitors">): void {
+  if (connection.transaction.isRunning) return reply.error(ERR_MONITOR_IN_MULTI);
+  connection.isMonitor = true;
+  server.monitors.add(connection);
   reply.ok();
 }

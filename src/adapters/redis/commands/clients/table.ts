@@ -1,11 +1,10 @@
 // The table of commands for clients and their subscriptions.
 import type { CommandContext, CommandSpec } from "../../table/context";
 import { Flags, Tips, inGroup, key, keyRange, local } from "../../table/rows";
-import { echo, ping, select } from "./connection-commands";
+import { echo, monitor, ping, select } from "./connection-commands";
 import { CLIENT } from "./client";
 import { auth, hello, quit, reset } from "./authentication";
 import { PUBSUB, publishing, subscribing, unsubscribing } from "./pubsub";
-import { monitor } from "./monitor";
 
 const PUBLISHES = ["pubsub", "loading", "stale", "fast"] as const;
 const SUBSCRIBES = ["pubsub", "noscript", "loading", "stale"] as const;

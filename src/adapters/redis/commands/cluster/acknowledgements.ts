@@ -20,6 +20,7 @@ import {
 } from "../../errors";
 import type { ContextWith } from "../../table/context";
 import type { AskingClient } from "../../forwarding/command-forwarder";
+import { writeReply } from "../nested-replies";
 
 type WaitContext = ContextWith<
   "inputEnded" | "isClosing" | "isStandIn" | "replies" | "unblock",
@@ -36,11 +37,14 @@ const ASK_AGAIN_MS = 100;
 const LAST_ANSWERS_MS = 500;
 
 /**
- * Waits until `wanted` members have all earlier writes of the client, or until the time has passed; 0 means for ever.
- * Returns how many have them. Within a transaction it does not wait. Returns undefined after CLIENT UNBLOCK … ERROR.
+ * Waits until `wanted` members have all earlier writes of the client, or until the time in argument `timeoutAt` has
+ * passed; 0 means for ever. Returns how many have them, or the error to reply with. Within a transaction it does not wait.
  */
-function* synced(context: WaitContext, wanted: bigint, timeoutMs: bigint): Steps<number | undefined> {
-  const { connection, server } = context;
+function* synced(context: WaitContext, wanted: bigint, timeoutAt: number): Steps<number | string> {
+  const { args, connection, server } = context;
+  const timeoutMs = args.bigInteger(timeoutAt);
+  if (timeoutMs === undefined) return ERR_TIMEOUT_NOT_INTEGER;
+  if (timeoutMs < 0n) return ERR_TIMEOUT_NEGATIVE;
   const { scheduler, clock } = server;
   if (connection.transaction.isRunning) return new OwnCount(server).value;
 
@@ -57,7 +61,7 @@ function* synced(context: WaitContext, wanted: bigint, timeoutMs: bigint): Steps
     for (;;) {
       others?.ask(clock.monotonicMs());
       const count = Math.min(own.value, others?.value ?? Infinity);
-      if (wait.endedBy === "error") return undefined;
+      if (wait.endedBy === "error") return ERR_UNBLOCKED;
       const isLate = wait.endedBy === "time" && (graceMs -= POLL_MS) < 0;
       const isKnown = others?.areComplete !== false;
       if (isKnown && (BigInt(count) >= wanted || wait.endedBy === "time")) return count;
@@ -156,11 +160,8 @@ export function* wait(context: WaitContext): Steps {
   if (isAskedInVain(context)) return reply.error(ERR_NOT_PROPOSED);
   const wanted = args.bigInteger(1);
   if (wanted === undefined) return reply.error(ERR_NOT_INTEGER);
-  const timeoutMs = args.bigInteger(2);
-  if (timeoutMs === undefined) return reply.error(ERR_TIMEOUT_NOT_INTEGER);
-  if (timeoutMs < 0n) return reply.error(ERR_TIMEOUT_NEGATIVE);
-  const count = yield* synced(context, wanted, timeoutMs);
-  if (count === undefined) reply.error(ERR_UNBLOCKED);
+  const count = yield* synced(context, wanted, 2);
+  if (typeof count === "string") reply.error(count);
   else reply.integer(count);
 }
 
@@ -169,15 +170,10 @@ export function* waitaof(context: WaitContext): Steps {
   const { args, reply } = context;
   const local = args.bigInteger(1);
   const wanted = args.bigInteger(2);
-  const timeoutMs = args.bigInteger(3);
   if (local === undefined || wanted === undefined) return reply.error(ERR_NOT_INTEGER);
   if (local < 0n || local > 1n) return reply.error(ERR_WAITAOF_LOCAL);
   if (wanted < 0n) return reply.error(ERR_NOT_POSITIVE);
-  if (timeoutMs === undefined) return reply.error(ERR_TIMEOUT_NOT_INTEGER);
-  if (timeoutMs < 0n) return reply.error(ERR_TIMEOUT_NEGATIVE);
-  const count = yield* synced(context, wanted, timeoutMs);
-  if (count === undefined) return reply.error(ERR_UNBLOCKED);
-  reply.array(2);
-  reply.integer(1);
-  reply.integer(count);
+  const count = yield* synced(context, wanted, 3);
+  if (typeof count === "string") reply.error(count);
+  else writeReply(reply, [1, count]);
 }

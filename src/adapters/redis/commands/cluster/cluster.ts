@@ -16,6 +16,7 @@ import { container, unknownTo } from "../introspection/containers";
 import { HEADER_PAGE, keysOf } from "../keyspace/header-page";
 import { readSlots } from "../read-steps";
 import { writeReply } from "../nested-replies";
+import type { ClusterContext } from "./cluster-context";
 import { links, nodes, replicaLines, shards, slots } from "./cluster-map";
 import { slotStatistics } from "./slot-statistics";
 import type { SlotContext } from "./slot-statistics";
@@ -65,7 +66,7 @@ function info({ reply, server }: SlotContext): void {
   reply.verbatim("txt", lines.map((line) => `${line}\r\n`).join(""));
 }
 
-function myid({ reply, server }: SlotContext): void {
+export function myid({ reply, server }: ClusterContext): void {
   reply.bulk(server.topology.idOf(server.topology.view.self));
 }
 

@@ -1,7 +1,8 @@
-// ROLE, REPLICAOF and SLAVEOF, and the sections Replication and Cluster of INFO. Offsets are log indexes.
+// ROLE, REPLICAOF, SLAVEOF, READONLY and READWRITE, and the sections Replication and Cluster of INFO. Offsets are log indexes.
 import { coreOf, sharesMachine } from "../../../../base/index";
 import type { ClusterMember } from "../../../../database/index";
 import { ERR_FOLLOWS_LEADER, unsupportedCommand } from "../../errors";
+import type { LocalRun } from "../../table/command";
 import { writeReply } from "../nested-replies";
 import type { ClusterContext, ClusterServer } from "./cluster-context";
 import type { ServerWith } from "../../table/context";
@@ -44,6 +45,18 @@ export function replicaof({ args, reply, server }: ClusterContext): void {
     reply.error(unsupportedCommand(command, "start a node with --join to add a replica to this cluster"));
   } else if (isMaster(server)) reply.ok();
   else reply.error(ERR_FOLLOWS_LEADER);
+}
+
+/**
+ * READONLY: from now on, a node that does not lead answers this client's reads from the data that it has applied. The
+ * answers may be old, and even older than an earlier answer if the client changes nodes. Writes and transactions still
+ * run on the leader. READWRITE ends this.
+ */
+export function acceptingStaleReads(accepts: boolean): LocalRun<ClusterContext> {
+  return ({ connection, reply }) => {
+    connection.acceptsStaleReads = accepts;
+    reply.ok();
+  };
 }
 
 /** The section Replication of INFO. `replicationId` differs each time the server starts. */

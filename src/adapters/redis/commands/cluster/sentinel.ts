@@ -7,10 +7,11 @@ import { ERR_NO_SUCH_MASTER, noQuorum } from "../../errors";
 import { local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container, unknownTo } from "../introspection/containers";
-import { writeReply } from "../nested-replies";
+import { mapOf, writeReply } from "../nested-replies";
+import { myid } from "./cluster";
 import type { ClusterContext } from "./cluster-context";
 
-type Fields = readonly (readonly [name: string, value: string | number])[];
+type Fields = Readonly<Record<string, string | number>>;
 
 const BY_RAFT = "Raft elects the leader. Use `basalt raft` to choose it or to change the members";
 
@@ -20,24 +21,15 @@ const UNSUPPORTED = [
   ...["pending-scripts", "remove", "reset", "set", "simulate-failure"],
 ];
 
-function writeFields(reply: ReplyWriter, fields: Fields): void {
-  reply.map(fields.length);
-  for (const [name, value] of fields) {
-    reply.bulk(name);
-    reply.bulk(String(value));
-  }
+function writeTexts(reply: ReplyWriter, fields: Fields): void {
+  writeReply(reply, mapOf(Object.entries(fields).map(([name, value]) => [name, String(value)])));
 }
 
 /** The fields that masters, replicas and Sentinels share. */
 function addressFields({ connection, server }: ClusterContext, member: ClusterMember, name?: string): Fields {
   const { topology } = server;
   const { host, port } = topology.endpointOf(member, connection.socket);
-  return [
-    ["name", name ?? `${host}:${port}`],
-    ["ip", host],
-    ["port", port],
-    ["runid", topology.idOf(member.id)],
-  ];
+  return { name: name ?? `${host}:${port}`, ip: host, port: port, runid: topology.idOf(member.id) };
 }
 
 function voters({ server }: ClusterContext): readonly ClusterMember[] {
@@ -50,15 +42,15 @@ function majority(context: ClusterContext): number {
 
 function masterFields(context: ClusterContext, master: ClusterMember, name: ByteString): Fields {
   const { topology } = context.server;
-  return [
+  return {
     ...addressFields(context, master, name),
-    ["flags", topology.hasLeader ? "master" : "master,s_down,o_down"],
-    ["role-reported", "master"],
-    ["config-epoch", topology.view.term],
-    ["num-slaves", topology.replicaServers.length],
-    ["num-other-sentinels", voters(context).filter(({ id }) => id !== topology.view.self).length],
-    ["quorum", majority(context)],
-  ];
+    flags: topology.hasLeader ? "master" : "master,s_down,o_down",
+    "role-reported": "master",
+    "config-epoch": topology.view.term,
+    "num-slaves": topology.replicaServers.length,
+    "num-other-sentinels": voters(context).filter(({ id }) => id !== topology.view.self).length,
+    quorum: majority(context),
+  };
 }
 
 /** Whether argument 2 names the master. If not, replies with the error. */
@@ -84,14 +76,14 @@ function masters(context: ClusterContext): void {
   const { connection, reply, server } = context;
   const master = server.topology.masterFor(connection.socket);
   reply.array(master === undefined ? 0 : 1);
-  if (master !== undefined) writeFields(reply, masterFields(context, master, server.masterNames.first));
+  if (master !== undefined) writeTexts(reply, masterFields(context, master, server.masterNames.first));
 }
 
 function master(context: ClusterContext): void {
   const { args, reply, server } = context;
   const member = server.topology.master;
   if (isKnown(context) && member !== undefined) {
-    writeFields(reply, masterFields(context, member, args.string(2)));
+    writeTexts(reply, masterFields(context, member, args.string(2)));
   }
 }
 
@@ -106,17 +98,17 @@ function replicas(context: ClusterContext): void {
   reply.array(members.length);
   for (const member of members) {
     const isUp = topology.isHealthy(member);
-    writeFields(reply, [
+    writeTexts(reply, {
       ...addressFields(context, member),
-      ["flags", isUp ? "slave" : "slave,s_down,disconnected"],
-      ["role-reported", "slave"],
-      ["master-link-status", isUp && topology.hasLeader ? "ok" : "err"],
-      ["master-host", host],
-      ["master-port", port],
-      ["slave-priority", member.role === "voter" ? 100 : 0],
-      ["slave-repl-offset", member.syncedIndex],
-      ["replica-announced", 1],
-    ]);
+      flags: isUp ? "slave" : "slave,s_down,disconnected",
+      "role-reported": "slave",
+      "master-link-status": isUp && topology.hasLeader ? "ok" : "err",
+      "master-host": host,
+      "master-port": port,
+      "slave-priority": member.role === "voter" ? 100 : 0,
+      "slave-repl-offset": member.syncedIndex,
+      "replica-announced": 1,
+    });
   }
 }
 
@@ -130,10 +122,10 @@ function sentinels(context: ClusterContext): void {
   );
   reply.array(others.length);
   for (const member of others) {
-    writeFields(reply, [
+    writeTexts(reply, {
       ...addressFields(context, member, server.topology.idOf(member.id)),
-      ["flags", member.isConnected ? "sentinel" : "sentinel,s_down,disconnected"],
-    ]);
+      flags: member.isConnected ? "sentinel" : "sentinel,s_down,disconnected",
+    });
   }
 }
 
@@ -142,10 +134,6 @@ function ckquorum(context: ClusterContext): void {
   const usable = voters(context).filter(({ isConnected }) => isConnected).length;
   if (usable < majority(context)) return context.reply.error(noQuorum(usable));
   context.reply.simple(`OK ${usable} usable Sentinels. Quorum and failover authorization can be reached`);
-}
-
-function myid({ reply, server }: ClusterContext): void {
-  reply.bulk(server.topology.idOf(server.topology.view.self));
 }
 
 export const SENTINEL: Row<ClusterContext> = container(

@@ -1,11 +1,11 @@
 // The table of commands for the cluster, replication and Sentinel.
 import type { CommandSpec } from "../../table/context";
+import type { DataContext } from "../../table/data-context";
 import { Flags, inGroup, local } from "../../table/rows";
-import { replicaof, role } from "./replication";
+import { acceptingStaleReads, replicaof, role } from "./replication";
 import { failover } from "./failover";
 import { wait, waitaof } from "./acknowledgements";
 import { CLUSTER } from "./cluster";
-import { asking, readonly, readwrite } from "./read-mode";
 import { SENTINEL } from "./sentinel";
 
 const FOLLOWS = ["admin", "noscript", "stale", "no_async_loading"] as const;
@@ -26,9 +26,10 @@ export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
   ]),
   ...inGroup("cluster", [
     CLUSTER,
-    local("readonly", 1, Flags.fastAnyTime, readonly, OF_CONNECTIONS),
-    local("readwrite", 1, Flags.fastAnyTime, readwrite, OF_CONNECTIONS),
-    local("asking", 1, ["fast"], asking, OF_CONNECTIONS),
+    local("readonly", 1, Flags.fastAnyTime, acceptingStaleReads(true), OF_CONNECTIONS),
+    local("readwrite", 1, Flags.fastAnyTime, acceptingStaleReads(false), OF_CONNECTIONS),
+    // It permits the next command to use a slot that is being moved. No slot ever is.
+    local<DataContext>("asking", 1, ["fast"], ({ reply }) => reply.ok(), OF_CONNECTIONS),
   ]),
   ...inGroup("sentinel", [SENTINEL]),
 ];

@@ -1,7 +1,7 @@
 // The count of HRANDFIELD, SRANDMEMBER and ZRANDMEMBER. Negative counts allow repetitions.
+import { INT64_MIN } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE, ERR_SYNTAX } from "../../errors";
-import { INT64_MIN } from "../integer-arguments";
 
 /** A reply that never ends would keep a snapshot of the data for ever. */
 const MAX_REPETITIONS = 2 ** 30;

@@ -4,12 +4,11 @@ import type { NotReady, Steps } from "../../../../kv/index";
 import type { ReplyWriter } from "../../../../resp/index";
 import { ERR_SYNTAX, ERR_UNIT } from "../../errors";
 import type { DataContext } from "../../table/data-context";
-import { eachPart } from "../many-arguments";
 import { addGiven } from "../sorted-sets/additions";
 import type { Option } from "../sorted-sets/additions";
+import { replyToEachMember } from "../sorted-sets/lookups";
 import { scoreOf } from "../sorted-sets/scores";
 import { readSortedSet } from "../sorted-sets/sorted-set-view";
-import type { SortedSetView } from "../sorted-sets/sorted-set-view";
 import { distanceM } from "./distances";
 import type { Position } from "./distances";
 import { FINEST, cellAt, positionOf, scoreAt, scoresOf } from "./grid";
@@ -37,23 +36,6 @@ export function geoadd(context: DataContext): void | NotReady | Steps {
   });
 }
 
-/** The positions of the members in the arguments [from, to); null for a member that does not exist. */
-function positionsOf(
-  context: DataContext,
-  set: SortedSetView | null,
-  from: number,
-  to: number,
-): readonly (Position | null)[] | NotReady {
-  const positions: (Position | null)[] = [];
-  let isReady = true;
-  for (let i = from; i < to; i++) {
-    const score = set === null ? null : set.scoreOf(context.args.string(i));
-    if (score === notReady) isReady = false;
-    else positions.push(score === null ? null : positionOf(scoreOf(score)));
-  }
-  return isReady ? positions : notReady;
-}
-
 /** GEODIST key member1 member2 [M | KM | FT | MI] */
 export function geodist(context: DataContext): void | NotReady {
   const { args, reply } = context;
@@ -62,11 +44,10 @@ export function geodist(context: DataContext): void | NotReady {
   if (metersPerUnit === undefined) return reply.error(ERR_UNIT);
   const set = readSortedSet(context);
   if (set === notReady || set === undefined) return set;
-  const positions = positionsOf(context, set, 2, 4);
-  if (positions === notReady) return notReady;
-  const [a, b] = positions;
-  if (a === null || b === null) reply.null();
-  else replyDistance(reply, distanceM(a!, b!) / metersPerUnit);
+  const [a, b] = [2, 3].map((at) => set?.scoreOf(args.string(at)) ?? null);
+  if (a === notReady || b === notReady) return notReady;
+  if (!a || !b) return reply.null();
+  replyDistance(reply, distanceM(positionOf(scoreOf(a)), positionOf(scoreOf(b))) / metersPerUnit);
 }
 
 export function replyDistance(reply: ReplyWriter, distance: number): void {
@@ -75,25 +56,9 @@ export function replyDistance(reply: ReplyWriter, distance: number): void {
 
 export function geopos(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
-  return replyToEach(context, (position) =>
-    position === null ? reply.nullArray() : replyPosition(reply, position),
+  return replyToEachMember(context, (score) =>
+    score === null ? reply.nullArray() : replyPosition(reply, positionOf(score)),
   );
-}
-
-/** Replies with an array that has an element for each member in the arguments. */
-function replyToEach(
-  context: DataContext,
-  write: (position: Position | null) => void,
-): void | NotReady | Steps {
-  const { args, reply } = context;
-  const set = readSortedSet(context);
-  if (set === notReady || set === undefined) return set;
-  return eachPart(context, 2, (from, to): void | NotReady => {
-    const positions = positionsOf(context, set, from, to);
-    if (positions === notReady) return notReady;
-    if (from === 2) reply.array(args.count - 2);
-    for (const position of positions) write(position);
-  });
 }
 
 export function replyPosition(reply: ReplyWriter, { longitude, latitude }: Position): void {
@@ -114,8 +79,8 @@ const DIGIT_VALUES = 32;
 /** GEOHASH key [member …]: strings that other software understands. Their grid covers the poles, too. */
 export function geohash(context: DataContext): void | NotReady | Steps {
   const { reply } = context;
-  return replyToEach(context, (position) =>
-    position === null ? reply.null() : reply.bulk(geohashOf(position)),
+  return replyToEachMember(context, (score) =>
+    score === null ? reply.null() : reply.bulk(geohashOf(positionOf(score))),
   );
 }
 

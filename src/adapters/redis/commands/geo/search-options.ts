@@ -70,16 +70,8 @@ export function unitAt(args: Arguments, at: number): number | undefined {
   return METERS_PER_UNIT.find(([unit]) => args.isWord(at, unit))?.[1];
 }
 
-/** Parses a search. `set` is null if the sorted set does not exist. Returns the error to reply with if it is wrong. */
-export function searchOf(
-  args: Arguments,
-  form: SearchForm,
-  set: SortedSetView | null,
-): Search | string | NotReady {
-  return new SearchParser(args, form, set).parse();
-}
-
-class SearchParser {
+/** `set` is null if the sorted set does not exist. */
+export class SearchParser {
   private at: number;
   private center: Position | undefined;
   private shape: Shape | undefined;
@@ -98,16 +90,19 @@ class SearchParser {
     this.targetAt = form.targetAt;
   }
 
+  /** Returns the error to reply with if the search is wrong. */
   parse(): Search | string | NotReady {
     const { args, form, given } = this;
     let error = form.center === undefined ? undefined : this.fixedArea(form.center);
     while (error === undefined && this.at < args.count) error = this.option();
     if (error !== undefined) return error;
-    const [withPosition, withDistance, withHash] = ["WITHCOORD", "WITHDIST", "WITHHASH"].map((word) =>
-      given.has(word),
-    );
+    const shows = {
+      withPosition: given.has("WITHCOORD"),
+      withDistance: given.has("WITHDIST"),
+      withHash: given.has("WITHHASH"),
+    };
     const isSearch = form.center === undefined;
-    if (this.targetAt !== undefined && (withPosition || withDistance || withHash)) {
+    if (this.targetAt !== undefined && Object.values(shows).includes(true)) {
       return storesNoFields(isSearch ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
     }
     if (isSearch && !given.has("FROM")) return centerMissing(args.string(0));
@@ -120,9 +115,7 @@ class SearchParser {
     return {
       area: center === undefined || shape === undefined ? undefined : { center, ...shape },
       metersPerUnit,
-      withPosition: withPosition!,
-      withDistance: withDistance!,
-      withHash: withHash!,
+      ...shows,
       order,
       count,
       any,

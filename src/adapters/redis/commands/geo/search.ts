@@ -18,7 +18,7 @@ import { positionOf, scoresOf } from "./grid";
 import { replyDistance, replyPosition } from "./places";
 import { coveringCells, distanceInside } from "./search-area";
 import type { SearchArea } from "./search-area";
-import { searchOf } from "./search-options";
+import { SearchParser } from "./search-options";
 import type { Search, SearchForm } from "./search-options";
 
 interface FoundPlace {
@@ -33,7 +33,7 @@ export function search(form: SearchForm, event = "georadiusstore"): DataFunction
     const { args, reply, server } = context;
     const set = yield* loaded(() => readSortedSet(context, form.keyAt));
     if (set === undefined) return;
-    const options = yield* loaded(() => searchOf(args, form, set));
+    const options = yield* loaded(() => new SearchParser(args, form, set).parse());
     if (typeof options === "string") return reply.error(options);
     yield* withResultSize(server, function* (size) {
       const found = set === null ? [] : yield* placesInside(set, options.area!, options, size);

@@ -1,4 +1,5 @@
 // Parses `FIELDS count field …` and the options around it. Redis words the errors differently for each family of commands.
+import { INT64_MAX } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import {
   ERR_FIELDS_EMPTY,
@@ -21,7 +22,6 @@ import {
 import type { Conditions } from "../keys/expiry";
 import { TIME_UNITS, expiryTime } from "../keys/expiry-time";
 import type { TimeUnit } from "../keys/expiry-time";
-import { INT64_MAX } from "../integer-arguments";
 
 /** The fields among the arguments. Each takes `width` arguments, of which the first is its name. */
 export interface FieldList {

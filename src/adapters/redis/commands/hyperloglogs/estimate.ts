@@ -1,7 +1,7 @@
 // Estimates the cardinality of a HyperLogLog from the number of registers with each value. This is the improved raw
 // estimator of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" (arXiv 1702.01284,
 // algorithm 6). The order of operations is that of Redis, so that the results are equal to the last digit.
-import { INT64_MIN } from "../integer-arguments";
+import { INT64_MIN } from "../../../../resp/index";
 import { RANK_BITS, REGISTERS } from "./element-hash";
 
 /** A register has six bits, so a histogram has this many entries. */

@@ -2,8 +2,8 @@
 // stores its result in the key. So this reading command may have to write, and then runs again in the latest view.
 import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
-import type { NotReady, Reader, Session, Steps } from "../../../../kv/index";
-import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
+import type { Reader, Session, Steps } from "../../../../kv/index";
+import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, changedHeader } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import {
   ERR_CORRUPT_SKETCH,
@@ -17,7 +17,8 @@ import type { DataCommand, DataContext } from "../../table/data-context";
 import { Access, Flags, evaluated, inGroup, key, keyAnd, keyRange, local } from "../../table/rows";
 import { NotificationClass, notify } from "../key-events";
 import { areHeadersReady, countLookup, countQuietLookup, notifyMiss, tellsMisses } from "../lookup";
-import { CHUNK_BYTES, elementsOf, putString, putText } from "../strings/string-values";
+import { eachWholeChunk } from "../strings/string-chunks";
+import { CHUNK_BYTES, putString, putText } from "../strings/string-values";
 import { REGISTERS, REGISTER_BITS, placeOf } from "./element-hash";
 import { estimateOf } from "./estimate";
 import { selfTest } from "./self-test";
@@ -39,40 +40,23 @@ interface Found {
 }
 
 /** The sketch at a key, or the error to reply with. */
-function findSketch(reader: Reader, database: number, key: ByteString): Found | string | NotReady {
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
+function* findSketch(reader: Reader, database: number, key: ByteString): Steps<Found | string> {
+  const header = yield* loaded(() => reader.header(database, key));
   if (header === null) return { header, sketch: undefined };
   if (header.type !== ValueType.string) return ERR_WRONG_TYPE;
-  if (header.encoding === ValueEncoding.inline) {
-    return isSketch(header.rest, header.length) ? { header, sketch: Sketch.of(header.rest) } : ERR_NOT_SKETCH;
+  let text = header.rest;
+  if (header.encoding === ValueEncoding.chunked) {
+    // Runs of more than 64 KiB never cover the registers exactly, but Redis notices that only when it reads them. Of a string
+    // far too long, the first chunk is enough.
+    const length = header.length > LONG_SKETCH_MAX_BYTES ? CHUNK_BYTES : header.length;
+    yield* eachWholeChunk(
+      reader,
+      { database, key, header: changedHeader(header, { length }) },
+      (bytes) => void (text += bytes),
+    );
   }
-  const text = longText(reader, database, key, header);
-  if (text === notReady) return notReady;
   if (!isSketch(text, header.length)) return ERR_NOT_SKETCH;
   return text.length === header.length ? { header, sketch: Sketch.of(text) } : ERR_CORRUPT_SKETCH;
-}
-
-/**
- * Reads a sketch in chunks. Runs of more than 64 KiB never cover the registers exactly, but Redis notices that only
- * when it reads them. Of a string far too long, the first chunk is enough.
- */
-function longText(
-  reader: Reader,
-  database: number,
-  key: ByteString,
-  header: ValueHeader,
-): ByteString | NotReady {
-  const prefix = elementsOf(database, key, header);
-  const end = header.length > LONG_SKETCH_MAX_BYTES ? CHUNK_BYTES : header.length;
-  let text = "";
-  let ready = true;
-  for (let at = 0; at < end; at += CHUNK_BYTES) {
-    const chunk = reader.get(prefix + u32String(at / CHUNK_BYTES));
-    if (chunk === notReady) ready = false;
-    else text += (chunk ?? "").padEnd(Math.min(CHUNK_BYTES, end - at), "\0");
-  }
-  return ready ? text : notReady;
 }
 
 function putSketch(
@@ -101,7 +85,7 @@ function* pfadd(context: DataContext): Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(1);
-  const found = yield* loaded(() => findSketch(session, database, key));
+  const found = yield* findSketch(session, database, key);
   if (typeof found === "string") return reply.error(found);
   const { header } = found;
   const sketch = found.sketch ?? Sketch.empty();
@@ -140,7 +124,7 @@ function* countOne(context: DataContext): Steps {
   const { args, connection, reader, reply, session } = context;
   const database = reader.database(connection.database);
   const key = args.string(1);
-  const found = yield* loaded(() => findSketch(reader, database, key));
+  const found = yield* findSketch(reader, database, key);
   if (typeof found === "string") return reply.error(found);
   const { header, sketch } = found;
   countLookup(context, sketch !== undefined);
@@ -198,7 +182,7 @@ function* loadedSketches(
   const sketches: (Found | string)[] = [];
   for (let i = from; i < to; i++) {
     const key = args.string(i);
-    const found = yield* loaded(() => findSketch(reader, database, key));
+    const found = yield* findSketch(reader, database, key);
     sketches.push(found);
     if (typeof found === "string") break;
     if (found.header === null && tellsMisses(context)) notifyMiss(context, key);
@@ -214,7 +198,7 @@ function* pfmerge(context: DataContext): Steps {
   if (typeof union === "string") return reply.error(union);
   const database = session.database(context.connection.database);
   const key = args.string(1);
-  const target = yield* loaded(() => findSketch(session, database, key));
+  const target = yield* findSketch(session, database, key);
   if (typeof target === "string") return reply.error(target);
   const sketch = target.sketch ?? Sketch.empty();
   if (union.hasDense && !sketch.toDense()) return reply.error(ERR_CORRUPT_SKETCH);
@@ -232,12 +216,11 @@ function* pfmerge(context: DataContext): Steps {
 
 // ── PFDEBUG and PFSELFTEST ──────────────────────────────────────────────────────────────────────────────────────────
 
-function pfdebug(context: DataContext): void | NotReady {
+function* pfdebug(context: DataContext): Steps {
   const { args, reply, session } = context;
   const database = session.database(context.connection.database);
   const key = args.string(2);
-  const found = findSketch(session, database, key);
-  if (found === notReady) return notReady;
+  const found = yield* findSketch(session, database, key);
   if (typeof found === "string") return reply.error(found);
   const { header, sketch } = found;
   if (sketch === undefined) return reply.error(ERR_SKETCH_ABSENT);

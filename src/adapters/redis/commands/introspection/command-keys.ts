@@ -5,6 +5,7 @@ import { keyPositions } from "../../table/command-keys";
 import { usedKeys } from "../../table/key-access";
 import { ERR_INVALID_ARGUMENTS, ERR_INVALID_COMMAND, ERR_INVALID_KEYS, ERR_NO_KEYS } from "../../errors";
 import { atOnceIfFew, eachInSteps } from "../many-arguments";
+import { wordSet, writeReply } from "../nested-replies";
 
 export type TableContext = ContextWith<never, "documentation" | "table">;
 
@@ -26,12 +27,9 @@ export function getkeysandflags(context: TableContext): void | Steps {
   if (found === undefined) return;
   const { args, reply } = context;
   reply.array(found.places.length);
-  const steps = eachInSteps(usedKeys(found.spec, args, COMMAND_AT), ({ at, access }) => {
-    reply.array(2);
-    reply.bulkFrom(args.buffer, args.start(at), args.end(at));
-    reply.set(access.length);
-    for (const word of access) reply.simple(word);
-  });
+  const steps = eachInSteps(usedKeys(found.spec, args, COMMAND_AT), ({ at, access }) =>
+    writeReply(reply, [() => reply.bulkFrom(args.buffer, args.start(at), args.end(at)), wordSet(access)]),
+  );
   return atOnceIfFew(args.count, steps);
 }
 
@@ -43,10 +41,7 @@ interface FoundKeys {
 
 /** Returns undefined after replying with an error. */
 function keysOf({ args, reply, server }: TableContext): FoundKeys | undefined {
-  const container = server.table.find(args.buffer, args.start(2), args.end(2));
-  const subcommand =
-    args.count > 3 ? container?.subcommands.find(({ word }) => args.isWord(3, word)) : undefined;
-  const spec = (subcommand ?? container)?.spec;
+  const spec = server.table.resolve(args, COMMAND_AT)?.spec;
   const refuse = (error: string): undefined => reply.error(error) as undefined;
   if (spec === undefined) return refuse(ERR_INVALID_COMMAND);
   const hasKeys = spec.keys[0] !== 0 || spec.findKeys !== undefined || spec.keyCountAt !== undefined;

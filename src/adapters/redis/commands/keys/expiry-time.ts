@@ -1,9 +1,9 @@
 // Parses a time to live in Redis's 64-bit arithmetic. A header stores milliseconds since the epoch below 2^53, which is
 // the year 287,396. Later times are reduced to that.
+import { INT64_MAX, INT64_MIN } from "../../../../resp/index";
 import type { Arguments } from "../../../../resp/index";
 import type { ByteString } from "../../../../base/index";
 import { ERR_NOT_INTEGER, invalidExpireTime } from "../../errors";
-import { INT64_MAX, INT64_MIN } from "../integer-arguments";
 
 /** Numbers up to this one need no bigints. */
 const EASY_MAX = 4_000_000_000_000;

@@ -16,6 +16,7 @@ import {
 } from "../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_SYNTAX } from "../../errors";
 import type { DataContext } from "../../table/data-context";
+import { placeOfKey } from "../lookup";
 import { elementsOf } from "../strings/string-values";
 import type { RowKind } from "../types/stored-value";
 import { definitionOf } from "../types/value-types";
@@ -58,12 +59,10 @@ function* bytesOfRows(
 }
 
 export function* usage(context: DataContext): Steps {
-  const { args, connection, reader, reply } = context;
+  const { args, reader, reply } = context;
   const samples = samplesOf(args);
   if (typeof samples === "string") return reply.error(samples);
-  const database = reader.database(connection.database);
-  const key = args.string(2);
-  const header = yield* loaded(() => reader.header(database, key));
+  const { database, key, header } = yield* loaded(() => placeOfKey(context, 2));
   if (header === null) return reply.null();
   const { expiryMs, length, rest } = header;
   let total = HEADER_KEY_PREFIX_BYTES + key.length + valueHeaderLength(expiryMs, length) + rest.length;

@@ -1,15 +1,14 @@
 // OBJECT reports how Redis would store a value (`encodingName` in types/type-definition.ts). Basalt does not record how often or how recently a
 // key was used.
-import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
-import type { ValueHeader } from "../../../../storage/index";
 import { ERR_NO_FREQUENCY, ERR_NO_IDLE_TIME } from "../../errors";
-import type { DataContext } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { Access, Flags, Tips, evaluated, key } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
-import { countQuietLookup } from "../lookup";
+import { countQuietLookup, placeOfKey } from "../lookup";
+import type { StoredValue } from "../types/stored-value";
 import { definitionOf } from "../types/value-types";
 import { storedInteger } from "../strings/string-type";
 
@@ -18,29 +17,25 @@ const SHARED_INTEGERS = 10_000n;
 const SHARED_REFERENCES = 0x7fff_ffff;
 
 /** Runs `answer` for the value of the key. Replies with null if the key is absent. */
-function ofValue(
-  answer: (context: DataContext, database: number, key: ByteString, header: ValueHeader) => void | NotReady,
-): (context: DataContext) => void | NotReady {
+function ofValue(answer: (context: DataContext, value: StoredValue) => void | NotReady): DataFunction {
   return (context): void | NotReady => {
-    const { args, reader, reply } = context;
-    const database = reader.database(context.connection.database);
-    const key = args.string(2);
-    const header = reader.header(database, key);
-    if (header === notReady) return notReady;
-    if (header === null) reply.null();
-    else if (answer(context, database, key, header) === notReady) return notReady;
+    const place = placeOfKey(context, 2);
+    if (place === notReady) return notReady;
+    const { header } = place;
+    if (header === null) context.reply.null();
+    else if (answer(context, { ...place, header }) === notReady) return notReady;
     // Like Redis, publish no event of a missing key here.
     countQuietLookup(context, header !== null);
   };
 }
 
-const encoding = ofValue(({ reader, reply, server }, database, key, header): void | NotReady => {
-  const name = definitionOf(header).encodingName(reader, { database, key, header }, server.settings);
+const encoding = ofValue(({ reader, reply, server }, value): void | NotReady => {
+  const name = definitionOf(value.header).encodingName(reader, value, server.settings);
   if (name === notReady) return notReady;
   reply.bulk(name);
 });
 
-const refcount = ofValue(({ reply }, _database, _key, header) => {
+const refcount = ofValue(({ reply }, { header }) => {
   const integer = storedInteger(header);
   const isShared = integer !== undefined && integer >= 0n && integer < SHARED_INTEGERS;
   reply.integer(isShared ? SHARED_REFERENCES : 1);

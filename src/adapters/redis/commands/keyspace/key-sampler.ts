@@ -71,12 +71,7 @@ export class KeySampler {
     if (known === undefined || known.terms !== terms) known = new KnownDatabase(terms);
     this.known.delete(ids);
     this.known.set(ids, known);
-    if (this.known.size > LOGICAL_DATABASES) {
-      for (const oldest of this.known.keys()) {
-        this.known.delete(oldest);
-        break;
-      }
-    }
+    if (this.known.size > LOGICAL_DATABASES) this.known.delete(this.known.keys().next().value!);
     return known;
   }
 }

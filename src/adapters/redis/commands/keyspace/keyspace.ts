@@ -3,6 +3,7 @@
 import type { ByteString } from "../../../../base/index";
 import { LOGICAL_DATABASES, eachPage, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
+import type { Arguments } from "../../../../resp/index";
 import { Space, databaseRange } from "../../../../storage/index";
 import {
   ERR_DATABASE,
@@ -13,7 +14,9 @@ import {
   ERR_SYNTAX,
 } from "../../errors";
 import type { GroupView } from "../../keyspace/group-view";
-import type { DataContext } from "../../table/data-context";
+import type { Evaluation } from "../../table/command";
+import type { ContextWith } from "../../table/context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { patternOf } from "../patterns";
 import { int32Of, isDatabase } from "../integer-arguments";
 import { FOUND_MAX_BYTES, FoundItems, bulksOf } from "./found-items";
@@ -55,27 +58,22 @@ export function* dbsize({ connection, reply }: DataContext, views: readonly Grou
   reply.integer(count);
 }
 
-/** ASYNC and SYNC make no difference here. */
-function mayFlush({ args, reply }: DataContext): boolean {
-  if (args.count === 1 || (args.count === 2 && (args.isWord(1, "ASYNC") || args.isWord(1, "SYNC"))))
-    return true;
-  reply.error(ERR_SYNTAX);
-  return false;
+/** Whether the arguments end at `at`, or with ASYNC or SYNC there. These make no difference here. */
+export function isFlushMode(args: Arguments, at: number): boolean {
+  return (
+    args.count === at || (args.count === at + 1 && (args.isWord(at, "ASYNC") || args.isWord(at, "SYNC")))
+  );
 }
 
-export function flushdb(context: DataContext): void | NotReady {
-  if (!mayFlush(context)) return;
-  if (context.session.beforeDatabaseChange() === notReady) return notReady;
-  if (context.session.flushDatabases([context.connection.database])) context.reply.ok();
-  else context.reply.error(ERR_NO_DATABASE_IDS);
-}
-
-export function flushall(context: DataContext): void | NotReady {
-  if (!mayFlush(context)) return;
-  if (context.session.beforeDatabaseChange() === notReady) return notReady;
-  const all = Array.from({ length: LOGICAL_DATABASES }, (_, database) => database);
-  if (context.session.flushDatabases(all)) context.reply.ok();
-  else context.reply.error(ERR_NO_DATABASE_IDS);
+/** FLUSHDB and FLUSHALL. */
+export function flushing(isAll: boolean): DataFunction {
+  return ({ args, connection, reply, session }): void | NotReady => {
+    if (!isFlushMode(args, 1)) return reply.error(ERR_SYNTAX);
+    if (session.beforeDatabaseChange() === notReady) return notReady;
+    const databases = isAll ? [...Array(LOGICAL_DATABASES).keys()] : [connection.database];
+    if (session.flushDatabases(databases)) reply.ok();
+    else reply.error(ERR_NO_DATABASE_IDS);
+  };
 }
 
 export function swapdb({ args, reply, server, session }: DataContext): void | NotReady {
@@ -88,4 +86,26 @@ export function swapdb({ args, reply, server, session }: DataContext): void | No
   if (session.beforeDatabaseChange() === notReady) return notReady;
   if (first !== second) session.swapDatabases(first, second);
   reply.ok();
+}
+
+export type KeyspaceContext = ContextWith<"evaluator" | "placement", "keySampler" | "placement">;
+
+/**
+ * The function of SCAN, KEYS, DBSIZE or RANDOMKEY. `run` receives a view of each group, and joins what it finds there. In a
+ * transaction over several groups, one view has all keys.
+ */
+export function overAllKeys(
+  run: (context: KeyspaceContext, views: readonly GroupView[]) => Steps,
+): Evaluation<KeyspaceContext> {
+  return {
+    *run(context) {
+      yield "long";
+      const { connection, reader, server } = context;
+      const { leadershipTerm, statistics } = connection.evaluator;
+      const operationsTotal =
+        connection.placement === server.placement ? statistics.operationsTotal : undefined;
+      yield* run(context, [{ reader, term: leadershipTerm, operationsTotal }]);
+    },
+    runOverGroups: run,
+  };
 }

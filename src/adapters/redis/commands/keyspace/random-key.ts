@@ -12,8 +12,8 @@ import { HEADER_PAGE } from "./header-page";
 import { HASHES_A_SLOT, RANGE_MAX_KEYS } from "./key-density";
 import type { PlaceRange } from "./key-density";
 import type { KeySampler, KnownDatabase } from "./key-sampler";
+import type { KeyspaceContext } from "./keyspace";
 import { CURSOR_END } from "./scan-cursor";
-import type { KeyspaceContext } from "./all-keys-function";
 
 /** After this many tries, the draw reads the whole database. */
 const MAX_TRIES = 1000;

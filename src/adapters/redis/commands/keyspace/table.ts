@@ -1,9 +1,8 @@
 // The table of commands for whole databases.
 import type { CommandSpec } from "../../table/command";
 import { Flags, NO_KEYS, Tips, evaluated, inGroup } from "../../table/rows";
-import { overAllKeys } from "./all-keys-function";
-import type { KeyspaceContext } from "./all-keys-function";
-import { dbsize, flushall, flushdb, keys, swapdb } from "./keyspace";
+import { dbsize, flushing, keys, overAllKeys, swapdb } from "./keyspace";
+import type { KeyspaceContext } from "./keyspace";
 import { scan } from "./scan";
 import { randomkey } from "./random-key";
 
@@ -25,11 +24,11 @@ export const KEYSPACE_COMMANDS: readonly CommandSpec<KeyspaceContext>[] = [
       tips: ["request_policy:all_shards", "response_policy:agg_sum"],
       categories: ["keyspace"],
     }),
-    evaluated("flushdb", -1, Flags.write, NO_KEYS, flushdb, {
+    evaluated("flushdb", -1, Flags.write, NO_KEYS, flushing(false), {
       ...Tips.allShards,
       categories: ["keyspace", "dangerous"],
     }),
-    evaluated("flushall", -1, Flags.write, NO_KEYS, flushall, {
+    evaluated("flushall", -1, Flags.write, NO_KEYS, flushing(true), {
       ...Tips.allShards,
       categories: ["keyspace", "dangerous"],
     }),

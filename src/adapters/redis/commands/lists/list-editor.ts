@@ -8,7 +8,7 @@ import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { LEAF_MAX_BYTES, TreeEditor } from "../collections/counted-tree/tree-editor";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType } from "../lookup";
+import { opener } from "../lookup";
 import { elementsLater, elementsOf } from "../strings/string-values";
 import type { ListEnd } from "./list-end";
 import { EMPTY_RUN } from "./list-ends";
@@ -76,18 +76,7 @@ export class ListEditor extends SequenceEditor implements HeldValue {
   }
 }
 
-/** Opens the list in argument `keyAt`. Returns undefined after replying that the key holds another type. */
-export function openList(context: DataContext, keyAt = 1): ListEditor | undefined | NotReady {
-  const { args, connection, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(keyAt);
-  const held = session.held(database, key);
-  if (held instanceof ListEditor) return held;
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.list)) return undefined;
-  return new ListEditor(session, database, key, header);
-}
+export const openList = opener(ValueType.list, ListEditor);
 
 /** Saves a list from which elements were removed, and publishes the events. */
 export function saveShortened(context: DataContext, list: ListEditor, event: string): void {

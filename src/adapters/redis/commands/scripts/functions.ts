@@ -6,6 +6,7 @@ import { deleteLibraries, functionsOf, putLibrary } from "../../scripting/functi
 import type { Library } from "../../scripting/function-libraries";
 import { runScript } from "../../scripting/script-run";
 import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
+import { isFlushMode } from "../keyspace/keyspace";
 import { patternOf } from "../patterns";
 import { container } from "../introspection/containers";
 import { beforeSharedChange } from "../unkeyed-rows";
@@ -57,8 +58,7 @@ function* remove(context: LibraryContext): Steps {
 /** FLUSH [ASYNC|SYNC]. */
 function* flush(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
-  const isWrong = args.count === 3 && !args.isWord(2, "SYNC") && !args.isWord(2, "ASYNC");
-  if (args.count > 3 || isWrong) return reply.error(ERR_FUNCTION_FLUSH);
+  if (!isFlushMode(args, 2)) return reply.error(ERR_FUNCTION_FLUSH);
   yield* beforeSharedChange(context);
   const libraries = yield* server.scripts.libraries.all(session);
   if (libraries.size > 0) deleteLibraries(session, libraries.keys());

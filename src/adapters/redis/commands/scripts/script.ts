@@ -4,6 +4,7 @@ import { ERR_SCRIPT_DEBUG, ERR_SCRIPT_FLUSH, ERR_SCRIPT_KILLED } from "../../err
 import { deleteStoredScripts, storeScript, storedScript } from "../../scripting/stored-scripts";
 import { NO_KEYS, Tips, evaluated, local } from "../../table/rows";
 import { container } from "../introspection/containers";
+import { isFlushMode } from "../keyspace/keyspace";
 import { beforeSharedChange } from "../unkeyed-rows";
 import { eachInSteps, isPauseDue } from "../many-arguments";
 import { killing } from "./script-kill";
@@ -44,8 +45,7 @@ function* exists({ args, reader, reply, server }: LibraryContext): Steps {
 /** FLUSH [ASYNC|SYNC]. */
 function* flush(context: LibraryContext): Steps {
   const { args, reply, server, session } = context;
-  const isWrong = args.count === 3 && !args.isWord(2, "SYNC") && !args.isWord(2, "ASYNC");
-  if (args.count > 3 || isWrong) return reply.error(ERR_SCRIPT_FLUSH);
+  if (!isFlushMode(args, 2)) return reply.error(ERR_SCRIPT_FLUSH);
   yield* beforeSharedChange(context);
   yield* deleteStoredScripts(session);
   session.announce((awaited) => {

@@ -16,7 +16,7 @@ import {
 import { hasElementRows, hasFieldTimes } from "../../../../storage/index";
 import type { DataContext } from "../../table/data-context";
 import { FOUND_MAX_BYTES } from "../keyspace/found-items";
-import { countLookup } from "../lookup";
+import { countLookup, placeOfKey } from "../lookup";
 import { definitionOf } from "../types/value-types";
 import { ELEMENTS_A_TURN } from "../pace";
 import { valueToWrite } from "./dump-file";
@@ -25,10 +25,8 @@ import { valueToWrite } from "./dump-file";
 const PART_BYTES = 64 * 1024;
 
 export function* dump(context: DataContext): Steps {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  const key = args.string(1);
-  const header = yield* loaded(() => reader.header(database, key));
+  const { reader, reply } = context;
+  const { database, key, header } = yield* loaded(() => placeOfKey(context));
   countLookup(context, header !== null);
   if (header === null) return reply.null();
   if (hasElementRows(header) && header.length > ELEMENTS_A_TURN) yield "long";

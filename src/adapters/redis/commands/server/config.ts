@@ -6,6 +6,7 @@ import { ERR_NO_FILE, failedRewrite } from "../../errors";
 import { Flags, NO_KEYS, Tips, evaluated, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
+import { mapOf, writeReply } from "../nested-replies";
 import { atOnceIfFewPatterns, eachPattern, patternOf } from "../patterns";
 import { onAllCores } from "./all-cores";
 import { CONFIG_SET } from "./config-set";
@@ -15,21 +16,17 @@ const GLOB_CHARS = /[*?[]/;
 
 /** CONFIG GET pattern [pattern …]. Shows each name at most once. */
 function* getSteps({ args, reply, server }: ConfigContext): Steps {
-  const found = new Map<string, { readonly name: string; readonly value: string }>();
+  const found = new Map<string, readonly [name: string, value: string]>();
   const error = yield* eachPattern(args, 2, (at) => {
     const word = args.string(at);
     const glob = GLOB_CHARS.test(word) ? patternOf(args, at, true) : undefined;
     if (typeof glob === "string") return glob;
     for (const { name, parameter } of server.database.parameters.matching(glob ?? word))
-      if (!found.has(name.toLowerCase())) found.set(name.toLowerCase(), { name, value: parameter.get() });
+      if (!found.has(name.toLowerCase())) found.set(name.toLowerCase(), [name, parameter.get()]);
     return undefined;
   });
   if (error !== undefined) return reply.error(error);
-  reply.map(found.size);
-  for (const { name, value } of found.values()) {
-    reply.bulk(name);
-    reply.bulk(value);
-  }
+  writeReply(reply, mapOf([...found.values()]));
 }
 
 function get(context: ConfigContext): void | Steps {

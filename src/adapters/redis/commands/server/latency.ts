@@ -1,14 +1,14 @@
 // LATENCY: shows spikes by event, and the distribution of each command's times.
 import type { Steps } from "../../../../kv/index";
 import type { LatencyHistogram } from "../../../../base/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import type { Command, ContextWith } from "../../table/context";
 import { noSamples } from "../../errors";
 import { Flags, Tips, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { eachArgument } from "../many-arguments";
-import { writeReply } from "../nested-replies";
+import { mapOf, writeReply } from "../nested-replies";
+import type { NestedReply } from "../nested-replies";
 import { latencyDoctor, latencyGraph } from "./latency-report";
 
 type LatencyContext = ContextWith<never, "accounting" | "clock" | "table">;
@@ -63,23 +63,12 @@ function histogram(context: LatencyContext): void | Steps {
   };
   return eachArgument(context, 2, add, () => {
     const found = [...wanted].filter(({ executionUs }) => executionUs.count > 0);
-    reply.map(found.length);
-    for (const command of found) writeHistogram(reply, command);
+    writeReply(reply, mapOf(found.map((command) => [command.name, described(command)])));
   });
 }
 
-function writeHistogram(reply: ReplyWriter, { name, executionUs }: Command): void {
-  const buckets = cumulativeBuckets(executionUs);
-  reply.bulk(name);
-  reply.map(2);
-  reply.bulk("calls");
-  reply.integer(executionUs.count);
-  reply.bulk("histogram_usec");
-  reply.map(buckets.length);
-  for (const [edge, count] of buckets) {
-    reply.integer(edge);
-    reply.integer(count);
-  }
+function described({ executionUs }: Command): NestedReply {
+  return { calls: executionUs.count, histogram_usec: mapOf(cumulativeBuckets(executionUs)) };
 }
 
 /**

@@ -7,6 +7,7 @@ import { Access, Flags, Tips, evaluated, key, local } from "../../table/rows";
 import type { Row } from "../../table/rows";
 import { container } from "../introspection/containers";
 import { usage } from "../keys/memory-usage";
+import { double, writeReply } from "../nested-replies";
 import { human } from "./info-state";
 import { countAllKeys, refreshLibraries } from "./server-commands";
 import type { InfoContext } from "./server-commands";
@@ -22,47 +23,36 @@ function* stats(context: InfoContext): Steps {
 function writeStats({ reply }: InfoContext, memory: MemoryFigures, keys: number): void {
   const { usedBytes, peakBytes, residentBytes, hotRowsBytes, blockCacheBytes, memtableBytes } = memory;
   const datasetBytes = hotRowsBytes + blockCacheBytes + memtableBytes;
-  const integers: readonly (readonly [string, number])[] = [
-    ["peak.allocated", peakBytes],
-    ["total.allocated", usedBytes],
-    ["replication.backlog", 0],
-    ["clients.slaves", 0],
-    ["clients.normal", memory.clientBytes],
-    ["cluster.links", 0],
-    ["aof.buffer", memory.inFlightBytes],
-    ["lua.caches", memory.scriptBytes],
-    ["functions.caches", memory.libraryBytes],
-    ["overhead.total", usedBytes - datasetBytes],
-    ["keys.count", keys],
-    ["keys.bytes-per-key", keys === 0 ? 0 : Math.floor(datasetBytes / keys)],
-    ["dataset.bytes", datasetBytes],
-    ["heap.used", memory.heapBytes],
-    ["heap.committed", memory.heapCommittedBytes],
-    ["external", memory.externalBytes],
-    ["block.cache", blockCacheBytes],
-    ["memtables", memtableBytes],
-    ["table.readers", memory.tableReaderBytes],
-    ["hot.rows", hotRowsBytes],
-    ["lua", memory.luaBytes],
-    ["in.flight", memory.inFlightBytes],
-    ["held.log", memory.heldLogBytes],
-    ["resident", residentBytes],
-    ["fragmentation.bytes", residentBytes - usedBytes],
-  ];
-  const doubles: readonly (readonly [string, number])[] = [
-    ["dataset.percentage", (datasetBytes / usedBytes) * 100],
-    ["peak.percentage", (usedBytes / peakBytes) * 100],
-    ["fragmentation", residentBytes / usedBytes],
-  ];
-  reply.map(integers.length + doubles.length);
-  for (const [name, value] of integers) {
-    reply.bulk(name);
-    reply.integer(value);
-  }
-  for (const [name, value] of doubles) {
-    reply.bulk(name);
-    reply.double(value);
-  }
+  writeReply(reply, {
+    "peak.allocated": peakBytes,
+    "total.allocated": usedBytes,
+    "replication.backlog": 0,
+    "clients.slaves": 0,
+    "clients.normal": memory.clientBytes,
+    "cluster.links": 0,
+    "aof.buffer": memory.inFlightBytes,
+    "lua.caches": memory.scriptBytes,
+    "functions.caches": memory.libraryBytes,
+    "overhead.total": usedBytes - datasetBytes,
+    "keys.count": keys,
+    "keys.bytes-per-key": keys === 0 ? 0 : Math.floor(datasetBytes / keys),
+    "dataset.bytes": datasetBytes,
+    "heap.used": memory.heapBytes,
+    "heap.committed": memory.heapCommittedBytes,
+    external: memory.externalBytes,
+    "block.cache": blockCacheBytes,
+    memtables: memtableBytes,
+    "table.readers": memory.tableReaderBytes,
+    "hot.rows": hotRowsBytes,
+    lua: memory.luaBytes,
+    "in.flight": memory.inFlightBytes,
+    "held.log": memory.heldLogBytes,
+    resident: residentBytes,
+    "fragmentation.bytes": residentBytes - usedBytes,
+    "dataset.percentage": double((datasetBytes / usedBytes) * 100),
+    "peak.percentage": double((usedBytes / peakBytes) * 100),
+    fragmentation: double(residentBytes / usedBytes),
+  });
 }
 
 function doctor({ reply, server }: InfoContext): void {

@@ -3,6 +3,7 @@ import { LOGICAL_DATABASES } from "../../../../kv/index";
 import type { Reader, Steps } from "../../../../kv/index";
 import type { ContextWith } from "../../table/context";
 import { ERR_NOT_INTEGER } from "../../errors";
+import { writeReply } from "../nested-replies";
 import { readAllGroups, readSteps } from "../read-steps";
 import { onAllCores } from "./all-cores";
 import { summedInfo } from "./info-sums";
@@ -63,9 +64,7 @@ function* countKeyspace(reader: Reader): Steps<readonly KeyspaceFigures[]> {
 /** TIME: seconds and microseconds, from a clock that counts milliseconds. */
 export function time({ reply, server }: InfoContext): void {
   const nowMs = server.clock.wallMs();
-  reply.array(2);
-  reply.bulk(String(Math.floor(nowMs / 1000)));
-  reply.bulk(String(Math.floor((nowMs % 1000) * 1000)));
+  writeReply(reply, [nowMs / 1000, (nowMs % 1000) * 1000].map(Math.floor).map(String));
 }
 
 /** LOLWUT [VERSION version] [columns [rows]]: all versions draw the same. Without VERSION, other words are ignored. */

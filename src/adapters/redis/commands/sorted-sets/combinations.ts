@@ -11,11 +11,11 @@ import { ERR_LIMIT_NEGATIVE, ERR_NOT_INTEGER, ERR_SYNTAX, ERR_WEIGHT, noInputKey
 import type { DataContext, DataFunction } from "../../table/data-context";
 import { lookUpAll } from "../lookup";
 import { eachInSteps, isPauseDue } from "../many-arguments";
-import { ELEMENTS_A_TURN } from "../pace";
+import { ELEMENTS_A_TURN, Pace } from "../pace";
 import { NO_MEMBERS, sourceOf } from "./member-source";
 import type { MemberSource, ScoredMember } from "./member-source";
 import { replyCount, replyElements } from "./ranges";
-import { MemberPace, eachSorted } from "./result-order";
+import { eachSorted } from "./result-order";
 import { withResultSize } from "./result-size";
 import type { ResultSize } from "./result-size";
 import { scoreBytes, storedScore } from "./scores";
@@ -97,10 +97,10 @@ function* unionOf(
 ): Steps<ScoredMember[] | undefined> {
   let isTooLarge = false;
   const found = new Map<ByteString, { member: ByteString; score: number }>();
-  const pace = new MemberPace();
+  const pace = new Pace();
   for (const { source, weight } of inputs) {
     if (isTooLarge) return undefined;
-    if (pace.isSpent(1)) yield "pause";
+    if (pace.isSpentByItem(0)) yield "pause";
     yield* source.eachPage(function* (members) {
       for (const { member, score } of members) {
         const weighted = numberOr0(weight * score);
@@ -110,7 +110,7 @@ function* unionOf(
         if (known === undefined && !size.add(member)) isTooLarge = true;
       }
       if (isTooLarge) return false;
-      if (pace.isSpent(members.length)) yield "pause";
+      if (pace.isSpentByItem(0, members.length)) yield "pause";
       return true;
     });
   }
@@ -123,7 +123,7 @@ function* eachAccepted(
   judge: (candidate: ScoredMember) => number | undefined | NotReady,
   visit: (member: ByteString, score: number) => boolean | void,
 ): Steps {
-  const pace = new MemberPace();
+  const pace = new Pace();
   const membersAStep = Math.ceil(LOOKUPS_A_STEP / inputs.length);
   yield* inputs[0]!.source.eachPage(function* (page) {
     for (let from = 0; from < page.length; from += membersAStep) {
@@ -136,7 +136,7 @@ function* eachAccepted(
         const score = scores[i];
         if (score !== undefined && visit(members[i]!.member, score) === false) return false;
       }
-      if (pace.isSpent(members.length * inputs.length)) yield "pause";
+      if (pace.isSpentByItem(0, members.length * inputs.length)) yield "pause";
     }
     return true;
   });

@@ -26,18 +26,25 @@ export function zscore(context: DataContext): void | NotReady {
 }
 
 export function zmscore(context: DataContext): void | NotReady | Steps {
+  const { reply } = context;
+  return replyToEachMember(context, (score) => (score === null ? reply.null() : reply.double(score)));
+}
+
+/** Replies with an array that has an element for each member in the arguments. The score of an absent one is null. */
+export function replyToEachMember(
+  context: DataContext,
+  write: (score: number | null) => void,
+): void | NotReady | Steps {
   const { args, reply } = context;
   const set = readSortedSet(context);
-  if (set === notReady) return notReady;
-  if (set === undefined) return;
+  if (set === notReady || set === undefined) return set;
   return eachPart(context, 2, (from, to): void | NotReady => {
     let isReady = true;
     if (from === 2) reply.array(args.count - 2);
     for (let i = from; i < to; i++) {
       const score = set === null ? null : set.scoreOf(args.string(i));
       if (score === notReady) isReady = false;
-      else if (score === null) reply.null();
-      else reply.double(scoreOf(score));
+      else write(score === null ? null : scoreOf(score));
     }
     if (!isReady) return notReady;
   });

@@ -2,10 +2,9 @@
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../kv/index";
-import { PackedCursor, ValueEncoding, ValueType, nameSubKey } from "../../../../storage/index";
+import { ValueType } from "../../../../storage/index";
 import { eachSlice } from "../collections/counted-tree/counted-tree";
-import { eachPageOfNames } from "../collections/named-elements";
-import { elementsOf } from "../strings/string-values";
+import { contentOf, eachPageOfNames } from "../collections/named-elements";
 import type { StoredValue } from "../types/stored-value";
 import { memberOf, scoreOf } from "./scores";
 import { viewOf } from "./sorted-set-view";
@@ -53,24 +52,13 @@ function sortedSetSource(reader: Reader, value: StoredValue): MemberSource {
 }
 
 function setSource(reader: Reader, value: StoredValue): MemberSource {
-  const { database, key, header } = value;
-  const { encoding, length, rest } = header;
-  const isPacked = encoding === ValueEncoding.packed;
-  const prefix = isPacked ? "" : elementsOf(database, key, header);
   return {
-    length,
+    length: value.header.length,
     scoreOf(member) {
-      if (isPacked) return packedHas(rest, member) ? 1 : null;
-      const row = reader.get(prefix + nameSubKey(member));
-      return row === notReady || row === null ? row : 1;
+      const content = contentOf(reader, value, member);
+      return content === notReady || content === null ? content : 1;
     },
     eachPage: (visit) =>
       eachPageOfNames(reader, value, (names) => visit(names.map((member) => ({ member, score: 1 })))),
   };
-}
-
-function packedHas(packed: ByteString, member: ByteString): boolean {
-  const cursor = new PackedCursor(packed);
-  while (cursor.next()) if (cursor.is(member)) return true;
-  return false;
 }

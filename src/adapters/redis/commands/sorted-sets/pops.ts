@@ -1,27 +1,17 @@
 // ZPOPMIN, ZPOPMAX and ZMPOP remove the elements with the lowest or the highest scores, and reply with them.
-import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
-import type { ReplyWriter } from "../../../../resp/index";
 import { ValueType } from "../../../../storage/index";
 import { ERR_NOT_POSITIVE, ERR_SYNTAX } from "../../errors";
 import type { DataContext, DataEvaluation } from "../../table/data-context";
 import type { Poppable } from "../collections/multi-pops";
 import { ELEMENTS_A_TURN } from "../pace";
-import { memberOf, scoreOf } from "./scores";
+import { replyElements } from "./ranges";
 import { openSortedSet, saveShortened } from "./sorted-set-editor";
 import type { SortedSetEditor } from "./sorted-set-editor";
 
 const POP_EVENT = { min: "zpopmin", max: "zpopmax" } as const;
 export type SetEnd = keyof typeof POP_EVENT;
-
-function replyPairs(reply: ReplyWriter, elements: readonly ByteString[], isNested: boolean): void {
-  for (const element of elements) {
-    if (isNested) reply.array(2);
-    reply.bulk(memberOf(element));
-    reply.double(scoreOf(element));
-  }
-}
 
 /** Removes one element, and replies with its member and its score. `before` writes the parts of the reply before them. */
 function popOne(
@@ -33,7 +23,7 @@ function popOne(
   const element = set.pop(end === "max");
   if (element === notReady) return notReady;
   before();
-  replyPairs(context.reply, [element], false);
+  replyElements(context.reply, [element], true, false);
   saveShortened(context, set, POP_EVENT[end]);
 }
 
@@ -53,7 +43,7 @@ function* popMany(
   if (taken === 0) return;
   const isHighest = end === "max";
   const [from, to] = isHighest ? [length - taken, length] : [0, taken];
-  yield* set.eachPage(from, to, isHighest, (elements) => replyPairs(reply, elements, isNested));
+  yield* set.eachPage(from, to, isHighest, (elements) => replyElements(reply, elements, true, isNested));
   yield* set.removeRange(from, to);
   saveShortened(context, set, POP_EVENT[end]);
 }

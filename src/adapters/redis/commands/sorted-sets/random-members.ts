@@ -6,19 +6,15 @@ import type { ByteString, SeededRandom } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Steps } from "../../../../kv/index";
 import { PACKED_MAX_ELEMENTS } from "../../../../storage/index";
-import { ERR_NOT_INTEGER, ERR_NOT_NEGATABLE, ERR_OUT_OF_RANGE } from "../../errors";
 import type { DataContext } from "../../table/data-context";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
 import { MAX_HEAVY_ROWS } from "../collections/counted-tree/counted-tree";
-import { INT64_MIN } from "../integer-arguments";
-import { pairsRefusal } from "../collections/random-count";
+import { pairsRefusal, randomCountOf } from "../collections/random-count";
 import { replyCount, replyElements } from "./ranges";
 import { memberOf } from "./scores";
 import { readSortedSet } from "./sorted-set-view";
 import type { SortedSetView } from "./sorted-set-view";
 
-/** Draws with repetition. A reply cannot have more than 2^31 items. */
-const DRAWS_MAX = 2 ** 30;
 /** More different ranks than this are not drawn one by one. */
 const DRAWN_RANKS_MAX = 10_000;
 
@@ -28,14 +24,10 @@ export function* zrandmember(context: DataContext): Steps {
   const { random } = connection;
   const hasCount = args.count > 2;
   const withScores = args.count > 3;
-  const given = hasCount ? args.bigInteger(2) : 1n;
-  if (given === undefined) return reply.error(ERR_NOT_INTEGER);
-  if (given === INT64_MIN) return reply.error(ERR_NOT_NEGATABLE);
+  const count = hasCount ? randomCountOf(args) : 1;
+  if (typeof count === "string") return reply.error(count);
   const error = pairsRefusal(args, "WITHSCORES");
   if (error !== undefined) return reply.error(error);
-  const count = Number(given);
-  if (-count > DRAWS_MAX) return reply.error(ERR_OUT_OF_RANGE);
-
   const set = yield* loaded(() => readSortedSet(context));
   if (set === undefined) return;
   if (set === null) return hasCount ? reply.array(0) : reply.null();

@@ -102,8 +102,8 @@ export function replyElements(
   reply: ReplyWriter,
   elements: readonly ByteString[],
   withScores: boolean,
+  isNested = withScores && reply.protocol === 3,
 ): void {
-  const isNested = withScores && reply.protocol === 3;
   for (const element of elements) {
     if (isNested) reply.array(2);
     reply.bulk(memberOf(element));

@@ -5,19 +5,6 @@ import type { Steps } from "../../../../kv/index";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
 import type { ScoredMember } from "./member-source";
 
-/** Counts members, so that a long command pauses after about a millisecond. */
-export class MemberPace {
-  private members = 0;
-
-  /** Returns true when it is time to pause, and then counts from zero again. */
-  isSpent(members: number): boolean {
-    this.members += members;
-    if (this.members < ELEMENTS_A_TURN) return false;
-    this.members = 0;
-    return true;
-  }
-}
-
 /** Equal infinities have no difference, but NaN, which then leaves the decision to the members. */
 function compare(a: ScoredMember, b: ScoredMember): number {
   return a.score - b.score || (a.member < b.member ? -1 : 1);

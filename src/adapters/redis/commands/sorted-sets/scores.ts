@@ -9,6 +9,7 @@
 // -0 and 0 are equal numbers, so they must not sort apart. A sorted set therefore stores 0 for both. Results that are only
 // sent keep the sign.
 import type { ByteString } from "../../../../base/index";
+import { getU32String } from "../../../../storage/index";
 
 export const SCORE_BYTES = 8;
 const ZERO: ByteString = "\x80\0\0\0\0\0\0\0";
@@ -47,16 +48,8 @@ export function storedScore(score: number): ByteString {
 
 /** The score in the first 8 bytes of an element. */
 export function scoreOf(element: ByteString): number {
-  const high =
-    (element.charCodeAt(0) << 24) |
-    (element.charCodeAt(1) << 16) |
-    (element.charCodeAt(2) << 8) |
-    element.charCodeAt(3);
-  const low =
-    (element.charCodeAt(4) << 24) |
-    (element.charCodeAt(5) << 16) |
-    (element.charCodeAt(6) << 8) |
-    element.charCodeAt(7);
+  const high = getU32String(element, 0) | 0;
+  const low = getU32String(element, 4);
   const isPositive = high < 0;
   WORDS[1] = isPositive ? high & 0x7fff_ffff : ~high;
   WORDS[0] = isPositive ? low : ~low;

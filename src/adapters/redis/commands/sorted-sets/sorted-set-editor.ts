@@ -22,7 +22,7 @@ import type { DataContext } from "../../table/data-context";
 import { EMPTY_TREE, comparePart, encodeRoot } from "../collections/counted-tree/tree-nodes";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import { NotificationClass, notify } from "../key-events";
-import { isWrongType } from "../lookup";
+import { opener } from "../lookup";
 import { elementsOf } from "../strings/string-values";
 import { PartedRows } from "./parted-rows";
 import { SCORE_BYTES, memberOf, storedScore } from "./scores";
@@ -244,18 +244,7 @@ function offsetOf(packed: ByteString, rank: number): number {
   return cursor.end;
 }
 
-/** Opens the sorted set in argument `keyAt`. Returns undefined after replying that the key holds another type. */
-export function openSortedSet(context: DataContext, keyAt = 1): SortedSetEditor | undefined | NotReady {
-  const { args, connection, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(keyAt);
-  const held = session.held(database, key);
-  if (held instanceof SortedSetEditor) return held;
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.sortedSet)) return undefined;
-  return new SortedSetEditor(session, database, key, header);
-}
+export const openSortedSet = opener(ValueType.sortedSet, SortedSetEditor);
 
 /** Saves a sorted set from which elements were removed, and publishes the events. */
 export function saveShortened(context: DataContext, set: SortedSetEditor, event: string): void {

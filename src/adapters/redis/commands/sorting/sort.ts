@@ -18,7 +18,7 @@ import { Access, Flags, evaluated, inGroup, key } from "../../table/rows";
 import type { Keys } from "../../table/rows";
 import type { ContextWith } from "../../table/context";
 import { storeList } from "../lists/list-builder";
-import { countLookup } from "../lookup";
+import { countLookup, placeOfKey } from "../lookup";
 import { eachTextInSteps } from "../many-arguments";
 import { ELEMENTS_A_TURN, Pace } from "../pace";
 import { withResultSize } from "../sorted-sets/result-size";
@@ -52,12 +52,10 @@ function deniedLookups(context: SortContext, name: string): DeniedLookups | unde
 function sorting(mayStore: boolean): (context: SortContext) => Steps {
   const name = mayStore ? "sort" : "sort_ro";
   return function* (context) {
-    const { args, connection, reader, reply } = context;
+    const { args, reply } = context;
     const options = sortOptionsOf(args, mayStore, () => deniedLookups(context, name));
     if (typeof options === "string") return reply.error(options);
-    const database = reader.database(connection.database);
-    const key = args.string(1);
-    const header = yield* loaded(() => reader.header(database, key));
+    const { database, key, header } = yield* loaded(() => placeOfKey(context));
     countLookup(context, header !== null);
     if (header !== null && definitionOf(header).eachElement === undefined) return reply.error(ERR_WRONG_TYPE);
     if (header !== null && header.length > ELEMENTS_A_TURN) yield "long";

@@ -23,12 +23,12 @@ import type { StreamId } from "./stream-ids";
 import { idOfEntry } from "./stream-view";
 import { Trimming } from "./trimming";
 
-/** The ids in the arguments from `at` on; undefined if one of them is none. */
-export function* idsFrom(args: Arguments, at: number): Steps<StreamId[] | undefined> {
+/** The ids in the arguments from `at` on, up to the first word that is none. */
+export function* leadingIds(args: Arguments, at: number): Steps<StreamId[]> {
   const ids: StreamId[] = [];
   for (; at < args.count; at++) {
     const id = idOf(args.string(at));
-    if (id === undefined) return undefined;
+    if (id === undefined) break;
     ids.push(id);
     if (isPauseDue(at)) yield "pause";
   }
@@ -41,8 +41,8 @@ export function* xdel(context: DataContext): Steps {
   const stream = yield* loaded(() => openStream(context));
   if (stream === undefined) return;
   if (!stream.exists) return reply.integer(0);
-  const ids = yield* idsFrom(args, 2);
-  if (ids === undefined) return reply.error(ERR_STREAM_ID);
+  const ids = yield* leadingIds(args, 2);
+  if (2 + ids.length < args.count) return reply.error(ERR_STREAM_ID);
   if (ids.length > ELEMENTS_A_TURN) yield "long";
   let removed = 0;
   const pace = new LookupPace(context.reader);

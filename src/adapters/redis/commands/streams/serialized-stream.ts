@@ -1,5 +1,4 @@
 // Serializes and restores a stream with its consumer groups. Unlike other types, streams have only one encoding, which is packed.
-import type { ByteString } from "../../../../base/index";
 import { loaded } from "../../../../kv/index";
 import type { LiveHash, Steps } from "../../../../kv/index";
 import {
@@ -19,7 +18,6 @@ import { Pace } from "../pace";
 import type { RestoreTarget, RestoredValue } from "../types/type-definition";
 import { groupsOf } from "./groups/group-view";
 import type { GroupView } from "./groups/group-view";
-import type { Consumer } from "./groups/group-rows";
 import { ID_BYTES, LOWEST_ID, idAfter } from "./stream-ids";
 import { StreamView, idOfEntry } from "./stream-view";
 import { StreamBuilder } from "./stream-builder";
@@ -72,8 +70,7 @@ function* writeGroup(group: GroupView, output: RdbOutput, flush: () => void): St
     for (const delivery of deliveries) writeDelivery(output, delivery);
     flush();
   });
-  const consumers: (Consumer & { readonly name: ByteString })[] = [];
-  yield* group.eachConsumer((consumer, state) => void consumers.push({ ...state, name: consumer }));
+  const consumers = yield* group.allConsumers();
   output.length(consumers.length);
   for (const consumer of consumers) {
     writeConsumerHead(output, consumer);

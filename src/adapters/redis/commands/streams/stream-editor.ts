@@ -5,14 +5,13 @@ import { notReady } from "../../../../kv/index";
 import type { HeldValue, NotReady, RowWriter, Session } from "../../../../kv/index";
 import { PackedCursor, ValueType, changedHeader } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
-import type { DataContext } from "../../table/data-context";
 import { TreeBuilder } from "../collections/counted-tree/tree-builder";
 import { TreeEditor } from "../collections/counted-tree/tree-editor";
 import type { ListEnd } from "../lists/list-end";
 import { EMPTY_RUN } from "../lists/list-ends";
 import { partsOf } from "../lists/list-view";
 import { SequenceEditor } from "../lists/sequence-editor";
-import { isWrongType } from "../lookup";
+import { opener } from "../lookup";
 import { elementsLater, elementsOf } from "../strings/string-values";
 import {
   FACTS_BYTES,
@@ -150,15 +149,4 @@ export class StreamEditor extends SequenceEditor implements HeldValue {
   }
 }
 
-/** Opens the stream in argument `keyAt`. Returns undefined after replying that the key holds another type. */
-export function openStream(context: DataContext, keyAt = 1): StreamEditor | undefined | NotReady {
-  const { args, connection, session } = context;
-  const database = session.database(connection.database);
-  const key = args.string(keyAt);
-  const held = session.held(database, key);
-  if (held instanceof StreamEditor) return held;
-  const header = session.header(database, key);
-  if (header === notReady) return notReady;
-  if (isWrongType(context, header, ValueType.stream)) return undefined;
-  return new StreamEditor(session, database, key, header);
-}
+export const openStream = opener(ValueType.stream, StreamEditor);

@@ -1,8 +1,7 @@
 // The facts of a stream besides its entries. These facts begin the `rest` of its header (src/storage/README.md, "Streams"). Behind
 // them lie the packed entries of a small stream, or the root of a large one's tree.
-import { BasaltError } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
-import { getU32String, u32String } from "../../../../storage/index";
+import { corruptRow, getU32String, u32String } from "../../../../storage/index";
 import { ID_BYTES, LOWEST_ID, bigU64String, getBigU64String } from "./stream-ids";
 import type { StreamId } from "./stream-ids";
 
@@ -37,12 +36,7 @@ export function encodeFacts(facts: StreamFacts): ByteString {
 
 /** Throws BasaltError CORRUPT_ROW. */
 export function decodeFacts(rest: ByteString): StreamFacts {
-  if (rest.length < FACTS_BYTES || !rest.startsWith(FORMAT)) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "A stored row cannot be decoded (the header of a stream). Restore this node from another copy.",
-    );
-  }
+  if (rest.length < FACTS_BYTES || !rest.startsWith(FORMAT)) throw corruptRow("the header of a stream");
   return {
     lastId: rest.slice(1, HIGHEST_DELETED_AT),
     highestDeletedId: rest.slice(HIGHEST_DELETED_AT, ADDED_AT),

@@ -1,10 +1,11 @@
 // INCR, DECR, INCRBY, DECRBY and INCRBYFLOAT. Integers have 64 bits. They are numbers while those are exact, and
 // bigints beyond. INCRBYFLOAT computes like Redis, in long doubles.
+import { bytesOf } from "../../../../base/index";
 import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady } from "../../../../kv/index";
-import { ValueEncoding, ValueType } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
+import { INT64_MAX, INT64_MIN, bigIntegerOf, safeIntegerOf } from "../../../../resp/index";
+import { ValueType } from "../../../../storage/index";
 import {
   ERR_DECREMENT_OVERFLOW,
   ERR_INCREMENT_OVERFLOW,
@@ -12,15 +13,11 @@ import {
   ERR_NOT_FLOAT,
   ERR_NOT_INTEGER,
 } from "../../errors";
-import type { DataContext } from "../../table/data-context";
+import type { DataContext, DataFunction } from "../../table/data-context";
 import { NotificationClass, notify } from "../key-events";
 import { isWrongType, placeToChange } from "../lookup";
-import { INT64_MAX, INT64_MIN } from "../integer-arguments";
 import { LONG_DOUBLE_ZERO, formatLongDouble, longDoubleOf, sumOfLongDoubles } from "./long-double";
-import type { LongDouble } from "./long-double";
 import { putText } from "./string-values";
-
-const INTEGER_TEXT = /^(?:0|-?[1-9][0-9]{0,18})$/;
 
 /**
  * Parses a 64-bit integer as strictly as Redis does. Returns undefined if the text is none, and a number wherever that
@@ -45,11 +42,8 @@ export function integerOf(text: ByteString): number | bigint | undefined {
 }
 
 function longIntegerOf(text: ByteString): number | bigint | undefined {
-  if (text.length > 20 || !INTEGER_TEXT.test(text)) return undefined;
-  const value = BigInt(text);
-  if (value < INT64_MIN || value > INT64_MAX) return undefined;
-  const number = Number(value);
-  return Number.isSafeInteger(number) ? number : value;
+  const bytes = bytesOf(text);
+  return safeIntegerOf(bytes, 0, bytes.length) ?? bigIntegerOf(bytes, 0, bytes.length);
 }
 
 /** The 64-bit sum; undefined if it overflows. */
@@ -62,12 +56,9 @@ export function sumOf(a: number | bigint, b: number | bigint): number | bigint |
   return sum < INT64_MIN || sum > INT64_MAX ? undefined : sum;
 }
 
-export function incr(context: DataContext): void | NotReady {
-  return add(context, 1);
-}
-
-export function decr(context: DataContext): void | NotReady {
-  return add(context, -1);
+/** INCR and DECR. */
+export function stepping(amount: 1 | -1): DataFunction {
+  return (context) => add(context, amount);
 }
 
 export function incrby(context: DataContext): void | NotReady {
@@ -92,7 +83,8 @@ function add(context: DataContext, amount: number | bigint): void | NotReady {
   const header = session.header(database, key);
   if (header === notReady) return notReady;
   if (isWrongType(context, header, ValueType.string)) return;
-  const value = header === null ? 0 : valueOf(header);
+  // The `rest` of a string in chunks is empty, which is no number.
+  const value = header === null ? 0 : integerOf(header.rest);
   if (value === undefined) return reply.error(ERR_NOT_INTEGER);
   const sum = sumOf(value, amount);
   if (sum === undefined) return reply.error(ERR_INCREMENT_OVERFLOW);
@@ -106,7 +98,7 @@ export function incrbyfloat(context: DataContext): void | NotReady {
   const place = placeToChange(context, ValueType.string);
   if (place === notReady || place === undefined) return place;
   const { database, key, header } = place;
-  const value = header === null ? LONG_DOUBLE_ZERO : floatOf(header);
+  const value = header === null ? LONG_DOUBLE_ZERO : longDoubleOf(header.rest);
   const amount = value === undefined ? undefined : longDoubleOf(args.string(2));
   if (value === undefined || amount === undefined) return reply.error(ERR_NOT_FLOAT);
   const sum = sumOfLongDoubles(value, amount);
@@ -115,12 +107,4 @@ export function incrbyfloat(context: DataContext): void | NotReady {
   putText(session, database, key, header, rest);
   notify(context, NotificationClass.string, "incrbyfloat", key);
   reply.bulk(rest);
-}
-
-function floatOf(header: ValueHeader): LongDouble | undefined {
-  return header.encoding === ValueEncoding.inline ? longDoubleOf(header.rest) : undefined;
-}
-
-function valueOf(header: ValueHeader): number | bigint | undefined {
-  return header.encoding === ValueEncoding.inline ? integerOf(header.rest) : undefined;
 }

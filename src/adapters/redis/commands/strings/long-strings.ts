@@ -4,12 +4,12 @@ import type { ByteString } from "../../../../base/index";
 import { loaded, notReady } from "../../../../kv/index";
 import type { NotReady, Session, Steps } from "../../../../kv/index";
 import type { Arguments } from "../../../../resp/index";
-import { ValueEncoding, ValueType, changedHeader, u32String } from "../../../../storage/index";
+import { ValueEncoding, changedHeader, u32String } from "../../../../storage/index";
 import type { ValueHeader } from "../../../../storage/index";
 import { Pace, STEP_BYTES } from "../pace";
 import type { ValuePlace } from "../types/stored-value";
 import { copyRows } from "../pages";
-import { CHUNK_BYTES, chunkOf, elementsOf, putString } from "./string-values";
+import { CHUNK_BYTES, chunkOf, chunkedHeader, elementsOf, putString } from "./string-values";
 
 /**
  * APPEND and SETRANGE change the present incarnation if the argument is short, or much shorter than the string. All its
@@ -36,7 +36,7 @@ export function* putArgument(
     return;
   }
   yield "long";
-  const header = newHeader(session, args.length(value), expiryMs);
+  const header = chunkedHeader(session, args.length(value), expiryMs);
   yield* putChunks(
     session,
     elementsOf(database, name, header),
@@ -85,7 +85,7 @@ export function* stageLongValues(
   for (let i = from; i < to; i += 2) {
     if (args.length(i + 1) <= STEP_BYTES) continue;
     yield "long";
-    const header = newHeader(session, args.length(i + 1), 0);
+    const header = chunkedHeader(session, args.length(i + 1), 0);
     headers.set(i, header);
     const prefix = elementsOf(database, args.string(i), header);
     yield* putChunks(session, prefix, args.buffer, args.start(i + 1), args.end(i + 1));
@@ -113,7 +113,7 @@ export function* writeArgument(
   const isInPlace = isChunked && valueBytes <= Math.max(IN_PLACE_BYTES, length * IN_PLACE_SHARE);
   const next = isInPlace
     ? changedHeader(header, { length })
-    : newHeader(session, length, header === null ? 0 : header.expiryMs);
+    : chunkedHeader(session, length, header === null ? 0 : header.expiryMs);
   const step = isInPlace ? "pause" : "stage";
   const prefix = elementsOf(database, key, next);
   const old = { database, key, header };
@@ -162,13 +162,6 @@ function* copyChunks(
     upper: prefix + u32String(to),
   });
   yield "stage";
-}
-
-/** A header for a new incarnation in chunks. */
-function newHeader(session: Session, length: number, expiryMs: number): ValueHeader {
-  const { versionMs, versionCounter } = session.newVersion();
-  const { string: type } = ValueType;
-  return { type, encoding: ValueEncoding.chunked, expiryMs, versionMs, versionCounter, length, rest: "" };
 }
 
 /** Puts the bytes [from, to) of `source` as the chunks of a string that no header names yet. */

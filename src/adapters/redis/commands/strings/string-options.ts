@@ -1,7 +1,8 @@
 // Parses the options of SET, MSETEX and GETEX: conditions, GET, and the time to live.
 import type { Arguments } from "../../../../resp/index";
 import type { DataContext } from "../../table/data-context";
-import { expiryTime } from "../keys/expiry-time";
+import { TIME_UNITS, expiryTime } from "../keys/expiry-time";
+import type { TimeUnit } from "../keys/expiry-time";
 
 export interface StringOptions {
   onlyIfAbsent: boolean;
@@ -13,10 +14,10 @@ export interface StringOptions {
   persists: boolean;
   /** The position of the argument with the time; 0 if there is none. */
   timeAt: number;
-  timeUnit: "EX" | "PX" | "EXAT" | "PXAT";
+  timeUnit: TimeUnit;
 }
 
-const TIME_UNITS = ["EX", "PX", "EXAT", "PXAT"] as const;
+const UNITS = Object.entries(TIME_UNITS);
 
 /**
  * Parses the options from argument `from` on. Returns undefined for a syntax error. An option may be repeated, and the
@@ -36,7 +37,7 @@ export function stringOptionsOf(
     keepsExpiry: false,
     persists: false,
     timeAt: 0,
-    timeUnit: "EX",
+    timeUnit: TIME_UNITS.EX,
   };
   for (let i = from; i < args.count; i++) {
     const hasTime = options.timeAt > 0;
@@ -55,7 +56,7 @@ export function stringOptionsOf(
     } else if (!isSet && args.isWord(i, "PERSIST") && !hasTime) {
       options.persists = true;
     } else {
-      const unit = TIME_UNITS.find((word) => args.isWord(i, word));
+      const unit = UNITS.find(([word]) => args.isWord(i, word))?.[1];
       if (unit === undefined || i + 1 === args.count || options.keepsExpiry || options.persists)
         return undefined;
       if (hasTime && options.timeUnit !== unit) return undefined;
@@ -73,7 +74,5 @@ export function expiryOf(
   command: string,
 ): number | string {
   if (timeAt === 0) return 0;
-  const unitMs = timeUnit.startsWith("EX") ? 1000 : 1;
-  const baseMs = timeUnit.endsWith("AT") ? 0 : session.nowMs;
-  return expiryTime(args, timeAt, unitMs, baseMs, command, true);
+  return expiryTime(args, timeAt, timeUnit.unitMs, timeUnit.isRelative ? session.nowMs : 0, command, true);
 }

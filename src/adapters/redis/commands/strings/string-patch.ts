@@ -6,8 +6,8 @@ import type { ByteString } from "../../../../base/index";
 import { notReady } from "../../../../kv/index";
 import type { NotReady, Reader, Session } from "../../../../kv/index";
 import { INLINE_STRING_MAX_BYTES, ValueEncoding, ValueType, u32String } from "../../../../storage/index";
-import type { ValueHeader } from "../../../../storage/index";
 import { nextHeader } from "../types/stored-value";
+import type { ValuePlace } from "../types/stored-value";
 import { CHUNK_BYTES, chunkOf, elementsOf } from "./string-values";
 
 interface Chunk {
@@ -26,12 +26,10 @@ function lengthened(bytes: Buffer, length: number): Buffer {
 export class StringPatch {
   private readonly chunks = new Map<number, Chunk>();
 
-  /** `header` must be that of a string, or null for an absent key. */
+  /** The key must hold a string, or be absent. */
   constructor(
     private readonly reader: Reader,
-    private readonly database: number,
-    private readonly key: ByteString,
-    private header: ValueHeader | null,
+    private place: ValuePlace,
   ) {}
 
   /**
@@ -44,11 +42,7 @@ export class StringPatch {
       const needed = Math.min(CHUNK_BYTES, to - number * CHUNK_BYTES);
       let chunk = this.chunks.get(number);
       if (chunk === undefined) {
-        const text = chunkOf(
-          this.reader,
-          { database: this.database, key: this.key, header: this.header },
-          number,
-        );
+        const text = chunkOf(this.reader, this.place, number);
         if (text === notReady) {
           ready = false;
           continue;
@@ -81,7 +75,7 @@ export class StringPatch {
 
   /** Puts the changed chunks and closes all chunks. The string then has at least `length` bytes. */
   flush(session: Session, length: number): void {
-    const { database, key, header } = this;
+    const { database, key, header } = this.place;
     const oldLength = header === null ? 0 : header.length;
     const newLength = Math.max(oldLength, length);
     const isChanged = [...this.chunks.values()].some((chunk) => chunk.isChanged);
@@ -104,13 +98,13 @@ export class StringPatch {
         if (isDirty) session.put(prefix + u32String(number), bytes.toString("latin1"));
       }
     }
-    this.header = next;
+    this.place = { database, key, header: next };
     this.chunks.clear();
   }
 
   private inlineText(length: number): ByteString {
     const chunk = this.chunks.get(0);
-    const text = chunk === undefined ? (this.header?.rest ?? "") : chunk.bytes.toString("latin1");
+    const text = chunk === undefined ? (this.place.header?.rest ?? "") : chunk.bytes.toString("latin1");
     return text.length >= length ? text.slice(0, length) : text + "\0".repeat(length - text.length);
   }
 }

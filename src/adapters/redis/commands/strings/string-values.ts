@@ -77,6 +77,11 @@ export function chunkNumber(rowKey: ByteString, keyBytes: number): number {
   return getU32String(rowKey, ELEMENT_KEY_PREFIX_BYTES + keyBytes + VERSION_BYTES);
 }
 
+/** A header for a new incarnation in chunks. */
+export function chunkedHeader(session: Session, length: number, expiryMs: number): ValueHeader {
+  return { ...nextHeader(session, null, ValueType.string, ValueEncoding.chunked, length, ""), expiryMs };
+}
+
 /** Puts a string from argument bytes, as a new incarnation. The caller takes care of the old value. */
 export function putString(
   session: Session,
@@ -94,11 +99,9 @@ export function putString(
     return;
   }
   const key = source.toString("latin1", keyStart, keyEnd);
-  const { versionMs, versionCounter } = session.newVersion();
-  const type = ValueType.string;
-  const encoding = ValueEncoding.chunked;
-  session.putHeader(database, key, { type, encoding, expiryMs, versionMs, versionCounter, length, rest: "" });
-  const prefix = elementPrefix(database, key, versionBytes(versionMs, versionCounter));
+  const header = chunkedHeader(session, length, expiryMs);
+  session.putHeader(database, key, header);
+  const prefix = elementsOf(database, key, header);
   for (let at = 0; at < length; at += CHUNK_BYTES) {
     const end = Math.min(valueEnd, valueStart + at + CHUNK_BYTES);
     session.put(prefix + u32String(at / CHUNK_BYTES), source.subarray(valueStart + at, end));

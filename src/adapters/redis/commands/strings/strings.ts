@@ -14,7 +14,6 @@ import { areHeadersReady, countLookup, isWrongType, lookUpOr, placeToChange } fr
 import { Pace } from "../pace";
 import type { StoredValue } from "../types/stored-value";
 import { putArgument, putShortArgument } from "./long-strings";
-import { LARGE_REPLY_BYTES, replyWithLarge } from "./large-reply";
 import { LONG_STRING_BYTES, eachWholeChunk, hotChunks, replyWithString } from "./string-chunks";
 import { expiryOf, stringOptionsOf } from "./string-options";
 import { CHUNK_BYTES } from "./string-values";
@@ -23,6 +22,9 @@ import { CHUNK_BYTES } from "./string-values";
 export const KEYS_AT_ONCE = 64;
 /** The cost of putting a key and a short value in MSET, expressed in bytes of copying. */
 export const PAIR_BYTES = 1024;
+/** Shorter replies gain more from sharing a system call. */
+const LARGE_REPLY_BYTES = 12 * 1024;
+const LINE_BREAK = Buffer.from("\r\n", "latin1");
 /** The longest frame of a bulk string: "$536870912" and two line ends. */
 const BULK_FRAME_BYTES = 14;
 
@@ -48,6 +50,16 @@ export function getShort(context: DataContext): void | NotReady | UseSteps {
     }
   }
   countLookup(context, header !== null);
+}
+
+/** If nothing can hold the reply back, the kernel copies it straight from the hot rows. The command must not fail or start again afterwards. */
+function replyWithLarge({ connection, reply }: DataContext, chunks: readonly Buffer[]): void {
+  const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+  const head = Buffer.from(`$${length}\r\n`, "latin1");
+  const parts = [head, ...chunks, LINE_BREAK];
+  if (connection.sendsDirectly(parts)) return;
+  reply.makeRoom(head.length + length + LINE_BREAK.length);
+  for (const part of parts) reply.bytesFrom(part, 0, part.length);
 }
 
 /** GET, and GETEX without options. */

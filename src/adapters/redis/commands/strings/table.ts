@@ -8,7 +8,7 @@ import { COUNTED_PAIRS, mset, msetex, msetnx } from "./string-pairs";
 import { getdel, getex } from "./string-endings";
 import { append, getrange, setrange } from "./string-ranges";
 import { lcs } from "./lcs";
-import { decr, decrby, incr, incrby, incrbyfloat } from "./counters";
+import { decrby, incrby, incrbyfloat, stepping } from "./counters";
 
 export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
   evaluated("get", 2, Flags.fastRead, key(Access.read), { run: get, short: getShort }),
@@ -46,8 +46,8 @@ export const STRING_COMMANDS: readonly DataCommand[] = inGroup("string", [
   evaluated("substr", 4, Flags.read, key(Access.read), getrange),
   evaluated("setrange", 4, Flags.add, key(Access.update), setrange),
   evaluated("lcs", -3, Flags.read, keyRange(Access.read, 1, 2), lcs),
-  evaluated("incr", 2, Flags.fastAdd, key(Access.modify), incr),
-  evaluated("decr", 2, Flags.fastAdd, key(Access.modify), decr),
+  evaluated("incr", 2, Flags.fastAdd, key(Access.modify), stepping(1)),
+  evaluated("decr", 2, Flags.fastAdd, key(Access.modify), stepping(-1)),
   evaluated("incrby", 3, Flags.fastAdd, key(Access.modify), incrby),
   evaluated("decrby", 3, Flags.fastAdd, key(Access.modify), decrby),
   evaluated("incrbyfloat", 3, Flags.fastAdd, key(Access.modify), incrbyfloat),

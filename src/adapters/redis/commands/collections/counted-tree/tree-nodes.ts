@@ -8,9 +8,9 @@
 // Example: node 0 has the children 4 and 2. All elements from "m" on are below node 2:
 //
 //   0002  00000004 00000000  00000002 00000001  6d        counts 1f 20
-import { BasaltError, getU32, putU16, putU32, textOf, writeText } from "../../../../../base/index";
+import { getU32, putU16, putU32, textOf, writeText } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
-import { getU32String, u16String, u32String } from "../../../../../storage/index";
+import { corruptRow, getU32String, u16String, u32String } from "../../../../../storage/index";
 
 /** The number of the root, which never changes. */
 export const ROOT = 0;
@@ -47,12 +47,8 @@ export function encodeRoot({ height, nextNode, counts }: TreeRoot): ByteString {
 
 /** Throws BasaltError CORRUPT_ROW. */
 export function decodeRoot(rest: ByteString): TreeRoot {
-  if (rest.length < ROOT_HEAD_BYTES || rest.charCodeAt(0) !== TREE_FORMAT) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "A stored row cannot be decoded (the root of a counted tree). Restore this node from another copy.",
-    );
-  }
+  if (rest.length < ROOT_HEAD_BYTES || rest.charCodeAt(0) !== TREE_FORMAT)
+    throw corruptRow("the root of a counted tree");
   return {
     height: rest.charCodeAt(1),
     nextNode: getU32String(rest, 2),

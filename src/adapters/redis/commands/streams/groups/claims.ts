@@ -14,8 +14,9 @@ import {
 } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
-import { eachInSteps, isPauseDue } from "../../many-arguments";
+import { eachInSteps } from "../../many-arguments";
 import { ELEMENTS_A_TURN, LookupPace } from "../../pace";
+import { leadingIds } from "../removals";
 import { LOWEST_ID, idOf, idText, noSuchId, rangeEndOf } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { StreamView, entryOf } from "../stream-view";
@@ -47,17 +48,10 @@ interface ClaimOptions extends Terms {
 
 /** The ids and options of XCLAIM, or the error to reply with. */
 function* claimOptionsOf(args: Arguments, nowMs: number): Steps<ClaimOptions | string> {
-  const ids: StreamId[] = [];
-  let at = 5;
-  for (; at < args.count; at++) {
-    const id = idOf(args.string(at));
-    if (id === undefined) break;
-    ids.push(id);
-    if (isPauseDue(at)) yield "pause";
-  }
+  const ids = yield* leadingIds(args, 5);
   let [atMs, isForced, isIdOnly, lastId] = [nowMs, false, false, LOWEST_ID];
   let count: number | undefined;
-  for (; at < args.count; at++) {
+  for (let at = 5 + ids.length; at < args.count; at++) {
     const hasValue = at + 1 < args.count;
     const word = args.string(at).toUpperCase();
     if (word === "FORCE") isForced = true;
@@ -80,22 +74,14 @@ function* claimOptionsOf(args: Arguments, nowMs: number): Steps<ClaimOptions | s
   return { ids, atMs, count, isForced, isIdOnly, lastId };
 }
 
-interface FoundGroup {
-  readonly stream: StreamView;
-  readonly group: GroupEditor;
-}
-
 /** The stream and the group in arguments 1 and 2. Returns undefined after replying with an error. */
-function namedGroup(context: DataContext): FoundGroup | undefined | NotReady {
+function namedGroup(context: DataContext): GroupEditor | undefined | NotReady {
   const { args, reply, session } = context;
   const value = storedStream(context, 1);
   if (value === notReady || value === undefined) return value;
   const name = args.string(2);
   const group = value === null ? null : openGroup(session, value, name);
-  if (group === notReady) return notReady;
-  if (value !== null && group !== null) return { stream: new StreamView(session, value), group };
-  reply.error(noKeyOrGroup(args.string(1), name));
-  return undefined;
+  return group ?? void reply.error(noKeyOrGroup(args.string(1), name));
 }
 
 /** Gives an entry to the consumer in argument 3. */
@@ -117,9 +103,9 @@ function* claim(
 /** XCLAIM key group consumer min-idle-time id [id …] [options] */
 export function* xclaim(context: DataContext): Steps {
   const { args, reply, session } = context;
-  const found = yield* loaded(() => namedGroup(context));
-  if (found === undefined) return;
-  const { stream, group } = found;
+  const group = yield* loaded(() => namedGroup(context));
+  if (group === undefined) return;
+  const stream = new StreamView(session, group.stream);
   const { pending } = group;
   const idleMs = integerWithin(args, 4);
   if (idleMs === undefined) return reply.error(invalidClaim("min-idle-time", "XCLAIM"));
@@ -183,9 +169,9 @@ export function* xautoclaim(context: DataContext): Steps {
   const { args, reply, session } = context;
   const options = autoclaimOptionsOf(args);
   if (typeof options === "string") return reply.error(options);
-  const found = yield* loaded(() => namedGroup(context));
-  if (found === undefined) return;
-  const { stream, group } = found;
+  const group = yield* loaded(() => namedGroup(context));
+  if (group === undefined) return;
+  const stream = new StreamView(session, group.stream);
   const { pending } = group;
   const { idleMs, count, isIdOnly } = options;
   const terms: Terms = { atMs: session.nowMs, count: undefined, isIdOnly };

@@ -19,7 +19,6 @@ import type { Row } from "../../../table/rows";
 import { EMPTY_TREE, encodeRoot } from "../../collections/counted-tree/tree-nodes";
 import { container } from "../../introspection/containers";
 import { NotificationClass, notify } from "../../key-events";
-import type { StoredValue } from "../../types/stored-value";
 import { ELEMENTS_A_TURN } from "../../pace";
 import { openStream } from "../stream-editor";
 import { decodeFacts } from "../stream-facts";
@@ -93,27 +92,14 @@ function create(context: DataContext): void | NotReady {
   reply.ok();
 }
 
-interface FoundGroup {
-  readonly stream: StoredValue;
-  /** null if there is none. */
-  readonly group: GroupEditor | null;
-}
-
-/** Finds the stream in argument 2 and its group in argument 3. Returns undefined after replying with an error. */
-function findGroup(context: DataContext, mustExist: boolean): FoundGroup | undefined | NotReady {
+/** The group in argument 3 of the stream in argument 2; null if it need not exist. Returns undefined after replying with an error. */
+function findGroup(context: DataContext, mustExist: boolean): GroupEditor | null | undefined | NotReady {
   const { args, reply, session } = context;
   const stream = storedStream(context, 2);
   if (stream === undefined || stream === notReady) return stream;
-  if (stream === null) {
-    reply.error(ERR_GROUP_NEEDS_STREAM);
-    return undefined;
-  }
-  const name = args.string(3);
-  const group = openGroup(session, stream, name);
-  if (group === notReady) return notReady;
-  if (group !== null || !mustExist) return { stream, group };
-  reply.error(noGroup(name, stream.key));
-  return undefined;
+  if (stream === null) return void reply.error(ERR_GROUP_NEEDS_STREAM);
+  const group = openGroup(session, stream, args.string(3));
+  return group === null && mustExist ? void reply.error(noGroup(args.string(3), stream.key)) : group;
 }
 
 /** XGROUP SETID key group id | $ | - | + [ENTRIESREAD entries-read] */
@@ -121,9 +107,9 @@ function setid(context: DataContext): void | NotReady {
   const { args, reply } = context;
   const options = groupOptionsOf(args, false);
   if (typeof options === "string") return reply.error(options);
-  const found = findGroup(context, true);
-  if (found === notReady) return notReady;
-  if (found === undefined) return;
+  const group = findGroup(context, true);
+  if (group === notReady) return notReady;
+  if (!group) return;
   const id = args.string(4);
   // Unlike XGROUP CREATE, this command also takes the ends of all ids.
   const lastId =
@@ -131,22 +117,21 @@ function setid(context: DataContext): void | NotReady {
       ? LOWEST_ID
       : id === "+"
         ? HIGHEST_ID
-        : startOf(id, decodeFacts(found.stream.header.rest).lastId);
+        : startOf(id, decodeFacts(group.stream.header.rest).lastId);
   if (lastId === undefined) return reply.error(ERR_STREAM_ID);
-  found.group!.moveTo(lastId, options.entriesRead);
-  found.group!.save();
-  notify(context, NotificationClass.stream, "xgroup-setid", found.stream.key);
+  group.moveTo(lastId, options.entriesRead);
+  group.save();
+  notify(context, NotificationClass.stream, "xgroup-setid", group.stream.key);
   reply.ok();
 }
 
 /** XGROUP DESTROY key group */
 function destroy(context: DataContext): void | NotReady {
   const { reply, session } = context;
-  const found = findGroup(context, false);
-  if (found === notReady) return notReady;
-  if (found === undefined) return;
-  const { stream, group } = found;
+  const group = findGroup(context, false);
+  if (group === notReady || group === undefined) return group;
   if (group === null) return reply.integer(0);
+  const { stream } = group;
   session.withoutWatches(() => {
     session.delete(group.keys.group(group.name));
     const rows = group.keys.allOf(group.number);
@@ -161,24 +146,23 @@ function destroy(context: DataContext): void | NotReady {
 /** XGROUP CREATECONSUMER key group consumer */
 function createconsumer(context: DataContext): void | NotReady {
   const { args, reply } = context;
-  const found = findGroup(context, true);
-  if (found === notReady) return notReady;
-  if (found === undefined) return;
+  const group = findGroup(context, true);
+  if (group === notReady) return notReady;
+  if (!group) return;
   const name = args.string(4);
-  const old = found.group!.consumer(name);
+  const old = group.consumer(name);
   if (old === notReady) return notReady;
   if (old !== null) return reply.integer(0);
-  if (seeConsumer(context, found.group!, name) === notReady) return notReady;
-  found.group!.save();
+  if (seeConsumer(context, group, name) === notReady) return notReady;
+  group.save();
   reply.integer(1);
 }
 
 /** XGROUP DELCONSUMER key group consumer: replies with the number of entries that were pending. */
 function* delconsumer(context: DataContext): Steps {
   const { args, reply } = context;
-  const found = yield* loaded(() => findGroup(context, true));
-  if (found === undefined) return;
-  const group = found.group!;
+  const group = yield* loaded(() => findGroup(context, true));
+  if (!group) return;
   const { pending } = group;
   const name = args.string(4);
   const consumer = yield* loaded(() => group.consumer(name));
@@ -193,7 +177,7 @@ function* delconsumer(context: DataContext): Steps {
   }
   group.forget(name, consumer);
   group.save();
-  notify(context, NotificationClass.stream, "xgroup-delconsumer", found.stream.key);
+  notify(context, NotificationClass.stream, "xgroup-delconsumer", group.stream.key);
   reply.integer(count);
 }
 

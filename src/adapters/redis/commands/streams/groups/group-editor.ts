@@ -8,37 +8,35 @@ import { NotificationClass, notify } from "../../key-events";
 import { placeToChange } from "../../lookup";
 import type { StoredValue } from "../../types/stored-value";
 import type { StreamId } from "../stream-ids";
-import { GroupKeys, decodeConsumer, encodeConsumer, encodeGroup, groupOf } from "./group-rows";
+import { GroupKeys, encodeConsumer, encodeGroup, groupOf } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
+import { GroupView } from "./group-view";
 import { PendingEditor } from "./pending-entries";
 
-export class GroupEditor {
-  readonly keys: GroupKeys;
-  readonly pending: PendingEditor;
-  private readonly names = new Map<number, ByteString>();
+export class GroupEditor extends GroupView {
+  declare readonly pending: PendingEditor;
+  private readonly newNames = new Map<number, ByteString>();
   /** Consumers that were changed, by name. */
   private readonly consumers = new Map<ByteString, Consumer>();
 
   constructor(
     private readonly session: Session,
     readonly stream: StoredValue,
-    readonly name: ByteString,
-    private state: GroupState,
+    name: ByteString,
+    state: GroupState,
   ) {
-    this.keys = GroupKeys.of(stream);
-    this.pending = new PendingEditor(session, this.keys.pendingTree(state.number), state.pending);
+    const keys = GroupKeys.of(stream);
+    super(
+      session,
+      keys,
+      name,
+      state,
+      new PendingEditor(session, keys.pendingTree(state.number), state.pending),
+    );
   }
 
   get number(): number {
     return this.state.number;
-  }
-
-  get lastId(): StreamId {
-    return this.state.lastId;
-  }
-
-  get entriesRead(): bigint | undefined {
-    return this.state.entriesRead;
   }
 
   /** All entries up to this one are delivered. */
@@ -46,12 +44,8 @@ export class GroupEditor {
     this.state = { ...this.state, lastId, entriesRead };
   }
 
-  /** The consumer with this name; null if there is none. */
-  consumer(name: ByteString): Consumer | null | NotReady {
-    const changed = this.consumers.get(name);
-    if (changed !== undefined) return changed;
-    const row = this.session.get(this.keys.consumer(this.state.number, name));
-    return row === null || row === notReady ? row : decodeConsumer(row);
+  override consumer(name: ByteString): Consumer | null | NotReady {
+    return this.consumers.get(name) ?? super.consumer(name);
   }
 
   /** Notes that a consumer asks for entries now, and creates it if it is new. `isNew` tells which. */
@@ -62,7 +56,7 @@ export class GroupEditor {
     if (found === null) this.state = { ...this.state, nextConsumer: number + 1 };
     const consumer = { number, seenMs: this.session.nowMs, activeMs: found?.activeMs ?? 0 };
     this.consumers.set(name, consumer);
-    if (found === null) this.names.set(number, name);
+    if (found === null) this.newNames.set(number, name);
     return { consumer, isNew: found === null };
   }
 
@@ -83,17 +77,17 @@ export class GroupEditor {
   }
 
   save(): void {
-    const { session, keys, name, names, consumers } = this;
+    const { session, keys, name, newNames, consumers } = this;
     const { number } = this.state;
     session.withoutWatches(() => {
       this.state = { ...this.state, pending: this.pending.flush() };
       session.put(keys.group(name), encodeGroup(this.state));
       for (const [consumer, found] of consumers)
         session.put(keys.consumer(number, consumer), encodeConsumer(found));
-      for (const [consumer, found] of names) session.put(keys.consumerName(number, consumer), found);
+      for (const [consumer, found] of newNames) session.put(keys.consumerName(number, consumer), found);
     });
     consumers.clear();
-    names.clear();
+    newNames.clear();
   }
 }
 

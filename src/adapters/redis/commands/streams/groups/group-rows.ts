@@ -1,6 +1,5 @@
 // The rows of a stream's consumer groups. src/storage/README.md, "Streams", has their format. A group's rows begin with its
 // number, so a range deletion removes them, and a new group of the same name never meets them.
-import { assert } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
 import { notReady } from "../../../../../kv/index";
 import type { NotReady, Reader } from "../../../../../kv/index";
@@ -106,18 +105,6 @@ export function encodeConsumer({ number, seenMs, activeMs }: Consumer): ByteStri
 
 export function decodeConsumer(row: ByteString): Consumer {
   return { number: getU32String(row, 0), seenMs: getTime(row, 4), activeMs: getTime(row, 10) };
-}
-
-/** The name of a consumer that exists. */
-export function nameOfConsumer(
-  reader: Pick<Reader, "get">,
-  keys: GroupKeys,
-  group: number,
-  consumer: number,
-): ByteString | NotReady {
-  const name = reader.get(keys.consumerName(group, consumer));
-  assert(name !== null, "a consumer with pending entries has a name");
-  return name;
 }
 
 /** The group with this name; null if there is none. */

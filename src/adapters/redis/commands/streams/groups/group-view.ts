@@ -1,29 +1,29 @@
-// Reads a consumer group for commands that change nothing.
-import { prefixEnd } from "../../../../../base/index";
+// Reads a consumer group.
+import { assert, prefixEnd } from "../../../../../base/index";
 import type { ByteString } from "../../../../../base/index";
-import { eachPage } from "../../../../../kv/index";
+import { eachPage, loaded } from "../../../../../kv/index";
 import type { NotReady, Reader, Steps } from "../../../../../kv/index";
 import { ValueEncoding } from "../../../../../storage/index";
 import { CountedTree } from "../../collections/counted-tree/counted-tree";
 import type { StoredValue } from "../../types/stored-value";
 import { ROW_PAGE } from "../../pages";
 import type { StreamId } from "../stream-ids";
-import { GroupKeys, decodeConsumer, decodeGroup, nameOfConsumer } from "./group-rows";
+import { GroupKeys, decodeConsumer, decodeGroup, groupOf } from "./group-rows";
 import type { Consumer, GroupState } from "./group-rows";
 import { PendingEntries } from "./pending-entries";
 
 export class GroupView {
-  readonly pending: PendingEntries;
   private readonly names = new Map<number, ByteString>();
 
   constructor(
     private readonly reader: Reader,
-    private readonly keys: GroupKeys,
+    readonly keys: GroupKeys,
     readonly name: ByteString,
-    private readonly state: GroupState,
-  ) {
-    this.pending = new PendingEntries(new CountedTree(reader, keys.pendingTree(state.number), state.pending));
-  }
+    protected state: GroupState,
+    readonly pending = new PendingEntries(
+      new CountedTree(reader, keys.pendingTree(state.number), state.pending),
+    ),
+  ) {}
 
   get lastId(): StreamId {
     return this.state.lastId;
@@ -41,6 +41,13 @@ export class GroupView {
     });
   }
 
+  *allConsumers(): Steps<(Consumer & { readonly name: ByteString })[]> {
+    const consumers: (Consumer & { readonly name: ByteString })[] = [];
+    yield* this.eachConsumer((name, consumer) => void consumers.push({ ...consumer, name }));
+    return consumers;
+  }
+
+  /** The consumer with this name; null if there is none. */
   consumer(name: ByteString): Consumer | null | NotReady {
     const row = this.reader.get(this.keys.consumer(this.state.number, name));
     return typeof row === "string" ? decodeConsumer(row) : row;
@@ -50,10 +57,18 @@ export class GroupView {
   nameOf(consumer: number): ByteString | NotReady {
     const known = this.names.get(consumer);
     if (known !== undefined) return known;
-    const name = nameOfConsumer(this.reader, this.keys, this.state.number, consumer);
+    const name = this.reader.get(this.keys.consumerName(this.state.number, consumer));
+    assert(name !== null, "a consumer with pending entries has a name");
     if (typeof name === "string") this.names.set(consumer, name);
     return name;
   }
+}
+
+/** The group with this name; null if there is none. */
+export function* viewOfGroup(reader: Reader, stream: StoredValue, name: ByteString): Steps<GroupView | null> {
+  const keys = GroupKeys.of(stream);
+  const state = yield* loaded(() => groupOf(reader, keys, name));
+  return state && new GroupView(reader, keys, name, state);
 }
 
 /** All groups of a stream, in the order of their names. */

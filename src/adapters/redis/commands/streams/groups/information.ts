@@ -1,8 +1,6 @@
 // XINFO describes a stream, its consumer groups and their consumers.
-import type { ByteString } from "../../../../../base/index";
 import { loaded } from "../../../../../kv/index";
 import type { NotReady, Steps } from "../../../../../kv/index";
-import type { ReplyWriter } from "../../../../../resp/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_NO_SUCH_KEY, noGroup, wrongSubcommandWords } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
@@ -12,14 +10,14 @@ import { integerWithin } from "../../integer-arguments";
 import { container } from "../../introspection/containers";
 import { lookUp } from "../../lookup";
 import type { StoredValue } from "../../types/stored-value";
-import { writeReply } from "../../nested-replies";
+import { writeFields, writeReply } from "../../nested-replies";
+import type { NestedReply } from "../../nested-replies";
 import { replyEntries } from "../ranges";
 import { idText } from "../stream-ids";
 import { StreamView, replyEntry } from "../stream-view";
 import { extentOf } from "./deliveries";
-import { GroupKeys, groupOf } from "./group-rows";
-import type { Consumer } from "./group-rows";
-import { GroupView, groupsOf } from "./group-view";
+import { groupsOf, viewOfGroup } from "./group-view";
+import type { GroupView } from "./group-view";
 import { lagOf } from "./progress";
 import type { StreamExtent } from "./progress";
 
@@ -54,13 +52,15 @@ function* describeStream(context: DataContext): Steps {
   const { facts, length } = stream;
   const blocks = Math.ceil(length / (context.server.settings.streamBlockEntries || length || 1));
   reply.map(isFull ? 9 : 10);
-  field(reply, "length", length);
-  field(reply, "radix-tree-keys", blocks);
-  field(reply, "radix-tree-nodes", blocks + 1);
-  field(reply, "last-generated-id", idText(facts.lastId));
-  field(reply, "max-deleted-entry-id", idText(facts.highestDeletedId));
-  field(reply, "entries-added", facts.entriesAdded);
-  field(reply, "recorded-first-entry-id", idText(extent.firstId));
+  writeFields(reply, {
+    length,
+    "radix-tree-keys": blocks,
+    "radix-tree-nodes": blocks + 1,
+    "last-generated-id": idText(facts.lastId),
+    "max-deleted-entry-id": idText(facts.highestDeletedId),
+    "entries-added": facts.entriesAdded,
+    "recorded-first-entry-id": idText(extent.firstId),
+  });
   if (isFull) {
     reply.bulk("entries");
     yield* replyEntries(context, stream, 0, Math.min(length, count));
@@ -69,16 +69,15 @@ function* describeStream(context: DataContext): Steps {
     for (const group of groups) yield* describeFully(context, group, extent, count);
     return;
   }
-  field(reply, "groups", groups.length);
-  for (const [name, at] of [
-    ["first-entry", 0],
-    ["last-entry", length - 1],
-  ] as const) {
-    const entry = length === 0 ? undefined : yield* loaded(() => stream.at(at));
-    reply.bulk(name);
-    if (entry === undefined) reply.null();
-    else replyEntry(reply, entry);
+  function* entryAt(rank: number): Steps<NestedReply> {
+    const entry = length === 0 ? null : yield* loaded(() => stream.at(rank));
+    return entry === null ? null : () => replyEntry(reply, entry);
   }
+  writeFields(reply, {
+    groups: groups.length,
+    "first-entry": yield* entryAt(0),
+    "last-entry": yield* entryAt(length - 1),
+  });
 }
 
 /** XINFO GROUPS key */
@@ -92,18 +91,21 @@ function* describeGroups(context: DataContext): Steps {
   for (const group of groups) {
     let consumers = 0;
     yield* group.eachConsumer(() => void consumers++);
-    reply.map(6);
-    field(reply, "name", group.name);
-    field(reply, "consumers", consumers);
-    field(reply, "pending", group.pending.length);
-    field(reply, "last-delivered-id", idText(group.lastId));
-    progress(reply, group, extent);
+    writeReply(reply, {
+      name: group.name,
+      consumers,
+      pending: group.pending.length,
+      ...progress(group, extent),
+    });
   }
 }
 
-function progress(reply: ReplyWriter, { lastId, entriesRead }: GroupView, extent: StreamExtent): void {
-  field(reply, "entries-read", entriesRead);
-  field(reply, "lag", lagOf(extent, lastId, entriesRead));
+function progress({ lastId, entriesRead }: GroupView, extent: StreamExtent): Record<string, NestedReply> {
+  return {
+    "last-delivered-id": idText(lastId),
+    "entries-read": entriesRead ?? null,
+    lag: lagOf(extent, lastId, entriesRead) ?? null,
+  };
 }
 
 /** XINFO CONSUMERS key group */
@@ -111,40 +113,25 @@ function* describeConsumers(context: DataContext): Steps {
   const { args, reader, reply } = context;
   const stored = yield* loaded(() => namedStream(context));
   if (stored === undefined) return;
-  const name = args.string(3);
-  const keys = GroupKeys.of(stored);
-  const state = yield* loaded(() => groupOf(reader, keys, name));
-  if (state === null) return reply.error(noGroup(name, stored.key));
-  const group = new GroupView(reader, keys, name, state);
-  const consumers = yield* consumersOf(group);
+  const group = yield* viewOfGroup(reader, stored, args.string(3));
+  if (group === null) return reply.error(noGroup(args.string(3), stored.key));
+  const consumers = yield* group.allConsumers();
   reply.array(consumers.length);
-  for (const [consumer, { number, seenMs, activeMs }] of consumers) {
+  for (const { name, number, seenMs, activeMs } of consumers) {
     const pending = yield* loaded(() => group.pending.countOf(number));
-    reply.map(4);
-    field(reply, "name", consumer);
-    field(reply, "pending", pending);
-    field(reply, "idle", Math.max(0, reader.nowMs - seenMs));
-    field(reply, "inactive", activeMs === 0 ? -1 : Math.max(0, reader.nowMs - activeMs));
+    const inactive = activeMs === 0 ? -1 : Math.max(0, reader.nowMs - activeMs);
+    writeReply(reply, { name, pending, idle: Math.max(0, reader.nowMs - seenMs), inactive });
   }
-}
-
-function* consumersOf(group: GroupView): Steps<[ByteString, Consumer][]> {
-  const consumers: [ByteString, Consumer][] = [];
-  yield* group.eachConsumer((name, consumer) => void consumers.push([name, consumer]));
-  return consumers;
 }
 
 /** A group with its consumers and their first `count` pending entries. */
 function* describeFully(context: DataContext, group: GroupView, extent: StreamExtent, count: number): Steps {
   const { reply } = context;
   const { pending } = group;
-  const consumers = yield* consumersOf(group);
+  const consumers = yield* group.allConsumers();
   const deliveries = yield* loaded(() => pending.slice(0, Math.min(count, pending.length)));
   reply.map(7);
-  field(reply, "name", group.name);
-  field(reply, "last-delivered-id", idText(group.lastId));
-  progress(reply, group, extent);
-  field(reply, "pel-count", pending.length);
+  writeFields(reply, { name: group.name, ...progress(group, extent), "pel-count": pending.length });
   reply.bulk("pending");
   reply.array(deliveries.length);
   for (const delivery of deliveries) {
@@ -153,14 +140,11 @@ function* describeFully(context: DataContext, group: GroupView, extent: StreamEx
   }
   reply.bulk("consumers");
   reply.array(consumers.length);
-  for (const [name, { number, seenMs, activeMs }] of consumers) {
+  for (const { name, number, seenMs, activeMs } of consumers) {
     const total = yield* loaded(() => pending.countOf(number));
     const ids = yield* loaded(() => pending.idsOf(number, undefined, count));
     reply.map(5);
-    field(reply, "name", name);
-    field(reply, "seen-time", seenMs);
-    field(reply, "active-time", activeMs === 0 ? -1 : activeMs);
-    field(reply, "pel-count", total);
+    writeFields(reply, { name, "seen-time": seenMs, "active-time": activeMs || -1, "pel-count": total });
     reply.bulk("pending");
     reply.array(ids.length);
     for (const id of ids) {
@@ -168,11 +152,6 @@ function* describeFully(context: DataContext, group: GroupView, extent: StreamEx
       writeReply(reply, [idText(id), delivery.atMs, delivery.count]);
     }
   }
-}
-
-function field(reply: ReplyWriter, name: string, value: ByteString | number | bigint | undefined): void {
-  reply.bulk(name);
-  writeReply(reply, value ?? null);
 }
 
 export const XINFO: Row<DataContext> = container("xinfo", [

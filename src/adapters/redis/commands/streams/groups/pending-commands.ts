@@ -1,22 +1,22 @@
 // XACK and XPENDING: entries that were delivered but not acknowledged.
 import type { ByteString } from "../../../../../base/index";
-import { loaded, notReady } from "../../../../../kv/index";
-import type { NotReady, Steps } from "../../../../../kv/index";
+import { loaded } from "../../../../../kv/index";
+import type { Steps } from "../../../../../kv/index";
 import { ValueType } from "../../../../../storage/index";
 import { ERR_NOT_INTEGER, ERR_STREAM_ID, ERR_SYNTAX, noKeyOrGroup } from "../../../errors";
 import type { DataContext } from "../../../table/data-context";
 import { integerWithin } from "../../integer-arguments";
-import { isWrongType } from "../../lookup";
+import { isWrongType, placeOfKey } from "../../lookup";
 import { eachInSteps, isPauseDue } from "../../many-arguments";
 import { writeReply } from "../../nested-replies";
 import { ELEMENTS_A_TURN } from "../../pace";
 import { idRangeOf } from "../ranges";
-import { idsFrom } from "../removals";
+import { leadingIds } from "../removals";
 import { idAfter, idText } from "../stream-ids";
 import type { StreamId } from "../stream-ids";
 import { openGroup, storedStream } from "./group-editor";
-import { GroupKeys, groupOf } from "./group-rows";
-import { GroupView } from "./group-view";
+import { viewOfGroup } from "./group-view";
+import type { GroupView } from "./group-view";
 import type { Delivery } from "./pending-entries";
 
 /** XACK key group id [id …] */
@@ -26,8 +26,8 @@ export function* xack(context: DataContext): Steps {
   if (stream === undefined) return;
   const group = stream === null ? null : yield* loaded(() => openGroup(session, stream, args.string(2)));
   if (group === null) return reply.integer(0);
-  const ids = yield* idsFrom(args, 3);
-  if (ids === undefined) return reply.error(ERR_STREAM_ID);
+  const ids = yield* leadingIds(args, 3);
+  if (3 + ids.length < args.count) return reply.error(ERR_STREAM_ID);
   if (ids.length > ELEMENTS_A_TURN) yield "long";
   let removed = 0;
   for (const [at, id] of ids.entries()) {
@@ -43,21 +43,13 @@ export function* xack(context: DataContext): Steps {
 }
 
 /** The group that arguments 1 and 2 name. Returns undefined after replying with an error. */
-function namedGroup(context: DataContext): GroupView | undefined | NotReady {
-  const { args, connection, reader, reply } = context;
-  const database = reader.database(connection.database);
-  const [key, name] = [args.string(1), args.string(2)];
-  const header = reader.header(database, key);
-  if (header === notReady) return notReady;
+function* namedGroup(context: DataContext): Steps<GroupView | undefined> {
+  const { args, reader, reply } = context;
+  const { database, key, header } = yield* loaded(() => placeOfKey(context));
   if (isWrongType(context, header, ValueType.stream)) return undefined;
-  if (header !== null) {
-    const keys = GroupKeys.of({ database, key, header });
-    const state = groupOf(reader, keys, name);
-    if (state === notReady) return notReady;
-    if (state !== null) return new GroupView(reader, keys, name, state);
-  }
-  reply.error(noKeyOrGroup(key, name));
-  return undefined;
+  const name = args.string(2);
+  const group = header && (yield* viewOfGroup(reader, { database, key, header }, name));
+  return group ?? void reply.error(noKeyOrGroup(key, name));
 }
 
 /** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
@@ -72,7 +64,7 @@ export function* xpending(context: DataContext): Steps {
   if (idleMs === undefined || count === undefined) return reply.error(ERR_NOT_INTEGER);
   const ids = idRangeOf(context, rangeAt, rangeAt + 1);
   if (typeof ids === "string") return reply.error(ids);
-  const group = yield* loaded(() => namedGroup(context));
+  const group = yield* namedGroup(context);
   if (group === undefined) return;
   const consumer = args.count > rangeAt + 3 ? args.string(rangeAt + 3) : undefined;
   const latestMs = idleMs <= 0 ? Infinity : context.reader.nowMs - idleMs;
@@ -138,7 +130,7 @@ function* ofOne(
 /** The number of pending entries, the first and the last one, and the number for each consumer that has some. */
 function* summary(context: DataContext): Steps {
   const { reply } = context;
-  const group = yield* loaded(() => namedGroup(context));
+  const group = yield* namedGroup(context);
   if (group === undefined) return;
   const { pending } = group;
   const { length } = pending;
@@ -153,10 +145,8 @@ function* summary(context: DataContext): Steps {
   const [last] = yield* loaded(() => pending.slice(length - 1, length));
   reply.bulk(idText(first!.id));
   reply.bulk(idText(last!.id));
-  const consumers: [ByteString, number][] = [];
-  yield* group.eachConsumer((name, { number }) => void consumers.push([name, number]));
   const shown: [ByteString, number][] = [];
-  for (const [name, number] of consumers) {
+  for (const { name, number } of yield* group.allConsumers()) {
     const count = yield* loaded(() => pending.countOf(number));
     if (count > 0) shown.push([name, count]);
   }

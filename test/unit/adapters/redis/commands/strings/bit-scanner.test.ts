@@ -2,7 +2,7 @@
 import { SeededRandom } from "../../../../../../src/base/index";
 import { fitted, readField, writeField } from "../../../../../../src/adapters/redis/commands/bits/bit-field";
 import type { Overflow } from "../../../../../../src/adapters/redis/commands/bits/bit-field";
-import { BitScanner, BitSearch } from "../../../../../../src/adapters/redis/commands/bits/bit-scanner";
+import { BitScanner } from "../../../../../../src/adapters/redis/commands/bits/bit-scanner";
 
 const seed = Number(process.env["BASALT_TEST_SEED"] ?? Date.now() % 1_000_000);
 process.stdout.write(`bits: seed ${seed} (BASALT_TEST_SEED)\n`);
@@ -39,31 +39,16 @@ test("bits are counted and found correctly in any range", () => {
   }
 });
 
-test("a bit is found in a value that consists of parts with gaps between them", () => {
+test("a bit is found in a part that zeros follow", () => {
   const random = new SeededRandom(seed + 1);
   for (let round = 0; round < 500; round++) {
-    const parts: [number, Buffer][] = [];
-    let end = 0;
-    for (let i = random.between(0, 3); i > 0; i--) {
-      const start = end + random.pick([0, 0, 3]);
-      const bytes = Buffer.alloc(random.between(1, 30), random.pick([0, 0xff, 0xff, 0xfe]));
-      parts.push([start, bytes]);
-      end = start + bytes.length;
-    }
-    const length = end + random.pick([0, 5]);
-    const whole = Buffer.alloc(length);
-    for (const [start, bytes] of parts) bytes.copy(whole, start);
-    const from = random.below(length * 8 + 1);
-    const to = random.between(from, length * 8);
+    const bytes = Buffer.alloc(random.between(0, 30), random.pick([0, 0xff, 0xff, 0xfe]));
+    const whole = Buffer.concat([bytes, Buffer.alloc(random.pick([0, 5]))]);
+    const from = random.below(whole.length * 8 + 1);
+    const to = random.between(from, whole.length * 8);
     for (const bit of [0, 1] as const) {
-      const search = new BitSearch(bit, from, to);
-      let found = -1;
-      for (const [start, bytes] of parts) {
-        if (found < 0) found = search.look(start * 8, bytes.toString("latin1"));
-      }
-      if (found < 0) found = search.end();
       const at = bitsOf(whole).slice(from, to).indexOf(String(bit));
-      expect(found).toBe(at < 0 ? -1 : from + at);
+      expect(new BitScanner().find(bytes.toString("latin1"), bit, from, to)).toBe(at < 0 ? -1 : from + at);
     }
   }
 });
