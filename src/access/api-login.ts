@@ -15,8 +15,8 @@ import type { LoginThrottle } from "./login-throttle";
 import type { CheckedToken, TokenFailure, Tokens } from "./tokens/tokens";
 import { grants, rolesWith } from "./roles";
 import type { Right } from "./roles";
-import { DEFAULT_USER } from "./user";
-import type { User } from "./user";
+import { DEFAULT_USER } from "./user-rules";
+import type { User } from "./user-rules";
 import type { Users } from "./users";
 
 /** An entry for `ACL LOG`. */

@@ -4,7 +4,7 @@ import { prefixEnd } from "../base/index";
 import type { ByteString } from "../base/index";
 import type { DeniedCall } from "./api-login";
 import type { Selector } from "./selector";
-import type { User } from "./user";
+import type { User } from "./user-rules";
 
 /** Why the user may not read a key by `get`, or change it by any other command. Without a key, only the command counts. */
 export function denialOfKey(user: User, command: string, key?: ByteString): DeniedCall | undefined {

@@ -16,7 +16,7 @@ export {
 } from "./user-rows";
 export type { UserChanges } from "./user-rows";
 export { UserRules, joinSelectors, passwordHash } from "./user-rules";
-export { DEFAULT_USER, User } from "./user";
+export { DEFAULT_USER, User } from "./user-rules";
 export { Users } from "./users";
 export type { UsersListener } from "./users";
 export { ApiLogin, namesThisMachine } from "./api-login";

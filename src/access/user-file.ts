@@ -2,9 +2,8 @@
 // A line that begins with # is a comment.
 import type { ByteString } from "../base/index";
 import { RULE_UNKNOWN, hasSpaces } from "./selector";
-import type { User } from "./user";
 import { UserRules, joinSelectors } from "./user-rules";
-import type { RuleDefaults } from "./user-rules";
+import type { RuleDefaults, User } from "./user-rules";
 
 /** Lines that define users. */
 export interface UserSource {

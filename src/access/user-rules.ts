@@ -67,13 +67,8 @@ export class UserRules {
   }
 
   copy(defaults = this.defaults): UserRules {
-    const copy = new UserRules(defaults);
-    const { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword, roles } = this;
-    Object.assign(copy, { isEnabled, needsNoPassword, sanitizes, passwords, usesServerPassword, roles });
-    copy.selectors = this.selectors.map((selector) => selector.copy());
-    copy.passwordVersion = this.passwordVersion;
-    copy.description = this.description;
-    return copy;
+    const selectors = this.selectors.map((selector) => selector.copy());
+    return Object.assign(new UserRules(defaults), this, { defaults, selectors } as object);
   }
 
   get allowsAll(): boolean {
@@ -231,4 +226,37 @@ export function joinSelectors(
     }
   }
   return open === undefined ? rules : { unclosed: open.first };
+}
+
+export const DEFAULT_USER = "default";
+
+/**
+ * A user as connections know it. The object stays the same while the user exists, so a change of its rules applies to all its connections
+ * immediately.
+ */
+export class User {
+  /** Every command may run, with all keys and channels. Most users may do so, and then nothing else is checked. */
+  allowsAll: boolean;
+  private present: UserRules;
+
+  constructor(
+    readonly name: ByteString,
+    rules: UserRules,
+  ) {
+    this.present = rules;
+    this.allowsAll = rules.allowsAll;
+  }
+
+  get roles(): readonly Role[] {
+    return this.name === DEFAULT_USER ? ["admin"] : this.present.roles;
+  }
+
+  get rules(): UserRules {
+    return this.present;
+  }
+
+  set rules(rules: UserRules) {
+    this.present = rules;
+    this.allowsAll = rules.allowsAll;
+  }
 }

@@ -3,10 +3,9 @@
 import type { ByteString } from "../base/index";
 import { CommandCatalog } from "./command-catalog";
 import type { TableCommand } from "./command-catalog";
-import { DEFAULT_USER, User } from "./user";
 import { decodeUser, encodeUser } from "./user-rows";
 import type { UserChanges } from "./user-rows";
-import { UserRules } from "./user-rules";
+import { DEFAULT_USER, User, UserRules } from "./user-rules";
 import type { RuleDefaults } from "./user-rules";
 
 /** The settings that users depend on. They can change at any time. */

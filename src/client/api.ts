@@ -55,6 +55,42 @@ export class Api {
   }
 }
 
+export const MANAGER_API = "/api/v1";
+
+/** Turns the manager's routes into functions. */
+export class Calls {
+  /** A closure, so that printing a client shows no credentials. */
+  protected readonly request: Api["call"];
+
+  constructor(api: Api) {
+    this.request = api.call.bind(api);
+  }
+
+  /** The function takes a string for each `{name}` in the path, then the input if the route has one, and then the options. */
+  protected call<Arguments extends unknown[], Reply>(
+    request: `${ApiCall["method"]} ${string}`,
+    has?: "input",
+  ) {
+    const [method, pattern] = request.split(" ") as [ApiCall["method"], string];
+    return (...given: [...Arguments, options?: CallOptions]): Promise<Reply> => {
+      const path = pattern.replace(/\{\w+\}/g, () => segment(given.shift() as string));
+      const input = has && ((given.shift() as object | undefined) ?? {});
+      return this.send(method, path, input, given[0] as CallOptions | undefined);
+    };
+  }
+
+  /** `input` is the query of a GET, and otherwise the body. */
+  protected send<Reply>(
+    method: ApiCall["method"],
+    path: string,
+    input?: object,
+    options?: CallOptions,
+  ): Promise<Reply> {
+    const [query, body] = method === "GET" ? [queryString(input ?? {})] : ["", input];
+    return this.request({ method, path: MANAGER_API + path + query, body }, options);
+  }
+}
+
 /** Encodes bytes, and refuses values that JSON would silently turn into null. */
 function jsonValueOf(this: unknown, name: string, value: unknown): unknown {
   // `value` has already been through a Buffer's toJSON.

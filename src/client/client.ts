@@ -1,13 +1,23 @@
 // The client: the router's calls, and the manager's below `manager`. It opens no connection before its first call, and needs no closing.
 import { Api, base64Of, queryString, segment } from "./api";
 import type { CallOptions } from "./api";
-import { defaultFetch } from "./default-fetch";
 import { Endpoints } from "./endpoints";
 import { BasaltError } from "./errors";
+import { defaultFetch } from "./exchange";
 import type { Fetch } from "./exchange";
 import { Manager } from "./manager";
-import type { KeyLocation, OrderedPage, OrderedRange, Param, QueryOptions, QueryResult } from "./queries";
-import type { Statement, StatementResult, TablePage, TransactionOptions } from "./queries";
+import type {
+  KeyLocation,
+  OrderedPage,
+  OrderedRange,
+  Param,
+  QueryOptions,
+  QueryResult,
+  Statement,
+  StatementResult,
+  TablePage,
+  TransactionOptions,
+} from "./queries";
 import { Tokens } from "./tokens";
 import { checkedMs } from "./waiting";
 

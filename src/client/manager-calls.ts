@@ -1,6 +1,5 @@
 // `npm run docs` writes this file from the manager's routes. Ids are strings, and times are RFC 3339.
-import { segment } from "./api";
-import type { ApiCall, CallOptions } from "./api";
+import { Calls } from "./api";
 
 export interface ShardMember {
   readonly node: string;
@@ -256,183 +255,95 @@ export interface AuditEntry {
   readonly count: number;
 }
 
-export abstract class ManagerCalls {
+export class ManagerCalls extends Calls {
   /** All shards. */
-  listShards(options?: CallOptions): Promise<Shard[]> {
-    return this.send("GET", "/shards", undefined, options);
-  }
-
+  readonly listShards = this.call<[], Shard[]>("GET /shards");
   /** One shard. */
-  getShard(id: string, options?: CallOptions): Promise<Shard> {
-    return this.send("GET", `/shards/${segment(id)}`, undefined, options);
-  }
-
+  readonly getShard = this.call<[id: string], Shard>("GET /shards/{id}");
   /** The size, load and lag of all shards. */
-  shardMetrics(options?: CallOptions): Promise<ShardMetrics[]> {
-    return this.send("GET", "/metrics/shard", undefined, options);
-  }
-
+  readonly shardMetrics = this.call<[], ShardMetrics[]>("GET /metrics/shard");
   /** Add a shard. It takes those slots of its share that have no keys. */
-  createShard(
-    body: { readonly name?: string; readonly replicas?: readonly string[] | number } = {},
-    options?: CallOptions,
-  ): Promise<Shard> {
-    return this.send("POST", "/shards", body, options);
-  }
-
+  readonly createShard = this.call<
+    [body?: { readonly name?: string; readonly replicas?: readonly string[] | number }],
+    Shard
+  >("POST /shards", "input");
   /** Remove a shard that has no keys. */
-  deleteShard(id: string, options?: CallOptions): Promise<void> {
-    return this.send("DELETE", `/shards/${segment(id)}`, undefined, options);
-  }
-
+  readonly deleteShard = this.call<[id: string], void>("DELETE /shards/{id}");
   /** All jobs, the newest first. */
-  listJobs(options?: CallOptions): Promise<Job[]> {
-    return this.send("GET", "/reshard/jobs", undefined, options);
-  }
-
+  readonly listJobs = this.call<[], Job[]>("GET /reshard/jobs");
   /** One job. */
-  getJob(id: string, options?: CallOptions): Promise<Job> {
-    return this.send("GET", `/reshard/jobs/${segment(id)}`, undefined, options);
-  }
-
+  readonly getJob = this.call<[id: string], Job>("GET /reshard/jobs/{id}");
   /** Move all keys of several shards to one. */
-  mergeShards(
-    body: {
-      readonly source_shard_ids: readonly string[];
-      readonly target_shard?: string | { readonly name?: string };
-    },
-    options?: CallOptions,
-  ): Promise<Job> {
-    return this.send("POST", "/reshard/merge", body, options);
-  }
-
+  readonly mergeShards = this.call<
+    [
+      body: {
+        readonly source_shard_ids: readonly string[];
+        readonly target_shard?: string | { readonly name?: string };
+      },
+    ],
+    Job
+  >("POST /reshard/merge", "input");
   /** Pause a job. */
-  pauseJob(id: string, options?: CallOptions): Promise<Job> {
-    return this.send("POST", `/reshard/jobs/${segment(id)}/pause`, undefined, options);
-  }
-
+  readonly pauseJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/pause");
   /** Resume a job. */
-  resumeJob(id: string, options?: CallOptions): Promise<Job> {
-    return this.send("POST", `/reshard/jobs/${segment(id)}/resume`, undefined, options);
-  }
-
+  readonly resumeJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/resume");
   /** Cancel a job. */
-  cancelJob(id: string, options?: CallOptions): Promise<Job> {
-    return this.send("POST", `/reshard/jobs/${segment(id)}/cancel`, undefined, options);
-  }
-
+  readonly cancelJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/cancel");
   /** Start a job that moves the keys of this one back. */
-  rollbackJob(id: string, options?: CallOptions): Promise<Job> {
-    return this.send("POST", `/reshard/jobs/${segment(id)}/rollback`, undefined, options);
-  }
-
+  readonly rollbackJob = this.call<[id: string], Job>("POST /reshard/jobs/{id}/rollback");
   /** The health of the cluster and of each shard. */
-  health(options?: CallOptions): Promise<ClusterHealth> {
-    return this.send("GET", "/health", undefined, options);
-  }
-
+  readonly health = this.call<[], ClusterHealth>("GET /health");
   /** Which shard owns which keys. */
-  catalog(options?: CallOptions): Promise<Catalog> {
-    return this.send("GET", "/catalog", undefined, options);
-  }
-
+  readonly catalog = this.call<[], Catalog>("GET /catalog");
   /** All nodes. */
-  listNodes(options?: CallOptions): Promise<ClusterNode[]> {
-    return this.send("GET", "/nodes", undefined, options);
-  }
-
+  readonly listNodes = this.call<[], ClusterNode[]>("GET /nodes");
   /** The latest events, the newest first. */
-  events(options?: CallOptions): Promise<ClusterEvent[]> {
-    return this.send("GET", "/events", undefined, options);
-  }
-
+  readonly events = this.call<[], ClusterEvent[]>("GET /events");
   /** Move all copies and leaders off a node. */
-  drainNode(id: string, options?: CallOptions): Promise<ClusterNode> {
-    return this.send("POST", `/nodes/${segment(id)}/drain`, undefined, options);
-  }
-
+  readonly drainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/drain");
   /** Let a drained node take copies again. */
-  undrainNode(id: string, options?: CallOptions): Promise<ClusterNode> {
-    return this.send("POST", `/nodes/${segment(id)}/undrain`, undefined, options);
-  }
-
+  readonly undrainNode = this.call<[id: string], ClusterNode>("POST /nodes/{id}/undrain");
   /** Set a time that is far ahead back to the clocks of the machines. */
-  resetTime(options?: CallOptions): Promise<{ readonly shards: readonly string[] }> {
-    return this.send("POST", "/time/reset", undefined, options);
-  }
-
+  readonly resetTime = this.call<[], { readonly shards: readonly string[] }>("POST /time/reset");
   /** Whether the copies of lost nodes are rebuilt. */
-  failoverStatus(options?: CallOptions): Promise<FailoverStatus> {
-    return this.send("GET", "/failover/status", undefined, options);
-  }
-
+  readonly failoverStatus = this.call<[], FailoverStatus>("GET /failover/status");
   /** The latest failovers, the newest first. */
-  failoverHistory(options?: CallOptions): Promise<Failover[]> {
-    return this.send("GET", "/failover/history", undefined, options);
-  }
-
+  readonly failoverHistory = this.call<[], Failover[]>("GET /failover/history");
   /** What the balancer does, and what it waits for. */
-  balancer(options?: CallOptions): Promise<Balancer> {
-    return this.send("GET", "/balancer", undefined, options);
-  }
-
+  readonly balancer = this.call<[], Balancer>("GET /balancer");
   /** Who is calling. */
-  whoAmI(options?: CallOptions): Promise<Identity> {
-    return this.send("GET", "/auth/me", undefined, options);
-  }
-
+  readonly whoAmI = this.call<[], Identity>("GET /auth/me");
   /** All users. */
-  listUsers(options?: CallOptions): Promise<User[]> {
-    return this.send("GET", "/users", undefined, options);
-  }
-
+  readonly listUsers = this.call<[], User[]>("GET /users");
   /** Create a user. */
-  createUser(
-    body: {
-      readonly username: string;
-      readonly password: string;
-      readonly roles: readonly Role[];
-      readonly rules?: readonly string[];
-    },
-    options?: CallOptions,
-  ): Promise<User> {
-    return this.send("POST", "/users", body, options);
-  }
-
+  readonly createUser = this.call<
+    [
+      body: {
+        readonly username: string;
+        readonly password: string;
+        readonly roles: readonly Role[];
+        readonly rules?: readonly string[];
+      },
+    ],
+    User
+  >("POST /users", "input");
   /** Change the given fields of a user. */
-  updateUser(
-    name: string,
-    body: {
-      readonly password?: string;
-      readonly roles?: readonly Role[];
-      readonly rules?: readonly string[];
-      readonly enabled?: boolean;
-    } = {},
-    options?: CallOptions,
-  ): Promise<User> {
-    return this.send("PUT", `/users/${segment(name)}`, body, options);
-  }
-
+  readonly updateUser = this.call<
+    [
+      name: string,
+      body?: {
+        readonly password?: string;
+        readonly roles?: readonly Role[];
+        readonly rules?: readonly string[];
+        readonly enabled?: boolean;
+      },
+    ],
+    User
+  >("PUT /users/{name}", "input");
   /** Delete a user, with its tokens and access keys. */
-  deleteUser(name: string, options?: CallOptions): Promise<void> {
-    return this.send("DELETE", `/users/${segment(name)}`, undefined, options);
-  }
-
+  readonly deleteUser = this.call<[name: string], void>("DELETE /users/{name}");
   /** The keys of DynamoDB clients. */
-  listAccessKeys(options?: CallOptions): Promise<AccessKey[]> {
-    return this.send("GET", "/access-keys", undefined, options);
-  }
-
+  readonly listAccessKeys = this.call<[], AccessKey[]>("GET /access-keys");
   /** Delete a key. Afterwards no node accepts it. */
-  deleteAccessKey(id: string, options?: CallOptions): Promise<void> {
-    return this.send("DELETE", `/access-keys/${segment(id)}`, undefined, options);
-  }
-
-  /** `input` is the query of a GET, and otherwise the body. */
-  protected abstract send<Reply>(
-    method: ApiCall["method"],
-    path: string,
-    input: object | undefined,
-    options: CallOptions | undefined,
-  ): Promise<Reply>;
+  readonly deleteAccessKey = this.call<[id: string], void>("DELETE /access-keys/{id}");
 }

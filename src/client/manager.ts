@@ -1,6 +1,6 @@
 // The manager's API: the generated calls, and those with simpler arguments than their routes. Only those that read are repeated after an unknown outcome.
-import { queryString, segment } from "./api";
-import type { Api, ApiCall, CallOptions } from "./api";
+import { MANAGER_API, segment } from "./api";
+import type { CallOptions } from "./api";
 import { ManagerCalls } from "./manager-calls";
 import type { AccessKey, AuditEntry, Balancer, FailoverStatus, Job, JobStatus } from "./manager-calls";
 import type { Role, Shard, TrafficSample } from "./manager-calls";
@@ -37,26 +37,13 @@ export interface AuditFilter {
   readonly before?: string | undefined;
 }
 
-const PREFIX = "/api/v1";
 const JOB_POLL_MS = 250;
 
 export class Manager extends ManagerCalls {
-  readonly #api: Api;
-
-  constructor(api: Api) {
-    super();
-    this.#api = api;
-  }
-
   /** The client logs in by itself. This is for callers that want to keep the token. */
   login(username: string, password: string, options?: CallOptions): Promise<Login> {
-    const call = {
-      path: `${PREFIX}/auth/login`,
-      body: { username, password },
-      isIdempotent: true,
-      isPublic: true,
-    };
-    return this.#api.call({ method: "POST", ...call }, options);
+    const call = { method: "POST", path: `${MANAGER_API}/auth/login`, body: { username, password } } as const;
+    return this.request({ ...call, isIdempotent: true, isPublic: true }, options);
   }
 
   traffic(seconds?: number, options?: CallOptions): Promise<{ samples: TrafficSample[] }> {
@@ -111,16 +98,5 @@ export class Manager extends ManagerCalls {
   /** Newest first. */
   audit(filter: AuditFilter = {}, options?: CallOptions): Promise<AuditEntry[]> {
     return this.send("GET", "/audit", filter, options);
-  }
-
-  protected send<Reply>(
-    method: ApiCall["method"],
-    path: string,
-    input: object | undefined,
-    options: CallOptions | undefined,
-  ): Promise<Reply> {
-    if (method === "GET")
-      return this.#api.call({ method, path: PREFIX + path + queryString(input ?? {}) }, options);
-    return this.#api.call({ method, path: PREFIX + path, body: input }, options);
   }
 }

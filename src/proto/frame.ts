@@ -5,11 +5,10 @@ import type { GroupMessage, PeerBatch, Pulse, PulseAnswer, SnapshotMessage } fro
 import { lengthOf, readEvent, writeEvent } from "./command-event";
 import type { CommandEvent } from "./command-event";
 import { bytes, double, putDouble, readBytes, readNested, readTime } from "./fields";
-import type { Hello } from "./hello";
 import { HELLO } from "./hello";
-import { PULSE_ANSWER, SNAPSHOT_PART, pulseField } from "./host-messages";
+import type { Hello } from "./hello";
 import { nested } from "./message-format";
-import { readMessage, writeMessage } from "./raft-message";
+import { PULSE_ANSWER, SNAPSHOT_PART, pulseField, readMessage, writeMessage } from "./raft-message";
 import { readTransactionEvent, writeTransactionEvent } from "./transaction-event";
 import type { SentTransactionEvent, TransactionEvent } from "./transaction-event";
 

@@ -12,8 +12,8 @@ export {
 export type { Frame } from "./frame";
 export { FORMAT_VERSION } from "./hello";
 export type { Hello, LaneName, ProcessStart } from "./hello";
-export { decodeIntroduction, encodeIntroduction } from "./introduction";
-export type { IntroductionMessage } from "./introduction";
+export { decodeIntroduction, encodeIntroduction } from "./hello";
+export type { IntroductionMessage } from "./hello";
 export { KV_SCHEMA, KvMessages } from "./kv-messages";
 export type { MessageFormat as FieldTable } from "./message-format";
 export { ServiceSchema } from "./service-schema";

@@ -2,7 +2,7 @@
 import type { Reader, Writer } from "protobufjs/minimal";
 import { Message, MessageType } from "../raft/core/index";
 import type { Entry, EntryType } from "../raft/core/index";
-import type { GroupMessage } from "../raft/host/index";
+import type { GroupMessage, Pulse, PulseAnswer, SnapshotMessage } from "../raft/host/index";
 import {
   DOUBLE_LENGTH,
   bytes,
@@ -17,6 +17,18 @@ import {
   readReplicaId,
   varint,
 } from "./fields";
+import {
+  MessageFormat,
+  binary,
+  converted,
+  decimal,
+  flag,
+  integer,
+  nested,
+  openChoice,
+  repeated,
+} from "./message-format";
+import type { Field } from "./message-format";
 
 const MESSAGE = {
   group: varint(1),
@@ -84,14 +96,8 @@ function entryLength({ term, index, type, data }: Entry): number {
   );
 }
 
-/** Reads a message into the object that `create` returns. Its fields must be zero, empty or null. */
 export function readMessage(reader: Reader): GroupMessage {
   const message = new Message(MessageType.hup, 0);
-  return { group: readFields(reader, message), message };
-}
-
-/** Returns the group. */
-function readFields(reader: Reader, message: Message): number {
   let group = 0;
   const entries: Entry[] = [];
   while (reader.pos < reader.len) {
@@ -144,7 +150,7 @@ function readFields(reader: Reader, message: Message): number {
     }
   }
   if (entries.length > 0) message.entries = entries;
-  return group;
+  return { group, message };
 }
 
 function readEntry(reader: Reader): Entry {
@@ -173,3 +179,42 @@ function readEntry(reader: Reader): Entry {
   }
   return { term, index, type: type as EntryType, data };
 }
+
+/** The messages of the Raft host follow: pulses, and the transfer of snapshots. */
+type LedGroups = NonNullable<Pulse["groups"]>;
+
+const LED_GROUP = new MessageFormat<LedGroups[number]>({ group: integer(1), term: integer(2) });
+/** An empty list differs from none. */
+const PULSE = new MessageFormat<{ list: number; hasGroups: boolean; groups: LedGroups }>({
+  list: integer(1),
+  hasGroups: flag(2),
+  groups: repeated(nested(3, LED_GROUP)),
+});
+
+export function pulseField(number: number): Field<Pulse> {
+  return converted(
+    nested(number, PULSE),
+    ({ list, groups }: Pulse) => ({ list, hasGroups: groups !== undefined, groups: groups ?? [] }),
+    ({ list, hasGroups, groups }) => ({ list, groups: hasGroups ? groups : undefined }),
+  );
+}
+
+export const PULSE_ANSWER = new MessageFormat<PulseAnswer>({
+  pulseMs: decimal(1),
+  hasList: flag(2),
+  exceptions: repeated(integer(3)),
+});
+
+/** The kind is undefined if this version does not know it. */
+export const SNAPSHOT_PART = new MessageFormat<
+  Omit<SnapshotMessage, "kind"> & { kind: SnapshotMessage["kind"] | undefined }
+>({
+  kind: openChoice(1, ["offer", "position", "chunk", "cancel"]),
+  group: integer(2),
+  id: integer(3),
+  round: integer(4),
+  term: integer(5),
+  position: integer(6),
+  configuration: binary(7),
+  bytes: binary(8),
+});

@@ -9,7 +9,6 @@ import type {
   TransactionKey,
   TransactionRequest,
 } from "../transactions/index";
-import { bytes, putInteger, readInteger, readNested, varint } from "./fields";
 import {
   MessageFormat,
   binary,
@@ -129,33 +128,20 @@ function row(number: number): Field<ByteString | null> {
   );
 }
 
-const EVENT = { id: varint(1), group: varint(2), request: bytes(3), answer: bytes(4) } as const;
+const EVENT = new MessageFormat({
+  id: integer(1),
+  group: integer(2),
+  request: maybe(3, REQUEST),
+  answer: maybe(4, ANSWER),
+});
 
+/** The format skips the fields that a message does not have. */
 export function writeTransactionEvent(writer: Writer, event: SentTransactionEvent): void {
-  putInteger(writer, EVENT.id, event.id);
-  if (event.kind === "request") {
-    putInteger(writer, EVENT.group, event.group);
-    REQUEST.write(writer.uint32(EVENT.request).fork(), event.request);
-  } else {
-    ANSWER.write(writer.uint32(EVENT.answer).fork(), event.answer);
-  }
-  writer.ldelim();
+  EVENT.write(writer, event as TransactionEvent);
 }
 
 export function readTransactionEvent(reader: Reader): TransactionEvent {
-  let id = 0;
-  let group = 0;
-  let request: TransactionRequestFields | undefined;
-  let answer: TransactionAnswerFields | undefined;
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32();
-    if (tag === EVENT.id) id = readInteger(reader);
-    else if (tag === EVENT.group) group = readInteger(reader);
-    else if (tag === EVENT.request)
-      request = readNested(reader, (nestedReader) => REQUEST.read(nestedReader));
-    else if (tag === EVENT.answer) answer = readNested(reader, (nestedReader) => ANSWER.read(nestedReader));
-    else reader.skipType(tag & 7);
-  }
+  const { id, group, request, answer } = EVENT.read(reader);
   if (request !== undefined) return { kind: "request", id, group, request };
   if (answer !== undefined) return { kind: "answer", id, answer };
   throw new RangeError("a transaction event is of no known kind");

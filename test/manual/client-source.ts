@@ -73,37 +73,28 @@ function methodOf({ name, summary, method, path, params, query, body, reply }: M
   // The caller owns the outermost array, and may sort it.
   const result = reply === undefined ? "void" : typeOf(reply).replace(/^readonly /, "");
   if (HANDWRITTEN.includes(name)) return [];
-  const objectOf = (part: string, schema: Schema | undefined): string[] =>
-    schema === undefined ? [] : [`${part}: ${typeOf(schema)}${schema.required === undefined ? " = {}" : ""}`];
-  const parameters = [
-    ...Object.keys(params?.properties ?? {}).map((each) => `${each}: string`),
-    ...objectOf("query", query),
-    ...objectOf("body", body),
-    "options?: CallOptions",
-  ];
-  const filled = path.replace("/api/v1", "").replace(/\{(\w+)\}/g, "${segment($1)}");
-  const target = params === undefined ? `"${filled}"` : `\`${filled}\``;
+  const input = query ?? body;
+  const parameters = Object.keys(params?.properties ?? {}).map((each) => `${each}: string`);
+  if (input !== undefined)
+    parameters.push(
+      `${query ? "query" : "body"}${input.required === undefined ? "?" : ""}: ${typeOf(input)}`,
+    );
+  const request = `"${method} ${path.replace("/api/v1", "")}"${input === undefined ? "" : ', "input"'}`;
   return [
     `/** ${summary}. */
-    ${RENAMED[name] ?? name}(${parameters.join(", ")}): Promise<${result}> {
-      return this.send("${method}", ${target}, ${query ? "query" : body ? "body" : "undefined"}, options);
-    }`,
+    readonly ${RENAMED[name] ?? name} = this.call<[${parameters.join(", ")}], ${result}>(${request});`,
   ];
 }
 
 export function clientSource(): string {
   const methods = MANAGER_ROUTES.flatMap(methodOf);
   const input = `// \`npm run docs\` writes this file from the manager's routes. Ids are strings, and times are RFC 3339.
-    import { segment } from "./api";
-    import type { ApiCall, CallOptions } from "./api";
+    import { Calls } from "./api";
 
     ${[...declarations.values()].join("\n\n")}
 
-    export abstract class ManagerCalls {
-      ${methods.join("\n\n")}
-
-      /** \`input\` is the query of a GET, and otherwise the body. */
-      protected abstract send<Reply>(method: ApiCall["method"], path: string, input: object | undefined, options: CallOptions | undefined): Promise<Reply>;
+    export class ManagerCalls extends Calls {
+      ${methods.join("\n")}
     }`;
   const prettier = [require.resolve("prettier/bin/prettier.cjs"), "--stdin-filepath", CLIENT_SOURCE];
   return execFileSync(process.execPath, prettier, { input, encoding: "utf8" });

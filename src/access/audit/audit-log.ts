@@ -7,10 +7,8 @@ import type { Clock, ClusterLevel, Eras, Scheduler } from "../../base/index";
 import { outcomeOf } from "../../dispatch/index";
 import type { Operation, OperationRunner, Outcome } from "../../dispatch/index";
 import type { Logger } from "../../observability/index";
-import { LANES, LANE_LIMITS, appendOperation, readAuditPage } from "./audit-rows";
-import type { Appended, AuditEntry, AuditFilter, Lane, StoredEntry } from "./audit-rows";
-import { KeptEntries } from "./kept-entries";
-import type { EntryStorage } from "./kept-entries";
+import { KeptEntries, LANES, LANE_LIMITS, appendOperation, readAuditPage } from "./audit-rows";
+import type { Appended, AuditEntry, AuditFilter, EntryStorage, Lane, StoredEntry } from "./audit-rows";
 
 /** No field may hold a secret. */
 export interface AuditEvent {

@@ -14,7 +14,7 @@ import type {
 import { CLIENT_HEADER, SECRET_HEADER, adminSchemas, isAuthorized, portServiceOf } from "../../peers/index";
 import type { PortService, Refusal } from "../../peers/index";
 import type { ServiceMethod } from "../../proto/index";
-import { watchCatalog } from "./distribution/catalog-stream";
+import { watchCatalog } from "./catalog-stream";
 import { reflectionServices } from "./reflection-service";
 import type { StatusName } from "./server/method";
 

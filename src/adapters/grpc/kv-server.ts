@@ -1,18 +1,30 @@
 // The services of `--kv-port`, put together.
-import { DISTRIBUTION_SCHEMA } from "../../cluster/index";
-import type { Distribution } from "../../cluster/index";
+import { denialOfKey } from "../../access/index";
+import type { User } from "../../access/index";
+import { assert } from "../../base/index";
+import {
+  DISTRIBUTION,
+  DISTRIBUTION_SCHEMA,
+  KeySpace,
+  OPERATIONS,
+  getCatalogCapabilities,
+  getRoute,
+  listRoutes,
+  splitRange,
+} from "../../cluster/index";
+import type { Distribution, SplitRequest, WatchRequest } from "../../cluster/index";
 import { readSchema } from "../../peers/index";
 import { KV_SCHEMA } from "../../proto/index";
-import type { ServiceSchema } from "../../proto/index";
-import { distributionMethods } from "./distribution/distribution-methods";
+import type { ServiceMethod, ServiceSchema } from "../../proto/index";
+import { watchCatalog } from "./catalog-stream";
 import { kvMethods } from "./kv-methods";
 import type { OrderedKeys } from "./ordered/index";
 import { reflectionOf } from "./reflection-service";
 import type { ReflectionRequest } from "./reflection-service";
 import { GrpcServer } from "./server/grpc-server";
 import type { GrpcServerOptions } from "./server/grpc-server";
+import { schemaMethod, unaryMethod } from "./server/method";
 import type { Method } from "./server/method";
-import { schemaMethod } from "./server/schema-methods";
 
 export interface KvServerOptions extends GrpcServerOptions {
   readonly keys: OrderedKeys;
@@ -37,4 +49,42 @@ function reflectionMethods(schemas: readonly ServiceSchema[]): readonly Method[]
       (call, request) => void call.send(method.response.encode(answer(request))),
     ),
   );
+}
+
+/** On this port, a request means ordered keys unless it names another key space. The timestamps come from kv-methods.ts. */
+function distributionMethods(schema: ServiceSchema, node: Distribution): readonly Method[] {
+  const named = (name: string): ServiceMethod => {
+    const method = schema.methodsOf(DISTRIBUTION).find((each) => each.name === name);
+    assert(method !== undefined, "the service has the method");
+    return method;
+  };
+  const administrators = (user: User) => denialOfKey(user, "config|set");
+  return [
+    unaryMethod(named("getRoute"), (request: Parameters<typeof getRoute>[1]) =>
+      getRoute(node, ordered(request)),
+    ),
+    unaryMethod(named("listRoutes"), (request: WatchRequest) => listRoutes(node, ordered(request))),
+    unaryMethod(named("getCatalogCapabilities"), () => getCatalogCapabilities(node)),
+    unaryMethod(
+      named("splitRange"),
+      (request: SplitRequest) => splitRange(node, request),
+      administrators,
+      OPERATIONS.splitRange.audit,
+    ),
+    watchMethod(named("watchCatalog"), node),
+  ];
+}
+
+function watchMethod(method: ServiceMethod, node: Distribution): Method {
+  return schemaMethod<WatchRequest>(method, (call, request) => {
+    const answer = watchCatalog(node, ordered(request), (event) => call.send(method.response.encode(event)));
+    if ("refusal" in answer) return call.fail(answer.refusal.status, answer.refusal.reason);
+    const watcher = answer.value;
+    call.whenDrained(() => watcher.resume());
+    call.owns({ cancel: () => watcher.end() });
+  });
+}
+
+function ordered<Request extends { readonly keySpace: number }>(request: Request): Request {
+  return { ...request, keySpace: request.keySpace || KeySpace.ordered };
 }

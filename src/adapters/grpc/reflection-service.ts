@@ -12,13 +12,11 @@ import { portServiceOf, schemaText } from "../../peers/index";
 const SCHEMA = "reflection.proto";
 const PACKAGE = "grpc.reflection.v1";
 
-/** Exactly one of the optional fields is present. */
+/** At most one of the optional fields is present. With none of them, the request asks for extensions. */
 export interface ReflectionRequest {
   readonly host: string;
   readonly fileByFilename?: string;
   readonly fileContainingSymbol?: string;
-  readonly fileContainingExtension?: object;
-  readonly allExtensionNumbersOfType?: string;
   readonly listServices?: string;
 }
 

@@ -2,12 +2,12 @@
 export { managerMetricsServer, managerServer } from "./manager/manager-server";
 export type { RouterBackend } from "./router/backend";
 export { DEFAULT_TIMEOUT_MS } from "./router/calls";
-export { routerRoutes, routerServer } from "./router/router-server";
+export { ROUTER_TITLE, routerRoutes } from "./router/router-server";
 export type { Routes } from "./router/routes";
-export { HttpServer, exactly, loginRoute, oneOf, route } from "./server/index";
+export { HttpServer, loginRoute } from "./server/index";
 export { badRequest, conflict, forbidden, notFound, outcomeUnknown } from "./server/index";
 export { tooLarge, tooManyRequests, unavailable } from "./server/index";
-export type { Call, HttpError, HttpLogin, Route } from "./server/index";
+export type { HttpError, Route } from "./server/index";
 export type { RouterProxy } from "./proxy/proxy";
 export type { ProxyLogin } from "./proxy/proxy-login";
 

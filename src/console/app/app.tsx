@@ -2,8 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { BasaltError, Client } from "../../client/index";
-import { isSilence } from "../model/problems";
-import { Pending } from "../parts/marks";
+import { Pending } from "../parts/index";
 import { POLL_MS } from "./cluster";
 import { Frame } from "./frame";
 import { useLoaded } from "./loading";
@@ -42,27 +41,13 @@ export function App(): JSX.Element {
   useEffect(() => void (isRefused && keep(undefined, true)), [isRefused]);
 
   if (isRefused || (contact === undefined && error === undefined)) return <Pending error={undefined} />;
-  if (contact === undefined)
-    return (
-      <Entrance>
-        <Pending error={error} />
-      </Entrance>
-    );
-  if (contact === "stranger")
-    return (
-      <Entrance>
-        <LoginForm client={client} hasExpired={hasExpired} loggedIn={keep} />
-      </Entrance>
-    );
+  const login = <LoginForm client={client} hasExpired={hasExpired} loggedIn={keep} />;
+  if (typeof contact !== "object") return <Entrance>{contact ? login : <Pending error={error} />}</Entrance>;
   return (
     <Frame
       client={client}
       me={contact.me}
-      trouble={
-        error === undefined
-          ? undefined
-          : { error: isSilence(error) ? undefined : error, sinceMs: contact.atMs }
-      }
+      trouble={error === undefined ? undefined : { error, sinceMs: contact.atMs }}
       logOut={token === undefined ? undefined : () => keep(undefined)}
     />
   );

@@ -1,5 +1,5 @@
 // Shards, nodes and jobs. The frame loads them, so a page has them as soon as it opens.
-import type { CallOptions, ClusterHealth, ClusterNode, Job, Manager, Shard } from "../../client/index";
+import type { CallOptions, ClusterHealth, Job, Manager, Shard } from "../../client/index";
 import { useLoaded } from "./loading";
 import type { Loaded } from "./loading";
 import { useSession } from "./session";
@@ -15,14 +15,8 @@ export interface Layout {
   readonly shards: readonly Shard[];
 }
 
-export interface Cluster {
-  readonly layout: Loaded<Layout | undefined>;
-  readonly nodes: Loaded<readonly ClusterNode[]>;
-  readonly jobs: Loaded<readonly Job[]>;
-}
-
 export interface PageProps {
-  readonly cluster: Cluster;
+  readonly cluster: ReturnType<typeof useCluster>;
   /** The part of the address after the page's name. */
   readonly section: string | undefined;
 }
@@ -40,7 +34,7 @@ export function isOpen(job: Job): boolean {
   return job.completed_at === null;
 }
 
-export function useCluster({ manager, may, changes }: Session): Cluster {
+export function useCluster({ manager, may, changes }: Session) {
   const subject = may.view;
   const nodes = useLoaded(async (options) => (may.view ? manager.listNodes(options) : []), {
     subject,

@@ -1,19 +1,15 @@
 // The rail, the current page, and what lies above it: a confirmation, a report, or the notice that the node is silent.
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
 import type { Client, Identity } from "../../client/index";
-import { clockTime } from "../model/format";
-import { explain } from "../model/problems";
-import { AccessPage } from "../pages/access/access-page";
-import { DataPage } from "../pages/data/data-page";
+import { clockTime, explain, isSilence } from "../model/index";
 import { JobsPage } from "../pages/jobs/jobs-page";
 import { OverviewPage } from "../pages/overview/overview-page";
 import { ShardsPage } from "../pages/shards/shards-page";
-import { Brand, Icon } from "../parts/icon";
-import { Empty, Problem } from "../parts/marks";
-import type { Parent } from "../parts/marks";
+import { AccessPage, DataPage } from "../pages/tabbed-pages";
+import { Brand, Confirmation, Empty, Icon, Problem } from "../parts/index";
+import type { Parent } from "../parts/index";
 import { isOpen, useCluster } from "./cluster";
-import { Confirmation } from "./confirmation";
 import { SessionContext, rightsOf } from "./session";
 import type { Question, Session } from "./session";
 import { switchTheme } from "./theme";
@@ -28,16 +24,11 @@ const PAGES = [
 
 const REPORT_MS = 5000;
 
-/** The last question to the node has failed. Without an error, it got no reply. */
-interface Trouble {
-  readonly error: unknown;
-  readonly sinceMs: number;
-}
-
 interface FrameProps {
   readonly client: Client;
   readonly me: Identity;
-  readonly trouble: Trouble | undefined;
+  /** The last question to the node has failed. */
+  readonly trouble: { readonly error: unknown; readonly sinceMs: number } | undefined;
   readonly logOut: (() => void) | undefined;
 }
 
@@ -134,14 +125,13 @@ function Account({ me, logOut }: Pick<FrameProps, "me" | "logOut">): JSX.Element
   );
 }
 
-function Notice({ node, error, sinceMs }: Trouble & { node: string }): JSX.Element {
+function Notice({ node, error, sinceMs }: FrameProps["trouble"] & { node: string }): JSX.Element {
   return (
     <div class="offline" role="alert">
       <Icon name="alert" />
       <p>
         <strong>
-          Node {node}{" "}
-          {error === undefined ? "has stopped answering." : `refuses the console. ${explain(error)}`}
+          Node {node} {isSilence(error) ? "has stopped answering." : `refuses the console. ${explain(error)}`}
         </strong>{" "}
         You see the cluster as it was at {clockTime(sinceMs, true)}. The console keeps trying, and every other
         node serves it too.
@@ -151,13 +141,9 @@ function Notice({ node, error, sinceMs }: Trouble & { node: string }): JSX.Eleme
 }
 
 /** A page that fails says so, and leaves the others usable. */
-function Contained({ children }: Parent): JSX.Element {
+function Contained({ children }: Parent): ComponentChildren {
   const error: unknown = useErrorBoundary((error) => reportError(error))[0];
-  return error === undefined ? (
-    <>{children}</>
-  ) : (
-    <Problem error={`This page cannot be shown: ${explain(error)}`} />
-  );
+  return error === undefined ? children : <Problem error={`This page cannot be shown: ${explain(error)}`} />;
 }
 
 /** `#/page/section` */

@@ -2,12 +2,8 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type { Client } from "../../client/index";
-import { Causeway } from "../parts/causeway";
-import type { Column } from "../parts/causeway";
-import { Field, useSubmission } from "../parts/dialog";
-import { Brand } from "../parts/icon";
-import { Problem } from "../parts/marks";
-import type { Parent } from "../parts/marks";
+import { Brand, Causeway, Field, Problem, useSubmission } from "../parts/index";
+import type { Column, Parent } from "../parts/index";
 
 const SCENERY = Array.from({ length: 26 }, (_, at): Column => ({
   height: (at / 25) ** 1.4,

@@ -3,7 +3,6 @@ import { createContext } from "preact";
 import type { ComponentChildren } from "preact";
 import { useContext } from "preact/hooks";
 import type { Client, Identity, Manager } from "../../client/index";
-import type { Answers } from "../parts/dialog";
 
 /** A change that happens only after the user has confirmed it. */
 export interface Question {
@@ -14,7 +13,13 @@ export interface Question {
   readonly verb: string;
   readonly isDangerous?: boolean;
   /** Resolves with a sentence that reports the success, or with "" if the page shows it. */
-  readonly act: (answers: Answers) => Promise<string>;
+  readonly act: (manager: Manager, answers: Answers) => Promise<string>;
+}
+
+/** The values of a form's fields, by their names. */
+export interface Answers {
+  text(name: string): string;
+  all(name: string): string[];
 }
 
 export interface Session {

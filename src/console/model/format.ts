@@ -69,3 +69,8 @@ export function nodeName(id: string): string {
   const [, server, core] = /^100(?!0000)([0-9]{4})0([0-6][0-9])$/.exec(id) ?? [];
   return server === undefined ? id : `${Number(server)}, core ${Number(core)}`;
 }
+
+/** "http · 10.0.0.7", without the parts that are missing. */
+export function joined(...parts: readonly (string | undefined)[]): string {
+  return parts.filter(Boolean).join(" · ");
+}

@@ -1,6 +1,6 @@
 // Basalt columns on a hexagonal grid, seen from above at an angle. The first columns stand in the middle, and low stones surround them.
 import type { JSX } from "preact";
-import type { Tone } from "../model/tones";
+import type { Tone } from "../model/index";
 
 export interface Column {
   /** 0 to 1. */

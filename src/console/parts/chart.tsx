@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
-import { clockTime } from "../model/format";
-import type { Tone } from "../model/tones";
+import { clockTime } from "../model/index";
+import type { Tone } from "../model/index";
 
 export interface Series {
   readonly name: string;
@@ -94,11 +94,8 @@ function optionsOf(
   };
   const wash = ({ ctx, bbox }: UPlot): CanvasGradient => {
     const gradient = ctx.createLinearGradient(0, bbox.top, 0, bbox.top + bbox.height);
-    for (const [offset, alpha] of [
-      [0, 0.26],
-      [1, 0.02],
-    ] as const)
-      gradient.addColorStop(offset, inkOf(0).replace(")", `, ${alpha})`));
+    gradient.addColorStop(0, inkOf(0).replace(")", ", 0.26)"));
+    gradient.addColorStop(1, inkOf(0).replace(")", ", 0.02)"));
     return gradient;
   };
   return {

@@ -1,6 +1,11 @@
-// Modal dialogs. The browser keeps the focus inside, closes them on Escape, and gives the focus back.
-import type { InputHTMLAttributes, JSX } from "preact";
-import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+// Modal dialogs. The browser keeps the focus inside, closes them on Escape, and gives the focus back. Every change is confirmed in one.
+import type { JSX } from "preact";
+import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { useSession } from "../app/session";
+import type { Question } from "../app/session";
+import { useSubmission } from "./forms";
+import { Icon } from "./icon";
+import { Problem } from "./marks";
 import type { Parent } from "./marks";
 
 interface DialogProps extends Parent {
@@ -39,58 +44,53 @@ export function Dialog({ title, isWide, close, children }: DialogProps): JSX.Ele
   );
 }
 
-/** The values of a form's fields, by their names. */
-export interface Answers {
-  text(name: string): string;
-  all(name: string): string[];
+interface AskButtonProps {
+  readonly verb: string;
+  /** Screen readers say it after the verb. */
+  readonly of?: string;
+  /** `primary` adds something. */
+  readonly size?: "small" | "large" | "primary";
+  readonly ask: () => Question;
 }
 
-interface Submission {
-  readonly isBusy: boolean;
-  readonly error: unknown;
-  readonly submit: (event: Event) => void;
-}
-
-/** Runs `act` when a form is submitted, but never twice at once. */
-export function useSubmission(act: (answers: Answers) => Promise<void>): Submission {
-  const [state, setState] = useState<{ isBusy: boolean; error: unknown }>({
-    isBusy: false,
-    error: undefined,
-  });
-  const isRunning = useRef(false);
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    if (isRunning.current) return;
-    isRunning.current = true;
-    const form = new FormData(event.currentTarget as HTMLFormElement);
-    const all = (name: string): string[] => form.getAll(name) as string[];
-    const end = (error: unknown): void => {
-      isRunning.current = false;
-      setState({ isBusy: false, error });
-    };
-    setState({ isBusy: true, error: undefined });
-    act({ all, text: (name) => all(name)[0] ?? "" }).then(() => end(undefined), end);
-  };
-  return { ...state, submit };
-}
-
-export function Field({
-  label,
-  hint,
-  ...input
-}: { label: string; hint?: string } & InputHTMLAttributes): JSX.Element {
-  const id = useId();
+export function AskButton({ verb, of, size = "small", ask }: AskButtonProps): JSX.Element {
+  const session = useSession();
   return (
-    <div class="field">
-      <label for={id}>{label}</label>
-      <input
-        id={id}
-        aria-describedby={hint && `${id}-hint`}
-        autocomplete="off"
-        spellcheck={false}
-        {...input}
-      />
-      {hint && <small id={`${id}-hint`}>{hint}</small>}
-    </div>
+    <button class={`button ${size}`} aria-label={of && `${verb} ${of}`} onClick={() => session.ask(ask())}>
+      {size === "primary" && <Icon name="plus" />}
+      {verb}
+    </button>
+  );
+}
+
+interface ConfirmationProps {
+  readonly question: Question;
+  readonly done: (report: string) => void;
+  readonly close: () => void;
+}
+
+/** Asks before a change, makes it, and keeps its error beside the user's input. */
+export function Confirmation({ question, done, close }: ConfirmationProps): JSX.Element {
+  const { title, text, fields, verb, isDangerous, act } = question;
+  const { manager } = useSession();
+  const { isBusy, error, submit } = useSubmission(async (answers) => done(await act(manager, answers)));
+  // Closing could not stop the change, and would hide how it has ended.
+  const cancel = (): void => void (isBusy || close());
+  return (
+    <Dialog title={title} close={cancel}>
+      <form onSubmit={submit}>
+        <p>{text}</p>
+        {fields}
+        <Problem error={error} />
+        <footer>
+          <button type="button" class="button" aria-disabled={isBusy} onClick={cancel}>
+            Go back
+          </button>
+          <button class={`button ${isDangerous ? "danger" : "primary"}`} aria-disabled={isBusy}>
+            {isBusy ? "Working…" : verb}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
   );
 }

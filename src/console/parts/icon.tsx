@@ -13,9 +13,7 @@ const PATHS = {
   plus: "M10 4.5v11M4.5 10h11",
 } as const;
 
-export type IconName = keyof typeof PATHS;
-
-export function Icon({ name }: { readonly name: IconName }): JSX.Element {
+export function Icon({ name }: { readonly name: keyof typeof PATHS }): JSX.Element {
   return (
     <svg width="17" height="17" viewBox="0 0 20 20" aria-hidden="true" fill="none" stroke="currentColor">
       <path d={PATHS[name]} stroke-width="1.5" stroke-linecap="round" stroke-linejoin="round" />

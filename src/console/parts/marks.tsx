@@ -1,8 +1,8 @@
 // Small pieces that every page uses.
 import type { ComponentChildren, JSX } from "preact";
-import { ago, dateAndTime } from "../model/format";
-import { explain, isSilence } from "../model/problems";
-import type { Tone } from "../model/tones";
+import type { Loaded } from "../app/loading";
+import { ago, dateAndTime, explain, isSilence } from "../model/index";
+import type { Tone } from "../model/index";
 import { Causeway } from "./causeway";
 import { Icon } from "./icon";
 
@@ -10,24 +10,15 @@ export interface Parent {
   readonly children?: ComponentChildren;
 }
 
-export function PageHead({ title, lead }: { title: string; lead: string }): JSX.Element {
-  return (
-    <header class="page-head">
-      <div>
-        <h1>{title}</h1>
-        <p>{lead}</p>
-      </div>
-    </header>
-  );
-}
-
 interface CardProps extends Parent {
   readonly title: string;
   readonly note?: string | undefined;
   readonly tools?: ComponentChildren;
+  /** The card says if this has not arrived, or is out of date. */
+  readonly loaded?: Loaded<unknown>;
 }
 
-export function Card({ title, note, tools, children }: CardProps): JSX.Element {
+export function Card({ title, note, tools, loaded, children }: CardProps): JSX.Element {
   return (
     <section class="card" aria-label={title}>
       <header>
@@ -37,25 +28,44 @@ export function Card({ title, note, tools, children }: CardProps): JSX.Element {
         </h2>
         {tools && <div class="row">{tools}</div>}
       </header>
+      {loaded &&
+        (loaded.value === undefined ? <Pending error={loaded.error} /> : <Trouble errors={[loaded.error]} />)}
       {children}
     </section>
   );
 }
 
-export function Status({ tone, children }: Parent & { tone: Tone }): JSX.Element {
-  return <span class={`status ${tone}`}>{children}</span>;
+export function statusOf([tone, text]: readonly [Tone, string]): JSX.Element {
+  return <span class={`status ${tone}`}>{text}</span>;
+}
+
+export function TwoLines({ first, second }: Record<"first" | "second", string>): JSX.Element {
+  return (
+    <div class="two-lines">
+      <strong>{first}</strong>
+      <span>{second}</span>
+    </div>
+  );
+}
+
+/** One row of a list with the class `events`. */
+export function EventRow({
+  tone,
+  tag,
+  text,
+  children,
+}: Parent & { tone: Tone; tag: string; text: string }): JSX.Element {
+  return (
+    <li>
+      <span class={`tag ${tone}`}>{tag}</span>
+      <p>{text}</p>
+      {children}
+    </li>
+  );
 }
 
 /** `share` is 0 to 1. */
-export function Meter({
-  share,
-  label,
-  tone = "good",
-}: {
-  share: number;
-  label: string;
-  tone?: Tone;
-}): JSX.Element {
+export function Meter({ share, label, tone }: { share: number; label: string; tone: Tone }): JSX.Element {
   const percent = Math.round(Math.min(1, Math.max(0, share)) * 100);
   return (
     <span class={`meter ${tone}`} role="progressbar" aria-label={label} aria-valuenow={percent}>
@@ -113,37 +123,16 @@ export function Pending({ error }: { error: unknown }): JSX.Element {
   return error === undefined ? <p class="loading">Loading…</p> : <Problem error={error} />;
 }
 
-interface Section {
-  readonly name: string;
-  readonly title: string;
-  readonly Section: () => JSX.Element;
-}
-
-/** A page with links to its sections, and the current section below them. Its address is its title in lower case. */
-export function tabbedPage(title: string, lead: string, sections: readonly Section[]) {
-  return ({ section }: { readonly section: string | undefined }): JSX.Element => {
-    const current = sections.find(({ name }) => name === section) ?? sections[0]!;
-    return (
-      <>
-        <PageHead title={title} lead={lead} />
-        <nav class="tabs" aria-label="Sections">
-          {sections.map((each) => (
-            <a
-              key={each.name}
-              href={`#/${title.toLowerCase()}/${each.name}`}
-              aria-current={each === current ? "page" : undefined}
-            >
-              {each.title}
-            </a>
-          ))}
-        </nav>
-        <current.Section />
-      </>
-    );
-  };
-}
-
 /** Why parts of a page are out of date. The frame already reports a silent node. */
 export function Trouble({ errors }: { errors: readonly unknown[] }): JSX.Element {
   return <Problem error={errors.find((error) => error !== undefined && !isSilence(error))} />;
+}
+
+export function PageHead({ title, lead }: { title: string; lead: string }): JSX.Element {
+  return (
+    <header class="page-head">
+      <h1>{title}</h1>
+      <p>{lead}</p>
+    </header>
+  );
 }

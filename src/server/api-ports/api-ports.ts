@@ -71,9 +71,9 @@ function apisOf(node: FullNode, { config, logger, clock, router }: ApiPortsOptio
       name: "router",
       via: "http",
       async load(statistics) {
-        const { loginRoute, routerServer } = await import("../../adapters/http/index.js");
+        const { HttpServer, ROUTER_TITLE, loginRoute } = await import("../../adapters/http/index.js");
         const routes = [loginRoute(node.access.tokens, "/v1/auth/login"), ...(await loadDataRoutes())];
-        return routerServer({ routes, whyUnhealthy, statistics, logger, tracer });
+        return HttpServer.create({ title: ROUTER_TITLE, routes, whyUnhealthy, statistics, logger, tracer });
       },
     },
     {

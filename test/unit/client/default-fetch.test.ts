@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
 const PROGRAM = `
-  const { defaultFetch } = require(${JSON.stringify(require.resolve("../../../src/client/default-fetch"))});
+  const { defaultFetch } = require(${JSON.stringify(require.resolve("../../../src/client/exchange"))});
   new Headers();
   const name = Symbol.for("undici.globalDispatcher.1");
   globalThis[name] = new globalThis[name].constructor({ headersTimeout: 1 });

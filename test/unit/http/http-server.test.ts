@@ -4,8 +4,8 @@ import { connect, createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { Type } from "@sinclair/typebox";
 import pino from "pino";
-import { HttpServer, exactly, oneOf, route } from "../../../src/adapters/http/index";
-import type { Call, HttpLogin, Route } from "../../../src/adapters/http/index";
+import { HttpServer, exactly, oneOf, route } from "../../../src/adapters/http/server/index";
+import type { Call, HttpLogin, Route } from "../../../src/adapters/http/server/index";
 import { HTTP_LIMITS } from "../../../src/ports/index";
 
 interface Guest {

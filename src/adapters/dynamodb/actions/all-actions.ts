@@ -10,9 +10,16 @@ import { batchExecuteStatement, executeStatement, executeTransaction } from "./s
 import { describeStream, getRecords, getShardIterator, listStreams } from "./streams/streams";
 import { AWS_FEATURES } from "./tables/aws-features";
 import { createTable } from "./tables/create-table";
-import { deleteTable, describeEndpoints, describeLimits, describeTable, listTables } from "./tables/tables";
+import {
+  deleteTable,
+  describeEndpoints,
+  describeLimits,
+  describeTable,
+  describeTimeToLive,
+  listTables,
+  updateTimeToLive,
+} from "./tables/tables";
 import { listTagsOfResource, tagResource, untagResource } from "./tables/tags";
-import { describeTimeToLive, updateTimeToLive } from "./tables/time-to-live";
 import { updateTable } from "./tables/update-table";
 
 const DYNAMODB: Readonly<Record<string, Action>> = {

@@ -8,11 +8,35 @@
 import { checkedItem } from "../requests/items";
 import { checkedTableName } from "../requests/names";
 import { invalid, membersOf } from "../store/index";
-import type { AttributeValue, Condition, Path, Term, UpdateAction } from "../store/index";
+import type { AttributeValue, Condition, Item, Path, Term, Update, UpdateAction } from "../store/index";
 import { conditionOf } from "./conditions";
 import { pathOf, pathOrValueOf, valueOf } from "./operands";
-import type { Returning, Select, Statement, Write } from "./statement";
 import { Tokens } from "./tokens";
+
+export interface Select {
+  readonly kind: "SELECT";
+  readonly table: string;
+  readonly index: string | undefined;
+  /** undefined for `*`. */
+  readonly projection: readonly Path[] | undefined;
+  readonly where: Condition | undefined;
+  readonly order: readonly { readonly name: string; readonly isDescending: boolean }[];
+}
+
+export interface Returning {
+  readonly attributes: "ALL" | "MODIFIED";
+  readonly image: "OLD" | "NEW";
+}
+
+/** A statement about one item. `EXISTS` only tests it, but belongs to a transaction that writes. */
+export type Write = { readonly table: string; readonly returning?: Returning | undefined } & (
+  | { readonly kind: "INSERT"; readonly item: Item }
+  | { readonly kind: "UPDATE"; readonly update: Update; readonly where: Condition | undefined }
+  | { readonly kind: "DELETE" | "EXISTS"; readonly where: Condition | undefined }
+);
+
+/** Its parameters are filled in, and its conditions and updates are the trees of ordinary expressions. */
+export type Statement = Select | Write;
 
 /** The parameters must be checked already. Throws a DynamoError. */
 export function parseStatement(source: string, parameters: readonly AttributeValue[] = []): Statement {

@@ -1,5 +1,5 @@
 // The door of adapters/dynamodb/store/: tables and items, without their protocol.
-export { belowLevel, changeTable } from "./change-table";
+export { belowLevel, changeTable } from "./task";
 export {
   DynamoError,
   OUTCOME_UNKNOWN,
@@ -19,9 +19,9 @@ export { STALE } from "./operations/definitions";
 export { MAX_TRANSACTION_BYTES, TOO_LARGE, TRANSACTION_TOO_LARGE } from "./operations/read-items";
 export type { ItemRead } from "./operations/read-items";
 export type { MeasuredPage, PageRequest } from "./operations/read-page";
-export { NO_VERSION } from "./operations/routes-version";
+export { NO_VERSION } from "./operations/definitions";
 export type { Edit, ItemWrite, WriteFailure, Writes, WritesResult, Written } from "./operations/write-items";
-export type { Units } from "./operations/write-units";
+export type { Units } from "./operations/write-items";
 export { readRange } from "./range-reader";
 export type { RangeItems } from "./range-reader";
 export {

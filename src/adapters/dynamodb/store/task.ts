@@ -1,9 +1,12 @@
 // A task is the work for one request or one background job: a generator that runs operations, and waits for their outcomes.
 // It uses no promises, so a request that needs no waiting is answered within its call, and a simulator can replay it.
+import { Level } from "../../../base/index";
 import type { Clock, ClusterLevel, Eras, Scheduler, Span } from "../../../base/index";
 import type { Operation, OperationRunner, Outcome } from "../../../dispatch/index";
-import { errorOfOutcome, unavailable } from "./errors";
+import { DynamoError, errorOfOutcome, invalid, unavailable } from "./errors";
 import type { TableOperations } from "./operations/all-operations";
+import { MAX_TABLES } from "./operations/tables";
+import type { Table } from "./rows/table";
 
 /** Yields functions that start a wait. Each calls `resume` once, immediately or later. */
 export type Flow<Result> = Generator<(resume: () => void) => void, Result, void>;
@@ -140,4 +143,34 @@ const RETRY_MS = 10;
 function outputOf<Out>(outcome: Outcome<Out>): Out {
   if (outcome.kind !== "done") throw errorOfOutcome(outcome);
   return outcome.value;
+}
+
+export function belowLevel(): DynamoError {
+  return invalid(
+    `Tables need cluster level ${Level.tables}. Upgrade all nodes, then run \`basalt upgrade finish\`.`,
+  );
+}
+
+/**
+ * Replaces a definition by the result of `change`. null stands for no table. If another change comes between, `change` is asked again.
+ * It may throw a DynamoError, or return its argument to change nothing. Returns the definitions before and after.
+ */
+export function* changeTable(
+  task: Task,
+  name: string,
+  change: (table: Table | null) => Table | null,
+): Flow<{ readonly before: Table | null; readonly after: Table | null }> {
+  const { readTable, writeTable, deleteTable } = task.operations;
+  for (;;) {
+    const before = yield* task.run(readTable, name);
+    const table = change(before);
+    if (table === before) return { before, after: before };
+    if (!task.scope.level.use(Level.tables)) throw belowLevel();
+    const request = { name, revision: before?.revision ?? 0, table };
+    const changed = yield* task.run(table === null ? deleteTable : writeTable, request);
+    if (changed === "tooMany")
+      throw new DynamoError("LimitExceededException", `A cluster can have ${MAX_TABLES} tables.`);
+    if (changed !== "conflict") return { before, after: changed.table };
+    yield* task.pauseBeforeRetry("Others keep changing the table.");
+  }
 }

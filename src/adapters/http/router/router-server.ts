@@ -1,8 +1,7 @@
 // The server of `--router-port`.
 import { bytesOf, slotOfString } from "../../../base/index";
-import type { User } from "../../../access/index";
-import { HttpServer, callbackRoute, probeRoute, route } from "../server/index";
-import type { Call, HttpServerOptions, Route } from "../server/index";
+import { callbackRoute, probeRoute, route } from "../server/index";
+import type { Call, Route } from "../server/index";
 import type { Json, RouterBackend, TableRequest } from "./backend";
 import { bytesOfBase64, bytesOfText, jsonOfBytes } from "./bytes";
 import { DESCRIBE_TABLE, EXECUTE, GET_ROUTES, HEALTH, LIST_TABLES } from "./calls";
@@ -11,10 +10,6 @@ import { Queries, callerOf, unlessFailed } from "./queries";
 import { Replies } from "./replies";
 
 export const ROUTER_TITLE = "Basalt router";
-
-export function routerServer(options: Omit<HttpServerOptions<User>, "title">): Promise<HttpServer> {
-  return HttpServer.create({ ...options, title: ROUTER_TITLE });
-}
 
 export function routerRoutes(backend: RouterBackend): Route[] {
   const replies = new Replies();

@@ -3,13 +3,9 @@ import type { JSX } from "preact";
 import type { AuditEntry } from "../../../client/index";
 import { POLL_MS } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import { dateAndTime } from "../../model/format";
-import { shown } from "../../model/values";
-import { useSearch } from "../../parts/filter";
-import { Card, Empty, Status } from "../../parts/marks";
-import { Paged } from "../../parts/paged";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
+import { dateAndTime, joined, shown } from "../../model/index";
+import { Card, Empty, Paged, Table, TwoLines, byId, statusOf, useSearch } from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 
 const PAGE = 25;
 const PERIODS = { "Any time": 0, "Last hour": 1, "Last day": 24, "Last week": 168 };
@@ -19,22 +15,16 @@ const COLUMNS: readonly TableColumn<AuditEntry>[] = [
   { title: "Time", cell: ({ timestamp }) => <span class="soft">{dateAndTime(timestamp)}</span> },
   {
     title: "User",
-    cell: ({ user, via, ip }) => (
-      <div class="two-lines">
-        <strong>{shown(user, 24)}</strong>
-        <span>{[via, ip].filter(Boolean).join(" · ")}</span>
-      </div>
-    ),
+    cell: ({ user, via, ip }) => <TwoLines first={shown(user, 24)} second={joined(via, ip)} />,
   },
   { title: "Action", cell: ({ action }) => <code>{shown(action, 60)}</code> },
   {
     title: "Result",
-    cell: ({ success, count }) => (
-      <Status tone={success ? "good" : "bad"}>
-        {success ? "Done" : "Failed"}
-        {count > 1 && ` ${count} times`}
-      </Status>
-    ),
+    cell: ({ success, count }) =>
+      statusOf([
+        success ? "good" : "bad",
+        (success ? "Done" : "Failed") + (count > 1 ? ` ${count} times` : ""),
+      ]),
   },
   {
     title: "Details",
@@ -81,7 +71,7 @@ export function AuditLog(): JSX.Element {
             text="Changes of shards, nodes, users and settings are recorded here, whichever way they come."
           />
         }
-        show={(rows) => <Table rows={rows} columns={COLUMNS} keyOf={({ id }) => id} pageSize={PAGE} />}
+        show={(rows) => <Table keyOf={byId} rows={rows} columns={COLUMNS} pageSize={PAGE} />}
       />
     </Card>
   );

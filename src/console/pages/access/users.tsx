@@ -1,84 +1,50 @@
 // Users, their roles, and their rules for data.
 import type { JSX } from "preact";
-import type { Manager, Role, User } from "../../../client/index";
+import type { Role, User } from "../../../client/index";
 import { POLL_MS, usePolled } from "../../app/cluster";
-import { useSession } from "../../app/session";
 import type { Question } from "../../app/session";
-import { whole } from "../../model/format";
-import { shown } from "../../model/values";
-import { AskButton } from "../../parts/ask-button";
-import { Field } from "../../parts/dialog";
-import { Icon } from "../../parts/icon";
-import { Card, Pending, Status, Trouble } from "../../parts/marks";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
+import { shown, whole } from "../../model/index";
+import type { Tone } from "../../model/index";
+import { AskButton, Card, EventRow, Field, Table, statusOf } from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 
-const ROLES: Readonly<Record<Role, string>> = {
-  admin: "Also manages users and reads the audit log.",
-  operator: "Also changes shards, jobs and nodes.",
-  viewer: "Reads shards, jobs, nodes and health.",
-};
-const FROM_LEAST = Object.entries(ROLES).reverse();
+const ROLES: readonly { role: Role; tone: Tone; meaning: string }[] = [
+  { role: "viewer", tone: "quiet", meaning: "Reads shards, jobs, nodes and health." },
+  { role: "operator", tone: "busy", meaning: "Also changes shards, jobs and nodes." },
+  { role: "admin", tone: "good", meaning: "Also manages users and reads the audit log." },
+];
+const RULES = { label: "Rules for data", name: "rules", hint: "As in Redis's ACL SETUSER." };
+const PASSWORD = { name: "password", type: "password", autocomplete: "new-password" } as const;
+const COLUMNS: readonly TableColumn<User>[] = [
+  { title: "User", kind: "text", cell: ({ username }) => <strong>{shown(username, 200)}</strong> },
+  { title: "Roles", cell: rolesOf },
+  { title: "Login", cell: loginOf },
+  {
+    title: "Rules for data",
+    kind: "text",
+    cell: ({ rules }) => <code class="soft">{shown(wordsOf(rules).join(" "), 300)}</code>,
+  },
+];
 
 export function Users(): JSX.Element {
-  const { manager, ask } = useSession();
-  const { value: users, error } = usePolled((manager, options) => manager.listUsers(options), 5 * POLL_MS);
-  const columns: TableColumn<User>[] = [
-    { title: "User", kind: "text", cell: ({ username }) => <strong>{shown(username, 200)}</strong> },
-    {
-      title: "Roles",
-      cell: ({ roles }) =>
-        roles.length === 0 ? (
-          <span class="soft">none</span>
-        ) : (
-          <span class="named">
-            {roles.map((role) => (
-              <RoleTag role={role} />
-            ))}
-          </span>
-        ),
-    },
-    { title: "Login", cell: loginOf },
-    {
-      title: "Rules for data",
-      kind: "text",
-      cell: ({ rules }) => <code class="soft">{shown(wordsOf(rules).join(" "), 300)}</code>,
-    },
-    {
-      title: "Actions",
-      kind: "actions",
-      cell: (user) => (
-        <>
-          {user.username !== "default" && (
-            <AskButton verb="Delete" of={user.username} ask={(manager) => remove(manager, user)} />
-          )}
-          <AskButton verb="Edit" of={user.username} ask={(manager) => edit(manager, user)} />
-        </>
-      ),
-    },
-  ];
+  const loaded = usePolled((manager, options) => manager.listUsers(options), 5 * POLL_MS);
+  const users = loaded.value;
+  const tools = <AskButton verb="Add a user" size="primary" ask={add} />;
+  const actions = (user: User): JSX.Element => (
+    <>
+      {user.username !== "default" && <AskButton verb="Delete" of={user.username} ask={() => remove(user)} />}
+      <AskButton verb="Edit" of={user.username} ask={() => edit(user)} />
+    </>
+  );
   return (
     <>
-      <Card
-        title="Users"
-        note={users && whole(users.length)}
-        tools={
-          <button class="button primary" onClick={() => ask(add(manager))}>
-            <Icon name="plus" />
-            Add a user
-          </button>
-        }
-      >
-        {users ? <Trouble errors={[error]} /> : <Pending error={error} />}
-        {users && <Table rows={users} columns={columns} keyOf={({ username }) => username} />}
+      <Card title="Users" note={users && whole(users.length)} tools={tools} loaded={loaded}>
+        {users && <Table keyOf={(user) => user.username} rows={users} columns={COLUMNS} actions={actions} />}
       </Card>
       <Card title="Roles" tools={<span class="soft">Access to data follows a user's rules alone.</span>}>
         <ul class="events">
-          {FROM_LEAST.map(([role, meaning]) => (
-            <li>
-              <RoleTag role={role} />
-              <p>{meaning}</p>
-            </li>
+          {ROLES.map(({ role, tone, meaning }) => (
+            <EventRow tone={tone} tag={role} text={meaning} />
           ))}
         </ul>
       </Card>
@@ -87,23 +53,24 @@ export function Users(): JSX.Element {
 }
 
 function loginOf({ enabled, has_password }: User): JSX.Element {
-  if (!enabled) return <Status tone="quiet">Disabled</Status>;
-  return has_password ? <Status tone="good">Password</Status> : <Status tone="warn">No password</Status>;
+  if (!enabled) return statusOf(["quiet", "Disabled"]);
+  return statusOf(has_password ? ["good", "Password"] : ["warn", "No password"]);
 }
 
-function RoleTag({ role }: { role: string }): JSX.Element {
-  return (
-    <span class={`tag ${role === "admin" ? "good" : role === "operator" ? "busy" : "quiet"}`}>{role}</span>
-  );
+function rolesOf({ roles }: User): JSX.Element {
+  const tags = ROLES.filter(({ role }) => roles.includes(role)).map(({ role, tone }) => (
+    <span class={`tag ${tone}`}>{role}</span>
+  ));
+  return roles.length === 0 ? <span class="soft">none</span> : <span class="named">{tags}</span>;
 }
 
 function RoleChoice({ roles, isFixed }: { roles: readonly Role[]; isFixed?: boolean }): JSX.Element {
   return (
     <fieldset class="field" disabled={isFixed}>
       <legend>Roles</legend>
-      {FROM_LEAST.map(([role, meaning]) => (
+      {ROLES.map(({ role, meaning }) => (
         <label class="choice">
-          <input type="checkbox" name="roles" value={role} defaultChecked={roles.includes(role as Role)} />
+          <input type="checkbox" name="roles" value={role} defaultChecked={roles.includes(role)} />
           <span>
             {role} <small>{meaning}</small>
           </span>
@@ -118,7 +85,7 @@ function wordsOf(rules: string): string[] {
   return (rules.match(/\([^)]*\)|\S+/g) ?? []).filter((word) => word !== "resetchannels");
 }
 
-function add(manager: Manager): Question {
+function add(): Question {
   return {
     title: "Add a user",
     text: "It can log in at once, on every node and port.",
@@ -126,34 +93,25 @@ function add(manager: Manager): Question {
     fields: (
       <>
         <Field label="Name" name="username" required />
-        <Field label="Password" name="password" type="password" autocomplete="new-password" required />
+        <Field label="Password" {...PASSWORD} required />
         <RoleChoice roles={["viewer"]} />
         <Field
-          label="Rules for data"
-          name="rules"
+          {...RULES}
           placeholder="~orders:* +@read"
           hint="As in Redis's ACL SETUSER. Without rules, only an admin has access to data."
         />
       </>
     ),
-    async act(answers) {
-      const [username, password, rules] = [
-        answers.text("username"),
-        answers.text("password"),
-        wordsOf(answers.text("rules")),
-      ];
-      await manager.createUser({
-        username,
-        password,
-        roles: answers.all("roles") as Role[],
-        ...(rules.length > 0 && { rules }),
-      });
+    async act(manager, answers) {
+      const [username, password] = [answers.text("username"), answers.text("password")];
+      const [roles, rules] = [answers.all("roles") as Role[], wordsOf(answers.text("rules"))];
+      await manager.createUser({ username, password, roles, ...(rules.length > 0 && { rules }) });
       return `The user ${username} is added.`;
     },
   };
 }
 
-function edit(manager: Manager, { username, roles, rules, enabled }: User): Question {
+function edit({ username, roles, rules, enabled }: User): Question {
   const isDefault = username === "default";
   const oldRules = wordsOf(rules).join(" ");
   return {
@@ -162,20 +120,9 @@ function edit(manager: Manager, { username, roles, rules, enabled }: User): Ques
     verb: "Save",
     fields: (
       <>
-        <Field
-          label="New password"
-          name="password"
-          type="password"
-          autocomplete="new-password"
-          placeholder="Unchanged"
-        />
+        <Field label="New password" {...PASSWORD} placeholder="Unchanged" />
         <RoleChoice roles={roles} isFixed={isDefault} />
-        <Field
-          label="Rules for data"
-          name="rules"
-          defaultValue={oldRules}
-          hint="As in Redis's ACL SETUSER."
-        />
+        <Field {...RULES} defaultValue={oldRules} />
         {!isDefault && (
           <div class="field">
             <label class="choice">
@@ -186,7 +133,7 @@ function edit(manager: Manager, { username, roles, rules, enabled }: User): Ques
         )}
       </>
     ),
-    async act(answers) {
+    async act(manager, answers) {
       const [password, newRules] = [answers.text("password"), answers.text("rules")];
       await manager.updateUser(username, {
         ...(password !== "" && { password }),
@@ -198,12 +145,12 @@ function edit(manager: Manager, { username, roles, rules, enabled }: User): Ques
   };
 }
 
-function remove(manager: Manager, { username }: User): Question {
+function remove({ username }: User): Question {
   return {
     title: `Delete ${username}?`,
     text: "Its logins, connections and access keys stop working at once. This cannot be undone.",
     verb: "Delete the user",
     isDangerous: true,
-    act: () => manager.deleteUser(username).then(() => `The user ${username} is deleted.`),
+    act: (manager) => manager.deleteUser(username).then(() => `The user ${username} is deleted.`),
   };
 }

@@ -1,6 +1,6 @@
 // Choosing a key, a table or a database.
 import type { JSX } from "preact";
-import { shown } from "../../model/values";
+import { shown } from "../../model/index";
 
 interface ChoicesProps<Item> {
   readonly items: readonly Item[];

@@ -2,9 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useSession } from "../../app/session";
-import { duration } from "../../model/format";
-import { explain } from "../../model/problems";
-import { replyText } from "../../model/values";
+import { duration, explain, joined, replyText } from "../../model/index";
 import { DatabaseChoice } from "./choices";
 
 interface Entry {
@@ -38,7 +36,7 @@ export function CommandLine(): JSX.Element {
     try {
       const { rows, shard_id, latency_ms, next_token } = await client.query(query, [], { database });
       const notes = [next_token && "first page only", shard_id && `shard ${shard_id}`, duration(latency_ms)];
-      end({ reply: replyText(rows, MOST_ROWS), note: notes.filter(Boolean).join(" · ") });
+      end({ reply: replyText(rows, MOST_ROWS), note: joined(...notes) });
     } catch (error) {
       end({ reply: explain(error), hasFailed: true });
     }

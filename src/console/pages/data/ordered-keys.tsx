@@ -2,17 +2,13 @@
 import type { JSX } from "preact";
 import type { OrderedPage } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { shown } from "../../model/values";
-import { useSearch } from "../../parts/filter";
-import { Card, Empty } from "../../parts/marks";
-import { Paged } from "../../parts/paged";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
+import { Card, Empty, Paged, Table, useSearch, values } from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 
 const PAGE = 20;
 const COLUMNS: readonly TableColumn<OrderedPage["rows"][number]>[] = [
-  { title: "Key", kind: "text", cell: ({ key }) => <code>{shown(key, 300)}</code> },
-  { title: "Value", kind: "text", cell: ({ value }) => <code>{shown(value, 1000)}</code> },
+  values("Key", ({ key }) => key, 300),
+  values("Value", ({ value }) => value, 1000),
 ];
 
 export function OrderedKeys(): JSX.Element {

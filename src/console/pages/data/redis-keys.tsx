@@ -3,11 +3,9 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Binary } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { shown } from "../../model/values";
-import { useSearch } from "../../parts/filter";
-import { Empty } from "../../parts/marks";
-import { Paged } from "../../parts/paged";
-import type { Page } from "../../parts/paged";
+import { shown } from "../../model/index";
+import { Empty, Paged, useSearch } from "../../parts/index";
+import type { Page } from "../../parts/index";
 import { Choices, DatabaseChoice } from "./choices";
 import { RedisValue } from "./redis-value";
 

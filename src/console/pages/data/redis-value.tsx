@@ -3,10 +3,8 @@ import type { JSX } from "preact";
 import type { Binary, Client } from "../../../client/index";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { bytes, duration, whole } from "../../model/format";
-import { isBinary, shown, withoutCutCharacter } from "../../model/values";
-import { Card, Empty, Facts, Pending } from "../../parts/marks";
-import { Table } from "../../parts/table";
+import { bytes, duration, isBinary, shown, whole, withoutCutCharacter } from "../../model/index";
+import { Card, Empty, Facts, Table, values } from "../../parts/index";
 
 interface Chosen {
   readonly key: string | Binary;
@@ -32,57 +30,38 @@ const READINGS: Readonly<Record<string, Reading>> = {
   stream: { size: "XLEN", read: `XRANGE $1 - + COUNT ${MOST_ELEMENTS}`, columns: ["Id", "Fields"] },
 };
 
-interface Value {
-  readonly type: string;
-  readonly shard: string;
-  readonly ttlMs: number;
-  readonly size: number;
-  readonly elements: readonly unknown[];
-}
+type Value = NonNullable<Awaited<ReturnType<typeof readValue>>>;
 
-async function readValue(
-  client: Client,
-  { key, database }: Chosen,
-  signal: AbortSignal,
-): Promise<Value | null> {
+async function readValue(client: Client, { key, database }: Chosen, signal: AbortSignal) {
   const run = <Row,>(query: string) => client.query<Row>(query, [key], { database, signal });
-  const {
-    rows: [type = "none"],
-    shard_id: shard,
-  } = await run<string>("TYPE");
-  const reading = READINGS[type];
+  const { rows: types, shard_id: shard } = await run<string>("TYPE");
+  const reading = READINGS[types[0]!];
   if (reading === undefined) return null;
   const [ttl, size, { rows }] = await Promise.all([
     run<number>("PTTL"),
     run<number>(reading.size),
     run(reading.read),
   ]);
-  const elements = reading.read.includes("SCAN")
-    ? (rows[1] as unknown[])
-    : type === "stream"
-      ? rows.flat()
-      : rows;
-  return { type, shard, ttlMs: ttl.rows[0]!, size: size.rows[0]!, elements };
+  const elements = reading.read.includes("SCAN") ? (rows[1] as unknown[]) : rows.flat();
+  return { type: types[0]!, shard, ttlMs: ttl.rows[0]!, size: size.rows[0]!, elements };
 }
 
 export function RedisValue({ chosen }: { chosen: Chosen }): JSX.Element {
   const { client } = useSession();
-  const { value, error } = useLoaded(({ signal }) => readValue(client, chosen, signal), { subject: chosen });
+  const loaded = useLoaded(({ signal }) => readValue(client, chosen, signal), { subject: chosen });
+  const { value } = loaded;
+  const tag = value && <span class="tag good">{value.type}</span>;
   return (
-    <Card title={shown(chosen.key, 200)} tools={value && <span class="tag good">{value.type}</span>}>
-      {value === undefined ? (
-        <Pending error={error} />
-      ) : value === null ? (
-        <Empty title="This key is gone" />
-      ) : (
-        <Content {...value} />
-      )}
+    <Card title={shown(chosen.key, 200)} tools={tag} loaded={loaded}>
+      {value === null ? <Empty title="This key is gone" /> : value && <Content {...value} />}
     </Card>
   );
 }
 
 function Content({ type, shard, ttlMs, size, elements }: Value): JSX.Element {
-  const { columns } = READINGS[type]!;
+  const columns = READINGS[type]!.columns.map((title, at) =>
+    values<unknown[]>(title, (row) => row[at], 1000),
+  );
   const isString = columns.length === 0;
   const rows = isString
     ? []
@@ -109,17 +88,7 @@ function Content({ type, shard, ttlMs, size, elements }: Value): JSX.Element {
           </pre>
         )}
       </div>
-      {!isString && (
-        <Table
-          rows={rows}
-          pageSize={10}
-          columns={columns.map((title, at) => ({
-            title,
-            kind: "text",
-            cell: (row: unknown[]) => <code>{shown(row[at], 1000)}</code>,
-          }))}
-        />
-      )}
+      {!isString && <Table rows={rows} pageSize={10} columns={columns} />}
     </>
   );
 }

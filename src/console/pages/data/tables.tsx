@@ -3,10 +3,8 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { shown } from "../../model/values";
-import { Card, Empty, Facts, Pending } from "../../parts/marks";
-import { Paged } from "../../parts/paged";
-import { Table } from "../../parts/table";
+import { shown } from "../../model/index";
+import { Card, Empty, Facts, Paged, Table, values } from "../../parts/index";
 import { Choices } from "./choices";
 
 type Item = Readonly<Record<string, unknown>>;
@@ -49,13 +47,9 @@ export function Tables(): JSX.Element {
 
 function Items({ name }: { name: string }): JSX.Element {
   const { client } = useSession();
-  const { value: table, error } = useLoaded((options) => client.describeTable<Description>(name, options));
-  if (table === undefined)
-    return (
-      <Card title={name}>
-        <Pending error={error} />
-      </Card>
-    );
+  const loaded = useLoaded((options) => client.describeTable<Description>(name, options));
+  const table = loaded.value;
+  if (table === undefined) return <Card title={name} loaded={loaded} />;
   const keys = table.KeySchema.map(({ AttributeName }) => AttributeName);
   return (
     <Card title={name} tools={<span class="tag quiet">{table.TableStatus.toLowerCase()}</span>}>
@@ -87,16 +81,11 @@ function Items({ name }: { name: string }): JSX.Element {
 function ItemTable({ items, keys }: { items: readonly Item[]; keys: readonly string[] }): JSX.Element {
   const names = [...new Set([...keys, ...items.flatMap(Object.keys)])];
   const own = names.slice(0, MOST_COLUMNS);
-  const column = (title: string, valueOf: (item: Item) => unknown) => ({
-    title,
-    kind: "text" as const,
-    cell: (item: Item) => <code>{shown(valueOf(item), 300)}</code>,
-  });
   const columns = own.map((name) =>
-    column(shown(name, 60), (item) => (Object.hasOwn(item, name) ? item[name] : "")),
+    values<Item>(shown(name, 60), (item) => (Object.hasOwn(item, name) ? item[name] : ""), 300),
   );
   const restOf = (item: Item): Item =>
     Object.fromEntries(Object.entries(item).filter(([name]) => !own.includes(name)));
-  if (names.length > own.length) columns.push(column("Other attributes", restOf));
+  if (names.length > own.length) columns.push(values("Other attributes", restOf, 300));
   return <Table rows={items} columns={columns} pageSize={PAGE} />;
 }

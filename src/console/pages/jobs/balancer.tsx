@@ -3,63 +3,43 @@ import type { JSX } from "preact";
 import type { Balancer } from "../../../client/index";
 import { usePolled } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import { capitalized, named } from "../../model/format";
-import type { Tone } from "../../model/tones";
-import { Ago, Card, Pending, Status, Trouble } from "../../parts/marks";
+import type { Question } from "../../app/session";
+import { capitalized, named } from "../../model/index";
+import type { Tone } from "../../model/index";
+import { Ago, AskButton, Card, EventRow, statusOf } from "../../parts/index";
 
 const MOST_STEPS = 5;
 
 export function BalancerCard(): JSX.Element {
-  const { manager, may, ask } = useSession();
-  const { value: balancer, error } = usePolled((manager, options) => manager.balancer(options));
-  if (balancer === undefined)
-    return (
-      <Card title="Balancer">
-        <Pending error={error} />
-      </Card>
-    );
+  const { may } = useSession();
+  const loaded = usePolled((manager, options) => manager.balancer(options));
+  const balancer = loaded.value;
+  if (balancer === undefined) return <Card title="Balancer" loaded={loaded} />;
   const word = balancer.enabled ? "off" : "on";
-  const toggle = (): void =>
-    ask({
-      title: `Turn the balancer ${word}?`,
-      text: balancer.enabled
-        ? "Nothing is repaired or evened out while it is off. Drains, and changes that have begun, go on."
-        : "It rebuilds lost copies, evens out the nodes, and splits large shards.",
-      verb: `Turn ${word}`,
-      isDangerous: balancer.enabled,
-      act: () => manager.setBalancer(!balancer.enabled).then(() => `The balancer is ${word}.`),
-    });
-  const [tone, sentence] = stateOf(balancer);
+  const toggle = (): Question => ({
+    title: `Turn the balancer ${word}?`,
+    text: balancer.enabled
+      ? "Nothing is repaired or evened out while it is off. Drains, and changes that have begun, go on."
+      : "It rebuilds lost copies, evens out the nodes, and splits large shards.",
+    verb: `Turn ${word}`,
+    isDangerous: balancer.enabled,
+    act: (manager) => manager.setBalancer(!balancer.enabled).then(() => `The balancer is ${word}.`),
+  });
   const steps = balancer.latest_steps.toSorted((a, b) => b.time.localeCompare(a.time)).slice(0, MOST_STEPS);
+  const tools = may.operate && <AskButton verb={`Turn ${word}`} ask={toggle} />;
   return (
-    <Card
-      title="Balancer"
-      tools={
-        may.operate && (
-          <button class="button small" onClick={toggle}>
-            Turn {word}
-          </button>
-        )
-      }
-    >
-      <Trouble errors={[error]} />
-      <p class="card-body">
-        <Status tone={tone}>{sentence}</Status>
-      </p>
+    <Card title="Balancer" tools={tools} loaded={loaded}>
+      <p class="card-body">{statusOf(stateOf(balancer))}</p>
       <ul class="events">
         {balancer.waiting_for.map(({ reason, shards }) => (
-          <li>
-            <span class="tag warn">Waiting</span>
-            <p>{capitalized(reason)}</p>
+          <EventRow tone="warn" tag="Waiting" text={capitalized(reason)}>
             <span class="soft">{shards.length > 0 && named("shard", shards)}</span>
-          </li>
+          </EventRow>
         ))}
         {steps.map(({ time, text }) => (
-          <li>
-            <span class="tag quiet">Step</span>
-            <p>{capitalized(text)}</p>
+          <EventRow tone="quiet" tag="Step" text={capitalized(text)}>
             <Ago time={time} />
-          </li>
+          </EventRow>
         ))}
       </ul>
     </Card>

@@ -3,7 +3,8 @@ import type { JSX } from "preact";
 import type { Job } from "../../../client/index";
 import { isOpen } from "../../app/cluster";
 import { useSession } from "../../app/session";
-import { AskButton } from "../../parts/ask-button";
+import type { Question } from "../../app/session";
+import { AskButton } from "../../parts/index";
 
 const ACTIONS = {
   pauseJob: {
@@ -31,18 +32,17 @@ function actionsOf(job: Job): (keyof typeof ACTIONS)[] {
 }
 
 export function JobActions({ job }: { job: Job }): JSX.Element {
-  const { may, manager } = useSession();
+  const { may } = useSession();
   const buttons = (may.operate ? actionsOf(job) : []).map((name) => {
     const { verb, done, text } = ACTIONS[name];
-    const act = (): Promise<string> => manager[name](job.id).then(() => `Job ${job.id} ${done}.`);
-    const question = { title: `${verb} job ${job.id}?`, text, verb: `${verb} the job`, act };
-    return (
-      <AskButton
-        verb={verb}
-        of={`job ${job.id}`}
-        ask={() => ({ ...question, isDangerous: name === "cancelJob" })}
-      />
-    );
+    const ask = (): Question => ({
+      title: `${verb} job ${job.id}?`,
+      text,
+      verb: `${verb} the job`,
+      isDangerous: name === "cancelJob",
+      act: (manager) => manager[name](job.id).then(() => `Job ${job.id} ${done}.`),
+    });
+    return <AskButton verb={verb} of={`job ${job.id}`} ask={ask} />;
   });
   return <>{buttons}</>;
 }

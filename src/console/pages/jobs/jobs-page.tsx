@@ -2,13 +2,24 @@
 import type { JSX } from "preact";
 import type { Job, JobPhase } from "../../../client/index";
 import { isOpen } from "../../app/cluster";
-import { useSession } from "../../app/session";
-import { bytes, capitalized, compact, duration, named, percent, whole } from "../../model/format";
-import { stateOfJob } from "../../model/tones";
-import { Ago, Card, Empty, Facts, Meter, PageHead, Pending, Status, Trouble } from "../../parts/marks";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
 import type { PageProps } from "../../app/cluster";
+import { useSession } from "../../app/session";
+import { bytes, capitalized, compact, duration, named, percent, stateOfJob, whole } from "../../model/index";
+import {
+  Ago,
+  Card,
+  Empty,
+  Facts,
+  Meter,
+  PageHead,
+  Pending,
+  Table,
+  Trouble,
+  TwoLines,
+  byId,
+  statusOf,
+} from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 import { BalancerCard } from "./balancer";
 import { JobActions } from "./job-actions";
 
@@ -32,7 +43,7 @@ const ENDED: readonly TableColumn<Job>[] = [
     ),
   },
   { title: "To", cell: targetsOf },
-  { title: "Result", cell: (job) => <JobState job={job} /> },
+  { title: "Result", cell: (job) => statusOf(stateOfJob(job)) },
   { title: "Started by", cell: ({ origin }) => capitalized(origin) },
   { title: "Moved", kind: "number", cell: (job) => bytes(job.bytes_migrated) },
   {
@@ -80,12 +91,7 @@ export function JobsPage({ cluster: { jobs } }: PageProps): JSX.Element {
       <BalancerCard />
       {ended.length > 0 && (
         <Card title="Earlier jobs" note={whole(ended.length)}>
-          <Table
-            rows={ended}
-            columns={[...ENDED, { title: "Actions", kind: "actions", cell: actions }]}
-            keyOf={({ id }) => id}
-            pageSize={10}
-          />
+          <Table keyOf={byId} rows={ended} columns={ENDED} actions={actions} pageSize={10} />
         </Card>
       )}
     </>
@@ -99,7 +105,7 @@ function OpenJob({ job }: { job: Job }): JSX.Element {
       <div class="card-body job">
         <p class="job-progress">
           <strong>{percent(job.progress)}</strong>
-          <JobState job={job} />
+          {statusOf(stateOfJob(job))}
         </p>
         <Meter share={job.progress} label={`Progress of job ${job.id}`} tone={stateOfJob(job)[0]} />
         <ol class="phases" aria-label="Phases of the current portion of keys">
@@ -109,10 +115,7 @@ function OpenJob({ job }: { job: Job }): JSX.Element {
               aria-current={at === current ? "step" : undefined}
             >
               <span class="hexagon">{at + 1}</span>
-              <div class="two-lines">
-                <strong>{capitalized(phase)}</strong>
-                <span>{meaning}</span>
-              </div>
+              <TwoLines first={capitalized(phase)} second={meaning} />
             </li>
           ))}
         </ol>
@@ -132,11 +135,6 @@ function OpenJob({ job }: { job: Job }): JSX.Element {
       </div>
     </Card>
   );
-}
-
-function JobState({ job }: { job: Job }): JSX.Element {
-  const [tone, text] = stateOfJob(job);
-  return <Status tone={tone}>{text}</Status>;
 }
 
 function titleOf({ type, source_shards: sources, rolls_back }: Job): string {

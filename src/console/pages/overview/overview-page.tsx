@@ -4,11 +4,9 @@ import { useMemo } from "preact/hooks";
 import type { ClusterEvent, ClusterNode, Shard } from "../../../client/index";
 import { usePolled } from "../../app/cluster";
 import type { Layout, PageProps } from "../../app/cluster";
-import { bytes, capitalized, compact, whole } from "../../model/format";
-import { HEALTH_TONES } from "../../model/tones";
-import { Causeway } from "../../parts/causeway";
-import type { Column } from "../../parts/causeway";
-import { Ago, Card, Empty, Facts, Pending, Status, Trouble } from "../../parts/marks";
+import { HEALTH_TONES, bytes, capitalized, compact, stateOfHealth, whole } from "../../model/index";
+import { Ago, Card, Causeway, Empty, EventRow, Facts, Pending, Trouble, statusOf } from "../../parts/index";
+import type { Column } from "../../parts/index";
 import { Traffic } from "./traffic";
 
 const MOST_COLUMNS = 60;
@@ -23,20 +21,14 @@ export function OverviewPage({ cluster: { layout, nodes } }: PageProps): JSX.Ele
   return (
     <>
       <Trouble errors={[layout.error, nodes.error, events.error]} />
-      <Summary layout={layout.value} nodes={nodes.value} />
+      <Summary {...layout.value} nodes={nodes.value} />
       <Traffic />
       <Card title="Recent events">{events.value && <Events events={events.value} />}</Card>
     </>
   );
 }
 
-function Summary({
-  layout: { health, shards },
-  nodes,
-}: {
-  layout: Layout;
-  nodes: readonly ClusterNode[];
-}): JSX.Element {
+function Summary({ health, shards, nodes }: Layout & { nodes: readonly ClusterNode[] }): JSX.Element {
   const sum = (field: "keys" | "bytes"): number => shards.reduce((total, shard) => total + shard[field], 0);
   const up = nodes.filter(({ state }) => state === "up").length;
   const causeway = useMemo(() => {
@@ -53,7 +45,7 @@ function Summary({
   return (
     <section class="card summary" aria-label="Health">
       <div>
-        <Status tone={HEALTH_TONES[health.status]}>{capitalized(health.status)}</Status>
+        {statusOf(stateOfHealth(health.status))}
         <h1 aria-live="polite">{withoutBreaksAtNumbers(health.summary)}</h1>
         {health.problems?.map(({ text, next_step }) => (
           <p key={text} class="next-step">
@@ -112,11 +104,9 @@ function Events({ events }: { events: readonly ClusterEvent[] }): JSX.Element {
   return (
     <ol class="events">
       {events.slice(0, MOST_EVENTS).map(({ time, kind, level, text }) => (
-        <li>
-          <span class={`tag ${level === "warning" ? "warn" : "quiet"}`}>{capitalized(kind)}</span>
-          <p>{text}</p>
+        <EventRow tone={level === "warning" ? "warn" : "quiet"} tag={capitalized(kind)} text={text}>
           <Ago time={time} />
-        </li>
+        </EventRow>
       ))}
     </ol>
   );

@@ -5,9 +5,8 @@ import type { TrafficSample } from "../../../client/index";
 import { POLL_MS } from "../../app/cluster";
 import { useLoaded } from "../../app/loading";
 import { useSession } from "../../app/session";
-import { bytes, compact, duration } from "../../model/format";
-import { Chart } from "../../parts/chart";
-import { Trouble } from "../../parts/marks";
+import { bytes, compact, duration } from "../../model/index";
+import { Chart, Trouble } from "../../parts/index";
 
 const WINDOW_SECONDS = 600;
 /** The latest samples are loaded again, because the reports of other nodes may have been missing. */
@@ -26,7 +25,7 @@ export function Traffic(): JSX.Element {
         Math.ceil(Math.abs(atMs - last.current.atMs) / 1000) + OVERLAP_SECONDS,
       );
       const { samples: fresh } = await client.manager.traffic(seconds, options);
-      last.current = { samples: joined(last.current.samples, fresh), atMs };
+      last.current = { samples: appended(last.current.samples, fresh), atMs };
       return thinned(last.current.samples);
     },
     { everyMs: POLL_MS },
@@ -74,7 +73,7 @@ function secondsOf({ time }: TrafficSample): number {
   return Date.parse(time) / 1000;
 }
 
-function joined(old: readonly TrafficSample[], fresh: readonly TrafficSample[]): readonly TrafficSample[] {
+function appended(old: readonly TrafficSample[], fresh: readonly TrafficSample[]): readonly TrafficSample[] {
   if (fresh.length === 0) return old;
   const [from, to] = [secondsOf(fresh.at(-1)!) - WINDOW_SECONDS, secondsOf(fresh[0]!)];
   return [...old.filter((each) => secondsOf(each) >= from && secondsOf(each) < to), ...fresh];
@@ -83,13 +82,8 @@ function joined(old: readonly TrafficSample[], fresh: readonly TrafficSample[]):
 /** Joins the samples of a few seconds. The groups are fixed in time, so the line does not flicker. A spike of p99 stays visible. */
 function thinned(samples: readonly TrafficSample[]): readonly TrafficSample[] {
   const seconds = Math.max(1, Math.round(samples.length / MOST_POINTS));
-  const groups: TrafficSample[][] = [];
-  const groupOf = (sample: TrafficSample): number => Math.floor(secondsOf(sample) / seconds);
-  for (const [at, sample] of samples.entries()) {
-    if (at > 0 && groupOf(samples[at - 1]!) === groupOf(sample)) groups.at(-1)!.push(sample);
-    else groups.push([sample]);
-  }
-  return groups.map((group) => {
+  const groups = Map.groupBy(samples, (sample) => Math.floor(secondsOf(sample) / seconds));
+  return [...groups.values()].map((group) => {
     const mean = (field: "requests_per_second" | "latency_p50_ms"): number =>
       group.reduce((sum, each) => sum + each[field], 0) / group.length;
     return {

@@ -1,13 +1,13 @@
 // The changes of shards and nodes, each as the question that precedes it.
-import type { ClusterNode, Manager, Shard } from "../../../client/index";
+import type { ClusterNode, Shard } from "../../../client/index";
 import type { Question } from "../../app/session";
-import { bytes, counted } from "../../model/format";
-import { Field } from "../../parts/dialog";
+import { bytes, counted } from "../../model/index";
+import { Field } from "../../parts/index";
 import { SLOTS } from "./ring";
 
 const MOST_SUGGESTIONS = 50;
 
-export function split(manager: Manager, { id }: Shard): Question {
+export function split({ id }: Shard): Question {
   return {
     title: `Split shard ${id}?`,
     text: "A new shard takes half of its keys. Clients go on meanwhile, and you can roll the job back.",
@@ -26,7 +26,7 @@ export function split(manager: Manager, { id }: Shard): Question {
         />
       </>
     ),
-    async act(answers) {
+    async act(manager, answers) {
       const [name, slot] = [answers.text("name"), answers.text("slot")];
       const job = await manager.splitShard({
         source_shard_id: id,
@@ -38,7 +38,7 @@ export function split(manager: Manager, { id }: Shard): Question {
   };
 }
 
-export function merge(manager: Manager, { id }: Shard, shards: readonly Shard[]): Question {
+export function merge({ id }: Shard, shards: readonly Shard[]): Question {
   const smallest = shards
     .filter((other) => other.id !== id)
     .sort((a, b) => a.bytes - b.bytes)
@@ -66,23 +66,23 @@ export function merge(manager: Manager, { id }: Shard, shards: readonly Shard[])
         </datalist>
       </>
     ),
-    async act(answers) {
+    async act(manager, answers) {
       const job = await manager.mergeShards({ source_shard_ids: [id, answers.text("other")] });
       return `Job ${job.id} merges shards ${id} and ${answers.text("other")}.`;
     },
   };
 }
 
-export function promote(manager: Manager, { id }: Shard, node: string): Question {
+export function promote({ id }: Shard, node: string): Question {
   return {
     title: `Let node ${node} lead shard ${id}?`,
     text: "Requests for this shard wait for a moment during the handover. The balancer may move the leader again later.",
     verb: "Promote",
-    act: () => manager.promoteReplica(id, node).then(() => `Node ${node} leads shard ${id}.`),
+    act: (manager) => manager.promoteReplica(id, node).then(() => `Node ${node} leads shard ${id}.`),
   };
 }
 
-export function switchWrites(manager: Manager, { id, status }: Shard): Question {
+export function switchWrites({ id, status }: Shard): Question {
   const locks = status === "active";
   return {
     title: locks ? `Make shard ${id} read-only?` : `Allow writes to shard ${id}?`,
@@ -91,20 +91,20 @@ export function switchWrites(manager: Manager, { id, status }: Shard): Question 
       : "Clients can change its keys again.",
     verb: locks ? "Make read-only" : "Allow writes",
     isDangerous: locks,
-    async act() {
+    async act(manager) {
       await manager.setShardStatus(id, locks ? "readonly" : "active");
       return locks ? `Shard ${id} is read-only.` : `Shard ${id} takes writes.`;
     },
   };
 }
 
-export function switchDrain(manager: Manager, { id, drain, replicas }: ClusterNode): Question {
+export function switchDrain({ id, drain, replicas }: ClusterNode): Question {
   if (drain !== "none") {
     return {
       title: `Use node ${id} again?`,
       text: "The balancer may place copies and leaders on it again.",
       verb: "Undrain",
-      act: () => manager.undrainNode(id).then(() => `Node ${id} takes copies again.`),
+      act: (manager) => manager.undrainNode(id).then(() => `Node ${id} takes copies again.`),
     };
   }
   return {
@@ -112,6 +112,6 @@ export function switchDrain(manager: Manager, { id, drain, replicas }: ClusterNo
     text: `It holds ${counted(replicas, "shard")}. Each copy is rebuilt on another node before this one loses it. Then you can remove the node.`,
     verb: "Drain",
     isDangerous: true,
-    act: () => manager.drainNode(id).then(() => `Node ${id} is being drained.`),
+    act: (manager) => manager.drainNode(id).then(() => `Node ${id} is being drained.`),
   };
 }

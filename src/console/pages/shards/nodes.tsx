@@ -3,13 +3,20 @@ import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { ClusterNode, Shard } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { bytes, compact, percent, whole, nodeName } from "../../model/format";
-import { hueOf, stateOfNode } from "../../model/tones";
-import { AskButton } from "../../parts/ask-button";
-import { Filter } from "../../parts/filter";
-import { Card, Empty, Meter, Status } from "../../parts/marks";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
+import { bytes, compact, hueOf, joined, nodeName, percent, stateOfNode, whole } from "../../model/index";
+import {
+  AskButton,
+  Card,
+  Empty,
+  Filter,
+  Meter,
+  Table,
+  TwoLines,
+  byId,
+  numbers,
+  statusOf,
+} from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 import { switchDrain } from "./changes";
 import { lagText } from "./shard-details";
 
@@ -17,6 +24,7 @@ const MOST_HEXAGONS = 8;
 const PAGE = 10;
 /** The balancer fills no disk beyond this. */
 const FULL_ENOUGH = 0.8;
+const NONE = <Empty title="No node matches" />;
 
 interface NodesProps {
   readonly nodes: readonly ClusterNode[];
@@ -27,7 +35,10 @@ interface NodesProps {
 export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element {
   const { may } = useSession();
   const [filter, setFilter] = useState("");
-  const held = useMemo(() => shardsByNode(shards), [shards]);
+  const held = useMemo(() => {
+    const copies: Held = shards.flatMap((shard) => shard.members.map(({ node }) => ({ node, shard })));
+    return Map.groupBy(copies, ({ node }) => node);
+  }, [shards]);
   const wanted = filter.trim().toLowerCase();
   const rows = nodes.filter(
     (node) => node.id === wanted || `${node.zone} ${stateOfNode(node)[1]}`.toLowerCase().includes(wanted),
@@ -39,41 +50,27 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
     {
       title: "Node",
       cell: ({ id, zone, endpoint }) => (
-        <div class="two-lines">
-          <strong>Node {nodeName(id)}</strong>
-          <span>{[zone, endpoint].filter(Boolean).join(" · ")}</span>
-        </div>
+        <TwoLines first={`Node ${nodeName(id)}`} second={joined(zone, endpoint)} />
       ),
     },
-    { title: "State", cell: (node) => <Status tone={stateOfNode(node)[0]}>{stateOfNode(node)[1]}</Status> },
+    { title: "State", cell: (node) => statusOf(stateOfNode(node)) },
     {
       title: "Shards",
       order: ({ replicas }) => replicas,
-      cell: ({ id }) => <Holdings node={id} shards={held.get(id) ?? []} showAll={() => showShardsOf(id)} />,
+      cell: ({ id }) => <Holdings held={held.get(id) ?? []} showAll={() => showShardsOf(id)} />,
     },
     { title: "Disk", order: usedOf, cell: ifUp((node) => <Disk node={node} />) },
-    {
-      kind: "number",
-      title: "Data",
-      order: (node) => node.data_bytes,
-      cell: (node) => bytes(node.data_bytes),
-    },
+    numbers("Data", (node) => node.data_bytes, bytes),
     { title: "Rows/s", kind: "number", order: ({ load }) => load, cell: ifUp(({ load }) => compact(load)) },
-    { title: "Lag", kind: "number", order: (node) => node.lag_ms, cell: (node) => lagText(node.lag_ms) },
-    {
-      title: "Actions",
-      kind: "actions",
-      cell: (node) => {
-        const verb = node.drain === "none" ? "Drain" : "Undrain";
-        return (
-          may.operate &&
-          nodes.length > 1 && (
-            <AskButton verb={verb} of={`node ${node.id}`} ask={(manager) => switchDrain(manager, node)} />
-          )
-        );
-      },
-    },
+    numbers("Lag", (node) => node.lag_ms, lagText),
   ];
+  const actions = (node: ClusterNode): JSX.Element | false => {
+    const verb = node.drain === "none" ? "Drain" : "Undrain";
+    return (
+      may.operate &&
+      nodes.length > 1 && <AskButton verb={verb} of={`node ${node.id}`} ask={() => switchDrain(node)} />
+    );
+  };
   const hasHexagons = [...held.values()].some(({ length }) => length <= MOST_HEXAGONS);
   const tools = (
     <>
@@ -89,11 +86,15 @@ export function Nodes({ nodes, shards, showShardsOf }: NodesProps): JSX.Element 
   );
   return (
     <Card title="Nodes" note={whole(nodes.length)} tools={tools}>
-      {rows.length === 0 ? (
-        <Empty title="No node matches" />
-      ) : (
-        <Table key={filter} rows={rows} columns={columns} keyOf={({ id }) => id} pageSize={PAGE} />
-      )}
+      <Table
+        keyOf={byId}
+        key={filter}
+        rows={rows}
+        columns={columns}
+        actions={actions}
+        empty={NONE}
+        pageSize={PAGE}
+      />
     </Card>
   );
 }
@@ -112,25 +113,19 @@ function Disk({ node }: { node: ClusterNode }): JSX.Element {
   );
 }
 
-function Holdings({
-  node,
-  shards,
-  showAll,
-}: {
-  node: string;
-  shards: readonly Shard[];
-  showAll: () => void;
-}): JSX.Element {
-  const led = shards.filter(({ leader }) => leader === node).length;
-  if (shards.length > MOST_HEXAGONS)
+type Held = readonly { readonly node: string; readonly shard: Shard }[];
+
+function Holdings({ held, showAll }: { held: Held; showAll: () => void }): JSX.Element {
+  const led = held.filter(({ node, shard }) => shard.leader === node).length;
+  if (held.length > MOST_HEXAGONS)
     return (
       <button class="link" onClick={showAll}>
-        {whole(shards.length)} <span class="soft">· leads {whole(led)}</span>
+        {whole(held.length)} <span class="soft">· leads {whole(led)}</span>
       </button>
     );
   return (
     <span class="holdings">
-      {shards.map(({ id, leader }) => (
+      {held.map(({ node, shard: { id, leader } }) => (
         <a
           key={id}
           class={`hexagon ${hueOf(id)} ${leader === node ? "leads" : ""}`}
@@ -143,15 +138,4 @@ function Holdings({
       ))}
     </span>
   );
-}
-
-function shardsByNode(shards: readonly Shard[]): Map<string, Shard[]> {
-  const byNode = new Map<string, Shard[]>();
-  for (const shard of shards) {
-    for (const { node } of shard.members) {
-      if (!byNode.has(node)) byNode.set(node, []);
-      byNode.get(node)!.push(shard);
-    }
-  }
-  return byNode;
 }

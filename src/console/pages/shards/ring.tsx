@@ -3,8 +3,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Shard, SlotRange } from "../../../client/index";
-import { counted, percent, whole } from "../../model/format";
-import { HEALTH_TONES, hueOf } from "../../model/tones";
+import { HEALTH_TONES, counted, hueOf, percent, whole } from "../../model/index";
 
 export const SLOTS = 16_384;
 const MOST_COLOURED = 24;
@@ -66,12 +65,7 @@ export function Ring({ shards, pointed, point }: RingProps): JSX.Element {
 }
 
 function drawingOf(shards: readonly Shard[]): Record<"places" | "shares", JSX.Element[]> {
-  const byColour = new Map<string, Shard[]>();
-  for (const shard of shards) {
-    const colour = colourOf(shard, shards.length);
-    if (!byColour.has(colour)) byColour.set(colour, []);
-    byColour.get(colour)!.push(shard);
-  }
+  const byColour = Map.groupBy(shards, (shard) => colourOf(shard, shards.length));
   let end = 0;
   const shareOf = ({ slot_count }: Shard): SlotRange[] => {
     const first = end;

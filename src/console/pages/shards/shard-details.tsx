@@ -2,20 +2,25 @@
 import type { JSX } from "preact";
 import type { KeyRange, Shard, ShardMember } from "../../../client/index";
 import { useSession } from "../../app/session";
-import { bytes, capitalized, compact, duration, whole, nodeName } from "../../model/format";
-import { HEALTH_TONES } from "../../model/tones";
-import { shown, withoutCutCharacter } from "../../model/values";
-import { AskButton } from "../../parts/ask-button";
-import { Dialog } from "../../parts/dialog";
-import { Facts, Status } from "../../parts/marks";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
+import {
+  bytes,
+  capitalized,
+  compact,
+  duration,
+  nodeName,
+  shown,
+  stateOfHealth,
+  whole,
+  withoutCutCharacter,
+} from "../../model/index";
+import { AskButton, Dialog, Facts, Table, statusOf } from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 import { promote, switchWrites } from "./changes";
 
 const MOST_RANGES = 8;
 
 export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
-  const { manager, may, ask } = useSession();
+  const { may } = useSession();
   const { id, leader } = shard;
   const close = (): void => location.replace("#/shards");
   const columns: TableColumn<ShardMember>[] = [
@@ -24,28 +29,19 @@ export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
       title: "Role",
       cell: ({ node, voter }) => (node === leader ? "Leader" : voter ? "Follower" : "Learner"),
     },
-    {
-      title: "State",
-      cell: ({ up }) => <Status tone={up ? "good" : "bad"}>{up ? "Up" : "Not answering"}</Status>,
-    },
+    { title: "State", cell: ({ up }) => statusOf(up ? ["good", "Up"] : ["bad", "Not answering"]) },
     { title: "Lag", kind: "number", cell: ({ lag_ms }) => lagText(lag_ms) },
-    {
-      title: "Actions",
-      kind: "actions",
-      cell: ({ node, up, voter }) =>
-        may.operate &&
-        up &&
-        voter &&
-        node !== leader && (
-          <AskButton verb="Promote" of={`node ${node}`} ask={(manager) => promote(manager, shard, node)} />
-        ),
-    },
   ];
+  const actions = ({ node, up, voter }: ShardMember): JSX.Element | false => {
+    const mayLead = may.operate && up && voter && node !== leader;
+    return mayLead && <AskButton verb="Promote" of={`node ${node}`} ask={() => promote(shard, node)} />;
+  };
+  const switchVerb = shard.status === "active" ? "Make read-only" : "Allow writes";
   return (
     <Dialog title={`Shard ${id}${hasOwnName(shard) ? ` · ${shard.name}` : ""}`} isWide close={close}>
       <Facts
         facts={{
-          Health: <Status tone={HEALTH_TONES[shard.health]}>{capitalized(shard.health)}</Status>,
+          Health: statusOf(stateOfHealth(shard.health)),
           Writes: shard.status === "active" ? "Allowed" : "Refused",
           "Keys, about": compact(shard.keys),
           Size: bytes(shard.bytes),
@@ -54,7 +50,13 @@ export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
       />
       {shard.health !== "healthy" && <p>{capitalized(shard.health_reason)}</p>}
       <div>
-        <Table rows={shard.members} keyOf={({ node }) => node} pageSize={7} columns={columns} />
+        <Table
+          keyOf={({ node }) => node}
+          rows={shard.members}
+          pageSize={7}
+          columns={columns}
+          actions={actions}
+        />
       </div>
       <Facts
         facts={{
@@ -65,11 +67,7 @@ export function ShardDetails({ shard }: { shard: Shard }): JSX.Element {
         }}
       />
       <footer>
-        {may.operate && (
-          <button class="button" onClick={() => ask(switchWrites(manager, shard))}>
-            {shard.status === "active" ? "Make read-only" : "Allow writes"}
-          </button>
-        )}
+        {may.operate && <AskButton verb={switchVerb} size="large" ask={() => switchWrites(shard)} />}
         <button class="button" autofocus onClick={close}>
           Close
         </button>

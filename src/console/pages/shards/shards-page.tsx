@@ -1,23 +1,42 @@
 // Which shard owns which slots, and which node holds and leads which shard.
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Shard } from "../../../client/index";
+import type { Health, Shard } from "../../../client/index";
 import { isOpen } from "../../app/cluster";
-import { useSession } from "../../app/session";
-import { bytes, capitalized, compact, counted, whole, nodeName } from "../../model/format";
-import { HEALTH_TONES } from "../../model/tones";
-import { AskButton } from "../../parts/ask-button";
-import { Filter } from "../../parts/filter";
-import { Card, Empty, PageHead, Pending, Status, Trouble } from "../../parts/marks";
-import { Table } from "../../parts/table";
-import type { TableColumn } from "../../parts/table";
 import type { PageProps } from "../../app/cluster";
+import { useSession } from "../../app/session";
+import {
+  HEALTH_TONES,
+  bytes,
+  compact,
+  counted,
+  nodeName,
+  stateOfHealth,
+  stateOfShard,
+  whole,
+} from "../../model/index";
+import {
+  AskButton,
+  Card,
+  Empty,
+  Filter,
+  PageHead,
+  Pending,
+  Table,
+  Trouble,
+  TwoLines,
+  byId,
+  numbers,
+  statusOf,
+} from "../../parts/index";
+import type { TableColumn } from "../../parts/index";
 import { merge, split } from "./changes";
 import { Nodes } from "./nodes";
 import { Ring, colourOf } from "./ring";
 import { ShardDetails, hasOwnName, lagText } from "./shard-details";
 
 const PAGE = 10;
+const NONE = <Empty title="No shard matches" />;
 
 export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PageProps): JSX.Element {
   const { may } = useSession();
@@ -41,32 +60,24 @@ export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PagePr
       title: "Shard",
       cell: (shard) => <ShardName shard={shard} colour={colourOf(shard, shards.length)} point={point} />,
     },
-    { title: "State", cell: (shard) => <ShardState shard={shard} isMoving={moving.has(shard.id)} /> },
+    { title: "State", cell: (shard) => statusOf(stateOfShard(shard, moving.has(shard.id))) },
     {
       title: "Leader",
       cell: ({ leader }) => (leader === null ? <span class="soft">none</span> : `Node ${nodeName(leader)}`),
     },
-    { title: "Size", kind: "number", order: (shard) => shard.bytes, cell: (shard) => bytes(shard.bytes) },
-    { title: "Rows/s", kind: "number", order: ({ load }) => load, cell: ({ load }) => compact(load) },
-    { title: "Lag", kind: "number", order: lagOf, cell: (shard) => lagText(lagOf(shard)) },
-    {
-      title: "Actions",
-      kind: "actions",
-      cell: (shard) =>
-        may.operate && (
-          <>
-            <AskButton verb="Split" of={`shard ${shard.id}`} ask={(manager) => split(manager, shard)} />
-            {shards.length > 1 && (
-              <AskButton
-                verb="Merge"
-                of={`shard ${shard.id}`}
-                ask={(manager) => merge(manager, shard, shards)}
-              />
-            )}
-          </>
-        ),
-    },
+    numbers("Size", (shard) => shard.bytes, bytes),
+    numbers("Rows/s", ({ load }) => load, compact),
+    numbers("Lag", ({ members }) => Math.max(0, ...members.map(({ lag_ms }) => lag_ms)), lagText),
   ];
+  const actions = (shard: Shard): JSX.Element | false =>
+    may.operate && (
+      <>
+        <AskButton verb="Split" of={`shard ${shard.id}`} ask={() => split(shard)} />
+        {shards.length > 1 && (
+          <AskButton verb="Merge" of={`shard ${shard.id}`} ask={() => merge(shard, shards)} />
+        )}
+      </>
+    );
   const showShardsOf = (node: string): void => {
     setFilter(`node ${node}`);
     top.current!.querySelector("input")?.focus();
@@ -87,11 +98,15 @@ export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PagePr
           <HealthCounts shards={shards} />
         </Card>
         <Card title="Shards" note={whole(shards.length)} tools={tools}>
-          {rows.length === 0 ? (
-            <Empty title="No shard matches" />
-          ) : (
-            <Table key={filter} rows={rows} columns={columns} keyOf={({ id }) => id} pageSize={PAGE} />
-          )}
+          <Table
+            keyOf={byId}
+            key={filter}
+            rows={rows}
+            columns={columns}
+            actions={actions}
+            empty={NONE}
+            pageSize={PAGE}
+          />
         </Card>
       </div>
       <Nodes nodes={nodes.value} shards={shards} showShardsOf={showShardsOf} />
@@ -101,17 +116,14 @@ export function ShardsPage({ cluster: { layout, nodes, jobs }, section }: PagePr
 }
 
 function HealthCounts({ shards }: { shards: readonly Shard[] }): JSX.Element {
-  const counts = Object.entries(HEALTH_TONES).map(([health, tone]) => {
-    const count = shards.filter((shard) => shard.health === health).length;
-    return (
-      count > 0 && (
-        <li>
-          <Status tone={tone}>{capitalized(health)}</Status>
-          {counted(count, "shard")}
-        </li>
-      )
-    );
-  });
+  const byHealth = Map.groupBy(shards, ({ health }) => health);
+  const present = (Object.keys(HEALTH_TONES) as Health[]).filter((health) => byHealth.has(health));
+  const counts = present.map((health) => (
+    <li>
+      {statusOf(stateOfHealth(health))}
+      {counted(byHealth.get(health)!.length, "shard")}
+    </li>
+  ));
   return <ul class="health-counts">{counts}</ul>;
 }
 
@@ -136,31 +148,9 @@ function ShardName({ shard, colour, point }: ShardNameProps): JSX.Element {
       <span class={`hexagon leads ${colour}`} aria-hidden="true">
         {id.length <= 2 && id}
       </span>
-      <div class="two-lines">
-        <strong>Shard {id}</strong>
-        <span>{hasOwnName(shard) ? name : counted(slot_count, "slot")}</span>
-      </div>
+      <TwoLines first={`Shard ${id}`} second={hasOwnName(shard) ? name : counted(slot_count, "slot")} />
     </a>
   );
-}
-
-function ShardState({
-  shard: { health, status, slot_count, ranges },
-  isMoving,
-}: {
-  shard: Shard;
-  isMoving: boolean;
-}): JSX.Element {
-  if (health === "healthy") {
-    if (isMoving) return <Status tone="busy">Moving keys</Status>;
-    if (status === "readonly") return <Status tone="warn">Read-only</Status>;
-    if (slot_count + ranges.length === 0) return <Status tone="quiet">No keys</Status>;
-  }
-  return <Status tone={HEALTH_TONES[health]}>{capitalized(health)}</Status>;
-}
-
-function lagOf({ members }: Shard): number {
-  return Math.max(0, ...members.map(({ lag_ms }) => lag_ms));
 }
 
 function matcherOf(filter: string): (shard: Shard) => boolean {

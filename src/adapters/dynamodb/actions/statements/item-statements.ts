@@ -1,5 +1,5 @@
 // Turns a statement about one item into the read or write that GetItem, PutItem, UpdateItem or DeleteItem would make.
-import type { Select, Write } from "../../partiql/statement";
+import type { Select, Write } from "../../partiql/statement-parser";
 import { DynamoError, Image, holds, invalid, project } from "../../store/index";
 import type {
   Condition,

@@ -3,7 +3,7 @@
 // Example: `pk IN ['a', 'b'] AND sk > 5 AND color = 'red'` reads two ranges. `pk = 'a' OR color = 'red'` reads the whole table.
 import { slotOfRow } from "../../../../storage/index";
 import type { RowRange } from "../../../../storage/index";
-import type { Statement } from "../../partiql/statement";
+import type { Statement } from "../../partiql/statement-parser";
 import { attributeOf, attributesOf, compareValues, invalid, keyFault, setAttribute } from "../../store/index";
 import type { AttributeValue, Condition, Index, Item, KeyAttribute, Table } from "../../store/index";
 import { queryRange } from "../items/ranges";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import type { ByteString } from "../../../../base/index";
 import type { RowRange } from "../../../../storage/index";
-import type { Select } from "../../partiql/statement";
+import type { Select } from "../../partiql/statement-parser";
 import type { Json } from "../../requests/shapes";
 import {
   attributesOf,

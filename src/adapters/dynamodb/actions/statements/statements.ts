@@ -1,12 +1,12 @@
 // ExecuteStatement, BatchExecuteStatement and ExecuteTransaction: the three calls of PartiQL.
 import { assert } from "../../../../base/index";
 import type { Outcome } from "../../../../dispatch/index";
-import type { Select, Statement, Write } from "../../partiql/statement";
 import { parseStatement } from "../../partiql/statement-parser";
+import type { Select, Statement, Write } from "../../partiql/statement-parser";
 import { CheckBudget, checkedValue } from "../../requests/items";
 import { checked, flag, integer, json, list, required, struct, text } from "../../requests/shapes";
 import type { Json, Struct } from "../../requests/shapes";
-import { DynamoError, Work, STALE, errorOfOutcome, invalid, notFound, valueSize } from "../../store/index";
+import { DynamoError, STALE, Work, errorOfOutcome, invalid, notFound, valueSize } from "../../store/index";
 import type { AttributeValue, Flow, ItemRead, ItemWrite, WritesResult } from "../../store/index";
 import { unlessStale } from "../call";
 import type { Call } from "../call";

@@ -12,24 +12,9 @@ const ITERATOR = new RegExp(
   `^${ITERATOR_FORMAT}\\|([\\w.-]{3,255})\\|(\\d{1,10})\\|([0-${STREAM_SHARDS - 1}])\\|((?:[0-9a-f]{2}){8,32})\\|(\\d{1,15})$`,
 );
 
-const DAY_MS = 86_400_000;
-
-/** The time of creation, as in "2024-02-29T23:59:59.007". A deterministic room may not use `Date`. */
+/** The time of creation, as in "2024-02-29T23:59:59.007". */
 export function labelOf({ createdMs }: Pick<Stream, "createdMs">): string {
-  let [year, month, day] = [1970, 1, Math.floor(createdMs / DAY_MS)];
-  while (day >= daysIn(year, month)) {
-    day -= daysIn(year, month);
-    [year, month] = month === 12 ? [year + 1, 1] : [year, month + 1];
-  }
-  const padded = (value: number, digits = 2): string => String(Math.floor(value)).padStart(digits, "0");
-  const ms = createdMs % DAY_MS;
-  const time = [ms / 3_600_000, (ms / 60_000) % 60, (ms / 1000) % 60].map((part) => padded(part)).join(":");
-  return `${year}-${padded(month)}-${padded(day + 1)}T${time}.${padded(ms % 1000, 3)}`;
-}
-
-function daysIn(year: number, month: number): number {
-  if (month !== 2) return [4, 6, 9, 11].includes(month) ? 30 : 31;
-  return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0) ? 29 : 28;
+  return new Date(createdMs).toISOString().slice(0, -1);
 }
 
 export function streamArn(region: string, table: string, stream: Stream): string {

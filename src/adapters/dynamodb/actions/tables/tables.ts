@@ -1,6 +1,6 @@
-// DescribeTable, ListTables and DeleteTable, and the descriptions of the service.
+// DescribeTable, ListTables and DeleteTable, the time to live, and the descriptions of the service.
 import { resourceName, tableNameOf } from "../../requests/names";
-import { checked, integer, struct } from "../../requests/shapes";
+import { checked, flag, integer, required, struct, text } from "../../requests/shapes";
 import type { Json } from "../../requests/shapes";
 import { invalid } from "../../store/index";
 import type { Flow } from "../../store/index";
@@ -52,4 +52,32 @@ export function describeLimits(): Json {
 /** Every node serves all tables, so a client may stay where it is. */
 export function describeEndpoints({ caller }: Call): Json {
   return { Endpoints: [{ Address: caller.endpoint, CachePeriodInMinutes: 24 * 60 }] };
+}
+
+const TIME_TO_LIVE = struct({
+  TimeToLiveSpecification: required(
+    struct({ Enabled: required(flag), AttributeName: required(text({ min: 1, max: 255 })) }),
+  ),
+});
+
+/** A change takes effect at once. store/jobs/expiry-jobs.ts deletes the items. */
+export function* updateTimeToLive(call: Call, body: Json): Flow<Json> {
+  const name = tableNameOf(body);
+  const request = checked(TIME_TO_LIVE, body);
+  const { Enabled: isEnabled, AttributeName: attribute } = request.TimeToLiveSpecification;
+  yield* call.updateTable(name, (table) => {
+    const { ttlAttribute: current } = table;
+    if (current !== undefined && current !== attribute)
+      throw invalid(`TimeToLive is active on a different AttributeName: current AttributeName is ${current}`);
+    if (isEnabled === (current !== undefined))
+      throw invalid(`TimeToLive is already ${isEnabled ? "enabled" : "disabled"}`);
+    return { ...table, ttlAttribute: isEnabled ? attribute : undefined };
+  });
+  return request;
+}
+
+export function* describeTimeToLive(call: Call, body: Json): Flow<Json> {
+  const { ttlAttribute } = yield* call.currentTable(tableNameOf(body), "read");
+  const TimeToLiveStatus = ttlAttribute === undefined ? "DISABLED" : "ENABLED";
+  return { TimeToLiveDescription: { TimeToLiveStatus, AttributeName: ttlAttribute } };
 }

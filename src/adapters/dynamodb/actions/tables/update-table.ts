@@ -1,4 +1,4 @@
-// UpdateTable. Every change takes effect at once, except that a new index has to be filled (store/jobs/backfill-job.ts).
+// UpdateTable. Every change takes effect at once, except that a new index has to be filled (store/jobs/upkeep-jobs.ts).
 import { resourceName, tableNameOf } from "../../requests/names";
 import { checked, json, list, required, struct } from "../../requests/shapes";
 import type { Json, Struct, ValueOf } from "../../requests/shapes";

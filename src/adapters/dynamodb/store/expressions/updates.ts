@@ -71,8 +71,7 @@ export function updated(before: Item, update: Update): Item {
 }
 
 function parentOf(item: Item, path: Path): AttributeValue {
-  let parent: AttributeValue | undefined = { M: item };
-  for (const step of path.slice(0, -1)) parent = parent && childOf(parent, step);
+  const parent = valueAt(item, path.slice(0, -1));
   if (parent?.[typeof path.at(-1) === "number" ? "L" : "M"] === undefined)
     throw invalid("The document path provided in the update expression is invalid for update");
   return parent;

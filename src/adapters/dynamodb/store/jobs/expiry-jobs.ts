@@ -4,7 +4,7 @@ import type { ByteString } from "../../../../base/index";
 import { FIRST_GROUP } from "../../../../routing/index";
 import { Space } from "../../../../storage/index";
 import type { Expiring } from "../../../../storage/index";
-import { changeTable } from "../change-table";
+import { changeTable } from "../task";
 import { EXPIRY_PAGE } from "../operations/expiry";
 import type { ExpiryPage } from "../operations/expiry";
 import { RETENTION_MS, TRIM_DELAY_MS } from "../rows/stream-rows";

@@ -8,9 +8,8 @@ import type { RowCount, TallyName } from "../../../../storage/index";
 import { Image, itemRowOfEntry } from "../rows/item-rows";
 import { projectedItem } from "../rows/table";
 import type { Index, Table, TableName } from "../rows/table";
-import { STALE } from "./definitions";
+import { NO_VERSION, STALE } from "./definitions";
 import type { OperationScope, Stale } from "./definitions";
-import { NO_VERSION } from "./routes-version";
 
 /** The rows [lower, upper) of a table, or of one of its indexes. */
 export interface Range {
@@ -37,7 +36,7 @@ export interface ItemPage {
   readonly values: readonly ByteString[];
   /** The next page's `lower`, or its `upper` if reversed. null at the end. */
   readonly next: ByteString | null;
-  /** See routes-version.ts. */
+  /** See `NO_VERSION`. */
   readonly routesVersion: number;
 }
 

@@ -8,9 +8,11 @@ import { DynamoError, invalid } from "../errors";
 import { holds } from "../expressions/conditions";
 import type { Condition, Update } from "../expressions/tree";
 import { UPDATE_TOO_LARGE, updated } from "../expressions/updates";
-import { Image, MAX_JSON_BYTES } from "../rows/item-rows";
+import { Image, MAX_JSON_BYTES, entryRow } from "../rows/item-rows";
 import { checkIndexKeys } from "../rows/key-checks";
-import type { Table, TableName } from "../rows/table";
+import { projectedItem } from "../rows/table";
+import type { Index, Table, TableName } from "../rows/table";
+import { areEqualItems, itemSize } from "../values/attribute-values";
 import type { Item } from "../values/attribute-values";
 import { Work } from "../values/work";
 import { changeItem, needsOldImage } from "./change-item";
@@ -20,8 +22,6 @@ import type { OperationScope, Stale } from "./definitions";
 import { TRANSACTION_TOO_LARGE } from "./read-items";
 import { judgeToken, keepToken } from "./tokens";
 import type { Token } from "./tokens";
-import { writeUnits } from "./write-units";
-import type { Units } from "./write-units";
 
 export type Edit =
   /** `image` saves work on the node that has checked the item. It does not travel. */
@@ -140,4 +140,32 @@ function edited(edit: Edit, table: Table, before: Image | null): Image | null {
   if (after.isTooLarge) throw invalid(UPDATE_TOO_LARGE);
   checkIndexKeys(table, item, before?.item);
   return after;
+}
+
+/** The capacity units that DynamoDB would charge for a change. Basalt reports them, and throttles nothing. */
+export interface Units {
+  readonly table: number;
+  readonly indexes: readonly (Pick<Index, "name" | "kind"> & { readonly units: number })[];
+}
+
+function unitsOf(bytes: number): number {
+  return Math.max(1, Math.ceil(bytes / 1024));
+}
+
+export function writeUnits({ table, before, after }: ItemChange): Units {
+  const indexes = table.indexes
+    .map((index) => ({ name: index.name, kind: index.kind, units: indexUnits(table, index, before, after) }))
+    .filter(({ units }) => units > 0);
+  return { table: unitsOf(Math.max(before?.size ?? 0, after?.size ?? 0)), indexes };
+}
+
+function indexUnits(table: Table, index: Index, ...images: readonly (Image | null)[]): number {
+  const [before, after] = images.map((image) => {
+    const row = image === null ? undefined : entryRow(table, index, image.item);
+    if (image === null || row === undefined) return undefined;
+    const item = projectedItem(table, index, image.item);
+    return { row, item, units: unitsOf(itemSize(item)) };
+  });
+  if (before === undefined || before.row !== after?.row) return (before?.units ?? 0) + (after?.units ?? 0);
+  return areEqualItems(before.item, after.item) ? 0 : Math.max(before.units, after.units);
 }

@@ -8,10 +8,10 @@ import {
   refused,
   snapshotEvent,
   spaceOf,
-} from "../../../cluster/index";
-import type { CatalogEvent, Distribution, KeySpace, WatchRequest } from "../../../cluster/index";
-import type { RouteEngine } from "../../../routing/index";
-import type { Answer } from "../../../peers/index";
+} from "../../cluster/index";
+import type { CatalogEvent, Distribution, KeySpace, WatchRequest } from "../../cluster/index";
+import type { RouteEngine } from "../../routing/index";
+import type { Answer } from "../../peers/index";
 
 export interface CatalogStreamOptions extends Pick<WatchRequest, "afterVersion" | "maxBatchSize"> {
   readonly routes: RouteEngine;
