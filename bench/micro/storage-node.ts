@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BasaltError, assert, errorText } from "../../src/base/index";
 import { LogBatch, openNativeStorage } from "../../src/storage/index";
-import type { NativeStorage, StorageListener } from "../../src/storage/index";
+import type { StorageListener } from "../../src/storage/index";
+import type { NativeStorage } from "../../src/storage/native/native-storage";
 import { diskDirectory } from "../measure/index";
 import { EntryMaker, TERM } from "./rows";
 

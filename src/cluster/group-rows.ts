@@ -1,7 +1,6 @@
 // The control plane's rows. It reads them as this node has applied them, and may wait for the disk.
 import { StoredFormat, assert, prefixEnd } from "../base/index";
 import type { ByteString, Layout } from "../base/index";
-import { writeRow } from "../kv/index";
 import type { Evaluator } from "../kv/index";
 import { FIRST_GROUP } from "../routing/index";
 import { notInMemory } from "../storage/index";
@@ -25,9 +24,17 @@ export class GroupRow<T> extends StoredFormat<T> {
     return typeof row === "string" ? this.decode(row) : undefined;
   }
 
-  /** Resolves with true when the row is committed, or with false if this node cannot write it now. */
+  /** Resolves with true when the row is committed, or with false if this node cannot write it now, or has lost its leadership. */
   write(evaluator: Evaluator, value: T): Promise<boolean> {
-    return writeRow(evaluator, this.key, this.encode(value));
+    return new Promise((resolve) => {
+      evaluator.whenFree(() => {
+        if (!evaluator.available || evaluator.congested) return resolve(false);
+        evaluator.beginLatest().put(this.key, this.encode(value));
+        const sequence = evaluator.finish();
+        if (sequence <= 0) return resolve(false);
+        evaluator.waitFor(sequence, { released: () => resolve(true), lost: () => resolve(false) });
+      });
+    });
   }
 }
 

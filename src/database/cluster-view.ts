@@ -16,12 +16,6 @@ export interface ClusterMember {
   readonly role: "voter" | "learner";
   /** This node can send messages to the member. Always true for this node itself. */
   readonly isConnected: boolean;
-  // The next three concern the connection to the member, and are absent where they are not known. Times are those of the
-  // wall clock.
-  readonly connectedSinceMs?: number | undefined;
-  readonly lastHeardMs?: number | undefined;
-  /** Bytes that wait to be sent. */
-  readonly queuedBytes?: number | undefined;
   /**
    * The last log entry that the member has synced, as far as this node knows. Only the leader knows it of other members.
    * Otherwise it is 0.
@@ -51,8 +45,6 @@ export interface ClusterView {
   readonly term: number;
   /** The last entry of this node's log. */
   readonly lastIndex: number;
-  /** The last entry that this node knows to be committed. */
-  readonly commitIndex: number;
   /** The last entry whose effects this node can read. */
   readonly appliedIndex: number;
   readonly ledGroups: readonly LedGroup[];

@@ -8,7 +8,7 @@ export type {
   WatchedState,
 } from "./forwarding";
 export type { NotRunReason, Outcome } from "./outcome";
-export type { Codec, Operation, OperationRunner, Rows, RunOptions, Target } from "./operations/operation";
+export type { Codec, Operation, OperationRunner, Rows, Target } from "./operations/operation";
 export { Operations } from "./operations/operations";
 export { Forwarder } from "./forwarder";
 export type { ForwardOutcome } from "./forwarder";

@@ -1,6 +1,6 @@
 // The door of kv/: the evaluator of a group, its sessions, pinned views and the sweeper.
 export { Evaluator } from "./evaluator";
-export type { EvaluatorLimits, EvaluatorOptions, GroupTransactions } from "./evaluator-options";
+export type { EvaluatorLimits, GroupTransactions } from "./evaluator-options";
 export { EvaluatorStatistics } from "./evaluator-statistics";
 export { ELEMENT_MAX_BYTES, Session } from "./session";
 export type { KeyEvents } from "./session";
@@ -15,7 +15,6 @@ export { SweeperStatistics, idlePause } from "./sweeper/sweeper-options";
 export type { SharedPause } from "./sweeper/shared-pause";
 export { DataLimit } from "./eviction/data-limit";
 export type { GroupSize } from "./eviction/shares";
-export { writeRow } from "./row-write";
 export { SinglePlacement, hasUsableReplica, holdsReplica } from "./placement";
 export type { Placement, Site } from "./placement";
 export { NodeMemory } from "./node-memory";
@@ -44,7 +43,7 @@ export type { LockRequest, LockedKey } from "./locks/key-locks";
 export type { Markers } from "./rows/marker-runs";
 export { scanName } from "./rows/scan";
 export { FIRST_TIME, isLater, laterIfAny, laterTime, nextTime } from "./hlc-time";
-export { OWNERSHIP_ROW, decodeOwnership, encodeOwnership, parseWithKeySets } from "./ownership/ownership-row";
+export { OWNERSHIP_ROW, parseWithKeySets } from "./ownership/ownership-row";
 export type { Incoming, Outgoing, OwnershipRow } from "./ownership/ownership-row";
 export { OwnedView } from "./long/owned-view";
 export type { ReadView } from "./long/owned-view";

@@ -1,7 +1,5 @@
 // The public interface of observability/.
 export { createLogger, flushLogger } from "./logger";
-export { LogWriter } from "./log-writer";
-export { readableLine } from "./readable-line";
 export type { Logger } from "./logger";
 export { Metrics, byLabel, countsBy } from "./metrics";
 export type { Series } from "./metrics";

@@ -1,7 +1,7 @@
 // The public interface of rdb/. Other rooms import from here only.
 export { CRC64_BYTES, Crc64 } from "./crc64";
-export { RdbCutShort, RdbUnknownValue } from "./errors";
-export { Opcode, RdbType, WRITTEN_VERSION, hasFieldExpiries, kindOf } from "./format";
+export { RdbUnknownValue } from "./errors";
+export { RdbType, WRITTEN_VERSION, hasFieldExpiries, kindOf } from "./format";
 export type { ValueKind } from "./format";
 export { LzfDecoder } from "./lzf";
 export { RdbInput } from "./rdb-input";
@@ -17,7 +17,6 @@ export {
   writeStreamPart,
   writeStreamState,
 } from "./stream-writer";
-export { skipValue } from "./value-end";
 export { PAYLOAD_END_BYTES, hasChecksum, payloadEnd, payloadType } from "./payload";
 export { HEAD_BYTES, RdbFileReader, dumpVersion } from "./file-reader";
 export type { KeyRecord, RdbRecord } from "./file-reader";

@@ -9,7 +9,6 @@ export { DEFAULT_LIMITS } from "./limits";
 export type { ParserLimits } from "./limits";
 export { OutputBlock, OutputBlockPool } from "./output-blocks";
 export { ReplyParser } from "./reply-parser";
-export type { ReplyParserOptions } from "./reply-parser";
 export { PushReply, ReplyError, TypedReply } from "./reply-values";
 export type { Reply } from "./reply-values";
 export { ReplyCounter } from "./reply-counter";

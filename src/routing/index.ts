@@ -1,7 +1,6 @@
 // The door of routing/: the catalog as a value, and a node's copy of it.
 export {
   FIRST_CATALOG,
-  changed,
   checked,
   groupOf,
   orderedRangesOf,

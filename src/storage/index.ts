@@ -137,7 +137,7 @@ export {
   withoutFieldTimes,
 } from "./field-times";
 export type { FieldTimes, HashContents } from "./field-times";
-export { NativeStorage, openNativeStorage } from "./native/native-storage";
+export { openNativeStorage } from "./native/native-storage";
 export type { NativeStorageOptions } from "./native/native-engine";
 export {
   DATABASE_SPACES,

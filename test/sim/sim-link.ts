@@ -3,7 +3,8 @@
 import { assert } from "../../src/base/index";
 import type { SeededRandom } from "../../src/base/index";
 import { Connection } from "../../src/adapters/redis/connection/connection";
-import type { ClientSocket, RedisServer } from "../../src/adapters/redis/index";
+import type { RedisServer } from "../../src/adapters/redis/index";
+import type { ClientSocket } from "../../src/adapters/redis/sockets/socket-layer";
 import { ReplyParser, encodeCommand } from "../../src/resp/index";
 import type { OutputBlock, OutputBlockPool } from "../../src/resp/index";
 import type { Operation } from "./checks/history";

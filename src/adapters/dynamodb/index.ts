@@ -1,6 +1,5 @@
 // The door of adapters/dynamodb/: the DynamoDB API, and its HTTP server.
 export { ACTIONS } from "./actions/all-actions";
-export type { Caller } from "./actions/call";
 export { DynamoDbApi } from "./dynamodb-api";
 export { DynamoDbServer } from "./http/dynamodb-server";
 export { callerFor } from "./http/callers";

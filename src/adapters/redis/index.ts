@@ -2,22 +2,13 @@
 export { ALL_COMMANDS } from "./commands/index";
 export { CommandTable } from "./table/command-table";
 export type { Command, CommandSpec } from "./table/context";
-export type { ShutdownRequest } from "./program";
 export { RedisServer } from "./redis-server";
 export type { RedisServerOptions } from "./redis-server-options";
-export type {
-  ClientSocket,
-  Listener,
-  SocketHandler,
-  SocketLayerName,
-  TlsCertificates,
-} from "./sockets/socket-layer";
-export { StandIns } from "./forwarding/stand-ins";
+export type { TlsCertificates } from "./sockets/socket-layer";
 export { groupFigures } from "./accounting/group-figures";
 export { memoryFigures } from "./accounting/memory-figures";
 export { CommandRequests } from "./requests/command-requests";
 export { ParsedCommand } from "./requests/parsed-command";
-export type { RequestFailure, RequestOutcome } from "./requests/request-outcome";
-export type { CommandRequest } from "./requests/request-socket";
+export type { RequestFailure } from "./requests/request-outcome";
 export { shownClients } from "./cluster/cores";
 export type { CoreQuestion, Cores } from "./cluster/cores";

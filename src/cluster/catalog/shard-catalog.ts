@@ -1,26 +1,47 @@
-// The catalog on one node: its copy, and the means to change it.
+// Keeps a node's copy of the catalog up to date. Every node has a replica of group 1, so it reads the changes there:
+//
+//   leader of group 1 ──change 7──▶ rows of group 1 ──applied on each node──▶ its RouteEngine
+//
+// Without a leader of group 1, the copy just stays as it is.
+import type { Scheduler } from "../../base/index";
 import type { Evaluator } from "../../kv/index";
 import { RouteEngine } from "../../routing/index";
-import { CatalogFeed } from "./catalog-feed";
-import type { CatalogFeedOptions } from "./catalog-feed";
-import { HEAD_KEY, versionOf } from "./catalog-rows";
+import type { Storage } from "../../storage/index";
+import {
+  CATALOG_ROWS,
+  CHANGE_ROWS_END,
+  HEAD_KEY,
+  changeKey,
+  decodeCatalog,
+  decodeChange,
+  versionOf,
+} from "./catalog-rows";
 import { CatalogWriter } from "./catalog-writer";
 
-export interface ShardCatalogOptions extends Omit<CatalogFeedOptions, "engine"> {
-  /** That of the group which stores the catalog. */
+export interface ShardCatalogOptions {
+  readonly storage: Storage;
+  readonly scheduler: Scheduler;
+  /** The group that stores the catalog, and its evaluator. */
+  readonly group: number;
   readonly evaluator: Evaluator;
   /** Whether the cluster's level allows the rows of `shard-facts.ts`. */
   readonly keepsFacts?: () => boolean;
 }
 
-export class ShardCatalog extends CatalogFeed {
+const REFRESH_MS = 200;
+/** Far more than the rows of all slots and groups. A scan must have limits. */
+const LIMITS = { maxRows: 1_000_000, maxBytes: 256 * 1024 * 1024 };
+
+export class ShardCatalog {
   readonly writer: CatalogWriter;
+  private readAtIndex = -1;
+  private cancel: (() => void) | undefined;
+  private isStopped = false;
 
   constructor(
-    options: ShardCatalogOptions,
+    private readonly options: ShardCatalogOptions,
     readonly routes = new RouteEngine(),
   ) {
-    super({ ...options, engine: routes });
     this.writer = new CatalogWriter(options.evaluator, routes, options.keepsFacts);
   }
 
@@ -30,5 +51,50 @@ export class ShardCatalog extends CatalogFeed {
     const head = storage.get(group, HEAD_KEY, "anywhere");
     const stored = typeof head === "string" ? versionOf(head) : 0;
     return Math.max(stored, this.writer.evaluatedVersion) <= this.routes.catalog.version;
+  }
+
+  /** Follows the catalog from now on. Resolves when the copy shows all changes that this node had applied. */
+  start(): Promise<void> {
+    return new Promise((resolve) => this.refresh(resolve));
+  }
+
+  /** Whether the copy is at least as new as this entry of group 1. */
+  reaches(index: number): boolean {
+    return this.readAtIndex >= index;
+  }
+
+  /** From now on, this object leaves the storage alone. */
+  stop(): void {
+    this.isStopped = true;
+    this.cancel?.();
+  }
+
+  private refresh(done: () => void): void {
+    const { storage, group } = this.options;
+    const { index } = storage.readApplied(group);
+    if (index === this.readAtIndex) return this.refreshed(index, done);
+    const next = changeKey(this.routes.catalog.version + 1);
+    storage.loadScan(group, { lower: next, upper: CHANGE_ROWS_END, ...LIMITS }, ({ keys, values }) => {
+      if (this.isStopped) return;
+      // Old changes are deleted.
+      if (keys.length > 0 && keys[0] !== next) return this.readAll(index, done);
+      for (const change of values) this.routes.change(decodeChange(change));
+      this.refreshed(index, done);
+    });
+  }
+
+  private readAll(index: number, done: () => void): void {
+    const { storage, group } = this.options;
+    storage.loadScan(group, { ...CATALOG_ROWS, ...LIMITS }, ({ keys, values }) => {
+      if (this.isStopped) return;
+      this.routes.replace(decodeCatalog(keys, values));
+      this.refreshed(index, done);
+    });
+  }
+
+  private refreshed(index: number, done: () => void): void {
+    this.readAtIndex = index;
+    this.cancel = this.options.scheduler.after(REFRESH_MS, () => this.refresh(() => undefined));
+    done();
   }
 }

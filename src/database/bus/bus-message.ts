@@ -28,39 +28,16 @@
 // Only with a size limit, which needs level 5 or the option. Earlier releases ignore it:
 //
 //     groupSizes      format (u8) ‖ 17 (u8) ‖ for groups that the sender leads: group (u32) ‖ bytes (u64) ‖ 1 if it can evict (u8)
-import { BasaltError, ByteReader, bytesOf } from "../../base/index";
+import { ByteReader, Layout, bytesOf } from "../../base/index";
 import type { ByteString } from "../../base/index";
 import type { GroupSize } from "../../kv/index";
-import { getU32String, packStrings, timeBytes, u32String, unpackStrings } from "../../storage/index";
 import type { UserChanges } from "../../access/index";
-import { decodeSettings, encodeSettings } from "../settings/stored-settings";
+import { SETTINGS } from "../settings/stored-settings";
 import type { StoredSetting } from "../settings/stored-settings";
 
 const FORMAT = 1;
 const HEAD_BYTES = 2;
-const COUNT_HEAD_BYTES = 5;
-const GROUP_SIZE_BYTES = 13;
 const SUBSCRIPTION_KINDS = ["channel", "pattern", "shard"] as const;
-
-enum Kind {
-  channel = 1,
-  shard,
-  pause,
-  unpause,
-  users,
-  monitored,
-  monitor,
-  scripts,
-  script,
-  confirm,
-  confirmed,
-  subscriptions,
-  resubscribe,
-  sharedSettings,
-  ownSettings,
-  catchUp,
-  groupSizes,
-}
 
 export type PauseKind = "write" | "all";
 export type SubscriptionKind = (typeof SUBSCRIPTION_KINDS)[number];
@@ -100,121 +77,66 @@ export type BusMessage =
   | { readonly kind: "sharedSettings"; readonly settings: readonly StoredSetting[] }
   | { readonly kind: "ownSettings"; readonly pairs: readonly (readonly [ByteString, ByteString])[] };
 
+const { u8, u32, u64 } = Layout;
+const PACKED = Layout.text(Layout.varint);
+const PAIRS = Layout.of({ first: PACKED, second: PACKED })
+  .as<readonly [ByteString, ByteString]>(
+    ([first, second]) => ({ first, second }),
+    ({ first, second }) => [first, second],
+  )
+  .list();
+const USER_ROWS = PAIRS.as<UserChanges["rows"]>(
+  (rows) => Array.from(rows, ([name, row = ""]) => [name, row]),
+  (pairs) => new Map(pairs.map(([name, row]) => [name, row === "" ? undefined : row])),
+);
+const COUNT = Layout.of({ kind: u8.choice(SUBSCRIPTION_KINDS), count: u32, name: Layout.bytes() });
+const PACKED_COUNT = PACKED.as(COUNT.encode, (bytes) => COUNT.decode(bytes));
+const ROUND = { node: u64, number: u64 };
+
+/** In the order of their numbers, from 1. The payload of a published message and the line of MONITOR follow, because they may be long. */
+const FIELDS = {
+  channel: Layout.of({ channel: Layout.text(u32) }),
+  shard: Layout.of({ channel: Layout.text(u32) }),
+  pause: Layout.of({ holds: u8.choice(["write", "all"]), durationMs: u64 }),
+  unpause: Layout.of({}),
+  users: Layout.of({ changes: Layout.of({ previous: PACKED, version: PACKED, rows: USER_ROWS }) }),
+  monitored: Layout.of({}),
+  monitor: Layout.of({}),
+  scripts: Layout.of({}),
+  script: Layout.of({ code: Layout.bytes() }),
+  confirm: Layout.of(ROUND),
+  confirmed: Layout.of(ROUND),
+  subscriptions: Layout.of({ ...ROUND, table: u32, counts: PACKED_COUNT.list() }),
+  resubscribe: Layout.of(ROUND),
+  sharedSettings: Layout.of({ settings: SETTINGS }),
+  ownSettings: Layout.of({ pairs: PAIRS }),
+  catchUp: Layout.of(ROUND),
+  groupSizes: Layout.of({ sizes: Layout.of({ group: u32, bytes: u64, canEvict: Layout.flag }).list() }),
+};
+const KINDS = Object.keys(FIELDS) as (keyof typeof FIELDS)[];
+
 export function encodeBusMessage(message: BusMessage): Buffer {
-  const { kind } = message;
-  const head = String.fromCharCode(FORMAT, Kind[kind === "published" ? message.to : kind]);
-  const start = bytesOf(head + fieldsOf(message));
-  const rest = kind === "published" ? message.payload : kind === "monitored" ? message.line : undefined;
+  const kind = message.kind === "published" ? message.to : message.kind;
+  // The kind decides the fields.
+  const start = bytesOf(
+    String.fromCharCode(FORMAT, KINDS.indexOf(kind) + 1) + FIELDS[kind].encode(message as never),
+  );
+  const rest =
+    message.kind === "published" ? message.payload : message.kind === "monitored" ? message.line : undefined;
   return rest === undefined ? start : Buffer.concat([start, typeof rest === "string" ? bytesOf(rest) : rest]);
 }
 
-/** Without the payload of a published message and the line of MONITOR, which may be long. */
-function fieldsOf(message: BusMessage): ByteString {
-  switch (message.kind) {
-    case "published":
-      return u32String(message.channel.length) + message.channel;
-    case "pause":
-      return flag(message.holds === "all") + timeBytes(message.durationMs);
-    case "users": {
-      const { previous, version, rows } = message.changes;
-      return packStrings([previous, version, ...[...rows].flatMap(([name, row]) => [name, row ?? ""])]);
-    }
-    case "script":
-      return message.code;
-    case "subscriptions": {
-      const counts = message.counts.map(
-        ({ kind, count, name }) =>
-          String.fromCharCode(SUBSCRIPTION_KINDS.indexOf(kind)) + u32String(count) + name,
-      );
-      return (
-        timeBytes(message.node) + timeBytes(message.number) + u32String(message.table) + packStrings(counts)
-      );
-    }
-    case "sharedSettings":
-      return encodeSettings(message.settings);
-    case "ownSettings":
-      return packStrings(message.pairs.flat());
-    case "groupSizes":
-      return message.sizes
-        .map((size) => u32String(size.group) + timeBytes(size.bytes) + flag(size.canEvict))
-        .join("");
-    default:
-      return "node" in message ? timeBytes(message.node) + timeBytes(message.number) : "";
-  }
-}
-
-function flag(isSet: boolean): ByteString {
-  return isSet ? "\x01" : "\0";
-}
-
-/** Returns undefined for a message of a later version, or one that is damaged. */
+/**
+ * Returns undefined for a message of a later version, or one that is damaged. Messages may get lost, so every node also finds their contents
+ * in another way.
+ */
 export function decodeBusMessage(bytes: Buffer): BusMessage | undefined {
-  if (bytes.length < HEAD_BYTES || bytes[0] !== FORMAT) return undefined;
+  const kind = bytes[0] === FORMAT ? KINDS[(bytes[1] ?? 0) - 1] : undefined;
+  if (kind === undefined) return undefined;
   const reader = new ByteReader(bytes, HEAD_BYTES);
-  try {
-    const message = decodeFields(bytes, reader);
-    return reader.failed ? undefined : message;
-  } catch (error) {
-    // Messages may get lost, so every node also finds their contents in another way.
-    if (error instanceof BasaltError) return undefined;
-    throw error;
-  }
-}
-
-/** Throws a BasaltError if packed strings are damaged. */
-function decodeFields(bytes: Buffer, reader: ByteReader): BusMessage | undefined {
-  const kind = Kind[bytes[1]!] as keyof typeof Kind | undefined;
-  const rest = (): ByteString => bytes.toString("latin1", reader.at);
-  switch (kind) {
-    case "channel":
-    case "shard": {
-      const channel = bytes.toString("latin1", reader.skip(reader.u32()), reader.at);
-      return { kind: "published", to: kind, channel, payload: bytes.subarray(reader.at) };
-    }
-    case "pause":
-      return { kind, holds: reader.u8() === 1 ? "all" : "write", durationMs: reader.u64() };
-    case "users": {
-      const [versions, ...users] = pairsOf(unpackStrings(rest()));
-      const rows = new Map(users.map(([name, row]) => [name, row === "" ? undefined : row]));
-      return versions && { kind, changes: { previous: versions[0], version: versions[1], rows } };
-    }
-    case "monitored":
-      return { kind, line: bytes.subarray(HEAD_BYTES) };
-    case "script":
-      return { kind, code: rest() };
-    case "confirm":
-    case "confirmed":
-    case "catchUp":
-    case "resubscribe":
-      return { kind, node: reader.u64(), number: reader.u64() };
-    case "subscriptions": {
-      const head = { node: reader.u64(), number: reader.u64(), table: reader.u32() };
-      const counts = unpackStrings(rest()).map(subscriptionCountOf);
-      return counts.every((count) => count !== undefined) ? { kind, ...head, counts } : undefined;
-    }
-    case "sharedSettings":
-      return { kind, settings: decodeSettings(rest()) };
-    case "ownSettings":
-      return { kind, pairs: pairsOf(unpackStrings(rest())) };
-    case "groupSizes": {
-      const size = (): GroupSize => ({
-        group: reader.u32(),
-        bytes: reader.u64(),
-        canEvict: reader.u8() === 1,
-      });
-      return { kind, sizes: Array.from({ length: Math.ceil(reader.remaining / GROUP_SIZE_BYTES) }, size) };
-    }
-    default:
-      return kind && { kind };
-  }
-}
-
-function subscriptionCountOf(text: ByteString): SubscriptionCount | undefined {
-  const kind = SUBSCRIPTION_KINDS[text.charCodeAt(0)];
-  if (kind === undefined || text.length < COUNT_HEAD_BYTES) return undefined;
-  return { kind, count: getU32String(text, 1), name: text.slice(COUNT_HEAD_BYTES) };
-}
-
-function pairsOf(strings: readonly ByteString[]): [ByteString, ByteString][] {
-  return Array.from({ length: strings.length >> 1 }, (_, at) => [strings[2 * at]!, strings[2 * at + 1]!]);
+  const fields = FIELDS[kind].read(reader);
+  if (reader.failed) return undefined;
+  if (kind === "monitored") return { kind, line: bytes.subarray(reader.at) };
+  if (kind !== "channel" && kind !== "shard") return { kind, ...fields } as BusMessage;
+  return { kind: "published", to: kind, ...fields, payload: bytes.subarray(reader.at) } as BusMessage;
 }

@@ -1,11 +1,10 @@
 // The parameters that CONFIG SET has changed for the whole cluster, as bytes. README.md in src/storage describes the row.
-import { BasaltError } from "../../base/index";
+import { Layout, StoredFormat } from "../../base/index";
 import type { ByteString } from "../../base/index";
-import { MetaField, metaKey, packStrings, unpackStrings } from "../../storage/index";
+import { MetaField, metaKey } from "../../storage/index";
 
 /** A row of group 1. */
 export const SETTINGS_KEY = metaKey(MetaField.settings);
-const FORMAT = "\x01";
 
 export interface StoredSetting {
   readonly name: ByteString;
@@ -20,37 +19,24 @@ export interface CopiedSetting extends StoredSetting {
   readonly replaced: ByteString;
 }
 
-export function encodeSettings(settings: readonly StoredSetting[]): ByteString {
-  return FORMAT + packStrings(settings.flatMap(({ name, value, version }) => [name, value, version]));
-}
+const PACKED = Layout.text(Layout.varint);
+const SETTING = Layout.of({ name: PACKED, value: PACKED, version: PACKED });
+export const SETTINGS = SETTING.list().format(1);
+const ROW = new StoredFormat(SETTINGS, "The stored settings");
+const COPY = new StoredFormat(SETTING.and({ replaced: PACKED }).list().format(1), "The stored settings");
+
+export const encodeSettings = SETTINGS.encode;
 
 /** Throws BasaltError CORRUPT_ROW. */
-export function decodeSettings(row: ByteString | null): StoredSetting[] {
-  return recordsOf(row, 3).map(([name = "", value = "", version = ""]) => ({ name, value, version }));
+export function decodeSettings(row: ByteString | null): readonly StoredSetting[] {
+  return row === null ? [] : ROW.decode(row);
 }
 
 export function encodeCopy(settings: readonly CopiedSetting[]): ByteString {
-  const strings = settings.flatMap(({ name, value, version, replaced }) => [name, value, version, replaced]);
-  return FORMAT + packStrings(strings);
+  return COPY.encode(settings);
 }
 
 /** Throws BasaltError CORRUPT_ROW. */
-export function decodeCopy(copy: ByteString | null): CopiedSetting[] {
-  return recordsOf(copy, 4).map(([name = "", value = "", version = "", replaced = ""]) => {
-    return { name, value, version, replaced };
-  });
-}
-
-function recordsOf(row: ByteString | null, width: number): (readonly ByteString[])[] {
-  if (row === null) return [];
-  const strings = unpackStrings(row.slice(FORMAT.length));
-  if (!row.startsWith(FORMAT) || strings.length % width !== 0) {
-    throw new BasaltError(
-      "CORRUPT_ROW",
-      "The stored settings cannot be decoded. Restore this node from another copy.",
-    );
-  }
-  return Array.from({ length: strings.length / width }, (_, at) =>
-    strings.slice(at * width, (at + 1) * width),
-  );
+export function decodeCopy(copy: ByteString | null): readonly CopiedSetting[] {
+  return copy === null ? [] : COPY.decode(copy);
 }

@@ -49,10 +49,6 @@ export class ServerClusterView implements ClusterView {
     return this.options.group.status.lastIndex;
   }
 
-  get commitIndex(): number {
-    return this.options.group.status.commitIndex;
-  }
-
   get appliedIndex(): number {
     return this.options.group.status.appliedIndex;
   }

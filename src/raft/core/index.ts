@@ -1,12 +1,12 @@
 // Public interface of raft/core/, the pure Raft state machine. Start reading at `RawNode`. README.md describes the
 // contract with the host.
-export type { LogSink, RaftConfig, RandomSource } from "./config";
+export type { RaftConfig, RandomSource } from "./config";
 export { isTransferCampaign } from "./election";
 export { encodedSize } from "./log/entry-size";
 export type { LogGap, RaftStorage } from "./log/storage";
 export { Message, MessageType } from "./message";
 export { ConfChangeTransition, ConfChangeType, decodeConfChange } from "./quorum/conf-change";
-export type { ConfChange, ConfChangeSingle } from "./quorum/conf-change";
+export type { ConfChange } from "./quorum/conf-change";
 export { EVERY_INDEX, VoteResult, jointCommitted, jointVote } from "./quorum/quorum";
 export type { AckedIndexes } from "./quorum/quorum";
 export { RawNode } from "./raw-node";

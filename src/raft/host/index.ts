@@ -5,7 +5,7 @@ export type { DiskRoom, GroupHandle, GroupListener, GroupReport } from "./group-
 export { decodeClusterRecord, encodeClusterRecord } from "./identity/cluster-record";
 export type { ClusterRecord } from "./identity/cluster-record";
 export { Founding } from "./identity/founding";
-export type { FoundingRefusal, Introduction } from "./identity/founding";
+export type { Introduction } from "./identity/founding";
 export type { GroupMessage, PeerBatch, PeerTransport } from "./messages/transport";
 export { NodeHost } from "./node-host";
 export type { NodeHostOptions } from "./node-host";

@@ -7,7 +7,7 @@ import { performance } from "node:perf_hooks";
 import { runCommandLine, serve } from "../../../src/cli/index";
 import { createLogger } from "../../../src/observability/index";
 import { startServer } from "../../../src/server/index";
-import { NativeStorage } from "../../../src/storage/index";
+import { NativeStorage } from "../../../src/storage/native/native-storage";
 import type { RunningFaults, TestFaults } from "../../../src/addon/index";
 
 interface Steering extends TestFaults {

@@ -3,14 +3,8 @@
 //
 // After each step, the cluster checks the properties of Raft's figure 3, and that reads are linearizable.
 import { ConfChangeTransition, ConfChangeType, Message, MessageType } from "../../../src/raft/core/index";
-import type {
-  ConfChangeSingle,
-  LogIndex,
-  NodeId,
-  RaftConfig,
-  ReadState,
-  Term,
-} from "../../../src/raft/core/index";
+import type { LogIndex, NodeId, RaftConfig, ReadState, Term } from "../../../src/raft/core/index";
+import type { ConfChangeSingle } from "../../../src/raft/core/quorum/conf-change";
 import type { SeededRandom } from "../../../src/base/index";
 import { EMPTY_CONF_STATE } from "../../../src/raft/core/types";
 import { Member, NOTHING_APPLIED } from "./member";

@@ -1,7 +1,7 @@
 // The short notation of configuration changes: v1 makes node 1 a voter, l1 makes it a learner, r1 removes it, u1
 // updates it.
 import { ConfChangeType } from "../../../src/raft/core/index";
-import type { ConfChangeSingle } from "../../../src/raft/core/index";
+import type { ConfChangeSingle } from "../../../src/raft/core/quorum/conf-change";
 
 const TYPES: ReadonlyMap<string, ConfChangeType> = new Map([
   ["v", ConfChangeType.addNode],

@@ -6,15 +6,8 @@ import {
   NO_NODE,
   decodeConfChange,
 } from "../../../src/raft/core/index";
-import type {
-  ConfChangeSingle,
-  Entry,
-  HardState,
-  Message,
-  NodeId,
-  ReadState,
-  Snapshot,
-} from "../../../src/raft/core/index";
+import type { Entry, HardState, Message, NodeId, ReadState, Snapshot } from "../../../src/raft/core/index";
+import type { ConfChangeSingle } from "../../../src/raft/core/quorum/conf-change";
 import { confStateText } from "../../../src/raft/core/membership";
 import { messageTypeName } from "../../../src/raft/core/message";
 import type { Ready } from "../../../src/raft/core/ready";

@@ -1,6 +1,6 @@
 // Collects the log lines of the nodes and the lines of the handlers in one stream, filtered by one level. The highest
 // level silences the handlers, too. Lines that are written inside `indented` are indented by two spaces.
-import type { LogSink } from "../../../src/raft/core/index";
+import type { LogSink } from "../../../src/raft/core/config";
 import { ScriptError } from "./arguments";
 
 const LEVELS = ["DEBUG", "INFO", "WARN", "ERROR", "FATAL", "NONE"];

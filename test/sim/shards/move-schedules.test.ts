@@ -107,7 +107,7 @@ schedule(
   async (cluster) => {
     await cluster.send(2, ...STRINGS.map((key) => `SET ${key} 1`));
     const { shards } = cluster.process(3);
-    const { engine } = shards["options"];
+    const engine = shards.routes;
     const change = engine.change.bind(engine);
     engine.change = (): void => undefined;
     await cluster.ended(await cluster.submit({ kind: "split", shard: 1 }));

@@ -1,7 +1,8 @@
 // An operator who moves keys all the time, while clients and faults go on. It submits jobs of every kind, and pauses, cancels and rolls back some.
 import { assert, slotOfString } from "../../../src/base/index";
 import type { SeededRandom } from "../../../src/base/index";
-import type { Job, JobRequest, Jobs } from "../../../src/cluster/index";
+import type { Job, Jobs } from "../../../src/cluster/index";
+import type { JobRequest } from "../../../src/cluster/jobs/job";
 import { presentGroups } from "../../../src/routing/catalog";
 import { KeySet } from "../../../src/routing/index";
 import { accountKey, journalKey } from "../../cluster/bank/ledger";

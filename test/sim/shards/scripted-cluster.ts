@@ -1,6 +1,7 @@
 // A simulated cluster of three shards without clients and faults of its own. A test sends commands, submits jobs, and holds back the requests of moves.
 import { slotOfString } from "../../../src/base/index";
-import type { Job, JobRequest } from "../../../src/cluster/index";
+import type { Job } from "../../../src/cluster/index";
+import type { JobRequest } from "../../../src/cluster/jobs/job";
 import type { CallName, Envelope } from "../../../src/cluster/moves/move-messages";
 import { KeySet } from "../../../src/routing/index";
 import type { ClusterProcess, ClusterSabotage } from "../cluster/nodes/cluster-process";

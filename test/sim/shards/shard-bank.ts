@@ -9,8 +9,8 @@ import type {
   KeyError,
   OrderedKeys,
   RefusalReason,
-  Result,
 } from "../../../src/adapters/grpc/ordered/index";
+import type { Result } from "../../../src/adapters/grpc/ordered/call";
 import type { ServerConfig } from "../../../src/config/index";
 import { FIRST_ORDERED_ROUTE } from "../../../src/routing/index";
 import type { CatalogChange } from "../../../src/routing/index";

@@ -1,6 +1,6 @@
 // Calls the DynamoDB API on random nodes of a simulated cluster, as an SDK would over HTTP.
 import { ACTIONS, DynamoDbApi } from "../../../src/adapters/dynamodb/index";
-import type { Caller } from "../../../src/adapters/dynamodb/index";
+import type { Caller } from "../../../src/adapters/dynamodb/actions/call";
 import { encodeError, encodeReply } from "../../../src/adapters/dynamodb/requests/body";
 import type { Json } from "../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError } from "../../../src/adapters/dynamodb/store/index";

@@ -4,7 +4,7 @@
 import { SeededRandom, TurnEndTasks, assert } from "../../../src/base/index";
 import type { ByteString, Clock, Scheduler, TurnPhase } from "../../../src/base/index";
 import { Evaluator, NodeMemory } from "../../../src/kv/index";
-import type { EvaluatorOptions } from "../../../src/kv/index";
+import type { EvaluatorOptions } from "../../../src/kv/evaluator-options";
 import type { GroupHandle } from "../../../src/raft/host/index";
 import { LogBatch } from "../../../src/storage/index";
 import { MemoryDisk } from "../../sim/storage/memory-disk";

@@ -2,7 +2,7 @@
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LogWriter } from "../../../src/observability/index";
+import { LogWriter } from "../../../src/observability/log-writer";
 
 let directory: string;
 beforeEach(() => {

@@ -1,5 +1,6 @@
 // Tests the two forms of a log line: JSON for programs and one readable line for people.
-import { createLogger, flushLogger, readableLine } from "../../../src/observability/index";
+import { createLogger, flushLogger } from "../../../src/observability/index";
+import { readableLine } from "../../../src/observability/readable-line";
 import { BasaltError } from "../../../src/base/index";
 
 function collected(): { lines: string[]; write(line: string): void } {

@@ -4,7 +4,6 @@ import {
   Crc64,
   LzfDecoder,
   PAYLOAD_END_BYTES,
-  RdbCutShort,
   RdbInput,
   RdbOutput,
   RdbType,
@@ -14,8 +13,9 @@ import {
   kindOf,
   payloadEnd,
   payloadType,
-  skipValue,
 } from "../../../src/rdb/index";
+import { skipValue } from "../../../src/rdb/value-end";
+import { RdbCutShort } from "../../../src/rdb/errors";
 import { currentValues, redisValues } from "./redis-values";
 import type { RedisValue } from "./redis-values";
 

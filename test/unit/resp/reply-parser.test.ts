@@ -5,9 +5,9 @@ import {
   ReplyCounter,
   ReplyError,
   ReplyParser,
-  type ReplyParserOptions,
   TypedReply,
 } from "../../../src/resp/index";
+import type { ReplyParserOptions } from "../../../src/resp/reply-parser";
 import { byteByByte, bytes, cut } from "./parsing";
 
 function read(chunks: readonly Buffer[], options?: ReplyParserOptions): Reply[] {

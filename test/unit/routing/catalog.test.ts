@@ -1,12 +1,12 @@
 import {
   FIRST_CATALOG,
   RouteEngine,
-  changed,
   distribute,
   removeGroup,
   routeOf,
   split,
 } from "../../../src/routing/index";
+import { changed } from "../../../src/routing/catalog";
 import type { Catalog, CatalogChange, ShardGroup } from "../../../src/routing/index";
 
 const GROUPS: readonly ShardGroup[] = [1, 2, 3].map((id) => ({ id, founders: [1], isRemoved: false }));

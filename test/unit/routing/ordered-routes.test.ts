@@ -2,13 +2,13 @@ import {
   FIRST_CATALOG,
   FIRST_ORDERED_ROUTE,
   addGroup,
-  changed,
   checked,
   distribute,
   orderedRouteOf,
   removeGroup,
   splitOrdered,
 } from "../../../src/routing/index";
+import { changed } from "../../../src/routing/catalog";
 import type { Catalog } from "../../../src/routing/index";
 
 const NOW = { ms: 1000, counter: 2 };

@@ -4,7 +4,8 @@ import { BasaltError, assert } from "../../../../src/base/index";
 import type { SeededRandom } from "../../../../src/base/index";
 import type { Connection } from "../../../../src/adapters/redis/connection/connection";
 import { StandIn } from "../../../../src/adapters/redis/forwarding/stand-in";
-import type { CommandSpec, RedisServer, StandIns } from "../../../../src/adapters/redis/index";
+import type { CommandSpec, RedisServer } from "../../../../src/adapters/redis/index";
+import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
 import type {
   ClusterStart,
   OpenGroup,

@@ -24,7 +24,7 @@ import type {
 } from "../../../../src/transactions/index";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { endpointOf } from "../../../../src/cluster/addresses";
-import type { Links, LinksOptions } from "../../../../src/node/index";
+import type { Links, LinksOptions } from "../../../../src/node/cluster/links";
 import type { Agenda } from "../agenda";
 import type { ForwardingPath } from "../clients/forwarding-path";
 import type { Network } from "../network";

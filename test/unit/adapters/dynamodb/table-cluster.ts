@@ -1,7 +1,7 @@
 // The DynamoDB API on three nodes in memory. Node n leads group n at first, and the slots alternate between the groups. Requests and replies
 // pass through their JSON. This file is shared by tests and holds no test.
 import { ACTIONS, DynamoDbApi } from "../../../../src/adapters/dynamodb/index";
-import type { Caller } from "../../../../src/adapters/dynamodb/index";
+import type { Caller } from "../../../../src/adapters/dynamodb/actions/call";
 import { encodeError, encodeReply } from "../../../../src/adapters/dynamodb/requests/body";
 import type { Json } from "../../../../src/adapters/dynamodb/requests/shapes";
 import { DynamoError, TableStore, itemRow } from "../../../../src/adapters/dynamodb/store/index";

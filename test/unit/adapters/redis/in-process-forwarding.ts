@@ -7,7 +7,7 @@ import type {
   ForwardingTransport,
   Receiver,
 } from "../../../../src/dispatch/index";
-import type { StandIns } from "../../../../src/adapters/redis/index";
+import type { StandIns } from "../../../../src/adapters/redis/forwarding/stand-ins";
 
 interface Attached {
   readonly receiver: Receiver;

@@ -17,7 +17,7 @@ import { KeySet } from "../../../../src/routing/index";
 import type { TransactionTransport } from "../../../../src/transactions/index";
 import type { RaftGroup } from "../../../../src/raft/host/index";
 import { ALL_COMMANDS, CommandTable } from "../../../../src/adapters/redis/index";
-import type { SocketHandler } from "../../../../src/adapters/redis/index";
+import type { SocketHandler } from "../../../../src/adapters/redis/sockets/socket-layer";
 import { OutputBlockPool, ReplyError, ReplyParser, encodeCommand } from "../../../../src/resp/index";
 import type { Reply } from "../../../../src/resp/index";
 import { fixedLevel } from "../../../support/fixed-level";
@@ -131,10 +131,6 @@ export class GroupView implements ClusterView {
 
   get lastIndex(): number {
     return this.host.group.status.lastIndex;
-  }
-
-  get commitIndex(): number {
-    return this.host.group.status.commitIndex;
   }
 
   get appliedIndex(): number {

@@ -1,4 +1,5 @@
-import { FIRST_ORDERED_ROUTE, changed, splitOrdered } from "../../../../src/routing/index";
+import { FIRST_ORDERED_ROUTE, splitOrdered } from "../../../../src/routing/index";
+import { changed } from "../../../../src/routing/catalog";
 import type { Catalog, CatalogChange, Route } from "../../../../src/routing/index";
 import {
   changeKey,

@@ -1,5 +1,5 @@
 // Tests how the catalog is changed by the leader of group 1 and followed by all nodes.
-import { CatalogFeed } from "../../../../src/cluster/catalog/catalog-feed";
+import { ShardCatalog } from "../../../../src/cluster/catalog/shard-catalog";
 import { CatalogWriter } from "../../../../src/cluster/catalog/catalog-writer";
 import {
   FIRST_CATALOG,
@@ -38,9 +38,9 @@ class CatalogNode extends KvNode {
   }
 }
 
-function feedOf(node: KvNode, engine: RouteEngine): CatalogFeed {
+function feedOf(node: KvNode, engine: RouteEngine): ShardCatalog {
   const { storage, scheduler } = node;
-  const feed = new CatalogFeed({ storage, scheduler, group: GROUP, engine });
+  const feed = new ShardCatalog({ storage, scheduler, group: GROUP, evaluator: node.evaluator }, engine);
   void feed.start();
   return feed;
 }

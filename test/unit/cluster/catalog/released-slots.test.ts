@@ -1,13 +1,7 @@
 // The slots that a group has given up, and how the catalog gives them to another group.
 import { ReleasedSlots } from "../../../../src/cluster/catalog/released-slots";
-import {
-  FIRST_CATALOG,
-  addGroup,
-  changed,
-  reassign,
-  removeGroup,
-  routeOf,
-} from "../../../../src/routing/index";
+import { FIRST_CATALOG, addGroup, reassign, removeGroup, routeOf } from "../../../../src/routing/index";
+import { changed } from "../../../../src/routing/catalog";
 import type { Catalog } from "../../../../src/routing/index";
 
 const NOW = { ms: 1000, counter: 2 };

@@ -7,7 +7,8 @@ import {
   decodeMessage,
   encodeMessage,
 } from "../../../../src/cluster/moves/move-messages";
-import { OWNERSHIP_ROW, decodeOwnership, encodeOwnership } from "../../../../src/kv/index";
+import { OWNERSHIP_ROW } from "../../../../src/kv/index";
+import { decodeOwnership, encodeOwnership } from "../../../../src/kv/ownership/ownership-row";
 import { KeySet } from "../../../../src/routing/index";
 
 const KEYS = KeySet.ofSlots(7, 9).union(KeySet.ofOrdered("\0a\xff", ""));

@@ -1,7 +1,6 @@
 // Tests how the cluster remembers which entries its members have acknowledged.
-import { LogEnds } from "../../../../src/cluster/index";
-import type { LogEnd } from "../../../../src/cluster/index";
-import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
+import { LOG_ENDS, LogEnds } from "../../../../src/cluster/nodes/log-ends";
+import type { LogEnd } from "../../../../src/cluster/nodes/log-ends";
 import { GROUP, KvNode } from "../../kv/kv-node";
 
 const ENDS: readonly LogEnd[] = [

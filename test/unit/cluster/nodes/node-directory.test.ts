@@ -1,8 +1,9 @@
 // Tests how the addresses of nodes are stored and followed.
-import { NOT_STARTED, NodeDirectory, dismissOthers, storedNodes } from "../../../../src/cluster/index";
+import { NodeDirectory } from "../../../../src/cluster/index";
+import { NODE_ROW, NOT_STARTED, decodeNodeRow, nodeRowKey } from "../../../../src/cluster/nodes/node-row";
+import { dismissOthers, storedNodes } from "../../../../src/cluster/nodes/node-directory";
 import { Watcher } from "../../../../src/kv/index";
 import type { NodeRow } from "../../../../src/cluster/index";
-import { NODE_ROW, decodeNodeRow, nodeRowKey } from "../../../../src/cluster/nodes/node-row";
 import { endlessLongWrites } from "../../kv/endless-long-writes";
 import { GROUP, KvNode } from "../../kv/kv-node";
 

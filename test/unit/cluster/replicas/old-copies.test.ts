@@ -1,7 +1,7 @@
 // A node whose directory is an old copy is refused. A node that has retired a replica is not, although it lacks that log.
 import { MAX_GENERATION, replicaIdOf } from "../../../../src/base/index";
 import { MemberLogs } from "../../../../src/cluster/index";
-import type { Replica } from "../../../../src/cluster/index";
+import type { Replica } from "../../../../src/cluster/shards/shard-groups";
 import type { ToldLog } from "../../../../src/cluster/membership/member-logs";
 import { LOG_ENDS } from "../../../../src/cluster/nodes/log-ends";
 import type { Storage } from "../../../../src/storage/index";

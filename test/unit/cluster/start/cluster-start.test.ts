@@ -1,7 +1,7 @@
 // Tests which directories may start alone. A mistake here would split a cluster in two.
 import { SeededRandom } from "../../../../src/base/index";
 import type { ServerConfig } from "../../../../src/config/index";
-import { storeNodes } from "../../../../src/cluster/index";
+import { storeNodes } from "../../../../src/cluster/nodes/node-directory";
 import { createLogger } from "../../../../src/observability/index";
 import { clusterStart, syncRecord } from "../../../../src/cluster/start/cluster-start";
 import type { ClusterStart } from "../../../../src/cluster/start/cluster-start";

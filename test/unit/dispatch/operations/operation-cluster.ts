@@ -3,7 +3,8 @@
 import { assert, bytesOf } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
 import { Operations } from "../../../../src/dispatch/index";
-import type { Operation, Outcome, Rows, RunOptions, Target } from "../../../../src/dispatch/index";
+import type { Operation, Outcome, Rows, Target } from "../../../../src/dispatch/index";
+import type { RunOptions } from "../../../../src/dispatch/operations/operation";
 import { allReady, isLater, loaded } from "../../../../src/kv/index";
 import type { Evaluator, HlcTime, Steps } from "../../../../src/kv/index";
 import { COMMIT_TIME, Space } from "../../../../src/storage/index";

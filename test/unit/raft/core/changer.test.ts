@@ -12,7 +12,7 @@ import type { ChangeOutcome, ChangeResult } from "../../../../src/raft/core/quor
 import { confStateOf, confStatesEquivalent } from "../../../../src/raft/core/quorum/configuration";
 import type { Configuration } from "../../../../src/raft/core/quorum/configuration";
 import { ConfChangeType } from "../../../../src/raft/core/index";
-import type { ConfChangeSingle } from "../../../../src/raft/core/index";
+import type { ConfChangeSingle } from "../../../../src/raft/core/quorum/conf-change";
 
 const SEED = Number(process.env["RAFT_SEED"] ?? 19);
 

@@ -1,6 +1,7 @@
 // Tests changes of a group's members: simple and joint changes, crashes in between, and refusals.
 import { ConfChangeTransition, ConfChangeType } from "../../../../src/raft/core/index";
-import type { ConfChange, ConfChangeSingle } from "../../../../src/raft/core/index";
+import type { ConfChange } from "../../../../src/raft/core/index";
+import type { ConfChangeSingle } from "../../../../src/raft/core/quorum/conf-change";
 import { decodeConfiguration } from "../../../../src/raft/host/configuration-record";
 import { ELECTION_MS, HostCluster, TICK_MS } from "./host-cluster";
 import { GROUP, HostNode } from "./host-node";

@@ -9,7 +9,7 @@
 // This file is shared by tests and holds no test.
 import { SeededRandom } from "../../../../src/base/index";
 import { ConfChangeTransition, ConfChangeType, Message } from "../../../../src/raft/core/index";
-import type { ConfChangeSingle } from "../../../../src/raft/core/index";
+import type { ConfChangeSingle } from "../../../../src/raft/core/quorum/conf-change";
 import type { PeerBatch } from "../../../../src/raft/host/index";
 import { MemoryDisk } from "../../../sim/storage/memory-disk";
 import { GROUP, HostNode } from "./host-node";

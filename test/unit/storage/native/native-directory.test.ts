@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openNativeStorage } from "../../../../src/storage/index";
-import type { NativeStorage } from "../../../../src/storage/index";
+import type { NativeStorage } from "../../../../src/storage/native/native-storage";
 import { put } from "../log-builder";
 import { NativeNode, TemporaryDirectory } from "./native-node";
 

@@ -7,12 +7,12 @@ import { assert } from "../../../../src/base/index";
 import type { ByteString } from "../../../../src/base/index";
 import { LogBatch, Space, notInMemory, openNativeStorage } from "../../../../src/storage/index";
 import type {
-  NativeStorage,
   NativeStorageOptions,
   ScanPage,
   ScanRequest,
   StorageListener,
 } from "../../../../src/storage/index";
+import type { NativeStorage } from "../../../../src/storage/native/native-storage";
 import { payloadOf } from "../log-builder";
 import type { TestOperation } from "../log-builder";
 

@@ -85,7 +85,7 @@ function nodeLine(
     flags.join(","),
     isMaster || master === undefined ? "-" : topology.idOf(master.id),
     "0",
-    String(member.lastHeardMs ?? 0),
+    "0",
     String(view.term),
     member.isConnected ? "connected" : "disconnected",
     ...map.rangesOf(member).map(({ first, last }) => (first === last ? String(first) : `${first}-${last}`)),
@@ -177,14 +177,13 @@ export function links({ reply, server }: ClusterContext): void {
   const connected = topology.others(topology.view.self).filter(({ isConnected }) => isConnected);
   reply.array(connected.length);
   for (const member of connected) {
-    const queuedBytes = member.queuedBytes ?? 0;
     writeReply(reply, {
       direction: "to",
       node: topology.idOf(member.id),
-      "create-time": member.connectedSinceMs ?? 0,
-      events: queuedBytes > 0 ? "rw" : "r",
-      "send-buffer-allocated": queuedBytes,
-      "send-buffer-used": queuedBytes,
+      "create-time": 0,
+      events: "r",
+      "send-buffer-allocated": 0,
+      "send-buffer-used": 0,
     });
   }
 }

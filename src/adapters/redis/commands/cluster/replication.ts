@@ -67,12 +67,8 @@ export function replicationLines(server: ClusterServer, replicationId: string): 
     ...(isMaster(server) ? ["role:master"] : ["role:slave", ...masterLines(server)]),
     `connected_slaves:${replicas.length}`,
     ...replicas.map((member, i) => {
-      const { host, redisPort, redisTlsPort = 0, lastHeardMs, syncedIndex } = member;
-      const lag =
-        lastHeardMs === undefined
-          ? ""
-          : `,lag=${Math.max(0, Math.round((server.clock.wallMs() - lastHeardMs) / 1000))}`;
-      return `slave${i}:ip=${host},port=${redisPort || redisTlsPort},state=online,offset=${syncedIndex}${lag}`;
+      const { host, redisPort, redisTlsPort = 0, syncedIndex } = member;
+      return `slave${i}:ip=${host},port=${redisPort || redisTlsPort},state=online,offset=${syncedIndex}`;
     }),
     `master_failover_state:${server.failover.state}`,
     `master_replid:${replicationId}`,

@@ -5,10 +5,10 @@ import type {
   Done,
   KeyError,
   OrderedKeys,
-  OrderedRoutes,
-  Result,
   ScanRequest,
 } from "../../../../../src/adapters/grpc/ordered/index";
+import type { OrderedRoutes } from "../../../../../src/adapters/grpc/ordered/ranges";
+import type { Result } from "../../../../../src/adapters/grpc/ordered/call";
 import { HIGHEST_LEVEL, assert } from "../../../../../src/base/index";
 import type { ByteString, ClusterLevel } from "../../../../../src/base/index";
 import type { OperationRunner } from "../../../../../src/dispatch/index";

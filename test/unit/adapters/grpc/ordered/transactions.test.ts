@@ -1,5 +1,5 @@
 // PreWrite, Commit and Rollback over several groups.
-import { MAX_KEY_BYTES } from "../../../../../src/adapters/grpc/ordered/index";
+import { MAX_KEY_BYTES } from "../../../../../src/adapters/grpc/ordered/limits";
 import { Space } from "../../../../../src/storage/index";
 import { OrderedCluster, RETENTION_MS } from "./ordered-cluster";
 

@@ -8,7 +8,7 @@ import type {
   Listener,
   SocketHandler,
   SocketLayerName,
-} from "../../../../../src/adapters/redis/index";
+} from "../../../../../src/adapters/redis/sockets/socket-layer";
 import { listenNative } from "../../../../../src/adapters/redis/sockets/native-sockets";
 import { listenNet } from "../../../../../src/adapters/redis/sockets/net-sockets";
 import { OutputBlockPool } from "../../../../../src/resp/index";

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { Worker } from "node:worker_threads";
 import { join } from "node:path";
 import { SeededRandom } from "../../../../../src/base/index";
-import type { SocketHandler } from "../../../../../src/adapters/redis/index";
+import type { SocketHandler } from "../../../../../src/adapters/redis/sockets/socket-layer";
 import { OutputBlockPool } from "../../../../../src/resp/index";
 import { RecordingServer, listenWith, turns, until } from "./recording-sockets";
 import type { Behaviour, Client, RecordingHandler } from "./recording-sockets";

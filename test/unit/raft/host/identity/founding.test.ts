@@ -1,7 +1,7 @@
 // Tests that a cluster is founded once, by all of its first members together.
-import { decodeClusterRecord, encodeClusterRecord } from "../../../../../src/raft/host/index";
-import type { ClusterRecord, FoundingRefusal } from "../../../../../src/raft/host/index";
-import { Founding } from "../../../../../src/raft/host/index";
+import { Founding, decodeClusterRecord, encodeClusterRecord } from "../../../../../src/raft/host/index";
+import type { ClusterRecord } from "../../../../../src/raft/host/index";
+import type { FoundingRefusal } from "../../../../../src/raft/host/identity/founding";
 
 /** A node with its directory. `restart` keeps the directory, `lose` replaces it by an empty one. */
 class FirstMember {
